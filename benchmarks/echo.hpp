@@ -163,8 +163,8 @@ class core {
 
   template <class Host>
   void advance_commit(Host& host) noexcept {
-    acknowledged_[0] = on_disk_.last();
     std::size_t const voters = members_.members.size();
+    acknowledged_[voters - 1] = on_disk_.last();
     synod::log_index const by_majority = synod::commit_index(
         synod::majority{voters}, std::span<synod::log_index const>{acknowledged_.data(), voters});
     if (by_majority <= commit_) return;

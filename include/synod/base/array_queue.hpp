@@ -43,6 +43,7 @@ class array_queue {
   void truncate(std::size_t n) noexcept { tail_ = head_ + n; }
   void drop_front(std::size_t n) noexcept {
     head_ += n;
+    if (empty()) return clear();
     if (head_ >= 8 * size()) slide();
   }
   void clear() noexcept { head_ = tail_ = 0; }
@@ -58,7 +59,7 @@ class array_queue {
     tail_ = size();
     head_ = 0;
   }
-  void slide() noexcept {
+  [[gnu::noinline]] void slide() noexcept {
     std::move(data(), data() + size(), memory_.data());
     tail_ = size();
     head_ = 0;

@@ -72,7 +72,7 @@ class byte_queue {
     return *std::launder(reinterpret_cast<record const*>(memory_.data() + read_));
   }
   /// Moves what is left to the front where that frees half of the memory, else grows twofold.
-  void make_room(std::size_t needed) {
+  [[gnu::noinline]] void make_room(std::size_t needed) {
     std::size_t const kept = write_ - read_;
     if (read_ >= memory_.size() / 2 && kept + needed <= memory_.size()) {
       std::memmove(memory_.data(), memory_.data() + read_, kept);

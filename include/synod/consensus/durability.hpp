@@ -82,6 +82,10 @@ class write_ledger {
         sequence > issued_) {
       return false;
     }
+    if (early_ == 0 && sequence == upto_.upto_.sequence + 1) {  // the usual case: in order
+      upto_.upto_.sequence = sequence;
+      return true;
+    }
     std::uint64_t const bit = std::uint64_t{1} << (sequence - upto_.upto_.sequence - 1);
     if ((early_ & bit) != 0) return false;
     early_ |= bit;

@@ -225,6 +225,7 @@ class applier {
     if constexpr (requires { watcher.applied(at.index, command, machine_); }) {
       watcher.applied(at.index, command, std::as_const(machine_));
     }
+    if (waiting_.empty()) return;
     waiting_.applied(at, [&](requester const& who, std::uint32_t offset, bool same_entry) {
       tell(who, same_entry ? response(offset, response_bytes) : lost(offset));
     });

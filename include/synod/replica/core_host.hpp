@@ -88,11 +88,13 @@ class core_host {
       self.store_->write(batch, content, id);
       if constexpr (on_log) brought_part = batch.chunk.has_value();
     }
-    void send(node_id to, sealed<message> const& m) noexcept {
+    [[gnu::always_inline]] void send(node_id to, sealed<message> const& m) noexcept {
       if (message const* const open = m.open(self.core_.durable_upto())) {
         self.transmit(to, *open);
       } else {
-        self.held_.extend() = {to, m};
+        held_message& held = self.held_.extend();
+        held.to = to;
+        held.what = m;
       }
     }
     void decided(typename Core::decision const& decision) noexcept {

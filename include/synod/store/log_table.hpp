@@ -46,12 +46,9 @@ class log_table {
   }
 
   std::optional<entry_run> run_at(log_index i) const noexcept {
-    if (i <= base_.index || i > last()) return std::nullopt;
-    if (runs_.back().first.index <= i) return runs_.back();
-    auto const after =
-        std::upper_bound(runs_.begin(), runs_.end(), i,
-                         [](log_index at, entry_run const& r) { return at < r.first.index; });
-    return *(after - 1);
+    entry_run const* const held = find_run(i);
+    if (held == nullptr) return std::nullopt;
+    return entry_run{held->first, held->last, held->kind};
   }
   log_index fits(log_index first, log_index last, std::uint64_t bytes) const noexcept {
     return entries_.fits(first, last, bytes);
@@ -67,9 +64,9 @@ class log_table {
     }
     return std::nullopt;
   }
-  std::optional<payload> read(entry_run const& which) const noexcept {
-    std::optional<entry_run> const held = run_at(which.first.index);
-    if (!held || held->first.ballot != which.first.ballot || held->kind != which.kind ||
+  [[gnu::always_inline]] std::optional<payload> read(entry_run const& which) const noexcept {
+    entry_run const* const held = find_run(which.first.index);
+    if (held == nullptr || held->first.ballot != which.first.ballot || held->kind != which.kind ||
         which.last > held->last) {
       return std::nullopt;
     }
@@ -84,7 +81,11 @@ class log_table {
   void append(entry_run const& added, std::optional<membership> const& who, std::uint32_t skip,
               payload entries) {
     SYNOD_EXPECTS(added.first.index == next(last()), "log: entries follow the last one");
-    append_run(added, who);
+    if (continues_run(added)) {
+      runs_.back().last = added.last;
+    } else {
+      begin_run(added, who);
+    }
     if (added.kind != entry_kind::payload) return entries_.append_empty(added.length());
     SYNOD_EXPECTS(entries.entries >= skip + added.length(), "log: the payload lacks entries");
     std::byte const* at = entries.bytes.data();
@@ -136,17 +137,25 @@ class log_table {
   }
 
  private:
-  void append_run(entry_run const& added, std::optional<membership> const& who) {
+  entry_run const* find_run(log_index i) const noexcept {
+    if (i <= base_.index || runs_.empty() || i > runs_.back().last) return nullptr;
+    return runs_.back().first.index <= i ? &runs_.back() : find_older_run(i);
+  }
+  [[gnu::noinline]] entry_run const* find_older_run(log_index i) const noexcept {
+    auto const begins_after = [](log_index at, entry_run const& r) { return at < r.first.index; };
+    return &*(std::upper_bound(runs_.begin(), runs_.end(), i, begins_after) - 1);
+  }
+
+  bool continues_run(entry_run const& added) const noexcept {
+    return !runs_.empty() && added.kind != entry_kind::configuration &&
+           runs_.back().first.ballot == added.first.ballot && runs_.back().kind == added.kind;
+  }
+  [[gnu::noinline]] void begin_run(entry_run const& added, std::optional<membership> const& who) {
     if (added.kind == entry_kind::configuration) {
       SYNOD_EXPECTS(who.has_value(), "log: a configuration without members");
       configurations_.push_back({added.first, *who});
     }
-    if (!runs_.empty() && added.kind != entry_kind::configuration &&
-        runs_.back().first.ballot == added.first.ballot && runs_.back().kind == added.kind) {
-      runs_.back().last = added.last;
-    } else {
-      runs_.push_back(added);
-    }
+    runs_.push_back(added);
   }
 
   log_position base_;

@@ -116,7 +116,9 @@ class memory_log : public completes_writes {
   std::optional<configuration> configuration_before(log_index i) const noexcept {
     return log_.configuration_before(i);
   }
-  std::optional<payload> read(entry_run const& which) const noexcept { return log_.read(which); }
+  [[gnu::always_inline]] std::optional<payload> read(entry_run const& which) const noexcept {
+    return log_.read(which);
+  }
 
   /// Takes over the snapshot of a machine that has applied up to `info.at`, an entry of this log.
   /// At once on this disk: all that was written before it counts as on it too. Without effect where
