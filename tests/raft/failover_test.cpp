@@ -30,7 +30,7 @@ std::size_t leaders(usual_group const& g, std::size_t n) {
 
 }  // namespace
 
-TEST_CASE("a leader whose process ends is replaced within milliseconds") {
+TEST_CASE("a leader whose process ends is replaced within milliseconds", "[OP1][OP5]") {
   for (std::size_t const n : {3u, 5u, 7u}) {
     CAPTURE(n);
     usual_group g = led_by_1(n);
@@ -41,7 +41,7 @@ TEST_CASE("a leader whose process ends is replaced within milliseconds") {
   }
 }
 
-TEST_CASE("who notices late refuses first, and is asked again") {
+TEST_CASE("who notices late refuses first, and is asked again", "[OP4]") {
   usual_group g = led_by_1(3);
   g.crash(1);
   g.step(2, connection_lost{{1}});
@@ -52,7 +52,7 @@ TEST_CASE("who notices late refuses first, and is asked again") {
   CHECK(leaders(g, 3) == 1);
 }
 
-TEST_CASE("a broken connection to a leader that works changes nothing", "[O-QUIET]") {
+TEST_CASE("a broken connection to a leader that works changes nothing", "[O-QUIET][OP1][OP7]") {
   usual_group g = led_by_1(3);
   g.part(1, 2);
   for (int i = 0; i < 10; ++i) {
@@ -63,7 +63,7 @@ TEST_CASE("a broken connection to a leader that works changes nothing", "[O-QUIE
   }
 }
 
-TEST_CASE("only the end of the connection to the leader counts") {
+TEST_CASE("only the end of the connection to the leader counts", "[OP3]") {
   usual_group g = led_by_1(3);
   instant const due = *g[2].next_deadline();
   g.step(2, connection_lost{{3}});
@@ -91,7 +91,7 @@ TEST_CASE("who comes back does not help to depose a leader that works", "[votes_
   CHECK(g.role(1) == role::leader);
 }
 
-TEST_CASE("the leader's next word ends the fail-over") {
+TEST_CASE("the leader's next word ends the fail-over", "[OP2]") {
   usual_group g = led_by_1(3);
   g.step(2, connection_lost{{1}});
   CHECK_FALSE(g[2].leadership().leader);

@@ -277,8 +277,9 @@ class basic_group {
   }
 
   /// What a core says to a change of the group.
-  effect<message> change(name n, std::vector<membership_change> const& changes) {
-    synod::change_members asked{{++tickets_}, {}};
+  effect<message> change(name n, std::vector<membership_change> const& changes,
+                         leave_joint leave = leave_joint::automatically) {
+    synod::change_members asked{{++tickets_}, {}, leave};
     for (membership_change const one : changes) asked.changes.push_back(one);
     step(of(n), asked);
     for (effect<message> const& e : of(n).last) {

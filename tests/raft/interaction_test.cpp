@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
 // The outcomes that the whole-group scripts of etcd's raft library expect
-// (shared/testdata/raft-interaction), of a group that goes the same ways.
+// (shared/testdata/raft-interaction), of a group that goes the same ways. Messages and log lines
+// are etcd's own, and are not compared. Where synod differs by intent:
+// - confchange_*: a newcomer is a learner first, and a configuration is in force once it is
+// appended;
+// - lagging_commit: no message is sent for a commit index alone; the next heartbeat has it;
+// - forget_leader: nobody orders it; a follower forgets its leader when their connection ends.
 #include "synod/text.hpp"
 #include "tests/raft/group.hpp"
 #include "tests/raft/messages.hpp"
@@ -215,4 +220,87 @@ TEST_CASE("campaign_learner_must_vote.txt: who does not know yet that it votes, 
   CHECK(g.role(2) == role::leader);
   beat(g, 2);
   CHECK(to_text(g.see(3).in_force.who) == "voters 1 2 3");
+}
+
+TEST_CASE("confchange_v2_add_single_explicit.txt: joint until it is told to leave",
+          "[leaves_joint_unasked]") {
+  usual_group g(1);
+  g.elect(1);
+  g.join(2);
+  CHECK(g.change(1, {{{2}, becomes::voter}}, leave_joint::explicitly).reason == refusal::no_quorum);
+  REQUIRE(g.change(1, {{{2}, becomes::learner}}).accepted);
+  beat(g, 1);
+  REQUIRE(g.change(1, {{{2}, becomes::voter}}, leave_joint::explicitly).accepted);
+  g.pass(seconds(5));
+  CHECK(g.see(2).in_force.who.is_joint());
+  CHECK(g.change(1, {{{3}, becomes::voter}}).reason == refusal::full);
+  REQUIRE(g.change(1, {}).accepted);
+  beat(g, 1);
+  CHECK(to_text(g.see(2).in_force.who) == "voters 1 2");
+  CHECK(g.change(1, {}).reason == refusal::impossible);
+}
+
+TEST_CASE("single_node.txt, campaign.txt: the first election, of one node and of three") {
+  name const nodes = GENERATE(1u, 3u);
+  usual_group g(nodes);
+  g.elect(1);
+  beat(g, 1, 1);
+  for (name n = 1; n <= nodes; ++n) {
+    CHECK(g.term(n) == 1);
+    CHECK(g.vote(n) == node_id{1});
+    CHECK(g.commit(n) == 2);  // the configuration, and the leader's empty entry
+  }
+}
+
+TEST_CASE("async_storage_writes.txt: entries are sent at once, and count once they are written") {
+  usual_group g(3);
+  g.elect(1);
+  for (char const* content : {"prop_1", "prop_2", "prop_3"}) g.propose(1, content);
+  g.deliver_all();
+  CHECK(g.last(2) == 5);
+  g.sync(2);
+  g.deliver_all();
+  CHECK(g.commit(1) == 2);
+  g.sync(1);
+  CHECK(g.commit(1) == 5);
+}
+
+TEST_CASE("lagging_commit.txt: who acknowledges late hears of the commit with the next heartbeat") {
+  usual_group g(3);
+  g.elect(1);
+  g.propose(1, {"data1", "data2"});
+  g.settle();
+  REQUIRE(g.commit(1) == 4);
+  CHECK(g.commit(3) < 4);
+  beat(g, 1, 1);
+  CHECK(g.commit(3) == 4);
+}
+
+TEST_CASE(
+    "replicate_pause.txt, heartbeat_resp_recovers_from_probing.txt: a heartbeat ends the pause") {
+  raft::options o;
+  o.max_in_flight = 3;
+  usual_group g(3, o);
+  g.elect(1);
+  g.cut(3);
+  for (int i = 0; i < 6; ++i) g.propose(1, "x");
+  g.settle();
+  CHECK(g.commit(1) == 8);
+  CHECK(g.peer(1, 3).in_flight() == 3);
+  g.mend(3);
+  beat(g, 1, 1);
+  CHECK(g.peer(1, 3).state == replication_state::replicate);
+  CHECK(g.last(3) == 8);
+}
+
+TEST_CASE("forget_leader.txt: term and vote stay, and the leader's next word restores it",
+          "[OP1]") {
+  usual_group g(3);
+  g.elect(1);
+  g.step(2, connection_lost{{1}});
+  CHECK(!g.see(2).leader);
+  CHECK(g.term(2) == 1);
+  CHECK(g.vote(2) == node_id{1});
+  beat(g, 1, 1);
+  CHECK(g.see(2).leader == node_id{1});
 }

@@ -365,3 +365,20 @@ TEST_CASE("members change without check-quorum and pre-votes, too", "[raft][memb
   }
   CHECK_FALSE(g[3].next_deadline());  // it was told that it is out
 }
+
+TEST_CASE("a leader that is to become a learner hands over, and goes on learning",
+          "[raft][members][S33]") {
+  usual_group g(3);
+  g.elect(1);
+  REQUIRE(g.change(1, {learner(1)}, leave_joint::explicitly).accepted);
+  g.settle();
+  REQUIRE(g.change(1, {}).accepted);
+  g.pass(seconds(5));
+  REQUIRE(g.role(2) == role::leader);
+  CHECK(text(g.see(1).in_force.who) == "voters 2 3, learners 1");
+  CHECK(g[2].keeps_up({1}, g.now));
+  g.cut(1);
+  g.pass(seconds(5));
+  CHECK(!g[2].keeps_up({1}, g.now));
+  CHECK(g.role(1) == role::follower);
+}

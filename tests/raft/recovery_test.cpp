@@ -79,6 +79,7 @@ TEST_CASE("options out of their range are refused") {
   refused([](auto& o) { o.max_message_bytes = 0; });
   refused([](auto& o) { o.max_in_flight = 0; });
   refused([](auto& o) { o.max_uncommitted = 0; });
+  refused([](auto& o) { o.max_in_flight_bytes = 0; });
 }
 
 TEST_CASE("options at the ends of their range are taken") {

@@ -408,6 +408,20 @@ TEST_CASE("so many entries are in flight to a follower, and no more", "[S28]") {
   CHECK(g.commit(1) == 9);
 }
 
+TEST_CASE("what is in flight is bounded in bytes", "[S28][window_counts_no_bytes]") {
+  raft::options o;
+  o.max_in_flight_bytes = 250;
+  group g(3, o);
+  g.elect(1);
+  for (int i = 0; i < 10; ++i) g.propose(1, std::string(96, 'x'));
+  CHECK(g.under_way(1, 2) == 3);  // the last one goes beyond
+  g.lose(1, 3);
+  g.settle();
+  CHECK(g.commit(1) == 12);
+  beat(g, 1);
+  CHECK(g.last(3) == 12);
+}
+
 TEST_CASE("a full window opens with the acknowledgement", "[S28][T4-10]") {
   raft::options o;
   o.max_in_flight = 2;

@@ -266,3 +266,17 @@ TEST_CASE("an orderly end tells those who asked from elsewhere too") {
   follower.node->abandon();
   CHECK(follower.hears.answers == std::vector{unknown(7)});
 }
+
+TEST_CASE("a leader that was replaced is waited for a moment only",
+          "[OP6][waits_for_old_leaders]") {
+  group s(3);
+  s.follow();
+  s.propose(7, {"a"});
+  s.propose(8, {"b"});
+  s.hear(3, shows_itself(2, at{1, 0}, 1));
+  s.propose(9, {"c"});
+  s.poll(milliseconds(50));
+  s.hear(2, answer_to(s.requests[0], outcome::response), "2:a");
+  s.poll(milliseconds(50));
+  CHECK(s.hears.answers == std::vector{response(7, "2:a"), unknown(8)});
+}

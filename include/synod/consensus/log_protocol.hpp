@@ -44,11 +44,21 @@ struct read_index {
   ticket id;
 };
 
+/// When the joint configuration of a change is left.
+enum class leave_joint : std::uint8_t {
+  automatically,
+  /// By a later `change_members` without changes. It is entered at once, so newcomers should have
+  /// been learners before. Voters may become learners this way.
+  explicitly,
+};
+constexpr leave_joint last_value(leave_joint) noexcept { return leave_joint::explicitly; }
+
 /// An operator's request: the group becomes another one, and goes on meanwhile. Newcomers catch up
 /// before they vote. Accepted means that it is under way; it survives the leader.
 struct change_members {
   ticket id;
   fixed_vector<membership_change, max_group_size> changes;
+  leave_joint leave = leave_joint::automatically;
 };
 /// An operator's request: that voter is to lead; 0: any other one. What becomes of it shows in
 /// `leadership()`.
@@ -139,7 +149,8 @@ concept linearizable_reads =
     };
 
 /// A log core whose group can change, and its leader hand over. `members()`: the last configuration
-/// in its log. `successor()`: whom a leader hands over to; 0: nobody.
+/// in its log. `successor()`: whom a leader hands over to; 0: nobody. `keeps_up(node, now)`:
+/// whether a leader could do so at once.
 template <class Core>
 concept reconfigurable =
     log_protocol<Core> &&
@@ -149,6 +160,7 @@ concept reconfigurable =
       { core.step(transfer, now, host) } noexcept;
       { core.members() } noexcept -> std::same_as<configuration const&>;
       { core.successor() } noexcept -> std::same_as<node_id>;
+      { core.keeps_up(node_id{}, now) } noexcept -> std::same_as<bool>;
     };
 
 /// A log core that brings followers up to date by snapshots: `chunk_of(message)` names the part of

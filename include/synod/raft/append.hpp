@@ -97,13 +97,26 @@ inline bool send_append(auto& node, std::size_t place, bool with_entries) noexce
   return true;
 }
 
+/// Whether fewer bytes are on their way to a follower than may be.
+inline bool has_room_in_flight(auto const& node, progress const& peer) noexcept {
+  auto const& storage = node.host.storage();
+  if constexpr (requires { storage.bytes_of(peer.match_index, peer.next_index); }) {
+    if (peer.in_flight() == 0 || peer.state != replication_state::replicate) return true;
+    log_index const base = storage.base().index;
+    log_index const first = next(peer.match_index < base ? base : peer.match_index);
+    if (SYNOD_MUTANT(window_counts_no_bytes, first >= peer.next_index, true)) return true;
+    return storage.bytes_of(first, previous(peer.next_index)) <
+           node.state.options.max_in_flight_bytes;
+  }
+  return true;
+}
+
 /// Sends what the follower lacks, as far as its window allows.
-inline void replicate_to(auto& node, std::size_t place) noexcept {
+[[gnu::always_inline]] inline void replicate_to(auto& node, std::size_t place) noexcept {
   auto const& s = node.state;
   progress const& peer = s.peers[place];
-  bool sent = true;
-  while (sent && peer.may_send(s.options.max_in_flight) && peer.next_index <= s.log.last_index()) {
-    sent = send_append(node, place, true);
+  while (peer.next_index <= s.log.last_index() && peer.may_send(s.options.max_in_flight)) {
+    if (!has_room_in_flight(node, peer) || !send_append(node, place, true)) return;
   }
 }
 inline void replicate_to_all(auto& node) noexcept {
@@ -126,15 +139,11 @@ struct verification {
 /// is compared or ever replaced. Entries behind the append's end stay: a short message is no
 /// reason to drop them.
 template <class System, class View>
-verification verify(state<System> const& s, View const& log, message const& request) noexcept {
+[[gnu::noinline]] verification compare_logs(state<System> const& s, View const& log,
+                                            message const& request) noexcept {
   log_position const previous = request.position;
   log_index const end{previous.index.value + request.count};
   verification v;
-  if (previous == s.log.last()) {  // the usual case: the entries follow the end of this log
-    v.matches = true;
-    v.match = end;
-    return v;
-  }
   if (previous.index > s.commit && !log.holds(previous)) {
     v.reject_hint = log.last_at_most(previous);
     // All up to the commit index agrees; the term of that entry is at most the one before these.
@@ -157,6 +166,15 @@ verification verify(state<System> const& s, View const& log, message const& requ
   }
   v.already_held = static_cast<std::uint32_t>(same.value - previous.index.value);
   return v;
+}
+
+/// The same; in the usual case the entries follow the end of this log, and nothing is compared.
+template <class System, class View>
+inline verification verify(state<System> const& s, View const& log,
+                           message const& request) noexcept {
+  if (request.position != s.log.last()) [[unlikely]]
+    return compare_logs(s, log, request);
+  return {true, {}, {request.position.index.value + request.count}, 0, {}};
 }
 
 inline void truncate_after(auto& node, log_position kept) noexcept {
@@ -197,7 +215,7 @@ inline void reject_append(auto& node, node_id to, message const& request,
 
 inline void handle_append(auto& node, node_id from, message const& request) noexcept {
   auto& s = node.state;
-  if (request.term < s.term) {  // only the term counts: what is rejected is not named
+  if (request.term < s.term) [[unlikely]] {  // only the term counts: what is rejected is not named
     return node.send(from, node.needs_term(), message_type::append_reply, [](message&) {});
   }
   if (!follow_leader(node, from)) return;
@@ -207,7 +225,7 @@ inline void handle_append(auto& node, node_id from, message const& request) noex
                       from.value});
   }
   verification const v = verify(s, node.log(), request);
-  if (!v.matches) {
+  if (!v.matches) [[unlikely]] {
     node.write_term_if_new();
     return reject_append(node, from, request, v.reject_hint);
   }
@@ -226,7 +244,7 @@ inline void handle_append(auto& node, node_id from, message const& request) noex
 /// its own term commit by counting, older ones follow with them (section 5.4.2). `match` is what
 /// one of them has just come to hold. True where the commit index rose.
 template <class System>
-bool advance_commit(state<System>& s, log_index match) noexcept {
+inline bool advance_commit(state<System>& s, log_index match) noexcept {
   if (match <= s.commit) return false;
   log_index const held = reached_by_quorum(
       s, s.on_disk.last(), [&](std::size_t place) { return s.peers[place].match_index; });

@@ -111,32 +111,25 @@ class core {
   /// while 64 writes are outstanding, as if lost.
   template <log_host<core> Host>
   void step(received<message> const& event, instant now, Host& host) noexcept {
-    if (!is_running()) return;
+    if (!is_running()) [[unlikely]]
+      return;
     auto const& read = messages::read(event.message);
-    if (!read || event.from == s_.options.self) return;
+    if (!read || event.from == s_.options.self) [[unlikely]]
+      return;
     raft::message const& f = *read;
-    if (!plausible(f, event.entries, event.bytes, elections::entries_also_in)) return;
-    if constexpr (!snapshot_reader<storage>) {
-      if (f.type == message_type::snapshot) return;
-    }
+    if (!plausible(f, event.entries, event.bytes, elections::entries_also_in)) [[unlikely]]
+      return;
     step_context<Config, Host> node{s_, host, now};
     bool const asks = f.type == message_type::vote || f.type == message_type::pre_vote;
-    if (asks && !is_by_transfer(f) && in_lease(node)) {
-      return reject_vote(node, event.from, f);
-    }
-    if (s_.writes.full() && (f.term > s_.term || needs_write(f.type))) return;
-    if (f.type == message_type::pre_vote) return elections_.on_pre_vote(node, event.from, f);
-    // It names the next term, which nobody has entered yet.
-    bool const pre_vote_granted = f.type == message_type::pre_vote_reply && f.yes;
-    if (f.term > s_.term && !pre_vote_granted) enter_term(node, f.term);
-    switch (f.type) {
-      case message_type::vote: return elections_.on_vote(node, event.from, f);
-      case message_type::append: return handle_append(node, event.from, f);
-      case message_type::confirm: return handle_confirm(node, event.from, f);
-      case message_type::snapshot: return handle_snapshot(node, event.from, f);
-      case message_type::timeout_now: return handle_timeout_now(node, event.from, f, elections_);
-      default: return handle_reply(node, event.from, f);
-    }
+    if (asks && !is_by_transfer(f) && in_lease(node)) return reject_vote(node, event.from, f);
+    if (!snapshot_reader<storage> && f.type == message_type::snapshot) return;
+    if (s_.writes.full() && (f.term > s_.term || needs_write(f.type))) [[unlikely]]
+      return;
+    if (f.term > s_.term && !names_next_term(f)) [[unlikely]]
+      enter_term(node, f.term);
+    if (f.type == message_type::append) return handle_append(node, event.from, f);
+    if (is_reply(f.type)) return handle_reply(node, event.from, f);
+    handle_request(node, event.from, f);
   }
 
   /// A write is on disk: it counts as this node's own acknowledgement, or as its own vote.
@@ -190,11 +183,11 @@ class core {
   /// A leader begins a change of the group, and whoever leads then completes it: members.hpp.
   /// While newcomers of another change still catch up, both go on as one. Refused are `full` while
   /// a configuration is not yet committed, or joint, `no_quorum` where those who would vote are not
-  /// heard, `impossible` as of `membership::toward`, or where there would be no safe quorums.
+  /// heard, `impossible` as of `first_configuration`, or where there would be no safe quorums.
   template <log_host<core> Host>
     requires changes_members
   void step(change_members const& asked, instant now, Host& host) noexcept {
-    auto const next = s_.in_force.who.toward({asked.changes.begin(), asked.changes.size()});
+    auto const next = first_configuration(s_.in_force.who, asked);
     auto reason = refusal_of(next ? *next : s_.in_force.who, now);
     if (!reason && !next) {
       reason = s_.in_force.who.is_joint() ? refusal::full : refusal::impossible;
@@ -246,10 +239,18 @@ class core {
 
   log_index commit() const noexcept { return s_.commit; }
   bool leads() const noexcept { return s_.role == role::leader; }
+  /// Whether it asks for votes or pre-votes.
+  bool campaigns() const noexcept { return !leads() && s_.role != role::follower; }
   /// Who belongs to the group as of the last entry that says so, committed or not.
   configuration const& members() const noexcept { return s_.in_force; }
   /// Whom this leader hands over to; 0: nobody.
   node_id successor() const noexcept { return leads() ? s_.successor : node_id{}; }
+  /// Whether this node leads, hears that other member, and has sent it all of its log.
+  bool keeps_up(node_id node, instant now) const noexcept {
+    std::size_t const place = s_.in_force.who.place_of(node);
+    return leads() && place < s_.member_count() && is_heard(s_, place, now) &&
+           has_caught_up(s_, place);
+  }
   synod::leadership leadership() const noexcept { return {s_.term, s_.leader, leads()}; }
   /// Whether a follower is being brought up to date by a snapshot: a new one would begin it anew.
   bool sends_snapshot() const noexcept {
@@ -300,11 +301,22 @@ class core {
            type != message_type::confirm_reply && type != message_type::snapshot_reply;
   }
 
+  /// All but appends: they are rare, and stay out of their way.
+  [[gnu::noinline]] void handle_request(auto& node, node_id from, raft::message const& f) noexcept {
+    switch (f.type) {
+      case message_type::pre_vote: return elections_.on_pre_vote(node, from, f);
+      case message_type::vote: return elections_.on_vote(node, from, f);
+      case message_type::confirm: return handle_confirm(node, from, f);
+      case message_type::snapshot: return handle_snapshot(node, from, f);
+      default: return handle_timeout_now(node, from, f, elections_);
+    }
+  }
+
   /// A reply of a later term only makes this node step down. A leader handles those of its own
   /// term, from voters; late replies to requests for votes do not count for check-quorum.
   void handle_reply(auto& node, node_id from, raft::message const& f) noexcept {
     if (node.term_is_new) return node.write_hard_state();
-    if (s_.role != role::leader) {
+    if (s_.role != role::leader) [[unlikely]] {
       if (!tells_of_removal(node, f)) return elections_.on_reply(node, from, f);
       return node.stop(
           {errc::removed, "raft: this node was removed from its group", f.position.index.value});
@@ -313,7 +325,7 @@ class core {
     if (f.term != s_.term || place == s_.member_count()) return;
     if (f.type == message_type::vote_reply || f.type == message_type::pre_vote_reply) return;
     s_.last_contact[place] = node.now;
-    if (f.type == message_type::append_reply) {
+    if (f.type == message_type::append_reply) [[likely]] {
       handle_append_reply(node, place, f);
       return hasten_change(node);
     }

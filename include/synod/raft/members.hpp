@@ -10,6 +10,7 @@
 #include <array>
 #include <cstddef>
 #include <optional>
+#include <span>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
@@ -39,6 +40,26 @@ void rearrange_peers(state<System>& s, membership const& next, instant now) noex
     s.peers[place] = is_new ? progress::after(s.log.last_index()) : peers[before];
     s.last_contact[place] = is_new ? now : last_contact[before];
   }
+}
+
+/// With which a change begins. A joint configuration that waits is told to go on as any other one,
+/// so that the leader hands over first where it is to leave. Errors: those of `membership::toward`
+/// and `entered`; `bad_input` where there is nothing to leave, a witness is to come, or
+/// newcomers of another change catch up.
+inline result<membership> first_configuration(membership who,
+                                              change_members const& asked) noexcept {
+  std::span const changes{asked.changes.begin(), asked.changes.size()};
+  if (changes.empty()) {
+    if (!who.is_joint() || who.auto_leave) return error{errc::bad_input, "raft: nothing to leave"};
+    who.auto_leave = true;
+    return who;
+  }
+  if (asked.leave == leave_joint::automatically) return who.toward(changes);
+  for (membership_change const& one : changes) {
+    if (one.becomes == becomes::witness) return error{errc::bad_input, "raft: no witnesses"};
+  }
+  if (who.awaits_anybody()) return error{errc::bad_input, "raft: newcomers still catch up"};
+  return who.entered(changes, SYNOD_MUTANT(leaves_joint_unasked, false, true));
 }
 
 /// A leader appends a configuration, which is in force at once.
@@ -75,13 +96,17 @@ bool would_work(state<System> const& s, membership const& next, instant now) noe
   return outcome == verdict::won;
 }
 
-/// Whether everybody who is to vote has all but what is on its way.
+/// Whether a member has all but what is on its way.
+template <class System>
+bool has_caught_up(state<System> const& s, std::size_t place) noexcept {
+  progress const& peer = s.peers[place];
+  return peer.state == replication_state::replicate && peer.next_index == next(s.log.last_index());
+}
+/// The same of everybody who is to vote.
 template <class System>
 bool have_caught_up(state<System> const& s) noexcept {
   for (std::size_t place = 0; place < s.member_count(); ++place) {
-    progress const& peer = s.peers[place];
-    bool const has =
-        peer.state == replication_state::replicate && peer.next_index == next(s.log.last_index());
+    bool const has = has_caught_up(s, place);
     if (s.in_force.who.members[place].joining && !SYNOD_MUTANT(promotes_the_empty, has, true)) {
       return false;
     }
@@ -91,9 +116,8 @@ bool have_caught_up(state<System> const& s) noexcept {
 
 /// The next configuration of the change that is under way, if its time has come.
 template <class System>
-std::optional<membership> next_configuration(state<System> const& s, instant now) noexcept {
-  if (s.all_vote) [[likely]]
-    return std::nullopt;
+[[gnu::noinline]] std::optional<membership> next_configuration(state<System> const& s,
+                                                               instant now) noexcept {
   if (s.successor != node_id{} || !may_configure(s) || !have_caught_up(s)) return std::nullopt;
   std::optional<membership> const next = s.in_force.who.following();
   return next && (s.in_force.who.is_joint() || would_work(s, *next, now)) ? next : std::nullopt;
@@ -102,6 +126,7 @@ std::optional<membership> next_configuration(state<System> const& s, instant now
 /// With every heartbeat. A leader that would not be in the next configuration hands over instead.
 inline void continue_change(auto& node) noexcept {
   auto& s = node.state;
+  if (s.all_vote) return;
   std::optional<membership> const next = next_configuration(s, node.now);
   if (!next) return;
   if (SYNOD_MUTANT(leads_from_outside, votes_in(*next, s.options.self), true)) {
@@ -113,7 +138,8 @@ inline void continue_change(auto& node) noexcept {
 /// A step writes before it sends. So where an answer is what a change has waited for, the next
 /// heartbeat is due at once.
 inline void hasten_change(auto& node) noexcept {
-  if (next_configuration(node.state, node.now)) heartbeat_at_once(node.state, node.now);
+  auto& s = node.state;
+  if (!s.all_vote && next_configuration(s, node.now)) heartbeat_at_once(s, node.now);
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft

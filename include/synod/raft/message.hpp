@@ -33,6 +33,8 @@ constexpr char const* name_of(message_type type) noexcept {
   return names[static_cast<int>(type)];
 }
 using synod::operator<<;
+/// Each reply follows its request in the list.
+constexpr bool is_reply(message_type type) noexcept { return static_cast<int>(type) % 2 == 1; }
 
 /// A ballot is what Raft calls a term. `term` is the sender's, in all but pre-votes: `pre_vote` and
 /// a reply that says yes name the term to come. What else each message uses:
@@ -77,6 +79,11 @@ struct message {
   friend constexpr bool operator==(message const&, message const&) = default;
 };
 
+/// Whether its term is one that nobody has entered yet: of a pre-vote, and of a yes to it.
+constexpr bool names_next_term(message const& f) noexcept {
+  return f.type == message_type::pre_vote || (f.type == message_type::pre_vote_reply && f.yes);
+}
+
 /// The run of entries that an append carries; `count` is not 0.
 constexpr entry_run entries_of(message const& f) noexcept {
   return {{{f.position.index.value + 1}, f.entry_term}, {f.position.index.value + f.count}, f.kind};
@@ -107,8 +114,9 @@ constexpr bool plausible_chunk(message const& f, std::uint64_t bytes) noexcept {
 constexpr bool plausible(message const& f, std::uint32_t payload_entries, std::uint64_t bytes = 0,
                          message_type entries_also_in = message_type::append) noexcept {
   if (f.type > message_type::timeout_now || f.kind > entry_kind::configuration) return false;
-  if (f.term.value > max_ballot || f.term == ballot{} || f.position.ballot > f.term) return false;
-  if (f.position.index.value > max_index || f.commit.value > max_index) return false;
+  static_assert(max_ballot == max_index && (max_index & (max_index + 1)) == 0);
+  if ((f.term.value | f.position.index.value | f.commit.value) > max_index) return false;
+  if (f.term == ballot{} || f.position.ballot > f.term) return false;
   if (f.type == message_type::snapshot) return payload_entries == 0 && plausible_chunk(f, bytes);
   if (f.type != message_type::append && f.type != entries_also_in)
     return payload_entries == 0 && f.count == 0;

@@ -29,6 +29,10 @@ struct options {
   std::uint32_t max_in_flight = 8192;
   /// Entries a leader holds that are not yet committed; beyond, proposals are refused. Not zero.
   std::uint32_t max_uncommitted = 65536;
+  /// Once so many framed bytes are on their way to one follower, it gets no further entries: the
+  /// last message may go beyond. Of storages that count bytes (`bytes_of`), as synod's do. Not
+  /// zero.
+  std::uint64_t max_in_flight_bytes = std::uint64_t{4} << 20;
 
   friend constexpr bool operator==(options const&, options const&) = default;
 };
@@ -45,6 +49,7 @@ constexpr error check(options const& o) noexcept {
   }
   if (o.max_message_bytes == 0) return bad("raft: max_message_bytes is zero");
   if (o.max_in_flight == 0) return bad("raft: max_in_flight is zero");
+  if (o.max_in_flight_bytes == 0) return bad("raft: max_in_flight_bytes is zero");
   if (o.max_uncommitted == 0) return bad("raft: max_uncommitted is zero");
   return {};
 }

@@ -59,7 +59,7 @@ void forget_leader(state<System>& s, instant now) noexcept {
 /// Under a new leader the time-outs are drawn anew: the shortest of the last ones was that of the
 /// leader itself.
 template <class System>
-void follow(state<System>& s, node_id leader, instant now) noexcept {
+inline void follow(state<System>& s, node_id leader, instant now) noexcept {
   if (s.leader != leader) {
     s.leader = leader;
     randomize_election_timeout(s);
@@ -84,7 +84,7 @@ inline void enter_term(auto& node, ballot term) noexcept {
 /// second leader is elected by a node whose number was that of another one, which had voted and was
 /// removed. False where this node leads the term itself: there must never be two, and it stops, if
 /// the sender is a member.
-inline bool follow_leader(auto& node, node_id from) noexcept {
+[[gnu::always_inline]] inline bool follow_leader(auto& node, node_id from) noexcept {
   if (node.state.role != role::leader) {
     follow(node.state, from, node.now);
     if (!node.state.vote) {

@@ -80,6 +80,7 @@ struct state {
   /// Whether all its members are voters, this node one of them, and nothing is under way: the usual
   /// case, in which a member's place is its slot.
   bool all_vote = false;
+  std::uint8_t place_of_self = 0;  ///< among its members; their number where it is none
   [[no_unique_address]] quorums_in_force<System> quorums;  ///< that commit
 
   // Volatile.
@@ -107,7 +108,7 @@ struct state {
   node_id successor;  ///< whom it hands over to; 0: nobody
 
   std::size_t member_count() const noexcept { return in_force.who.members.size(); }
-  std::size_t own_place() const noexcept { return in_force.who.place_of(options.self); }
+  std::size_t own_place() const noexcept { return place_of_self; }
   bool is_voter() const noexcept { return all_vote || votes_in(in_force.who, options.self); }
   /// Nobody has voted yet.
   auto new_votes() const noexcept { return tally{election_quorum<System>(in_force.who)}; }
@@ -121,7 +122,8 @@ struct state {
   void adopt(configuration const& next) noexcept {
     in_force = next;
     quorums.adopt(next.who);
-    all_vote = next.who.all_vote() && next.who.find(options.self) != nullptr;
+    place_of_self = static_cast<std::uint8_t>(next.who.place_of(options.self));
+    all_vote = next.who.all_vote() && own_place() < member_count();
   }
 
   /// Whether a message of this term breaks no promise if it leaves now.
@@ -139,25 +141,34 @@ bool is_heard(state<System> const& s, std::size_t place, instant now) noexcept {
   return now - s.last_contact[place] <= s.options.election_timeout;
 }
 
-/// The greatest value that a quorum has reached, where a peer has `of(place)` and this node `own`.
-template <class Value, class System, class Of>
-Value reached_by_quorum(state<System> const& s, Value own, Of&& of) noexcept {
+/// As `reached_by_quorum`, where some members do not vote, or the configuration is joint.
+template <class Value, class System, class Has>
+[[gnu::noinline]] Value reached_by_voters(state<System> const& s, Has has) noexcept {
   // Room for 9, the most that commit_index judges one by one: g++ warns of reading beyond 7.
   std::array<Value, 9> reached;
   static_assert(max_group_size <= 9);
-  std::size_t const self = s.own_place();
-  auto const has = [&](std::size_t place) { return place == self ? own : of(place); };
-  if (s.all_vote) [[likely]] {
-    for (std::size_t slot = 0; slot < s.member_count(); ++slot) reached[slot] = has(slot);
-    return commit_index(s.quorums.of_all(s.member_count()),
-                        std::span<Value const>{reached.data(), s.member_count()});
-  }
   auto const voters = s.in_force.who.voters();
   for (std::size_t slot = 0; slot < voters.size(); ++slot) {
     reached[slot] = has(s.in_force.who.place_of(voters[slot]));
   }
   return commit_index(s.quorums.of(s.in_force.who),
                       std::span<Value const>{reached.data(), voters.size()});
+}
+
+/// The greatest value that a quorum has reached, where a peer has `of(place)` and this node `own`.
+template <class Value, class System, class Of>
+inline Value reached_by_quorum(state<System> const& s, Value own, Of of) noexcept {
+  auto const has = [own, of, self = s.own_place()](std::size_t place) {
+    return place == self ? own : of(place);
+  };
+  if (!s.all_vote) return reached_by_voters<Value>(s, has);
+  if (s.member_count() == 3) {  // in registers
+    return commit_index(s.quorums.of_all(3), std::array<Value, 3>{has(0), has(1), has(2)});
+  }
+  std::array<Value, 9> reached;
+  for (std::size_t slot = 0; slot < s.member_count(); ++slot) reached[slot] = has(slot);
+  return commit_index(s.quorums.of_all(s.member_count()),
+                      std::span<Value const>{reached.data(), s.member_count()});
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft

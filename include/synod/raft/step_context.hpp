@@ -42,14 +42,14 @@ struct step_context {
   template <class Do>
   void for_each_peer(Do&& act) const noexcept {
     for (std::size_t place = 0; place < state.member_count(); ++place) {
-      if (peer(place) != state.options.self) act(place);
+      if (place != state.own_place()) act(place);
     }
   }
 
   // --- writes ---
 
   /// Term and vote go with every write.
-  void write(log_batch& b) noexcept {
+  [[gnu::always_inline]] void write(log_batch& b) noexcept {
     b.hard = term_and_vote{state.term, state.vote}.to_hard_state();
     write_id const id = state.writes.issue();
     if (b.entries || b.truncate_from || (b.chunk && b.chunk->is_last())) {
@@ -60,7 +60,8 @@ struct step_context {
       term_is_new = false;
     }
     host.write(b, id);
-    fail_reads();  // a leader that has just stepped down writes its new term here
+    // A leader that has just stepped down writes its new term here.
+    if (!state.reads.waiting.empty()) fail_reads();
   }
   void write_hard_state() noexcept {
     log_batch b;
@@ -118,9 +119,8 @@ struct step_context {
   // --- the end of leadership ---
 
   /// A node that leads no more, or has stopped, cannot answer the reads that wait.
-  void fail_reads() noexcept {
+  [[gnu::noinline]] void fail_reads() noexcept {
     if constexpr (read_host<Host>) {
-      if (state.reads.waiting.empty()) return;
       if (SYNOD_MUTANT(R21, state.role == role::leader, true)) return;
       refusal const reason = state.deadline ? refusal::not_leader : refusal::stopped;
       for (ticket const read : state.reads.waiting) host.read_failed(read, reason, state.leader);
@@ -128,7 +128,7 @@ struct step_context {
     }
   }
 
-  void stop(error why) noexcept {
+  [[gnu::cold]] void stop(error why) noexcept {
     state.role = role::follower;
     state.leader.reset();
     state.deadline.reset();

@@ -15,7 +15,19 @@
 
 namespace synod::inline SYNOD_ABI {
 
-enum class forwarded_type : std::uint8_t { propose, query, answer };
+enum class forwarded_type : std::uint8_t {
+  propose,
+  query,
+  answer,
+  join,          ///< beside it the newcomer's entry in a list of nodes; number: whom it replaces
+  join_reply,    ///< beside it why it cannot; nothing: it is in the list
+  check_member,  ///< a learner without a leader asks whether it still belongs to the group
+  not_member,    ///< it does not; number: the index of the committed configuration without it
+};
+/// Whether it is for the host of a replica. A replica ignores it.
+constexpr bool is_between_hosts(forwarded_type type) noexcept {
+  return type > forwarded_type::answer;
+}
 
 /// A request, or the answer to one:
 ///

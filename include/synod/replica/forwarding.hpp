@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -84,6 +85,17 @@ class forwarding {
   }
   void heard(node_id node) noexcept {
     if (!gone_.empty()) std::erase(gone_, node);
+  }
+
+  /// This node follows that leader, or is it. One that has handed over answers in a moment; one
+  /// that was replaced since it stands still never does. So it gets a fiftieth of the usual time.
+  void follows(node_id leader, instant now) noexcept {
+    if (std::exchange(leader_, leader) == leader) return;
+    instant const soon =
+        now + duration{SYNOD_MUTANT(waits_for_old_leaders, timeout_.ns / 50, timeout_.ns)};
+    for (std::size_t i = 0; i < open_.size() && open_[i].to != leader; ++i) {
+      open_[i].until = std::min(open_[i].until, soon);
+    }
   }
 
   /// Ends what has waited too long.
@@ -189,6 +201,7 @@ class forwarding {
   array_queue<open_request> open_;
   std::size_t bytes_ = 0;
   std::vector<node_id> gone_;
+  node_id leader_;  // the last one that was known
 };
 
 }  // namespace synod::inline SYNOD_ABI

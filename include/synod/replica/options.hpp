@@ -25,7 +25,8 @@ struct replica_options {
   /// quarter of the time which that batch took, or 1 ms where that is longer, but at most so long.
   /// At most a second; zero: not at all.
   duration batch_delay = milliseconds(5);
-  /// How long one waits for a leader's answer to what was handed on to it. Not zero.
+  /// How long one waits for a leader's answer to what was handed on to it; a fiftieth of it once
+  /// another node leads. Not zero.
   duration answer_timeout = seconds(5);
   /// Longest response or answer of the machine: room that is kept. Not zero.
   std::size_t max_response_bytes = std::size_t{64} << 10;

@@ -141,6 +141,7 @@ class replica {
         }
         break;
       case forwarded_type::answer: forwarding_.answered(from, what, bytes, to_client()); break;
+      default: break;
     }
     settle(now);
   }
@@ -169,7 +170,7 @@ class replica {
     if (!runs()) return;
     proposal_source const nothing;
     counters_.syncs += host_.complete_writes(now, sink{*this, nothing, now}) ? 1 : 0;
-    if (auto const due = core().next_deadline(); time_passes && due && *due <= now) {
+    if (time_passes && core().next_deadline().value_or(never) <= now) {
       step(timer_expired{}, nothing, now);
     }
     if constexpr (forwards) {
@@ -184,6 +185,13 @@ class replica {
     detail::no_reentry const in(busy_);
     if (!runs()) return;
     step(write_failed{which}, {}, now);
+    settle(now);
+  }
+
+  /// The host knows that the node cannot go on.
+  void stop(error why, instant now) noexcept {
+    detail::no_reentry const in(busy_);
+    if (runs()) host_.stop(why);
     settle(now);
   }
 
@@ -254,14 +262,14 @@ class replica {
 
   /// Changes who belongs to the group; at the leader. Empty: it is under way, and
   /// `core().members()` tells how far; otherwise why not.
-  std::optional<refusal> change_members(std::span<membership_change const> changes,
-                                        instant now) noexcept
+  std::optional<refusal> change_members(std::span<membership_change const> changes, instant now,
+                                        leave_joint leave = leave_joint::automatically) noexcept
     requires reconfigurable<Core>
   {
     detail::no_reentry const in(busy_);
     if (!runs()) return refusal::stopped;
     if (changes.size() > max_group_size) return refusal::impossible;
-    synod::change_members asked;
+    synod::change_members asked{{}, {}, leave};
     for (membership_change const one : changes) asked.changes.push_back(one);
     std::optional<refusal> why;
     host_.step(asked, {}, now, admin_sink{*this, why});
@@ -289,16 +297,14 @@ class replica {
   /// When to poll next at the latest, where nothing else happens; empty: never.
   std::optional<instant> next_deadline() const noexcept {
     if (!runs()) return std::nullopt;
-    // Not an optional: g++ copies one so that it waits for its own writes.
-    constexpr instant never{~std::uint64_t{0}};
     instant due = never;
+    if constexpr (moves_time) due = time_due();
     auto const or_at = [&](std::optional<instant> const& other) {
       if (other && *other < due) due = *other;
     };
     or_at(core().next_deadline());
     or_at(host_.store().next_completion());
     if constexpr (collects) or_at(batcher_.due());
-    if constexpr (moves_time) or_at(time_due());
     if constexpr (answers_questions) or_at(queries_.held_until());
     if constexpr (forwards) or_at(forwarding_.next_deadline());
     if (due == never) return std::nullopt;
@@ -319,6 +325,9 @@ class replica {
   }
 
  private:
+  // In place of an empty optional, whose copy by g++ waits for its own writes.
+  static constexpr instant never{~std::uint64_t{0}};
+
   /// Where the entries of a step come from: whose they are, and what stands in front of them.
   struct proposal_source {
     std::span<collected_proposal const> proposals;
@@ -407,6 +416,9 @@ class replica {
       more = false;
       if constexpr (collects) {
         if (core().leadership().leads != leads_) leadership_changed(now);
+        if constexpr (forwards) {
+          if (auto leader = core().leadership().leader) forwarding_.follows(*leader, now);
+        }
         if constexpr (moves_time) {
           if (leads_) time_.clock.observe(machine().now(), now);
         }
@@ -416,7 +428,7 @@ class replica {
           more = true;
         }
         if constexpr (moves_time) {
-          if (time_is_due(now)) {
+          if (instant const due = time_due(); due != never && due <= now) {
             propose_time(now);
             more = true;
           }
@@ -597,18 +609,12 @@ class replica {
   // --- time ---
 
   /// When the machine waits for a moment that nobody has told it of.
-  std::optional<instant> time_due() const noexcept
+  instant time_due() const noexcept
     requires moves_time
   {
-    if (!leads_ || batcher_.under_way()) return std::nullopt;
-    std::optional<instant> const deadline = machine().next_deadline();
-    return deadline ? time_.clock.due(*deadline) : std::nullopt;
-  }
-  bool time_is_due(instant now) const noexcept
-    requires moves_time
-  {
-    std::optional<instant> const due = time_due();
-    return due && *due <= now;
+    if (!leads_ || batcher_.under_way()) return never;
+    instant const deadline = machine().next_deadline().value_or(never);
+    return deadline == never ? never : time_.clock.due(deadline).value_or(never);
   }
   /// A machine that waits for a moment is brought up to date before it is asked; gives the index
   /// that does it, 0 where none is needed.

@@ -43,6 +43,7 @@ struct raft_observer {
     o.max_message_bytes = (3 * largest_command + 400) << random.below(4);
     o.max_in_flight = static_cast<std::uint32_t>(1 + random.below(24));
     o.max_uncommitted = static_cast<std::uint32_t>(8 + random.below(120));
+    o.max_in_flight_bytes = o.max_message_bytes;
     return o;
   }
 

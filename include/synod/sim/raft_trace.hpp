@@ -130,6 +130,7 @@ class storage {
   virtual std::optional<entry_run> run_at(log_index) const noexcept = 0;
   virtual log_position base() const noexcept = 0;
   virtual log_index fits(log_index, log_index, std::uint64_t) const noexcept = 0;
+  virtual std::uint64_t bytes_of(log_index, log_index) const noexcept = 0;
   virtual std::optional<configuration> configuration_before(log_index) const noexcept = 0;
   virtual std::optional<snapshot_info> snapshot() const noexcept = 0;
 
@@ -166,46 +167,50 @@ struct telling_host {
   opener& messages;
   Say say;
   Next& next;
+  bool tells;
 
   raft_trace::storage const& storage() noexcept { return log; }
   void write(log_batch const& b, write_id id) noexcept {
-    say("writes " +
-        to_text(written{id, b.hard, b.truncate_from, b.entries, b.skip, b.who, b.chunk}));
+    if (tells)
+      say("writes " +
+          to_text(written{id, b.hard, b.truncate_from, b.entries, b.skip, b.who, b.chunk}));
     next.write(b, id);
   }
   void send(node_id to, sealed<raft::message> const& m) noexcept {
-    sent const what{to, m.needs(), messages.open(m)};
-    say("sends " + to_text(what) + encoded(what));  // the text does not show every field
+    if (tells) {
+      sent const what{to, m.needs(), messages.open(m)};
+      say("sends " + to_text(what) + encoded(what));  // the text does not show every field
+    }
     next.send(to, m);
   }
   void decided(log_index upto) noexcept {
-    say("decides " + std::to_string(upto.value));
+    if (tells) say("decides " + std::to_string(upto.value));
     next.decided(upto);
   }
   void stopped(error why) noexcept {
-    say("stops: " + to_text(why));
+    if (tells) say("stops: " + to_text(why));
     next.stopped(why);
   }
   void appended(ticket id, log_position first) noexcept {
-    say("appends " + to_text(std::pair{id, first}));
+    if (tells) say("appends " + to_text(std::pair{id, first}));
     next.appended(id, first);
   }
   void refused(ticket id, refusal reason, std::optional<node_id> leader) noexcept {
-    say("refuses " + to_text(raft_trace::refused{id, reason, leader}));
+    if (tells) say("refuses " + to_text(raft_trace::refused{id, reason, leader}));
     next.refused(id, reason, leader);
   }
   void read_ready(ticket id, log_index at) noexcept {
-    say("reads " + to_text(std::pair{id, at}));
+    if (tells) say("reads " + to_text(std::pair{id, at}));
     next.read_ready(id, at);
   }
   void read_failed(ticket id, refusal reason, std::optional<node_id> leader) noexcept {
-    say("refuses to read " + to_text(raft_trace::refused{id, reason, leader}));
+    if (tells) say("refuses to read " + to_text(raft_trace::refused{id, reason, leader}));
     next.read_failed(id, reason, leader);
   }
 };
 
 template <class Say, class Next>
-telling_host(storage const&, opener&, Say, Next&) -> telling_host<Say, Next>;
+telling_host(storage const&, opener&, Say, Next&, bool) -> telling_host<Say, Next>;
 
 /// Hears everything, and does nothing.
 struct nobody {
@@ -271,7 +276,7 @@ class player final : storage {
     if (found == nodes_.end()) return differ();
     nobody next;
     telling_host host{*this, found->second.messages,
-                      [this](std::string const& text) { expect(text); }, next};
+                      [this](std::string const& text) { expect(text); }, next, true};
     if constexpr (takes<core, std::remove_cvref_t<decltype(e)>>) {
       found->second.raft.step(e, now, host);
     } else {
@@ -302,6 +307,9 @@ class player final : storage {
   log_index fits(log_index first, log_index last, std::uint64_t bytes) const noexcept override {
     return answer<log_index>("fits", first.value, last.value, bytes);
   }
+  std::uint64_t bytes_of(log_index first, log_index last) const noexcept override {
+    return answer<std::uint64_t>("bytes_of", first.value, last.value);
+  }
   std::optional<configuration> configuration_before(log_index i) const noexcept override {
     auto const held = answer<std::optional<configuration>>("configuration_before", i.value);
     return held ? held : configuration{};
@@ -323,7 +331,8 @@ namespace synod::inline SYNOD_ABI {
 
 /// `raft::core<Config>`, with synod's own messages, which hands every line of its trace to
 /// `Sink::line(std::string const&)`. For hosts it is the core itself. It allocates, and is made for
-/// looking, not for speed. So are the cores of Paxos and Zab.
+/// looking, not for speed. So are the cores of Paxos and Zab. Where the sink has `is_open()`, and
+/// that is false from the start on, no line is made.
 template <class Config, class Sink>
 class traced_core : public raft::core<raft_trace::traced<Config>> {
   using core = raft::core<raft_trace::traced<Config>>;
@@ -338,6 +347,7 @@ class traced_core : public raft::core<raft_trace::traced<Config>> {
     traced_core made;
     static_cast<core&>(made) = *started;
     made.messages_ = raft_trace::opener{held.life};
+    if (!is_traced()) return made;
     made.tell(now, raft_trace::start{chosen,
                                      held.life,
                                      held.hard,
@@ -351,14 +361,18 @@ class traced_core : public raft::core<raft_trace::traced<Config>> {
   template <class Event, class Host>
     requires raft_trace::takes<core, Event>
   void step(Event const& event, instant now, Host& host) noexcept {
-    tell(now, raft_trace::as_event(event));
+    if (is_traced()) tell(now, raft_trace::as_event(event));
     reads const log{*this, host.storage()};
     raft_trace::telling_host outer{log, messages_, [this](std::string const& text) { line(text); },
-                                   host};
+                                   host, is_traced()};
     core::step(event, now, outer);
   }
 
  private:
+  static bool is_traced() noexcept {
+    if constexpr (requires { Sink::is_open(); }) return Sink::is_open();
+    return true;
+  }
   void line(std::string const& text) const {
     Sink::line(std::to_string(this->observe().options.self.value) + ' ' + text);
   }
@@ -373,6 +387,7 @@ class traced_core : public raft::core<raft_trace::traced<Config>> {
 
     template <class Answer, class... Numbers>
     Answer say(char const* what, Answer const& answer, Numbers... asked) const {
+      if (!is_traced()) return answer;
       by.line(raft_trace::asked(what, asked...) + ' ' + to_text(answer) +
               raft_trace::encoded(answer));
       return answer;
@@ -383,6 +398,9 @@ class traced_core : public raft::core<raft_trace::traced<Config>> {
     log_position base() const noexcept override { return say("base", log.base()); }
     log_index fits(log_index first, log_index last, std::uint64_t bytes) const noexcept override {
       return say("fits", log.fits(first, last, bytes), first.value, last.value, bytes);
+    }
+    std::uint64_t bytes_of(log_index first, log_index last) const noexcept override {
+      return say("bytes_of", log.bytes_of(first, last), first.value, last.value);
     }
     std::optional<configuration> configuration_before(log_index i) const noexcept override {
       return say("configuration_before", log.configuration_before(i), i.value);

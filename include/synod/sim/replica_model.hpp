@@ -340,9 +340,12 @@ class replica_model {
       sim_->call(*at, [&](process& p, instant now) { p.transfer_leadership(somebody, now); });
       return;
     }
-    auto const changes = Observer::draw_changes(who_, tuning_);
+    auto changes = Observer::draw_changes(who_, tuning_);
+    auto const leave = tuning_.below(4) == 0 ? leave_joint::explicitly : leave_joint::automatically;
     sim_->call(*at, [&](process& p, instant now) {
-      if (p.change_members({changes.begin(), changes.end()}, now)) return;
+      membership const& held = p.core().members().who;
+      if (held.is_joint() && !held.auto_leave) changes.clear();
+      if (p.change_members({changes.begin(), changes.end()}, now, leave)) return;
       sim_->count(sim_fault::new_members);
       sim_->note([&] { return name(*at) + " begins: " + to_text(p.core().members().who); });
     });
