@@ -44,6 +44,7 @@ nav:
           - Transport on Boost.Asio: adapters-asio.md
       - Run the server:
           - synod-server: server.md
+          - Running it for years: operations.md
           - A lock with SET NX: everyday-lock.md
           - Compared with Redis and etcd: compared-with-redis-and-etcd.md
       - Test your system:
@@ -58,6 +59,7 @@ nav:
       - How it works:
           - One command, end to end: one-command.md
           - Cores and hosts: contract.md
+          - Raft, beside the paper: raft-beside-the-paper.md
           - Raft in a server: raft-in-a-server.md
           - Raft, Paxos or Zab: protocols.md
           - Protocols compared: protocols-compared.md
@@ -84,6 +86,8 @@ nav:
               - 0016 A thread writes the log: decisions/0016-a-thread-writes-the-log.md
               - 0017 A change of members is a plan in the log: decisions/0017-a-change-of-members-is-a-plan-in-the-log.md
               - 0018 What is new between nodes waits until all of them know it: decisions/0018-new-protocols-wait-for-all.md
+              - 0019 A newcomer asks: decisions/0019-a-newcomer-asks.md
+              - 0020 The server shares the host of a service: decisions/0020-the-server-shares-the-host.md
 
 theme:
   name: material

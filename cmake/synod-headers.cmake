@@ -464,12 +464,15 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/running_call.hpp
   synod/adapters/asio/encryption.hpp
   synod/adapters/asio/large_machine.hpp
+  synod/adapters/asio/node_list.hpp
+  synod/adapters/asio/node_notes.hpp
   synod/adapters/asio/node_reports.hpp
   synod/adapters/asio/peer_address.hpp
   synod/adapters/asio/peer_frames.hpp
   synod/adapters/asio/peer_handler.hpp
   synod/adapters/asio/peer_hello.hpp
   synod/adapters/asio/peer_options.hpp
+  synod/adapters/asio/reconfiguration.hpp
   synod/adapters/asio/redial_pause.hpp
   synod/adapters/asio/replica_host.hpp
   synod/adapters/asio/report_once.hpp

@@ -114,7 +114,7 @@ if(SYNOD_TESTS_MUTANTS)
     R01 R02 R03 R04 R05 R06 R07 R08 R09 R10 R11 R12 R21 R22 R23 R27 R30
     changes_to_unsafe_quorums configures_twice confirms_old_terms follows_other_rules hands_over_early
     hands_over_to_the_dead leads_from_outside new_half_by_old_voters promotes_the_empty
-    votes_after_restart)
+    leaves_joint_unasked votes_after_restart window_counts_no_bytes)
   synod_mutants(NAME balance MUTANTS
     dropped_permits_leak lb_all_begin_alike lb_change_begins_anew lb_decay_by_sample
     lb_failures_attract lb_failures_look_fast lb_last_of_equals lb_left_still_count
@@ -143,7 +143,7 @@ if(SYNOD_TESTS_MUTANTS)
     paxos_keeps_own_log paxos_leads_half_way paxos_longest_log
     paxos_promises_former_members paxos_shared_ballots zab_refuses_strangers)
   synod_mutants(NAME zab MUTANTS zab_follows_the_stale)
-  synod_mutants(NAME replica MUTANTS held_questions_sleep waits_for_the_impossible)
+  synod_mutants(NAME replica MUTANTS held_questions_sleep waits_for_old_leaders waits_for_the_impossible)
   synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies)
   synod_mutants(NAME resilience MUTANTS
     all_hosts_are_ejected attempts_outlive_the_call backoff_never_resets backoff_overflows
@@ -158,6 +158,9 @@ if(SYNOD_TESTS_MUTANTS)
     synod_mutants(NAME adapters_asio MUTANTS
       any_protocol mixes_protocols
       call_answers_at_once calls_outlive_their_group events_interrupt losers_are_not_stopped)
+  endif()
+  if(TARGET synod-test-service_tcp)
+    synod_mutants(NAME service_tcp MUTANTS forgets_connected_disks the_removed_ask_to_join)
   endif()
   if(TARGET synod-test-tls)
     synod_mutants(NAME tls MUTANTS tls_clients_are_nodes tls_reads_files_once)
@@ -185,7 +188,7 @@ if(SYNOD_TESTS_MUTANTS)
     session_executes_again session_keeps_time_to_itself session_not_refreshed
     session_outlives_its_deadline session_recreated session_snapshot_lacks_replies
     session_time_goes_back session_window_too_wide sessions_end_by_id
-    retired_once_all_know upgrade_waits_for_nobody)
+    amends_before_all_know amends_any_list retired_once_all_know upgrade_waits_for_nobody)
 endif()
 
 # What takes longest begins first.

@@ -62,12 +62,12 @@ void start_the_fourth() {
   serve({.id = 4,
          .peers = "1=10.0.0.1:7379,2=10.0.0.2:7379,4=10.0.0.4:7379",
          .data = "/var/lib/counter",
-         .joins = true});
+         .replaces = 3});
 }
 // end joins
 
 // begin nodes
-void replace_the_third(synod::client<counter>& machine) try {
+void keep_three(synod::client<counter>& machine) try {
   machine.change_nodes("1=10.0.0.1:7379,2=10.0.0.2:7379,4=10.0.0.4:7379");
 } catch (synod::service_error const& why) {
   std::cerr << why.what() << '\n';  // a wrong list, or nobody has taken it in time: say it again

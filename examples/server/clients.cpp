@@ -6,6 +6,7 @@
 #include <span>
 #include <type_traits>
 
+#include "examples/server/node_commands.hpp"
 #include "examples/server/own_commands.hpp"
 #include "synod/base/chrono.hpp"
 
@@ -286,11 +287,8 @@ void clients::execute(connection& from, std::vector<std::string_view> const& wor
     return run_own_command(*this, from, *info, words);
   }
   request& made = from.new_request();
-  translate(*info, words, made.what);
-  if (made.what.nodes != 0 && 2 * made.what.nodes < node_->nodes().size()) {
-    made.what.error =
-        text_of("ERR the list names ", made.what.nodes, " nodes, and the cluster has ",
-                node_->nodes().size(), ": it names all that are to be. So far down only by steps");
+  if (info->what != verb::synod || !translate_change(*node_, words, made.what)) {
+    translate(*info, words, made.what);
   }
   if (!made.what.error.empty()) {
     made.what.command.clear();

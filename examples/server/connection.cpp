@@ -22,8 +22,7 @@ constexpr std::size_t longest_read = 64 << 10;  // at once, beyond which it is a
 constexpr std::chrono::seconds linger_time{2};
 constexpr std::chrono::seconds longest_handshake{10};
 constexpr std::uint32_t values_in_log = 16;  // commands under way that may reply a whole value
-constexpr char const* unknown_outcome =
-    "UNKNOWN outcome: the command may or may not be executed";
+constexpr char const* unknown_outcome = "UNKNOWN outcome: the command may or may not be executed";
 
 }  // namespace
 
@@ -251,8 +250,8 @@ void connection::settle_refused() {
     bool const overtaken = last_executed != slots_.size() && i < last_executed;
     if (r.stands == request::state::refused) {
       if (overtaken) {
-        finish(r, r.uncertain ? unknown_outcome
-                              : "TRYAGAIN not executed, while a later command was");
+        finish(r,
+               r.uncertain ? unknown_outcome : "TRYAGAIN not executed, while a later command was");
         continue;
       }
     } else if (!again || r.stands != request::state::done || !r.answered) {

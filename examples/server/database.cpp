@@ -5,10 +5,8 @@
 #include <limits>
 #include <optional>
 
-#include "synod/adapters/asio/peer_address.hpp"
 #include "synod/machine/kv_more_commands.hpp"
 #include "synod/machine/session_commands.hpp"
-#include "synod/machine/session_nodes.hpp"
 
 namespace synod_server {
 
@@ -295,9 +293,9 @@ class translator {
                   reply_form::one_or_zero);
     }
     if (same_word(sub, "session") && words_.size() > 2) return session(words_[2]);
-    if (same_word(sub, "nodes")) return nodes();
     refuse(
-        "ERR SYNOD knows STATUS, SNAPSHOT, NODES, SESSION OPEN|CALL|KEEPALIVE|CLOSE, UNLOCK, "
+        "ERR SYNOD knows STATUS, SNAPSHOT, NODES, REMOVE, TRANSFER, SESSION "
+        "OPEN|CALL|KEEPALIVE|CLOSE, UNLOCK, "
         "RENEW");
   }
   bool needs(std::size_t words, char const* usage) {
@@ -311,16 +309,6 @@ class translator {
     encode_question(body, into_.command);
     into_.form = form;
     into_.wrapped = true;
-  }
-
-  void nodes() {
-    if (!needs(3, "NODES id=host:port,…")) return;
-    std::vector<::synod::adapters::peer_location> list;
-    if (auto const wrong = ::synod::adapters::parse_peers(words_[2], list)) {
-      return refuse("ERR " + *wrong);
-    }
-    into_.nodes = list.size();
-    tell_sessions(machine::session_nodes{bytes_of(words_[2])}, reply_form::session_done);
   }
 
   void session(std::string_view what) {
@@ -461,6 +449,15 @@ void render_kv(reply_form form, std::span<std::byte const> bytes, reply_writer& 
   }
 }
 
+void render_change(machine::session_status status, reply_writer& reply) {
+  if (status == machine::session_status::ok) return reply.simple("OK");
+  if (status == machine::session_status::stale)
+    return reply.error("TRYAGAIN the nodes have just changed: not executed");
+  reply.error(
+      "ERR not all nodes have been seen with a version that knows this: upgrade them, or say SYNOD "
+      "NODES with a list without roles");
+}
+
 void render_session_error(machine::session_status status, reply_writer& reply) {
   using machine::session_status;
   switch (status) {
@@ -514,6 +511,7 @@ void render(reply_form form, bool from_log, std::span<std::byte const> answer,
   if (!from_log) return render_kv(form, answer, reply);
   auto const told = machine::read_response(answer);
   if (!told) return reply.error("ERR the answer of the machine cannot be read");
+  if (form == reply_form::nodes_changed) return render_change(told->status, reply);
   if (told->status != machine::session_status::ok) return render_session_error(told->status, reply);
   if (form == reply_form::session_opened) {
     return reply.integer(static_cast<std::int64_t>(told->session.value));

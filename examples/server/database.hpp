@@ -36,6 +36,7 @@ enum class reply_form : std::uint8_t {
   milliseconds_left,  ///< the same
   session_opened,     ///< the id of the session
   session_done,       ///< +OK
+  nodes_changed,      ///< +OK
 };
 
 /// A command for the machine.
@@ -54,8 +55,6 @@ struct translation {
   bool once = false;
   /// That session, where it is one of this node (request_sessions.hpp).
   synod::log_index session;
-  /// So many nodes the cluster is to have from now on; 0: it says nothing of them.
-  std::size_t nodes = 0;
   /// Its reply may be as long as a value.
   bool replies_value = false;
   reply_form form = reply_form::ok;
@@ -66,12 +65,11 @@ struct translation {
     command.clear();
     asks = wrapped = through_log = once = replies_value = false;
     session = {};
-    nodes = 0;
     form = reply_form::ok;
   }
 };
 
-/// Translates a command whose arity is right: one for keys, and of synod: nodes, session, unlock
+/// Translates a command whose arity is right: one for keys, and of synod: session, unlock
 /// and renew. `into` keeps its memory.
 void translate(command_info const& info, argument_list arguments, translation& into);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The node: a protocol on a RocksDB log and TCP connections to the others, driven by one loop.
+// The node: a protocol on a log and TCP connections to the others, driven by one loop.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -21,8 +21,6 @@ class running_node : public node {
   /// Listens for the other nodes and takes part. `stopped` is called when the node cannot go on.
   /// Throws `failure`.
   virtual void start(std::function<void(failure)> stopped) = 0;
-  /// Where it leads, another node is to take over.
-  virtual void hand_over() = 0;
   /// Answers what still waits; nothing more happens.
   virtual void abandon() = 0;
 };

@@ -29,7 +29,7 @@ namespace {
 using namespace synod_server;
 
 constexpr std::chrono::milliseconds time_to_drain{2000};
-constexpr rlim_t files_beside_clients = 256;  // of RocksDB, the other nodes and the loop
+constexpr rlim_t files_beside_clients = 256;  // of the log, the other nodes and the loop
 
 // Files that may be open: as many as the system lets this process have.
 rlim_t raise_file_limit(event_log& out, client_limits& limits) {
@@ -117,7 +117,8 @@ exit_code serve(server_options const& options, event_log& out) {
   signals.async_wait([&](boost::system::error_code stopped, int) {
     if (stopped) return;
     out.info("asked to stop: takes no more requests, answers those under way");
-    behind->hand_over();
+    behind->hand_over({});
+    behind->after_requests();
     all.drain(time_to_drain, [&] { boost::asio::post(loop, end); });
   });
   all.serve(std::move(acceptor), *behind);

@@ -17,7 +17,7 @@ namespace synod_server {
 struct node_status {
   std::string cluster;
   std::uint64_t id = 0;
-  std::string role;            ///< leader, follower, candidate, pre_candidate, stopped
+  std::string role;            ///< leader, follower, learner, candidate, stopped
   std::uint64_t leader = 0;    ///< 0: none is known
   std::string leader_clients;  ///< where the leader listens for clients; empty: not known
   std::uint64_t term = 0;
@@ -36,6 +36,7 @@ struct node_status {
   std::uint64_t key_bytes = 0;
   std::uint64_t sessions = 0;
   std::uint64_t replicated_ms = 0;
+  std::uint64_t protocol_version = 0;  ///< that all nodes know
 
   struct peer {
     std::uint64_t id = 0;
@@ -67,9 +68,13 @@ class node {
   virtual node_status status() const = 0;
   /// Who the cluster is to have, and where.
   virtual std::vector<synod::adapters::peer_location> const& nodes() const noexcept = 0;
+  /// That list as the log has it; empty where the nodes have never changed.
+  virtual std::span<std::byte const> nodes_in_log() const noexcept = 0;
   /// In the text format of Prometheus.
   virtual std::string metrics() const = 0;
-  /// Whether it leads and lets another node take over, since it is to end.
+  /// Where it leads, that node is to take over; 0: any.
+  virtual void hand_over(synod::node_id to) = 0;
+  /// Whether it leads and lets another node take over.
   virtual bool hands_over() const noexcept = 0;
 };
 

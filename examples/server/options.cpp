@@ -28,6 +28,9 @@ void check(server_options const& o) {
                    [&](auto const& each) { return each.node.value == o.id; })) {
     refuse("--peers: node " + std::to_string(o.id) + " (--id) is not among them");
   }
+  if (o.replaces == o.id) refuse("--replace: a node that replaces another one needs a new --id");
+  if (o.joins && !o.alone && o.peers.size() == 1)
+    refuse("--peers: a node that joins must know one of the others");
   if (o.election_timeout_ms < 2 * o.heartbeat_ms) {
     refuse("--election-timeout-ms: less than twice --heartbeat-ms");
   }
@@ -72,7 +75,8 @@ void describe(CLI::App& line, server_options& o) {
            reads_address(o.listen))
       ->required();
   add_text(line, "--peers",
-           "all nodes and where they listen for each other, this one too: the same on every node",
+           "all nodes and where they listen for each other, this one too: the same on every node. "
+           "An address may be followed by /learner or /priority=N",
            "ID=HOST:PORT,...",
            [&o](std::string const& text) { return synod::adapters::parse_peers(text, o.peers); })
       ->required();
@@ -90,7 +94,14 @@ void describe(CLI::App& line, server_options& o) {
   file("--tls-authorities", o.authorities, "who signs the certificates of clients and nodes");
   file("--users", o.users, "clients say a password first (AUTH): lines NAME:HASH");
   line.add_flag("--join", o.joins,
-                "this node comes to a cluster that runs; SYNOD NODES there takes it in");
+                "this node comes to a cluster that runs, and asks those in --peers to take it in");
+  line.add_option("--replace", o.replaces,
+                  "as --join; that node leaves when this one has caught up")
+      ->type_name("ID")
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{65535}));
+  file("--trace", o.trace, "for debugging: appends all that the protocol is told and does");
+  tool::add_choice(line, "--store", o.store, "what a new log is kept on",
+                   {{"files", store_kind::files}, {"rocksdb", store_kind::rocksdb}});
   line.add_flag(
       "--alone", o.alone,
       "the disks of a majority are lost: changes the log so that this node goes on without "
@@ -150,6 +161,7 @@ parsed_options parse_options(int count, char const* const* words) {
   describe(line, options);
   try {
     line.parse(count, words);
+    options.joins = options.joins || options.replaces != 0;
     check(options);
     parsed.options = std::move(options);
   } catch (CLI::RequiredError const& wrong) {

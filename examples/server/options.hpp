@@ -26,18 +26,24 @@ enum exit_code : int {
 /// By which the nodes agree.
 enum class protocol : std::uint8_t { raft, paxos, zab };
 
+/// What a new log is kept on.
+enum class store_kind : std::uint8_t { files, rocksdb };
+
 struct server_options {
   std::uint64_t id = 0;
   synod::adapters::peer_address listen;
   std::vector<synod::adapters::peer_location> peers;
   std::optional<synod::adapters::peer_address> status;
   std::string data;
+  store_kind store = store_kind::files;
+  std::string trace;  ///< a file
   /// Of TLS, for clients and nodes: all three, or none.
   std::string certificate;
   std::string key;
   std::string authorities;
   std::string users;  ///< a file
   bool joins = false;
+  std::uint64_t replaces = 0;
   bool alone = false;
   std::string cluster = "synod";
   protocol by = protocol::raft;

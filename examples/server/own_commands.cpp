@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "examples/server/clients.hpp"
+#include "examples/server/node_commands.hpp"
 #include "synod/version.hpp"
 
 namespace synod_server {
@@ -392,12 +393,11 @@ void synod_command(clients& all, connection& from, word_list const& words) {
         [&](reply_writer& r) { r.verbatim(status_text(all.behind().status(), all)); });
   }
   if (same_word(words[1], "nodes")) {
-    std::string list;
-    for (auto const& [node, at] : all.behind().nodes()) {
-      if (!list.empty()) list += ',';
-      list += text_of(node.value, "=", to_text(at));
-    }
-    return from.reply([&](reply_writer& r) { r.bulk(list); });
+    return from.reply([&](reply_writer& r) { r.bulk(text_of_peers(all.behind().nodes())); });
+  }
+  if (same_word(words[1], "transfer")) {
+    std::string const wrong = transfer(all.behind(), words);
+    return from.reply([&](reply_writer& r) { wrong.empty() ? r.simple("OK") : r.error(wrong); });
   }
   if (all.behind().take_snapshot()) {
     return from.reply([](reply_writer& r) { r.simple("Snapshot begun"); });
@@ -429,7 +429,7 @@ void reset(connection& from) {
 bool is_own_command(command_info const& info, std::vector<std::string_view> const& words) noexcept {
   if (info.what == verb::synod)
     return same_word(words[1], "status") || same_word(words[1], "snapshot") ||
-           (same_word(words[1], "nodes") && words.size() == 2);
+           same_word(words[1], "transfer") || (same_word(words[1], "nodes") && words.size() == 2);
   return info.group == "connection" || (info.group == "server" && info.what != verb::dbsize);
 }
 
@@ -497,6 +497,7 @@ std::string status_text(node_status const& now, clients const& all) {
   add_line(text, "sessions", now.sessions);
   add_line(text, "replicated_ms", now.replicated_ms);
   add_line(text, "connections", all.connected());
+  add_line(text, "protocol_version", now.protocol_version);
   add_line(text, "members", now.members);
   add_peers(text, now);
   return text;

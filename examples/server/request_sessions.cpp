@@ -66,9 +66,8 @@ void request_sessions::opened(synod::answer const& what, time_point now) {
 
 // A request less; a session that ends is closed with the last one.
 void request_sessions::leave(synod::log_index which, bool ends) {
-  auto const in = std::find_if(sessions_.begin(), sessions_.end(), [&](session const& each) {
-    return each.client.session() == which;
-  });
+  auto const in = std::find_if(sessions_.begin(), sessions_.end(),
+                               [&](session const& each) { return each.client.session() == which; });
   if (in == sessions_.end()) return;
   --in->waiting;
   in->is_ending |= ends;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <fstream>
 #include <iostream>
 #include <optional>
 #include <string>
@@ -16,10 +17,13 @@
 #include "synod/adapters/files/posix_files.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/consensus/print.hpp"
+#include "synod/paxos.hpp"
 #include "synod/raft/hard_state.hpp"
 #include "synod/service/go_on_alone.hpp"
+#include "synod/sim/raft_trace.hpp"
 #include "synod/store/file_log/recovery.hpp"
 #include "synod/text.hpp"
+#include "synod/zab.hpp"
 
 namespace {
 
@@ -29,9 +33,15 @@ using recovered = wal::recovered_directory<adapters::posix_files>;
 
 constexpr char about[] =
     "Reads the log of a node that does not run, and checks every byte of it that counts.\n"
-    "DIRECTORY is the `data` of a service. Nothing in it is changed, but by `alone`.";
+    "DIRECTORY is the `data` of a service or of synod-server. Nothing in it is changed, but by "
+    "`alone`.";
+
+using player = std::size_t (*)(std::span<std::string const>);
+using any_storage = option::storage<any_log>;
 
 struct wishes {
+  std::string trace;
+  player plays = replay<raft::with<any_storage>>;
   std::string directory;
   std::string address;
   std::uint64_t from = 0;
@@ -142,6 +152,17 @@ void leave_alone(wishes const& wanted) {
             << ". Never start the others again.\n";
 }
 
+void play_trace(wishes const& wanted) {
+  std::ifstream in{wanted.trace};
+  std::vector<std::string> lines;
+  for (std::string line; std::getline(in, line);) lines.push_back(line);
+  if (lines.empty()) throw bad_input{wanted.trace + ": cannot be read, or is empty"};
+  if (std::size_t const wrong = wanted.plays(lines); wrong != 0) {
+    throw bad_input{wanted.trace + ":" + std::to_string(wrong) + ": the core does something else"};
+  }
+  std::cout << lines.size() << " lines: the core does the same\n";
+}
+
 }  // namespace
 
 int main(int count, char** words) {
@@ -162,7 +183,18 @@ int main(int count, char** words) {
   tool::add_format(entries, wanted.how);
   alone.add_option("HOST:PORT", wanted.address, "where the node listens for those that come")
       ->required();
+  auto& again = *command_line.add_subcommand("replay", "steps a core through the trace of a node");
+  again.add_option("FILE", wanted.trace, "what synod-server --trace has written")->required();
+  tool::add_choice(again, "--protocol", wanted.plays, "of the node",
+                   {{"raft", wanted.plays},
+                    {"paxos", player{replay<paxos::with<any_storage>>}},
+                    {"zab", player{replay<zab::with<any_storage>>}}});
   return tool::run(command_line, count, words, [&] {
+    if (again.parsed()) return play_trace(wanted);
+    if (std::error_code unknown;
+        std::filesystem::is_directory(wanted.directory + "/log", unknown)) {
+      wanted.directory += "/log";  // of synod-server
+    }
     if (alone.parsed()) return leave_alone(wanted);
     recovered const held = read(wanted.directory);
     if (entries.parsed()) return list(held, wanted, std::cout);

@@ -44,9 +44,9 @@ class service : private adapters::running_host, public replicated<Machine> {
   /// An orderly end: calls under way end as not done, or as unknown, before it returns; later ones
   /// are `not_running`. The log is on disk, and its directory free.
   void stop(std::source_location by = std::source_location::current()) { running_host::stop(by); }
-  /// Changes which nodes the service has, while it runs: the new list, as `peers`. Start those that
-  /// are new with `joins`; they catch up before they vote, and those that are left out serve until
-  /// then. A node that lost its disk is replaced by one with another id. Returns once the list is
+  /// Changes which nodes the service has, and their roles, while it runs: the new list, as `peers`.
+  /// Start those that are new with `joins`; they catch up before they vote, and those that are left
+  /// out serve until then. Returns once the list is
   /// in the log; `metrics` and `events` tell how far the change is. From any thread but that of the
   /// loop, at any node, as often as one likes: the last list counts. Throws `service_error` for a
   /// list that cannot be, and where no leader takes it within `call_timeout`.

@@ -317,3 +317,24 @@ TEST_CASE("the list of nodes is replicated, and in a snapshot once there is one"
   CHECK(*restored == machine);
   CHECK(restored->nodes().size() == 5);
 }
+
+TEST_CASE("a list of nodes is amended once all know how, and only the one that was meant",
+          "[machine][sessions][OP31][OP32][amends_before_all_know][amends_any_list]") {
+  sessions<kv> machine;
+  auto const says = [&](auto const& command) {
+    std::vector<std::byte> bytes(64), out(64);
+    bytes.resize(encode_command(command, bytes).value());
+    return read_response(std::span{out}.first(machine.apply({9}, bytes, out))).value().status;
+  };
+  auto const list = [](std::string_view text) { return std::as_bytes(std::span{text}); };
+  says(session_protocol{amended_nodes_version - 1});
+  CHECK(says(session_amend_nodes{list("a"), list("")}) == session_status::bad_command);
+  CHECK(machine.nodes().empty());
+  says(session_protocol{amended_nodes_version});
+  CHECK(says(session_amend_nodes{list("a"), list("")}) == session_status::ok);
+  CHECK(says(session_amend_nodes{list("bb"), list("")}) == session_status::stale);
+  CHECK(machine.nodes().size() == 1);
+  CHECK(says(session_amend_nodes{list("bb"), list("a")}) == session_status::ok);
+  CHECK(says(session_amend_nodes{list("ccc"), std::nullopt}) == session_status::ok);
+  CHECK(machine.nodes().size() == 3);
+}

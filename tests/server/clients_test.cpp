@@ -48,7 +48,9 @@ class fake_node final : public node {
   }
   bool has_leader() const noexcept override { return leader; }
   std::string unready() const override { return {}; }
-  bool hands_over() const noexcept override { return false; }
+  void hand_over(synod::node_id to) override { successor = to; }
+  bool hands_over() const noexcept override { return successor.has_value(); }
+  std::span<std::byte const> nodes_in_log() const noexcept override { return {}; }
   std::string metrics() const override { return {}; }
   bool take_snapshot() override { return snapshot; }
   void after_requests() noexcept override {}
@@ -56,6 +58,8 @@ class fake_node final : public node {
     node_status s;
     s.id = 7;
     s.role = "leader";
+    s.leader = leader_id;
+    s.peers = {{1, "", true}, {2, "", true}, {3, "", false}};
     return s;
   }
 
@@ -64,6 +68,8 @@ class fake_node final : public node {
   }
 
   bool leader = true;
+  std::uint64_t leader_id = 7;
+  std::optional<synod::node_id> successor;
   std::vector<synod::adapters::peer_location> members{
       {{1}, {"10.0.0.1", 7379}}, {{2}, {"10.0.0.2", 7379}}, {{3}, {"10.0.0.3", 7379}}};
   bool snapshot = true;
@@ -328,6 +334,25 @@ TEST_CASE("clients: the list of nodes is told, and does not shrink by a mistake"
                "-ERR the list names 1 nodes, and the cluster has 3"));
   CHECK(in.behind.taken == 0);
   me.send("SYNOD NODES 1=10.0.0.1:7379,2=10.0.0.2:7379\r\n");
+  CHECK(in.behind.taken == 1);
+}
+
+TEST_CASE("clients: an order that cannot be followed is refused, and why", "[server][OP20]") {
+  world in;
+  client me{in};
+  CHECK(begins(me.ask("SYNOD NODES 1=10.0.0.1\r\n"), "-ERR entry 1: '1=10.0.0.1': address: no"));
+  CHECK(begins(me.ask("SYNOD REMOVE\r\n"), "-ERR SYNOD REMOVE takes"));
+  CHECK(begins(me.ask("SYNOD REMOVE 9\r\n"), "-ERR node 9 is not among the nodes 1, 2, 3"));
+  CHECK(begins(me.ask("SYNOD REMOVE 2\r\n"), "-ERR there would be no quorum"));  // 3 is away
+  CHECK(in.behind.taken == 0);
+  CHECK(begins(me.ask("SYNOD TRANSFER two\r\n"), "-ERR SYNOD TRANSFER takes"));
+  CHECK(begins(me.ask("SYNOD TRANSFER 3\r\n"), "-ERR only another voter"));
+  CHECK(me.ask("SYNOD TRANSFER 2\r\n") == "+OK\r\n");
+  CHECK(in.behind.successor == synod::node_id{2});
+  in.behind.leader_id = 2;
+  CHECK(me.ask("SYNOD TRANSFER 2\r\n") == "+OK\r\n");
+  CHECK(begins(me.ask("SYNOD TRANSFER 1\r\n"), "-ERR say it to the leader: node 2"));
+  me.send("SYNOD REMOVE 3\r\n");
   CHECK(in.behind.taken == 1);
 }
 

@@ -228,14 +228,6 @@ TEST_CASE("database: the lock of everyday use is released and renewed by its hol
   CHECK(db({"synod", "else"}).rfind("-ERR SYNOD knows", 0) == 0);
 }
 
-TEST_CASE("database: the nodes of the cluster are told as the command line tells them",
-          "[server]") {
-  database db;
-  CHECK(db({"synod", "nodes", "1=10.0.0.1:7379,2=10.0.0.2:7379"}) == "+OK");
-  CHECK(db({"synod", "nodes", "1=10.0.0.1"}) == "-ERR entry 1: '1=10.0.0.1': address: no ':PORT'");
-  CHECK(db({"synod", "nodes"}) == "-ERR wrong number of arguments: SYNOD NODES id=host:port,…");
-}
-
 TEST_CASE("database: a request of a session is executed once", "[server]") {
   database db;
   CHECK(db({"synod", "session", "open", "60000"}) == ":1");

@@ -34,25 +34,35 @@ struct counter {
   std::int64_t query(total const&) const { return sum; }
 };
 
+/// Whether it becomes true within ten seconds.
+template <class Holds>
+bool eventually(Holds const& holds) {
+  for (int i = 0; i < 2000 && !holds(); ++i)
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  return holds();
+}
+
 /// Nodes by their ids, each with its address; what they hold in memory is gone with them.
 class changing_service {
  public:
   std::string data;  ///< where the nodes that start next have their directories; empty: in memory
+  std::map<std::uint64_t, std::string> roles;  ///< what follows their addresses
 
   std::string list(std::vector<std::uint64_t> const& ids) {
     std::string all;
     for (std::uint64_t const id : ids) {
-      all += (all.empty() ? "" : ",") + std::to_string(id) + "=" + address(peers_, id);
+      all += (all.empty() ? "" : ",") + std::to_string(id) + "=" + address(peers_, id) + roles[id];
     }
     return all;
   }
   service<counter>& start(std::uint64_t id, std::vector<std::uint64_t> const& all,
-                          bool joins = false) {
+                          bool joins = false, std::uint64_t replaces = 0) {
     service_options o;
     o.id = id;
     o.peers = list(all);
     o.clients = address(doors_, id);
     o.joins = joins;
+    o.replaces = replaces;
     if (!data.empty()) o.data = directory(id);
     o.election_timeout = milliseconds(100);
     o.snapshot_entries = 500;
@@ -79,11 +89,20 @@ class changing_service {
   /// Waits until a node says that the service is of these; gives what it said last.
   std::string members(std::uint64_t at, std::string const& expected) {
     std::string last;
-    for (int i = 0; i < 2000 && last != expected; ++i) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(5));
-      last = to_text(nodes_.at(at)->metrics().members);
-    }
+    eventually([&] { return (last = to_text(nodes_.at(at)->metrics().members)) == expected; });
     return last;
+  }
+  bool knows_of_removal(std::uint64_t id) {
+    return eventually(
+        [&] { return nodes_.at(id)->failure().ends_with("this node was removed from its group"); });
+  }
+  bool comes_to_lead(std::uint64_t id) {
+    return eventually([&] { return nodes_.at(id)->metrics().who_leads.leads; });
+  }
+  /// Starts them, and waits until they know each other's version.
+  void found(std::vector<std::uint64_t> const& ids) {
+    for (std::uint64_t const id : ids) start(id, ids);
+    REQUIRE(eventually([&] { return nodes_.at(ids[0])->metrics().protocol == protocol_version; }));
   }
 
  private:
@@ -141,10 +160,7 @@ TEST_CASE("every node is replaced while clients call, and no call fails", "[serv
   CHECK(group[6].call(total{}).value() == done);
 
   // Who has left gets to know, and ends.
-  for (int i = 0; i < 2000 && group[1].failure().empty(); ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
-  CHECK(group[1].failure() == "raft: this node was removed from its group");
+  CHECK(group.knows_of_removal(1));
 }
 
 TEST_CASE("a node that was down while the others were replaced finds those it does not know",
@@ -199,9 +215,7 @@ TEST_CASE("who was founded beside a service stops, and does not start again on t
   for (std::uint64_t const id : {1u, 2u, 3u}) group.start(id, {1, 2, 3});
   REQUIRE(group[1].call(add{1}).done());
   group.start(5, {1, 5, 6});  // `joins` forgotten
-  for (int i = 0; i < 1000 && group[5].failure().empty(); ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
+  eventually([&] { return !group[5].failure().empty(); });
   CHECK(group[5].failure().find("with `joins`") != std::string::npos);
   group.lose(5);
   for (bool const joins : {false, true}) {
@@ -225,10 +239,7 @@ TEST_CASE("a number comes back with another disk once its node has left", "[serv
   group[1].change_nodes(group.list({1, 2, 3, 4}));
   REQUIRE(group.members(3, "voters 1 2 3 4") == "voters 1 2 3 4");
   for (std::uint64_t const id : {1u, 2u, 4u}) {
-    for (int i = 0; i < 1000 && group[id].metrics().connected != 3; ++i) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    }
-    CHECK(group[id].metrics().connected == 3);
+    CHECK(eventually([&] { return group[id].metrics().connected == 3; }));
   }
   group.lose(4);
   CHECK(group[3].call(add{1}).done());
@@ -266,7 +277,7 @@ TEST_CASE("nodes that have moved find each other, also where the log has their o
 }
 
 TEST_CASE("one of three goes on alone where the other disks are lost, and gets others again",
-          "[service][nodes]") {
+          "[service][nodes][OP21]") {
   test::scratch_directory disks;
   changing_service group;
   group.data = disks.log();
@@ -305,7 +316,7 @@ TEST_CASE("seven nodes with the largest numbers know each other", "[service][nod
 }
 
 TEST_CASE("a newcomer that never comes holds nobody up, and can be named out again",
-          "[service][nodes]") {
+          "[service][nodes][OP17]") {
   changing_service group;
   for (std::uint64_t const id : {1u, 2u, 3u}) group.start(id, {1, 2, 3});
   client<counter> outside{group.clients()};
@@ -323,4 +334,87 @@ TEST_CASE("a newcomer that never comes holds nobody up, and can be named out aga
   CHECK(group.members(2, "voters 1 2 3, joining 8") == "voters 1 2 3, joining 8");
   outside.stop();
   CHECK_THROWS_WITH(outside.change_nodes(group.list({1, 2, 3})), "nodes: the service has stopped");
+}
+
+TEST_CASE("newcomers join and replace by themselves, at once, each knowing one node",
+          "[service][nodes][OP16][OP17]") {
+  changing_service group;
+  group.found({1, 2, 3});
+  REQUIRE(group[1].call(add{7}).done());
+  group.lose(3);
+  group.start(4, {1, 4}, false, 3);
+  group.start(5, {2, 5}, true);
+  group.start(6, {2, 6}, true);
+  for (std::uint64_t const id : {4u, 5u, 6u}) {
+    CHECK(group.members(id, "voters 1 2 4 5 6") == "voters 1 2 4 5 6");
+    CHECK(group[id].call(total{}).value() == 7);
+  }
+}
+
+TEST_CASE("a node that has joined, and lost its disk, does not come back under its number",
+          "[service][nodes][S09][forgets_connected_disks]") {
+  test::scratch_directory disks;
+  changing_service group;
+  group.data = disks.log();
+  group.found({1});
+  group.start(2, {1, 2}, true);
+  REQUIRE(group.members(2, "voters 1 2") == "voters 1 2");
+  for (std::uint64_t const id : {1u, 2u}) group.lose(id);
+  std::filesystem::remove_all(group.directory(2));
+  group.start(1, {1});
+  group.start(2, {1, 2}, true);
+  CHECK(!group[1].within(seconds(1)).call(add{1}).done());
+  CHECK(group[1].metrics().connected == 0);
+}
+
+TEST_CASE("who was removed stays out, also when it is started again to join",
+          "[service][nodes][OP19][the_removed_ask_to_join]") {
+  test::scratch_directory disks;
+  changing_service group;
+  group.found({1, 2});
+  group.data = disks.log();
+  group.roles[3] = GENERATE("", "/learner");
+  group.start(3, {1, 2, 3}, true);
+  REQUIRE(group[3].call(add{1}).done());
+  group[1].change_nodes(group.list({1, 2}));
+  REQUIRE(group.knows_of_removal(3));
+  group.lose(3);
+  group.start(3, {1, 2, 3}, true);
+  REQUIRE(group.knows_of_removal(3));
+  CHECK(to_text(group[1].metrics().members) == "voters 1 2");
+}
+
+TEST_CASE("a learner serves calls without a vote, and changes places with the leader",
+          "[service][nodes][OP18]") {
+  changing_service group;
+  group.roles = {{2, "/learner"}, {3, "/learner"}};
+  group.found({1, 2, 3});
+  CHECK(group[2].call(add{1}).value() == 1);
+  group.roles = {{1, "/learner"}, {3, "/learner"}};
+  group[3].change_nodes(group.list({1, 2, 3}));
+  REQUIRE(group.members(3, "voters 2, learners 1 3") == "voters 2, learners 1 3");
+  CHECK(group[1].call(add{1}).value() == 2);
+  for (std::uint64_t const id : {1u, 3u}) group.lose(id);
+  CHECK(group[2].call(add{1}).value() == 3);
+}
+
+TEST_CASE("the node of the highest priority that runs leads", "[service][nodes]") {
+  changing_service group;
+  group.found({1, 2, 3});
+  for (std::uint64_t const first : {1u, 2u, 3u}) {
+    group.roles = {{first, "/priority=2"}, {first == 2 ? 1 : 2, "/priority=1"}};
+    group[1].change_nodes(group.list({1, 2, 3}));
+    CHECK(group.comes_to_lead(first));
+  }
+  group.lose(3);
+  CHECK(group.comes_to_lead(2));
+}
+
+TEST_CASE("roles wait until every node is known to read them", "[service][nodes][OP31]") {
+  changing_service group;
+  for (std::uint64_t const id : {1u, 2u}) group.start(id, {1, 2, 3});
+  group.roles[1] = "/priority=1";
+  CHECK_THROWS_WITH(
+      group[1].change_nodes(group.list({1, 2, 3})),
+      "nodes: not all nodes have been seen with a version that knows learners and priorities");
 }

@@ -9,9 +9,12 @@
 namespace synod::inline SYNOD_ABI {
 
 /// Of this program. It rises with everything new in messages, logs and snapshots.
-inline constexpr std::uint32_t protocol_version = 5;
+inline constexpr std::uint32_t protocol_version = 6;
 /// The programs of that version and of later ones work together with this one, so that a cluster
 /// can be upgraded node by node.
 inline constexpr std::uint32_t oldest_protocol_version = 5;
+/// Since which lists of nodes are amended (`session_amend_nodes`), and name learners and
+/// priorities.
+inline constexpr std::uint32_t amended_nodes_version = 6;
 
 }  // namespace synod::inline SYNOD_ABI

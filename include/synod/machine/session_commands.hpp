@@ -20,11 +20,12 @@ enum class session_verb : std::uint8_t {
   direct,
   nodes,
   protocol,
+  amend_nodes,
 };
-constexpr session_verb last_value(session_verb) noexcept { return session_verb::protocol; }
+constexpr session_verb last_value(session_verb) noexcept { return session_verb::amend_nodes; }
 constexpr char const* name_of(session_verb what) noexcept {
-  constexpr char const* names[] = {"open",    "request", "keep_alive", "close",
-                                   "advance", "direct",  "nodes",      "protocol"};
+  constexpr char const* names[] = {"open",   "request", "keep_alive", "close",      "advance",
+                                   "direct", "nodes",   "protocol",   "amend_nodes"};
   return names[static_cast<int>(what)];
 }
 using synod::operator<<;

@@ -5,9 +5,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/consensus/payload.hpp"
 #include "synod/machine/session_commands.hpp"
 #include "synod/reflect/members.hpp"
 
@@ -20,6 +23,14 @@ struct session_nodes {
   std::span<std::byte const> list;
 };
 
+/// The same, but only `instead_of` that list, where one is given (an empty one: there is none yet);
+/// otherwise it is `stale`. A `bad_command` until `amended_nodes_version` is in force.
+struct session_amend_nodes {
+  static constexpr session_verb verb = session_verb::amend_nodes;
+  std::span<std::byte const> list;
+  std::optional<std::span<std::byte const>> instead_of;
+};
+
 /// Every node of the group runs a program that knows this `protocol_version`, which is in force
 /// from then on. It never falls: a program that does not know it stops.
 struct session_protocol {
@@ -27,7 +38,18 @@ struct session_protocol {
   std::uint32_t version = 0;
 };
 
+/// A command as one entry of a log.
+template <class Command>
+std::vector<std::byte> framed_command(Command const& command) {
+  std::vector<std::byte> bytes(synod::detail::command_size(command));
+  (void)encode_command(command, bytes);
+  std::vector<std::byte> framed(framed_bytes(bytes.size()));
+  frame_entry(bytes, framed.data());
+  return framed;
+}
+
 }  // namespace synod::inline SYNOD_ABI::machine
 
 BOOST_HANA_ADAPT_STRUCT(synod::machine::session_nodes, list);
+BOOST_HANA_ADAPT_STRUCT(synod::machine::session_amend_nodes, list, instead_of);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::session_protocol, version);

@@ -195,7 +195,8 @@ class sessions {
       case session_verb::keep_alive: return on<session_keep_alive>(index, body);
       case session_verb::close: return on<session_close>(index, body);
       case session_verb::advance: return on<session_advance>(index, body);
-      case session_verb::nodes: return take_nodes(body);
+      case session_verb::nodes: return take_nodes(body, false);
+      case session_verb::amend_nodes: return take_nodes(body, true);
       case session_verb::protocol: return take_protocol(body);
       case session_verb::direct: break;  // `direct` below
     }
@@ -284,13 +285,22 @@ class sessions {
     if (SYNOD_MUTANT(protocol_falls, *version > protocol_, true)) protocol_ = *version;
     return answered(session_status::ok);
   }
-  // A `session_nodes`, read as the command of the same shape whose codec is there.
-  session_response take_nodes(std::span<std::byte const> body) noexcept {
-    auto const read = decode<session_direct>(body);
-    if (!read || read->command.empty() || read->command.size() > max_node_list_bytes) {
+  // A `session_nodes` or a `session_amend_nodes`. Until all nodes know the second, this one does
+  // with it what older programs do.
+  session_response take_nodes(std::span<std::byte const> body, bool amends) noexcept {
+    bool const is_known =
+        SYNOD_MUTANT(amends_before_all_know, protocol_ >= amended_nodes_version, true);
+    synod::detail::byte_reader from{body};
+    std::span<std::byte const> list;
+    std::optional<std::span<std::byte const>> instead_of;
+    bool const is_read = from.get(list) && (!amends || (is_known && from.get(instead_of)));
+    if (!is_read || from.at() != body.size() || list.empty() || list.size() > max_node_list_bytes) {
       return answered(session_status::bad_command);
     }
-    nodes_.assign(read->command.begin(), read->command.end());
+    if (instead_of && nodes_ != std::vector<std::byte>(instead_of->begin(), instead_of->end())) {
+      if (SYNOD_MUTANT(amends_any_list, true, false)) return answered(session_status::stale);
+    }
+    nodes_.assign(list.begin(), list.end());
     return answered(session_status::ok);
   }
 

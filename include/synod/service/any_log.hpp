@@ -184,6 +184,8 @@ class any_log : public completes_writes {
 
 static_assert(snapshot_store<any_log> && fallible_store<any_log>);
 
+/// The note by which nodes know that they are of one cluster.
+inline constexpr std::string_view founders_note = "founders";
 /// The note by which a node knows the disk of another one again.
 inline std::string incarnation_note(node_id peer) {
   return "incarnation of node " + std::to_string(peer.value);

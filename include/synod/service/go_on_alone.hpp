@@ -2,13 +2,11 @@
 // Forced recovery: a group of Raft has lost the disks of a majority, and one node goes on alone.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
@@ -24,19 +22,19 @@ namespace synod::inline SYNOD_ABI {
 
 /// Writes into the log of a node that does not run that the group is this node alone from now on,
 /// at `address` (HOST:PORT). All that is in the log counts as committed; what only the others had
-/// is lost, also where it was acknowledged. The old nodes are refused should they come back, but a
+/// is lost, also where it was acknowledged. It is another cluster from
+/// then on: the old nodes are refused should they come back, but a
 /// majority of them could still agree among themselves: never start them again.
 ///
-/// Errors: `empty`, the log was never founded; `removed`, this node does not vote in its group; and
+/// Errors: `empty`, the log was never founded; `removed`, this node is not in its group; and
 /// those of the log.
 inline error go_on_alone(any_log& log, node_id self, std::string_view address) {
   auto const held = log.recover();
   if (!held) return held.error();
   if (held->configurations.empty()) return {errc::empty, "recovery: the log holds nothing", 0};
   configuration const last = held->configurations.back();
-  group_member const* const own = last.who.find(self);
-  if (own == nullptr || !own->votes()) {
-    return {errc::removed, "recovery: this node does not vote in its group", last.at.index.value};
+  if (last.who.find(self) == nullptr) {
+    return {errc::removed, "recovery: this node is not in its group", last.at.index.value};
   }
 
   // A new term: the others may have other entries where these stand.
@@ -59,17 +57,15 @@ inline error go_on_alone(any_log& log, node_id self, std::string_view address) {
   append(entry_kind::configuration, alone, {});
 
   std::string const list = std::to_string(self.value) + "=" + std::string(address);
-  std::array<std::byte, machine::max_node_list_bytes + 16> command;
-  auto const size =
-      machine::encode_command(machine::session_nodes{std::as_bytes(std::span{list})}, command);
-  if (!size) return size.error();
-  std::vector<std::byte> framed(framed_bytes(*size));
-  frame_entry(std::span{command}.first(*size), framed.data());
+  auto const framed =
+      machine::framed_command(machine::session_nodes{std::as_bytes(std::span{list})});
   append(entry_kind::payload, {}, {framed, 1});
 
   for (group_member const& one : last.who.members) {
     if (one.node != self) log.put_note(incarnation_note(one.node), "0");  // no disk has that one
   }
+  log.put_note(founders_note,
+               std::to_string(self.value) + " alone, since entry " + std::to_string(end.value));
   return log.sync();
 }
 

@@ -84,6 +84,8 @@ class outstanding_calls {
 
   /// Whether all those were executed.
   bool is_settled() const noexcept { return settling_ == 0; }
+  /// What the machine has said to the last of them.
+  machine::session_status first_status() const noexcept { return first_status_; }
 
   /// Sends what can be sent: `to.propose(ticket, payload)`, and `to.query(ticket, question)`. They
   /// may call `on_answer`, but nothing else.
@@ -334,7 +336,10 @@ class outstanding_calls {
     auto const said = machine::read_response(what.response);
     if (!said) return no_answer(which);
     switch (one.what) {
-      case kind::first: --settling_; return free_place(which);
+      case kind::first:
+        first_status_ = said->status;
+        --settling_;
+        return free_place(which);
       case kind::open_session: return opened(which, *said);
       case kind::close_session:
         sessions_[one.session].now = stage::unused;
@@ -515,6 +520,7 @@ class outstanding_calls {
   std::vector<std::byte> batch_;
   byte_queue<finished_call> finished_;
   std::uint64_t responses_ = 0;
+  machine::session_status first_status_ = machine::session_status::ok;
   bool refused_ = false;
   instant resumes_;  // nothing is sent before
   instant looks_;    // for calls whose time is up

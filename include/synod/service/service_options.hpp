@@ -48,14 +48,17 @@ struct service_options {
   std::uint64_t id = 0;
   /// All nodes, this one too: "1=10.0.0.1:7379,2=10.0.0.2:7379,3=10.0.0.3:7379". At most 7. The
   /// same on all of them. A node listens at its own address. Once `service::change_nodes` was
-  /// called, the log tells the others.
+  /// called, the log tells the others. "/learner" behind an address: that node has the state and
+  /// serves calls, but does not vote. "/priority=1" (up to 9): the highest leads while it runs.
   std::string peers;
   /// The directory of this node; made where there is none. Empty: everything is in memory, and a
   /// node that ends must not come back under its id.
   std::string data = {};
-  /// For a node that comes to a service which runs: its log begins empty, and is filled by the
-  /// others once `service::change_nodes` has told them. Without effect at later starts.
+  /// For a node that comes to a service which runs: it asks those in `peers` to take it in, and
+  /// they fill its log. Without effect at later starts.
   bool joins = false;
+  /// The same, and the node of this number leaves when this one has caught up. 0: none does.
+  std::uint64_t replaces = 0;
   /// Where programs that are no nodes may ask (`synod::client`): "10.0.0.1:8379". Empty: nowhere.
   std::string clients = {};
   /// Where tools may ask over HTTP how this node is: "10.0.0.1:9379". `/metrics` is for Prometheus,

@@ -5,7 +5,7 @@ import shutil
 import socket
 
 from harness.case import case, strike
-from harness.cluster import Node, tail
+from harness.cluster import Node, check_ended, tail
 from harness.outcome import expect, expect_equal, say, wait_until
 from harness.processes import Sampler, free_ports
 
@@ -47,8 +47,8 @@ def strangers_among_peers(context):
                 stranger.start()
                 try:
                     load.stopping.wait(2)
-                    if number == 14:
-                        check_lonely(stranger, cluster)
+                    if name.startswith("unknown"):  # as one whose --join was forgotten
+                        check_ended(stranger, BAD_OPTION, ["another list of nodes", "--join"])
                     steady(cluster, load, term, f"with a stranger ({name})")
                     role = (stranger.status() or {}).get("role")
                     expect(role != "leader", f"the stranger ({name}) leads")
@@ -64,20 +64,6 @@ def strangers_among_peers(context):
             steady(cluster, load, term, "after the strangers")
         cluster.wait_caught_up()
         context.judge_all(cluster)
-
-
-def check_lonely(stranger, cluster):
-    """A server that nobody dials says so, and asks its peers why."""
-    wait_until(lambda: "another list of nodes" in stranger.log_text(), 10,
-               "a server that nobody knows learns why")
-    lines = stranger.log_text().splitlines()
-    unmet = [line for line in lines if "never met since the start: node 11, 12, 13" in line]
-    expect_equal(len(unmet), 1, "lines that name who was never met")
-    expect(f"node {stranger.number} at 127.0.0.1:{stranger.peer[1]}" in unmet[0],
-           f"it does not say what to check: {unmet[0]}")
-    say(unmet[0].strip())
-    for node in cluster.nodes:
-        expect("never met" not in node.log_text(), f"node {node.number} misses somebody")
 
 
 @case(seconds=120)

@@ -2,7 +2,7 @@
 """Disks that are full, slow, damaged, or not to be written."""
 
 import os
-import shutil
+import re
 
 from harness.case import case, strike
 from harness.cluster import check_ended
@@ -85,14 +85,14 @@ def flip(file, offset):
         opened.write(bytes([byte[0] ^ 0x55]))
 
 
-def largest(folder, suffix):
-    found = sorted(folder.rglob(f"*{suffix}"), key=lambda file: file.stat().st_size)
+def largest(folder, pattern):
+    found = sorted(folder.rglob(pattern), key=lambda file: file.stat().st_size)
     return found[-1] if found and found[-1].stat().st_size > 500 else None
 
 
-def damaged(context, suffix, restarts):
+def damaged(context, pattern, restarts):
     """A byte in the middle of a node's largest file of a kind is another one."""
-    with context.cluster() as cluster:
+    with context.cluster(extra=["--store", "files" if pattern == "segment-1" else "rocksdb"]) as cluster:
         cluster.start()
         with context.load(cluster) as load:
             load.wait_progress(500, 30, "before the damage")
@@ -106,37 +106,42 @@ def damaged(context, suffix, restarts):
                 wait_until(victim.status, 15, "the victim answers")
                 load.wait_progress(100, 15, "between restarts")
             count = strike(load, victim.kill)
-            file = largest(victim.data, suffix)
-            expect(file, f"node {victim.number} has no {suffix} file worth damaging")
-            size = file.stat().st_size
-            whole = context.folder / "whole"
-            shutil.copyfile(file, whole)
-            for offset in sorted({size // 3, size // 2}):
+            file = largest(victim.data, pattern)
+            expect(file, f"node {victim.number} has no {pattern} file worth damaging")
+            content = file.read_bytes()
+            used = [found.start() for found in re.finditer(rb"[^\0]", content)]  # segments are padded with zeros
+            for offset in sorted({used[len(used) // 3], used[len(used) // 2]}):
                 flip(file, offset)
                 victim.start()
                 check_ended(victim, BAD_DIRECTORY, [str(victim.data)])
                 load.wait_progress(50, 15, "while the damaged node is away")
                 flip(file, offset)
-            shutil.copyfile(whole, file)
+            file.write_bytes(content)
             victim.start()
             wait_until(victim.status, 20, "undamaged again it starts")
             load.wait_progress(100, 15, "after it came back")
-            say(f"{count} requests in flight at the kill; {file.name} of {size} bytes was damaged twice, "
+            say(f"{count} requests in flight at the kill; {file.name} of {len(content)} bytes was damaged twice, "
                 f"refused twice")
         cluster.wait_caught_up(30)
         context.judge_all(cluster)
 
 
 @case(seconds=150)
+def damaged_segment(context):
+    """a byte in the middle of a log on plain files is flipped: refused with the place, the others go on"""
+    damaged(context, "segment-1", 0)
+
+
+@case(seconds=150)
 def damaged_log(context):
     """a byte in the middle of a write-ahead log is flipped: refused with the place, the others go on"""
-    damaged(context, ".log", 0)
+    damaged(context, "*.log", 0)
 
 
 @case(seconds=150)
 def damaged_table(context):
     """a byte in the middle of a table is flipped: refused with the place, the others go on"""
-    damaged(context, ".sst", 2)
+    damaged(context, "*.sst", 2)
 
 
 @case(seconds=60)

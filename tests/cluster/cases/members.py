@@ -28,6 +28,10 @@ def ask_somebody(cluster, *command):
 def become(cluster, numbers):
     """Says the new list, and waits until all of its nodes have it."""
     expect_equal(ask_somebody(cluster, "SYNOD", "NODES", cluster.peers(numbers)), "OK", "the answer to SYNOD NODES")
+    wait_voters(cluster, numbers)
+
+
+def wait_voters(cluster, numbers):
     wanted = "voters " + " ".join(map(str, numbers))
     for number in numbers:
         wait_until(lambda node=cluster.node(number): (node.status() or {}).get("members") == wanted, 30,
@@ -47,8 +51,9 @@ def lost_disk(context):
                 shutil.rmtree(lost.data)
                 cluster.nodes.remove(lost)
                 new = cluster.add(4 + turn, lost.client)
+                new.extra = ["--replace", lost.number]
                 new.start()
-                took = seconds_of(lambda: become(cluster, [node.number for node in cluster.nodes]))
+                took = seconds_of(lambda: wait_voters(cluster, [node.number for node in cluster.nodes]))
                 load.wait_progress(100, 15, f"after node {new.number} has replaced node {lost.number}")
                 say(f"node {lost.number} lost with {count} requests in flight, replaced in {took:.2f} s")
         cluster.wait_caught_up()

@@ -2,7 +2,7 @@
 """Nodes of an older version beside those of this one."""
 
 from harness.case import case, strike
-from harness.outcome import Skipped, expect_equal, say
+from harness.outcome import Skipped, expect, expect_equal, say, wait_until
 
 
 @case(seconds=150)
@@ -29,6 +29,19 @@ def upgrade(context):
             run(order[1], cluster.server, "is upgraded")
             run(order[1], context.older, "goes back to the older version")
             run(order[1], cluster.server, "is upgraded once more")
+            before = order[0].status()["protocol_version"]
             run(order[2], cluster.server, "is upgraded as the last one")
+            wait_until(lambda: all(node.status()["protocol_version"] > before for node in order), 15,
+                       "the new version is in force")
+            order[0].terminate()
+            order[0].server = context.older
+            order[0].start()
+            wait_until(lambda: not order[0].running() or "another protocol version" in order[0].log_text(), 15,
+                       "the older program stops, or is refused")
+            expect(not (order[0].status() or {}).get("leader"), "the older program takes part")
+            order[0].terminate()
+            order[0].server = cluster.server
+            order[0].start()
+            cluster.wait_caught_up()
             load.wait_progress(300, 15, "after all were upgraded")
         context.judge_all(cluster)

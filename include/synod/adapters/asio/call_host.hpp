@@ -23,7 +23,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/peer_address.hpp"
+#include "synod/adapters/asio/node_list.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/byte_queue.hpp"
 #include "synod/base/chrono.hpp"
@@ -104,16 +104,21 @@ class call_host : public synod::detail::call_target,
                      "change_nodes: waits for the thread that it is called in");
     std::vector<peer_location> nodes;
     if (auto const wrong = parse_peers(list, nodes)) throw service_error("nodes: " + *wrong);
+    if (list.size() > machine::max_node_list_bytes)
+      throw service_error("nodes: more than 1024 bytes");
     {
       std::lock_guard const lock(mutex_);
-      if (is_closed_) throw service_error("nodes: the service has stopped");
+      if (is_closed_) throw service_error(has_stopped);
     }
-    auto const taken = std::make_shared<std::promise<bool>>();
+    auto const taken = std::make_shared<std::promise<char const*>>();
     auto answer = taken->get_future();
-    boost::asio::post(loop_, [weak = weak_from_this(), list, taken] {
+    boost::asio::post(loop_, [weak = weak_from_this(), nodes, taken] {
       auto const self = weak.lock();
-      if (!self || self->is_stopped_) return taken->set_value(false);
-      self->calls_.add_first(synod::machine::session_nodes{std::as_bytes(std::span{list})});
+      if (!self || self->is_stopped_) return taken->set_value(has_stopped);
+      std::string const text = text_of_peers(nodes);
+      auto const bytes = std::as_bytes(std::span{text});
+      has_roles(nodes) ? self->calls_.add_first(machine::session_amend_nodes{bytes, {}})
+                       : self->calls_.add_first(machine::session_nodes{bytes});
       self->when_settled_.push_back(taken);
       self->turn();
     });
@@ -121,7 +126,7 @@ class call_host : public synod::detail::call_target,
     if (answer.wait_for(longest) != std::future_status::ready) {
       throw service_error("nodes: no leader has taken the list yet; perhaps one will");
     }
-    if (!answer.get()) throw service_error("nodes: the service has stopped");
+    if (char const* const why_not = answer.get()) throw service_error(why_not);
   }
 
   /// A turn of the loop is due.
@@ -153,7 +158,9 @@ class call_host : public synod::detail::call_target,
     take_submitted();
     serve(now());
     if (is_stopped_) return;
-    if (!when_settled_.empty() && calls_.is_settled()) tell_settled(true);
+    if (!when_settled_.empty() && calls_.is_settled()) {
+      tell_settled(calls_.first_status() == machine::session_status::ok ? nullptr : knows_no_roles);
+    }
     tell_later();
     arm(earlier(next_deadline(), calls_.next_deadline()));
   }
@@ -173,7 +180,7 @@ class call_host : public synod::detail::call_target,
     take_submitted();
     end();
     calls_.end();
-    tell_settled(false);
+    tell_settled(has_stopped);
     tell();
     close();
   }
@@ -197,8 +204,8 @@ class call_host : public synod::detail::call_target,
   /// Sends calls, and whatever else is due.
   virtual void serve(instant now) noexcept = 0;
   /// When `on_time` is due, but for calls.
-  virtual std::optional<instant> next_deadline() noexcept = 0;
-  virtual void on_time() noexcept = 0;
+  virtual std::optional<instant> next_deadline() noexcept { return std::nullopt; }
+  virtual void on_time() noexcept {}
   /// Closes connections: nobody is served any more.
   virtual void end() noexcept = 0;
   /// Writes and closes files, which may take long. Everybody has been told that it ends.
@@ -254,8 +261,11 @@ class call_host : public synod::detail::call_target,
     }
   }
 
-  void tell_settled(bool done) {
-    for (auto const& each : std::exchange(when_settled_, {})) each->set_value(done);
+  static constexpr char const* has_stopped = "nodes: the service has stopped";
+  static constexpr char const* knows_no_roles =
+      "nodes: not all nodes have been seen with a version that knows learners and priorities";
+  void tell_settled(char const* why_not) {
+    for (auto const& each : std::exchange(when_settled_, {})) each->set_value(why_not);
   }
 
   // --- what became of calls ---
@@ -325,7 +335,7 @@ class call_host : public synod::detail::call_target,
 
   byte_queue<submitted> taken_;
   byte_queue<finished_call> told_;
-  std::vector<std::shared_ptr<std::promise<bool>>> when_settled_;
+  std::vector<std::shared_ptr<std::promise<char const*>>> when_settled_;
   bool is_telling_ = false;
   bool is_stopped_ = false;
   boost::asio::steady_timer timer_;

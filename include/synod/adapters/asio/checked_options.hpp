@@ -47,6 +47,9 @@ inline std::vector<peer_location> check(service_options const& o) {
   bool is_named = false;
   for (auto const& node : nodes) is_named = is_named || node.node.value == o.id;
   if (!is_named) refuse("id", "node " + std::to_string(o.id) + " is not among the peers");
+  if (o.replaces == o.id) refuse("replaces", "a node that replaces another one needs a new number");
+  if ((o.joins || o.replaces != 0) && nodes.size() == 1)
+    refuse("peers", "a node that joins must know one of the others");
   check_calls(o.cluster, o.call_timeout, o.max_calls);
   if (o.election_timeout < milliseconds(10) || o.election_timeout > minutes(1)) {
     refuse("election_timeout", "not from 10 ms to a minute");

@@ -183,7 +183,8 @@ class client_connections : public std::enable_shared_from_this<client_connection
         case machine::session_verb::request:
         case machine::session_verb::keep_alive:
         case machine::session_verb::close:
-        case machine::session_verb::nodes: break;
+        case machine::session_verb::nodes:
+        case machine::session_verb::amend_nodes: break;
         default: return false;
       }
     }

@@ -44,12 +44,19 @@ class large_machine {
   void serve(Replica& of, Log const& log, Became&& became) {
     if (is_saving_ || is_restoring_) return;
     if (saving_ && saving_->is_over()) saving_.reset();
-    if (!saving_ && of.snapshot_due() && of.begin_snapshot()) save(of);
+    if (of.snapshot_due()) begin_snapshot(of);
     if (auto const whole = of.awaits_machine()) {
       is_restoring_ = true;
       bytes_ = {};
       read(log, *whole, std::forward<Became>(became));
     }
+  }
+  /// Whether or not one is due. False: one is under way, or as of `replica::begin_snapshot`.
+  template <class Replica>
+  bool begin_snapshot(Replica& of) {
+    if (saving_ || is_restoring_ || !of.begin_snapshot()) return false;
+    save(of);
+    return is_saving_;
   }
 
  private:

@@ -55,7 +55,7 @@ class node_reports {
   void unmet(std::span<node_id const> peers, peer_location const& own) const {
     std::string which;
     for (node_id const peer : peers) {
-      which += (which.empty() ? "" : ",") + std::to_string(peer.value);
+      which += (which.empty() ? "" : ", ") + std::to_string(peer.value);
     }
     warn("never met since the start: node " + which +
          ": running? at the address that is given here? does its own list of nodes name " +
@@ -69,6 +69,7 @@ class node_reports {
 
   /// `campaigns`: it asks to lead.
   void leads(leadership const& now, bool campaigns) {
+    if (now == seen_ && campaigns == campaigned_) return;
     std::string const in_term = " in term " + std::to_string(now.ballot.value);
     if (now.leads && !seen_.leads) info("leads" + in_term);
     if (!now.leads && seen_.leads) warn("no longer leads," + in_term);
@@ -80,6 +81,7 @@ class node_reports {
     seen_ = now;
   }
   void snapshots(replica_counters const& now, log_index applied) {
+    if (now.snapshots_taken == taken_ && now.snapshots_installed == installed_) return;
     std::string const upto = std::to_string(applied.value);
     if (now.snapshots_taken != taken_) info("takes a snapshot at " + upto);
     if (now.snapshots_installed != installed_) {

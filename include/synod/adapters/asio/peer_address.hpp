@@ -26,10 +26,14 @@ struct peer_address {
   friend bool operator==(peer_address const&, peer_address const&) = default;
 };
 
-/// A node and where it is dialled.
+/// A node, where it is dialled, and its role.
 struct peer_location {
   node_id node;
   peer_address at;
+  bool learner = false;       ///< it has the log and serves clients, but neither votes nor leads
+  std::uint8_t priority = 0;  ///< a leader hands over to a voter with a higher one
+
+  friend bool operator==(peer_location const&, peer_location const&) = default;
 };
 
 /// "HOST:PORT", with brackets around an IPv6 address.
@@ -38,8 +42,20 @@ inline std::string to_text(peer_address const& a) {
   return (brackets ? "[" + a.host + "]" : a.host) + ":" + std::to_string(a.port);
 }
 
-/// "1, 2, 3": the nodes by their ids, in order; of so many that it would be longer than 64
-/// characters, their number and a hash.
+/// As `parse_peers` reads them.
+inline std::string text_of_peers(std::vector<peer_location> const& nodes) {
+  std::string list;
+  for (peer_location const& each : nodes) {
+    if (!list.empty()) list += ',';
+    list += std::to_string(each.node.value) + "=" + to_text(each.at);
+    if (each.learner) list += "/learner";
+    if (each.priority != 0) list += "/priority=" + std::to_string(each.priority);
+  }
+  return list;
+}
+
+/// "1, 2, 3, learner 4": the nodes by their ids, in order; of so many that it would be longer than
+/// 64 characters, their number and a hash.
 inline std::string list_of(std::vector<peer_location> nodes) {
   std::sort(nodes.begin(), nodes.end(),
             [](peer_location const& a, peer_location const& b) { return a.node < b.node; });
@@ -47,8 +63,8 @@ inline std::string list_of(std::vector<peer_location> nodes) {
   std::uint64_t hash = 0;
   for (peer_location const& each : nodes) {
     if (!list.empty()) list += ", ";
-    list += std::to_string(each.node.value);
-    hash = mix64(hash ^ each.node.value);
+    list += (each.learner ? "learner " : "") + std::to_string(each.node.value);
+    hash = mix64(hash ^ each.node.value) + (each.learner ? 1 : 0);
   }
   if (list.size() <= 64) return list;
   return std::to_string(nodes.size()) + " nodes with hash " + std::to_string(hash);
@@ -101,10 +117,40 @@ std::optional<std::string> read_entries(std::string_view list, Each&& each) {
   }
 }
 
+/// Reads what follows an address: "/learner", or "/priority=1" to "/priority=9".
+inline bool read_role(std::string_view text, peer_location& into) {
+  constexpr std::string_view priority = "/priority=";
+  if (text.size() == priority.size() + 1 && text.starts_with(priority)) {
+    into.priority = static_cast<std::uint8_t>(text.back() - '0');
+    return into.priority <= 9;
+  }
+  into.learner = text == "/learner";
+  return into.learner || text.empty();
+}
+
+/// Reads one entry of a list of nodes. Gives what is wrong, in words, and otherwise nothing.
+inline std::optional<std::string> read_peer(std::string_view entry, peer_location& into) {
+  std::size_t digits = 0;
+  std::uint64_t id = 0;
+  while (digits < entry.size() && digits < 19 && entry[digits] >= '0' && entry[digits] <= '9') {
+    id = id * 10 + static_cast<std::uint64_t>(entry[digits++] - '0');
+  }
+  if (digits == 0 || digits == entry.size() || entry[digits] != '=') return "not ID=HOST:PORT";
+  if (id == 0) return "ids begin at 1";
+  entry.remove_prefix(digits + 1);
+  std::size_t const slash = std::min(entry.find('/'), entry.size());
+  auto const at = parse_peer_address(entry.substr(0, slash));
+  if (!at) return at.error().what;
+  into = {{id}, *at};
+  if (read_role(entry.substr(slash), into)) return std::nullopt;
+  return "the address may be followed by /learner, or by /priority= and a number from 0 to 9";
+}
+
 }  // namespace detail
 
 /// Reads "1=10.0.0.1:7001,2=10.0.0.2:7001": at most 7 nodes, each id (from 1 on) and each address
-/// once; port 0 only where there is no other node that must know it. Gives what is wrong, in words,
+/// once; port 0 only where there is no other node that must know it. An address may be followed by
+/// "/learner" or by "/priority=1" (up to 9). Gives what is wrong, in words,
 /// and otherwise nothing.
 [[nodiscard]] inline std::optional<std::string> parse_peers(std::string_view text,
                                                             std::vector<peer_location>& nodes) {
@@ -112,26 +158,21 @@ std::optional<std::string> read_entries(std::string_view list, Each&& each) {
   if (text.find_first_of("; ") != std::string_view::npos) return "separate nodes by commas only";
   auto wrong =
       detail::read_entries(text, [&](std::string_view entry) -> std::optional<std::string> {
-        std::size_t digits = 0;
-        std::uint64_t id = 0;
-        while (digits < entry.size() && digits < 19 && entry[digits] >= '0' &&
-               entry[digits] <= '9') {
-          id = id * 10 + static_cast<std::uint64_t>(entry[digits++] - '0');
-        }
-        if (digits == 0 || digits == entry.size() || entry[digits] != '=')
-          return "not ID=HOST:PORT";
-        if (id == 0) return "ids begin at 1";
-        auto const at = parse_peer_address(entry.substr(digits + 1));
-        if (!at) return at.error().what;
+        peer_location one;
+        if (auto unreadable = detail::read_peer(entry, one)) return unreadable;
         for (peer_location const& other : nodes) {
-          if (other.node.value == id) return "node " + std::to_string(id) + " is named twice";
-          if (other.at == *at) return "the address is named twice";
+          if (other.node == one.node)
+            return "node " + std::to_string(one.node.value) + " is named twice";
+          if (other.at == one.at) return "the address is named twice";
         }
-        nodes.push_back({{id}, *at});
+        nodes.push_back(one);
         return std::nullopt;
       });
   if (wrong) return wrong;
   if (nodes.size() > max_group_size) return "more than 7 nodes";
+  if (std::all_of(nodes.begin(), nodes.end(), [](auto const& each) { return each.learner; })) {
+    return "nobody votes";
+  }
   for (peer_location const& each : nodes) {
     if (nodes.size() > 1 && each.at.port == 0) {
       return "node " + std::to_string(each.node.value) + ": port 0: the others must know the port";

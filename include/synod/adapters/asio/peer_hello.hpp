@@ -88,10 +88,10 @@ inline peer_refusal refused_for(hello_refusal why, std::uint64_t found, std::uin
   return {why, std::to_string(found), std::to_string(expected)};
 }
 
-/// Text from the network as it may stand in a log: at most 64 characters, and nothing but
+/// Text from the network as it may stand in a log: at most so many characters, and nothing but
 /// printable ASCII.
-inline std::string printable(std::string_view text) {
-  std::string shown(text.substr(0, max_peer_text));
+inline std::string printable(std::string_view text, std::size_t longest = max_peer_text) {
+  std::string shown(text.substr(0, longest));
   for (char& c : shown) {
     if (c < ' ' || c > '~') c = '?';
   }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // A replica with its log and its connections to the other nodes, in one loop.
-// long because here the log, the connections, the machine and the list of nodes meet
 #pragma once
 
 #include <algorithm>
-#include <array>
+#include <atomic>
 #include <boost/asio/io_context.hpp>
-#include <charconv>
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -15,19 +15,19 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "synod/adapters/asio/asio_transport.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/large_machine.hpp"
+#include "synod/adapters/asio/node_notes.hpp"
 #include "synod/adapters/asio/node_reports.hpp"
+#include "synod/adapters/asio/reconfiguration.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
 #include "synod/base/protocol_version.hpp"
-#include "synod/base/random.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/raft/core.hpp"
@@ -47,6 +47,7 @@ struct replica_host_options {
   node_id self;
   std::vector<peer_location> nodes;  ///< all of the cluster, this one too
   bool joins = false;                ///< an empty log is not founded: the others will fill it
+  node_id replaces;                  ///< of a node that joins: who is to leave for it; 0: nobody
   std::string about;                 ///< `peer_identity::about`
   duration election_timeout = seconds(1);
   duration heartbeat = milliseconds(100);
@@ -55,9 +56,10 @@ struct replica_host_options {
   reporter reports;                 ///< hears what people are to know
 };
 
-/// Whoever has one is told what becomes of requests (`on_answer`), and calls `poll` when
-/// `next_deadline` is due and when the log has said that it got on. After each arrival from another
-/// node `happened` is called, when the replica can be used again.
+/// Whoever has one is told what becomes of requests (`on_answer`), and that something has happened
+/// (`happened`): another node has said something, time has passed, or the log has got on. Then, and
+/// after requests, a turn of the owner's loop is due, between `begin_turn` and `end_turn`.
+/// After `on_second_cluster(peer_refusal)` it must end the node: see `founds_second_cluster`.
 template <class Machine, class Owner, log_protocol Core = raft::core<raft_on_any_log>>
 class replica_host {
   using message = typename Core::message;
@@ -73,9 +75,17 @@ class replica_host {
     }
     void on_forwarded(node_id from, forwarded_request const& what,
                       std::span<std::byte const> bytes) noexcept {
-      host.received(from, what, bytes);
+      if (!is_between_hosts(what.type)) return host.received(from, what, bytes);
+      if constexpr (reconfigurable<Core>) {
+        if (host.runs()) host.changes_->receive(from, what, bytes, now());
+        host.owner_.happened();
+      }
     }
-    void on_connected(node_id peer, life in) noexcept { host.reports_.connected(peer, in); }
+    void on_connected(node_id peer, life in) noexcept {
+      host.reports_.connected(peer, in);
+      if (host.changes_) host.changes_->connected();
+      host.wake();
+    }
     void on_disconnected(node_id peer, parting how, std::string_view why) noexcept {
       host.disconnected(peer, how, why);
     }
@@ -89,14 +99,14 @@ class replica_host {
       host.reports_.refused(who, why);
     }
     void on_refusal(peer_refusal const& why) noexcept {
-      if constexpr (requires { host.owner_.on_refusal(why); }) host.owner_.on_refusal(why);
+      if (host.founds_second_cluster(why)) host.owner_.on_second_cluster(why);
     }
     std::optional<std::uint64_t> incarnation_of(node_id peer) noexcept {
-      return host.incarnation_of(peer);
+      return noted_incarnation(host.log_, peer);
     }
     bool record_incarnation(node_id peer, std::uint64_t incarnation) noexcept {
-      host.log_.put_note(incarnation_note(peer), std::to_string(incarnation));
-      return host.log_.sync().code == errc::ok;
+      return write_note(host.log_, incarnation_note(peer), std::to_string(incarnation)).code ==
+             errc::ok;
     }
   };
 
@@ -126,6 +136,7 @@ class replica_host {
         options_(std::move(chosen)),
         owner_(owner),
         reports_(options_.reports),
+        timer_(loop),
         stalls_(now(), std::max(duration{options_.election_timeout.ns / 4}, milliseconds(50)),
                 milliseconds(20)) {}
 
@@ -133,45 +144,7 @@ class replica_host {
   /// which `last_error` tells in full.
   result<bool> open(any_log log) {
     log_ = std::move(log);
-    if (log_.note(second_note)) return second_cluster;
-    if (log_.note(protocol_note).value_or(agrees_by()) != agrees_by()) return another_protocol;
-    if (options_.joins) return false;
-    membership who;
-    for (peer_location const& each : options_.nodes) who.add_voter(each.node);
-    auto const founded = log_.bootstrap(who);
-    if (!founded && founded.error().code != errc::not_empty) return founded.error();
-    if (members().empty()) return waits_to_join;
-    if (!log_.note(founders_note) && !has_changed()) {
-      if (error const wrong = note_founders(in_short(members())); wrong.code != errc::ok)
-        return wrong;
-    }
-    return static_cast<bool>(founded);
-  }
-  /// The nodes that the log is of, as `list_of` writes them.
-  std::string members() const {
-    std::vector<peer_location> held;
-    if (auto const last = log_.configuration_before({max_index})) {
-      for (group_member const& one : last->who.members) held.push_back({one.node, {}});
-    }
-    return list_of(held);
-  }
-
-  /// Whether the log holds nothing but the list that it was founded with.
-  bool is_unused() const { return log_.base().index == log_index{} && !log_.run_at({2}); }
-  /// Whether this node, by what another one has answered, founded a cluster beside one that runs.
-  /// With others of its kind it might become a second one: it must end, and its log opens no more.
-  bool founds_second_cluster(peer_refusal const& answered) {
-    if (answered.why != hello_refusal::other_members || has_leader() || !is_unused()) return false;
-    log_.put_note(second_note, "1");
-    (void)log_.sync();
-    return true;
-  }
-
-  /// Whether the log tells who they are, and not the list that it was founded with: of a node that
-  /// joins, and once they have changed.
-  bool has_changed() const {
-    auto const last = log_.configuration_before({max_index});
-    return !last || last->at.index > log_index{1};
+    return found_if_empty(log_, options_.nodes, options_.joins, agrees_by());
   }
 
   /// Recovers, and takes part as soon as it listens.
@@ -209,36 +182,33 @@ class replica_host {
     who.process = random_bits();
     who.about = options_.about;
     who.agrees_by = agrees_by();
-    auto const founders = log_.note(founders_note);
-    knows_founders_ = founders.has_value();
-    who.founders = founders.value_or(std::string(any_founders));
+    who.founders = log_.note(founders_note).value_or(std::string(any_founders));
     peer_options chosen;
     chosen.seed = random_bits();
     chosen.encryption = options_.tls.get();
     transport_.emplace(loop_, who, options_.nodes, peers_, chosen);
     if (auto wrong = transport_->listen(own_location().at)) return wrong;
-    if (has_changed()) transport_->follow_log();
+    if constexpr (reconfigurable<Core>) {
+      changes_.emplace(reconfiguration_options{options_.self, options_.nodes, options_.replaces,
+                                               options_.election_timeout},
+                       *replica_, *transport_, log_, reports_);
+    }
+    if (tells_nodes(log_)) transport_->follow_log();
     transport_->start();
     return std::nullopt;
   }
   /// Answers what waits, and closes the connections.
   void end() noexcept {
+    timer_.cancel();
     large_.reset();
     if (replica_) replica_->abandon();
+    changes_.reset();
     transport_.reset();
   }
   /// After `end`: closes the log. What was written is on disk.
   void close() noexcept {
     replica_.reset();
     log_ = {};
-  }
-
-  /// To be called at the end of every turn of the loop: reports what is new.
-  void note_changes() {
-    if (!runs()) return;
-    follow_nodes();
-    reports_.leads(replica_->core().leadership(), campaigns());
-    reports_.snapshots(replica_->counters(), replica_->applied());
   }
 
   // --- requests, answered by `on_answer` of the owner, perhaps before the call returns ---
@@ -251,13 +221,19 @@ class replica_host {
     if (!replica_) return owner_.on_answer(id, refused(refusal::stopped));
     replica_->query(id, question, now());
   }
-  bool take_snapshot() noexcept { return replica_ && replica_->take_snapshot(now()); }
+  /// Of a large machine beside the loop; after `end` before it returns.
+  bool take_snapshot() noexcept {
+    if (!replica_) return false;
+    if (large_ && log_.snapshot() && log_.snapshot()->bytes > in_place_bytes)
+      return large_->begin_snapshot(*replica_);
+    return replica_->take_snapshot(now());
+  }
 
-  /// Before an orderly end: where this node leads, another one is to lead. `hands_over` until it
-  /// does, or cannot.
-  void hand_over() noexcept {
+  /// Where this node leads, another one is to lead: that one, or any. `hands_over` until it does,
+  /// or cannot.
+  void hand_over([[maybe_unused]] node_id to = {}) noexcept {
     if constexpr (reconfigurable<Core>) {
-      if (runs()) replica_->transfer_leadership({}, now());
+      if (runs()) replica_->transfer_leadership(to, now());
     }
   }
   bool hands_over() const noexcept {
@@ -267,10 +243,10 @@ class replica_host {
     return false;
   }
 
-  // --- time ---
+  // --- turns of the loop ---
 
-  /// To be called in every turn of the loop: it finds out where that stood still.
-  void turn() noexcept {
+  /// Finds out where the loop stood still.
+  void begin_turn() noexcept {
     instant const at = now();
     stalls_.turn(at);
     agree_on_protocol(at);
@@ -284,10 +260,22 @@ class replica_host {
       });
     }
   }
-  void poll() noexcept {
-    if (!replica_) return;
-    instant const at = now();
-    replica_->poll(at, stalls_.lets_pass(at));
+  /// Reports what is new, and sees to it that what is due is not forgotten.
+  void end_turn() noexcept {
+    if (!runs() || !transport_) return;
+    if constexpr (reconfigurable<Core>) changes_->serve(now());
+    reports_.leads(replica_->core().leadership(), campaigns());
+    reports_.snapshots(replica_->counters(), replica_->applied());
+    arm();
+  }
+  /// From any thread: the log has got on.
+  void wake() noexcept {
+    if (is_woken_.exchange(true)) return;
+    boost::asio::post(loop_, [this, here = std::weak_ptr(here_)] {
+      if (here.expired()) return;
+      is_woken_ = false;
+      poll();
+    });
   }
   /// A log that is done at once needs no timer. True: it was, and there may be more to do.
   bool complete_writes() noexcept {
@@ -297,12 +285,6 @@ class replica_host {
     if (!due || *due > at) return false;
     replica_->poll(at, false);
     return true;
-  }
-  std::optional<instant> next_deadline() const noexcept {
-    if (!replica_) return std::nullopt;
-    auto due = replica_->next_deadline();
-    if (due && stalls_.reads_until()) due = std::max(*due, *stalls_.reads_until());
-    return due;
   }
 
   // --- how it stands ---
@@ -338,7 +320,7 @@ class replica_host {
   }
   /// Who the service is to have, and where: as the log says, or else as it was told.
   std::vector<peer_location> const& nodes() const noexcept {
-    return wanted_.empty() ? options_.nodes : wanted_;
+    return changes_ ? changes_->nodes() : options_.nodes;
   }
   /// From `start` to `end`. `calls`: those that wait in this process.
   service_metrics metrics(std::size_t calls) const {
@@ -364,19 +346,44 @@ class replica_host {
     if constexpr (requires { Core::name; }) return Core::name;
     return {};
   }
+  /// Whether this node, by what another one has answered, founded a cluster beside one that runs.
+  /// With others of its kind it might become a second one: it must end, and its log opens no more.
+  bool founds_second_cluster(peer_refusal const& answered) {
+    if (answered.why != hello_refusal::other_members || has_leader() || !is_unused(log_) ||
+        options_.joins || log_.note(second_cluster_note))
+      return false;
+    (void)write_note(log_, second_cluster_note, "1");
+    return true;
+  }
   /// This node, and where it listens.
   peer_location const& own_location() const noexcept {
-    return *std::find_if(options_.nodes.begin(), options_.nodes.end(),
-                         [&](peer_location const& one) { return one.node == options_.self; });
+    return *find_node(options_.nodes, options_.self);
   }
   bool campaigns() const noexcept {
-    if constexpr (requires { replica_->core().observe().role; }) {
-      raft::role const now = replica_->core().observe().role;
-      return now == raft::role::pre_candidate || now == raft::role::candidate;
-    }
+    if constexpr (requires { replica_->core().campaigns(); }) return replica_->core().campaigns();
     return false;
   }
   static instant now() noexcept { return from_chrono(std::chrono::steady_clock::now()); }
+
+  void poll() noexcept {
+    if (!transport_) return;
+    if (options_.tls) options_.tls->look();
+    instant const at = now();
+    replica_->poll(at, stalls_.lets_pass(at));
+    owner_.happened();
+  }
+  void arm() {
+    auto due = replica_->next_deadline();
+    if (due && stalls_.reads_until()) due = std::max(*due, *stalls_.reads_until());
+    if (!due || (armed_ && *armed_ <= *due)) return;
+    armed_ = due;
+    timer_.expires_at(to_chrono(*due));
+    timer_.async_wait([this, here = std::weak_ptr(here_)](boost::system::error_code stopped) {
+      if (stopped || here.expired()) return;
+      armed_.reset();
+      poll();
+    });
+  }
 
   void received(node_id from, auto const& what, auto const& beside) noexcept {
     if (!replica_) return;
@@ -398,14 +405,11 @@ class replica_host {
   void agree_on_protocol(instant at) noexcept {
     if (protocol() >= protocol_version || at < agrees_next_ || !runs()) return;
     if (!replica_->core().leadership().leads) return;
-    agrees_next_ = at + seconds(1);
     std::uint32_t const known = known_by_all();
     if (known <= protocol()) return;
-    std::array<std::byte, 16> command;
-    auto const size = machine::encode_command(machine::session_protocol{known}, command);
-    std::array<std::byte, 32> framed;
-    frame_entry(std::span{command}.first(*size), framed.data());
-    replica_->propose(payload{std::span{framed}.first(framed_bytes(*size)), 1}, at);
+    agrees_next_ = at + seconds(1);
+    auto const framed = machine::framed_command(machine::session_protocol{known});
+    replica_->propose(payload{framed, 1}, at);
     owner_.happened();
   }
   std::uint32_t known_by_all() const noexcept {
@@ -420,144 +424,26 @@ class replica_host {
     return known;
   }
 
-  /// Where somebody has changed them, the log tells who the nodes are to be (`session_nodes`): this
-  /// node speaks with all of them, and, where it leads, takes the next step.
-  void follow_nodes() {
-    if constexpr (reconfigurable<Core>) {
-      read_wanted();
-      learn_founders();
-      configuration const& held = replica_->core().members();
-      if (replica_->core().leadership().leads && !wanted_.empty() && !held.who.is_joint()) {
-        auto const why = change_members(held.who);
-        if (why == refusal::no_quorum && stuck_by_ != why) {
-          reports_.info("the nodes cannot change yet: too few of them are there");
-        }
-        if (why == refusal::impossible && stuck_by_ != why) {
-          reports_.info("the nodes cannot become " + read_ +
-              ": with those that leave, they are more than 7, or no safe quorums are known for "
-              "them");
-        }
-        stuck_by_ = why;
-      }
-      if (!last_members_) last_members_ = held.who;
-      if (members_at_ == held.at) return;
-      members_at_ = held.at;
-      forget_disks(held.who);
-      if (held.at.index == log_index{1}) return;
-      transport_->follow_log();
-      if (held.who.all_vote()) {
-        transport_->part_with_all(
-            [&](node_id node) { return held.who.find(node) == nullptr && !is_wanted(node); });
-      }
-      if (!held.who.members.empty()) reports_.info("the nodes are now: " + to_text(held.who));
-    }
-  }
-
-  void read_wanted() {
-    auto const list = replica_->machine().nodes();
-    std::string_view const text{reinterpret_cast<char const*>(list.data()), list.size()};
-    if (text == read_) return;
-    read_ = text;
-    if (parse_peers(text, wanted_)) wanted_.clear();  // from a newer version
-    for (peer_location const& each : wanted_) transport_->meet(each);
-  }
-  bool is_wanted(node_id node) const {
-    return std::any_of(wanted_.begin(), wanted_.end(),
-                       [&](peer_location const& each) { return each.node == node; });
-  }
-  /// What the group lacks of the list, and does not plan yet.
-  std::optional<refusal> change_members(membership const& now_in) {
-    std::vector<membership_change> changes;
-    for (peer_location const& each : wanted_) {
-      group_member const* const member = now_in.find(each.node);
-      bool const comes = member != nullptr && (member->votes() || member->joining);
-      if (!comes || member->retiring) changes.push_back({each.node, becomes::voter});
-    }
-    for (group_member const& one : now_in.members) {
-      if (!is_wanted(one.node) && !one.retiring) changes.push_back({one.node, becomes::removed});
-    }
-    if (changes.empty()) return std::nullopt;
-    return replica_->change_members(changes, now());
-  }
-
-  /// A node that has joined a cluster is of that one for ever.
-  void learn_founders() {
-    if (knows_founders_) return;
-    auto const leader = replica_->core().leadership().leader;
-    if (!leader || replica_->core().members().who.members.empty()) return;
-    std::string const founders = transport_->founders_of(*leader);
-    if (founders.empty() || founders == any_founders) return;
-    transport_->set_founders(founders);
-    knows_founders_ = note_founders(founders).code == errc::ok;
-  }
-  /// As a hello has room for it: of many and large numbers, the first ones and a hash of all.
-  static std::string in_short(std::string const& founders) {
-    if (founders.size() <= max_peer_text) return founders;
-    std::uint64_t hash = 0;
-    for (char const c : founders) hash = mix64(hash ^ static_cast<unsigned char>(c));
-    return founders.substr(0, max_peer_text - 24) + "... " + std::to_string(hash);
-  }
-  error note_founders(std::string const& founders) {
-    log_.put_note(founders_note, founders);
-    return log_.sync();
-  }
-
-  /// Who joins a group that it did not belong to may come with another disk than it once had.
-  void forget_disks(membership const& who) {
-    for (group_member const& one : who.members) {
-      bool const is_new = last_members_->find(one.node) == nullptr;
-      if (!is_new || one.node == options_.self) continue;
-      log_.put_note(incarnation_note(one.node), "");
-      transport_->forget_life(one.node);
-    }
-    last_members_ = who;
-  }
-
-  std::optional<std::uint64_t> incarnation_of(node_id peer) const {
-    auto const noted = log_.note(incarnation_note(peer));
-    if (!noted) return std::nullopt;
-    std::uint64_t incarnation = 0;
-    auto const [end, wrong] =
-        std::from_chars(noted->data(), noted->data() + noted->size(), incarnation);
-    return wrong == std::errc{} ? std::optional{incarnation} : std::nullopt;
-  }
-
   /// To save or restore so much takes about as long as a child process takes to begin.
   static constexpr std::uint64_t in_place_bytes = std::uint64_t{4} << 20;
-  static constexpr std::string_view founders_note = "founders";
-  static constexpr std::string_view protocol_note = "protocol";
-  static constexpr std::string_view second_note = "second cluster";
-  static constexpr error second_cluster{
-      errc::bad_option,
-      "it is of a cluster that was founded beside one that runs. Remove it, and start this node as "
-      "one that joins",
-      0};
-  static constexpr error another_protocol{
-      errc::bad_option,
-      "it is of nodes that agree by another protocol. That is the same for ever, and on all nodes",
-      0};
-  static constexpr error waits_to_join{
-      errc::bad_option, "it waits for a cluster to take it in: start this node as one that joins",
-      0};
 
   boost::asio::io_context& loop_;
   replica_host_options options_;
   Owner& owner_;
   node_reports reports_;
+  std::shared_ptr<int> here_ = std::make_shared<int>();  // for what the loop does later
+  std::atomic<bool> is_woken_{false};
+  boost::asio::steady_timer timer_;
+  std::optional<instant> armed_;
   any_log log_;
   peers peers_{*this};
   std::optional<transport> transport_;
   std::optional<running> replica_;
   std::optional<large_machine<Machine>> large_;  // where it can be saved
   stall_watch stalls_;
-  std::string read_;                   // the last list of nodes in the log
-  std::vector<peer_location> wanted_;  // that list
-  log_position members_at_{{1}, {}};   // of the members that were told last
-  std::optional<membership> last_members_;
-  bool knows_founders_ = false;
-  std::optional<log_index> catches_up_to_;  // of the leader that was heard
-  instant agrees_next_;                     // on a protocol, at the earliest
-  std::optional<refusal> stuck_by_;         // why the change to it does not begin
+  std::optional<reconfiguration<running, transport>> changes_;  // where the core allows them
+  std::optional<log_index> catches_up_to_;                      // of the leader that was heard
+  instant agrees_next_;                                         // on a protocol, at the earliest
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

@@ -43,7 +43,7 @@ struct service_events {
 
   void on_answer(ticket id, answer const& what) noexcept { host.answered(id, what); }
   void happened() noexcept { host.turn(); }
-  void on_refusal(peer_refusal const& why) noexcept { host.refused(why); }
+  void on_second_cluster(peer_refusal const& why) noexcept { host.refused(why); }
 };
 
 }  // namespace detail
@@ -121,7 +121,8 @@ class service_host final : public call_host {
     chosen.cluster = options_.cluster;
     chosen.self = self();
     chosen.nodes = nodes_;
-    chosen.joins = options_.joins;
+    chosen.joins = options_.joins || options_.replaces != 0;
+    chosen.replaces = {options_.replaces};
     chosen.election_timeout = options_.election_timeout;
     chosen.heartbeat = {options_.election_timeout.ns / 10};
     chosen.tls = tls_;
@@ -137,7 +138,7 @@ class service_host final : public call_host {
 
   char const* log_option() const noexcept { return options_.open_log ? "open_log" : "data"; }
   void open_log() {
-    log_opening const by{options_.cluster, self(), random_bits(), [this] { wake(); }};
+    log_opening const by{options_.cluster, self(), random_bits(), [this] { node_.wake(); }};
     std::string why;
     any_log log;
     if (options_.open_log) {
@@ -154,16 +155,16 @@ class service_host final : public call_host {
       say("keeps everything in memory: when this node ends, what it knows is gone");
     } else if (*founded) {
       say("founded a new, empty log" + (options_.data.empty() ? "" : " in " + full(options_.data)));
-    } else if (options_.joins && node_.members().empty()) {
-      say("waits to be taken in: call `change_nodes` where the service runs");
+    } else if (members_in(node_.log()).empty()) {
+      say("asks the other nodes to take it in");
     }
-    std::string const held = node_.members();
-    if (node_.has_changed() || held == list_of(nodes_)) return;
-    detail::refuse("peers",
-                   "they name nodes " + list_of(nodes_) + "; the log of this node is of nodes " +
-                       held +
-                       (node_.is_unused() ? ". It holds nothing yet: remove its directory"
-                                          : ". To change them, call `change_nodes` while it runs"));
+    std::string const held = members_in(node_.log());
+    if (tells_nodes(node_.log()) || held == list_of(nodes_)) return;
+    detail::refuse(
+        "peers",
+        "they name nodes " + list_of(nodes_) + "; the log of this node is of nodes " + held +
+            (is_unused(node_.log()) ? ". It holds nothing yet: remove its directory"
+                                    : ". To change them, call `change_nodes` while it runs"));
   }
   /// The path from the root on: what it is may depend on where the program was started.
   static std::string full(std::string const& path) {
@@ -174,8 +175,7 @@ class service_host final : public call_host {
   /// A new node with another list than a service that runs stops: with its majority it might found
   /// a second one.
   void refused(peer_refusal const& why) {
-    if (has_failed_ || !node_.founds_second_cluster(why)) return;
-    has_failed_ = true;
+    if (std::exchange(has_failed_, true)) return;
     fail("peers: this node was given the nodes " + why.found + "; the service has " + why.expected +
          ". Remove the directory of this node, which holds nothing yet, and start it with the same "
          "list, or, where it is to join a service that runs, with `joins`");
@@ -212,10 +212,10 @@ class service_host final : public call_host {
   // --- the loop ---
 
   void serve(instant at) noexcept override {
-    node_.turn();
+    node_.begin_turn();
     do calls_.send(*this, at);
     while (node_.complete_writes());
-    node_.note_changes();
+    node_.end_turn();
     note_metrics();
     if (!node_.runs() && !std::exchange(has_failed_, true)) {
       fail(node_.in_words(node_->stopped()));
@@ -224,11 +224,6 @@ class service_host final : public call_host {
   }
   void may_stop() {
     if (ready_to_stop_) boost::asio::post(loop_, std::exchange(ready_to_stop_, nullptr));
-  }
-  std::optional<instant> next_deadline() noexcept override { return node_.next_deadline(); }
-  void on_time() noexcept override {
-    node_.poll();
-    if (tls_) tls_->look();
   }
   void end() noexcept override {
     may_stop();

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "examples/server/data_directory.hpp"
+
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "examples/server/failure.hpp"
+#include "synod/adapters/files/file_log.hpp"
+#include "synod/adapters/random_bits.hpp"
+#include "synod/adapters/rocksdb/rocksdb_log.hpp"
+
+namespace synod_server {
+
+namespace {
+
+namespace fs = std::filesystem;
+namespace adapters = synod::adapters;
+
+// What is in the directory is this server's, or nothing is.
+void check_directory(std::string const& data) {
+  std::error_code wrong;
+  if (!fs::exists(data, wrong)) fs::create_directories(data, wrong);
+  if (wrong) throw failure{exit_data, data + ": cannot be created: " + wrong.message()};
+  if (!fs::is_directory(data, wrong)) throw failure{exit_data, data + ": is no directory"};
+  bool log = false;
+  std::string other;
+  for (auto const& entry : fs::directory_iterator{data, wrong}) {
+    std::string const name = entry.path().filename().string();
+    if (name == "log") log = true;
+    if (name != "log" && name != "lost+found") other = name;
+  }
+  if (wrong) throw failure{exit_data, data + ": cannot be read: " + wrong.message()};
+  if (!log && !other.empty()) {
+    throw failure{exit_data, data + ": holds '" + other +
+                                 "' and no log of a node: it is neither empty nor this server's"};
+  }
+}
+
+store_kind kind_of(fs::path const& log, store_kind if_empty) {
+  std::error_code unknown;
+  if (fs::exists(log / "CURRENT", unknown)) return store_kind::rocksdb;
+  return fs::exists(log / synod::wal::segment_name(0), unknown) ? store_kind::files : if_empty;
+}
+
+template <class Store, class Options>
+opened_log open(server_options const& options, std::function<void()> on_progress) {
+  Options chosen;
+  chosen.entropy = adapters::random_bits();
+  chosen.sync_delay = synod::milliseconds(options.sync_delay_ms);
+  chosen.on_progress = std::move(on_progress);
+  std::string problem;
+  auto opened = Store::open(options.data + "/log", {options.cluster, synod::node_id{options.id}},
+                            chosen, problem);
+  if (!opened) throw failure{exit_data, problem};
+  auto const store = std::make_shared<Store>(std::move(opened).value());
+  return {synod::any_log{store}, [&log = *store] {
+            log_figures now{log.last().value, log.syncs()};
+            if constexpr (std::is_same_v<Store, adapters::rocksdb_log>)
+              now.rocksdb_memory = log.memory_bytes();
+            return now;
+          }};
+}
+
+}  // namespace
+
+opened_log open_data_directory(server_options const& options, std::function<void()> on_progress) {
+  check_directory(options.data);
+  if (kind_of(options.data + "/log", options.store) == store_kind::rocksdb) {
+    return open<adapters::rocksdb_log, adapters::rocksdb_options>(options, std::move(on_progress));
+  }
+  return open<adapters::file_log, adapters::file_log_options>(options, std::move(on_progress));
+}
+
+}  // namespace synod_server

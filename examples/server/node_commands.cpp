@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "examples/server/node_commands.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "examples/server/log.hpp"
+#include "synod/adapters/asio/node_list.hpp"
+#include "synod/machine/session_nodes.hpp"
+
+namespace synod_server {
+
+namespace {
+
+namespace machine = synod::machine;
+using synod::adapters::node_list;
+
+// 0 where it is none.
+synod::node_id id_in(std::string_view word) {
+  synod::node_id id;
+  auto const [end, wrong] = std::from_chars(word.data(), word.data() + word.size(), id.value);
+  return wrong == std::errc{} && end == word.data() + word.size() ? id : synod::node_id{};
+}
+
+bool is_there(node_status const& now, synod::node_id node) {
+  return node.value == now.id ||
+         std::any_of(now.peers.begin(), now.peers.end(),
+                     [&](auto const& peer) { return peer.id == node.value && peer.connected; });
+}
+
+// The leader would not make such a change either, but only its log would tell. Newcomers count as
+// there: they do not vote before they are.
+std::string check_quorum(node const& behind, node_list const& next) {
+  node_status const now = behind.status();
+  std::size_t voters = 0;
+  node_list away;
+  for (auto const& each : next) {
+    if (each.learner) continue;
+    ++voters;
+    auto const* const known = find_node(behind.nodes(), each.node);
+    if (known != nullptr && known->at == each.at && !is_there(now, each.node)) away.push_back(each);
+  }
+  if (2 * away.size() < voters) return {};
+  return text_of("ERR there would be no quorum: of ", voters,
+                 " voters, this node does not reach node ", list_of(away));
+}
+
+template <class Command>
+void encode(Command const& command, byte_list& into) {
+  into.resize(1 + synod::encoded_size(command));
+  (void)machine::encode_command(command, into);
+}
+
+std::string set_nodes(node const& behind, argument_list words, byte_list& command) {
+  if (words.size() != 3) return "ERR wrong number of arguments: SYNOD NODES id=host:port,…";
+  if (words[2].size() > machine::max_node_list_bytes)
+    return "ERR the list is longer than 1024 bytes";
+  node_list next;
+  if (auto const wrong = parse_peers(words[2], next)) return "ERR " + *wrong;
+  if (2 * next.size() < behind.nodes().size()) {
+    return text_of("ERR the list names ", next.size(), " nodes, and the cluster has ",
+                   behind.nodes().size(),
+                   ": it names all that are to be. So far down only by steps");
+  }
+  auto const list = std::as_bytes(std::span{words[2]});
+  if (has_roles(next)) {
+    encode(machine::session_amend_nodes{list, std::nullopt}, command);
+  } else {
+    std::string const plain = text_of_peers(next);
+    encode(machine::session_nodes{std::as_bytes(std::span{plain})}, command);
+  }
+  return check_quorum(behind, next);
+}
+
+std::string remove_node(node const& behind, argument_list words, byte_list& command) {
+  if (words.size() != 3 || id_in(words[2]) == synod::node_id{})
+    return "ERR SYNOD REMOVE takes the number of one node";
+  node_list next = behind.nodes();
+  if (auto const wrong = amend(next, std::nullopt, id_in(words[2]))) return "ERR " + *wrong;
+  std::string const list = text_of_peers(next);
+  encode(machine::session_amend_nodes{std::as_bytes(std::span{list}), behind.nodes_in_log()},
+         command);
+  return check_quorum(behind, next);
+}
+
+}  // namespace
+
+bool translate_change(node const& behind, argument_list words, translation& into) {
+  bool const removes = same_word(words[1], "remove");
+  if (!removes && !same_word(words[1], "nodes")) return false;
+  into.clear();
+  into.form = reply_form::nodes_changed;
+  into.wrapped = true;
+  into.error = (removes ? remove_node : set_nodes)(behind, words, into.command);
+  return true;
+}
+
+std::string transfer(node& behind, argument_list words) {
+  synod::node_id const to = words.size() == 3 ? id_in(words[2]) : synod::node_id{};
+  if (words.size() != 2 && to == synod::node_id{})
+    return "ERR SYNOD TRANSFER takes the number of one node, or none";
+  node_status const now = behind.status();
+  if (now.leader == 0) return "TRYAGAIN no leader is known";
+  if (now.leader == to.value) return {};
+  if (now.leader != now.id)
+    return text_of("ERR say it to the leader: node ", now.leader, " at ", now.leader_clients);
+  if (behind.hands_over()) return "TRYAGAIN a transfer is under way";
+  if (to == synod::node_id{} || is_there(now, to)) behind.hand_over(to);
+  return behind.hands_over() ? "" : "ERR only another voter that is connected can take over";
+}
+
+}  // namespace synod_server

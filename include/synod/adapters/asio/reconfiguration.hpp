@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: BSL-1.0
+// Brings a running group to the list of nodes in its log; lets newcomers into that list; and hands
+// leadership to the node of the highest priority.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "synod/adapters/asio/node_list.hpp"
+#include "synod/adapters/asio/node_notes.hpp"
+#include "synod/adapters/asio/node_reports.hpp"
+#include "synod/adapters/asio/peer_hello.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/base/protocol_version.hpp"
+#include "synod/machine/session_nodes.hpp"
+#include "synod/replica/forwarded_request.hpp"
+#include "synod/text.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters {
+
+struct reconfiguration_options {
+  node_id self;
+  node_list nodes;   ///< as this node was told them, with itself
+  node_id replaces;  ///< of a newcomer: who is to leave for it; 0: nobody
+  duration election_timeout;
+};
+
+/// Of a replica of `sessions` whose core is `reconfigurable`. All that it is given outlives it.
+template <class Replica, class Transport>
+class reconfiguration {
+ public:
+  reconfiguration(reconfiguration_options chosen, Replica& node, Transport& net, any_log& log,
+                  node_reports const& reports)
+      : options_(std::move(chosen)),
+        replica_(node),
+        transport_(net),
+        log_(log),
+        reports_(reports),
+        last_members_(members().who),
+        knows_founders_(log.note(founders_note).has_value()),
+        asks_to_join_(SYNOD_MUTANT(the_removed_ask_to_join, last_members_.members.empty(), true)) {}
+
+  /// Who the group is to have, and where: as the log says, or else as this node was told.
+  node_list const& nodes() const noexcept { return wanted_.empty() ? options_.nodes : wanted_; }
+
+  /// At the end of every turn of the loop.
+  void serve(instant now) {
+    read_wanted();
+    learn_founders();
+    if (replica_.core().leadership().leads) {
+      if (!wanted_.empty()) change_members(now);
+      prefer_leader(now);
+    } else {
+      preferred_ = {};
+      if (now >= asks_next_) ask_others(now);
+    }
+    if (members_at_ != members().at) members_changed();
+  }
+  /// Another node can be asked.
+  void connected() noexcept { asks_next_ = {}; }
+
+  /// What hosts say to each other (`is_between_hosts`).
+  void receive(node_id from, forwarded_request const& what, std::span<std::byte const> bytes,
+               instant now) {
+    switch (what.type) {
+      case forwarded_type::join: return handle_join(from, as_text(bytes), {what.number}, now);
+      case forwarded_type::join_reply: return handle_join_reply(as_text(bytes));
+      case forwarded_type::check_member: return handle_check_member(from);
+      default: return handle_not_member({what.number}, now);
+    }
+  }
+
+ private:
+  configuration const& members() const noexcept { return replica_.core().members(); }
+  std::optional<node_id> leader() const noexcept { return replica_.core().leadership().leader; }
+  static std::string_view as_text(std::span<std::byte const> bytes) noexcept {
+    return {reinterpret_cast<char const*>(bytes.data()), bytes.size()};
+  }
+  void send(node_id to, forwarded_type type, std::uint64_t number, std::string_view text = {}) {
+    forwarded_request what;
+    what.type = type;
+    what.number = number;
+    transport_.sender().send(to, what, std::as_bytes(std::span{text}));
+  }
+
+  // --- following the list ---
+
+  void read_wanted() {
+    std::string_view const text = as_text(replica_.machine().nodes());
+    if (text == read_) return;
+    read_ = text;
+    if (parse_peers(text, wanted_)) wanted_.clear();  // from a newer version
+    for (peer_location const& each : wanted_) transport_.meet(each);
+  }
+  void change_members(instant now) {
+    std::optional<refusal> why;
+    if (auto const next = change_toward(wanted_, members().who)) {
+      why = replica_.change_members(next->changes, now, next->leave);
+    }
+    if (std::exchange(stuck_by_, why) == why) return;
+    if (why == refusal::no_quorum)
+      reports_.warn("the nodes cannot change yet: too few of them are there");
+    if (why == refusal::impossible) {
+      reports_.warn(
+          "the nodes cannot become " + read_ +
+          ": with those that leave, they are more than 7, or no safe quorums are known for them");
+    }
+  }
+  void members_changed() {
+    auto const& who = members().who;
+    members_at_ = members().at;
+    forget_disks(who);
+    if (members_at_.index == log_index{1}) return;
+    transport_.follow_log();
+    if (who.members.empty()) return;
+    if (!who.is_joint() && !who.awaits_anybody()) {
+      transport_.part_with_all([&](node_id node) {
+        return who.find(node) == nullptr && find_node(wanted_, node) == nullptr;
+      });
+    }
+    reports_.info("the nodes are now: " + to_text(who));
+  }
+  /// Who joins a group that it did not belong to may come with another disk than it once had.
+  void forget_disks(membership const& who) {
+    for (group_member const& one : who.members) {
+      if (last_members_.find(one.node) != nullptr || one.node == options_.self) continue;
+      // The disk of one that is connected was noted when it said hello.
+      if (SYNOD_MUTANT(forgets_connected_disks, transport_.is_connected(one.node), false)) continue;
+      log_.put_note(incarnation_note(one.node), "");
+      transport_.forget_life(one.node);
+    }
+    last_members_ = who;
+  }
+  /// A node that has joined a cluster is of that one for ever.
+  void learn_founders() {
+    if (knows_founders_ || !leader() || members().who.members.empty()) return;
+    std::string const founders = transport_.founders_of(*leader());
+    if (founders.empty() || founders == any_founders) return;
+    transport_.set_founders(founders);
+    knows_founders_ = write_note(log_, founders_note, founders).code == errc::ok;
+  }
+
+  // --- joining ---
+
+  /// Only a node that started with an empty log asks to join, and only until it is in the list: who
+  /// was removed stays out. A voter learns of its removal when it campaigns; a learner has to ask.
+  void ask_others(instant now) {
+    asks_next_ = now + duration{options_.election_timeout.ns / 2};
+    if (leader()) return void(asks_to_join_ = false);
+    group_member const* const own = members().who.find(options_.self);
+    for (peer_location const& each : nodes()) {
+      if (asks_to_join_) {
+        std::uint32_t const version = transport_.protocol_of(each.node);
+        if (version != 0 && version < amended_nodes_version) handle_join_reply(not_upgraded);
+        send(each.node, forwarded_type::join, options_.replaces.value,
+             text_of_peers({*find_node(options_.nodes, options_.self)}));
+      } else if (own != nullptr && own->learner) {
+        send(each.node, forwarded_type::check_member, 0);
+      }
+    }
+  }
+  /// Any node that knows a leader proposes the new list. Of several that do, the first counts.
+  void handle_join(node_id from, std::string_view entry, node_id replaces, instant now) {
+    peer_location comes;
+    if (!leader() || members().who.find(options_.self) == nullptr) return;
+    if (entry.size() > machine::max_node_list_bytes || detail::read_peer(entry, comes) ||
+        comes.node != from)
+      return;
+    auto const reply = [&](std::string_view why_not) {
+      send(from, forwarded_type::join_reply, 0, why_not);
+    };
+    read_wanted();
+    if (peer_location const* const listed = find_node(nodes(), from)) {
+      return reply(
+          listed->at == comes.at ? "" : "its number is that of the node at " + to_text(listed->at));
+    }
+    if (replica_.machine().protocol() < amended_nodes_version) return reply(not_upgraded);
+    node_list next = nodes();
+    if (auto const wrong = amend(next, comes, replaces)) return reply(*wrong);
+    std::string const list = text_of_peers(next);
+    auto const framed = machine::framed_command(
+        machine::session_amend_nodes{std::as_bytes(std::span{list}), replica_.machine().nodes()});
+    if (replica_.core().leadership().leads) return replica_.propose(payload{framed, 1}, now);
+    forwarded_request proposal;  // of no number: nobody waits for the answer
+    proposal.entries = 1;
+    transport_.sender().send(*leader(), proposal, framed);
+  }
+  void handle_join_reply(std::string_view why_not) {
+    if (why_not.empty()) asks_to_join_ = false;
+    if (!asks_to_join_ || why_not == refused_for_) return;
+    refused_for_ = why_not;
+    reports_.warn("cannot join: " + printable(why_not, 256));
+  }
+  void handle_check_member(node_id from) {
+    if (members().who.find(from) != nullptr || replica_.core().commit() < members().at.index)
+      return;
+    if (find_node(wanted_, from) == nullptr)
+      send(from, forwarded_type::not_member, members().at.index.value);
+  }
+  void handle_not_member(log_index since, instant now) {
+    if (leader() || since <= members().at.index) return;
+    replica_.stop({errc::removed, "this node was removed from its group", since.value}, now);
+  }
+
+  // --- priorities ---
+
+  /// A node must have kept up for three election time-outs, so that one that comes and goes does
+  /// not lead. A transfer that fails holds up clients: each attempt doubles the time before the
+  /// next.
+  void prefer_leader(instant now) {
+    node_id const best = preferred_leader(nodes(), options_.self, [&](node_id node) {
+      return transport_.is_connected(node) && replica_.core().keeps_up(node, now) &&
+             members().who.find(node)->incoming;
+    });
+    if (std::exchange(preferred_, best) != best) {
+      preferred_since_ = now;
+      transfers_ = 0;
+    }
+    if (best == node_id{} ||
+        (now - preferred_since_).ns >> transfers_ < 3 * options_.election_timeout.ns)
+      return;
+    ++transfers_;
+    reports_.info("hands over to node " + std::to_string(best.value) +
+                  ", which has a higher priority");
+    replica_.transfer_leadership(best, now);
+  }
+
+  static constexpr std::string_view not_upgraded =
+      "not all nodes have been seen with a version that lets newcomers ask. Upgrade them, or say "
+      "the whole new list at one of them";
+
+  reconfiguration_options options_;
+  Replica& replica_;
+  Transport& transport_;
+  any_log& log_;
+  node_reports const& reports_;
+  std::string read_;                  // the last list of nodes in the log
+  node_list wanted_;                  // that list
+  std::optional<refusal> stuck_by_;   // why the change to it does not begin
+  log_position members_at_{{1}, {}};  // of the members that were told last
+  membership last_members_;
+  bool knows_founders_;
+  bool asks_to_join_;
+  instant asks_next_;
+  std::string refused_for_;  // why it cannot join, as it was last reported
+  node_id preferred_;
+  instant preferred_since_;
+  unsigned transfers_ = 0;  // to it, in vain
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters
