@@ -1,58 +1,38 @@
 # SPDX-License-Identifier: BSL-1.0
-"""The leader killed again and again, by default options: how long until clients write again."""
+"""The leader goes again and again, by default options: the longest wait of a client that writes at another node."""
 
 import statistics
-import threading
 import time
 
-from harness.cluster import Cluster
-from harness.outcome import Failure, say
-from harness.resp import Broken, Connection, Refusal
+from harness.cluster import Cluster, Node
+from harness.outcome import say
+from pauses import Watcher
 
-
-def until_written(address, begin, results, limit=20):
-    """Writes through one node until it answers; the seconds since the leader was killed."""
-    connection = None
-    while time.monotonic() < begin + limit:
-        try:
-            connection = connection or Connection(address, 1.0)
-            connection.call("SET", "failover", "x")
-            results.append(time.monotonic() - begin)
-            break
-        except Refusal:
-            time.sleep(0.005)
-        except Broken:
-            connection = None
-            time.sleep(0.005)
-    if connection:
-        connection.close()
+# What happens to the leader, what brings it back, and the share of --kills.
+FAULTS = {"SIGKILL": (Node.kill, Node.start, 1),
+          "SIGTERM": (Node.terminate, Node.start, 0.4),
+          "SYNOD TRANSFER": (lambda node: node.ask("SYNOD", "TRANSFER"), lambda _: None, 0.4),
+          "SIGSTOP": (Node.pause, Node.resume, 0.4)}
 
 
 def measure(options, folder, chance):
-    first, every = [], []
+    rows = []
     with Cluster(options.server, folder) as cluster:
         cluster.start()
-        for kill in range(options.kills):
-            leader = cluster.wait_leader()
-            cluster.wait_caught_up()
-            time.sleep(0.3 + chance.random() * 0.5)
-            begin = time.monotonic()
-            leader.kill()
-            results = []
-            threads = [threading.Thread(target=until_written, args=(node.client, begin, results))
-                       for node in cluster.followers(leader)]
-            for thread in threads:
-                thread.start()
-            for thread in threads:
-                thread.join()
-            if len(results) != 2:
-                raise Failure(f"kill {kill + 1}: not all survivors take writes again")
-            first.append(min(results))
-            every.append(max(results))
-            leader.start()
-            cluster.wait_ready()
-            if kill % 5 == 4:
-                say(f"failover: {kill + 1} kills, median {statistics.median(first):.2f} s")
-    return [{"kills": len(first), "through": through, "median_s": statistics.median(taken),
-             "least_s": min(taken), "most_s": max(taken)}
-            for through, taken in (("the first survivor", first), ("both survivors", every))]
+        for name, (strike, mend, share) in FAULTS.items():
+            waits, errors = [], 0
+            for _ in range(max(1, round(options.kills * share))):
+                cluster.wait_caught_up()
+                time.sleep(0.3 + chance.random() * 0.2)
+                leader = cluster.wait_leader()
+                with Watcher(chance.choice(cluster.followers(leader)).client, "SET", "failover", "x") as client:
+                    strike(leader)
+                    time.sleep(0.05)
+                    waits.append(client.longest_ms())
+                    errors += client.errors.value
+                cluster.wait_leader(among=cluster.followers(leader))
+                mend(leader)
+            say(f"failover: {name}")
+            rows.append({"leader": name, "times": len(waits), "median_ms": statistics.median(waits),
+                         "least_ms": min(waits), "most_ms": max(waits), "failed_writes": errors})
+    return rows

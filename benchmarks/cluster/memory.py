@@ -18,9 +18,7 @@ def measure(options, folder, _):
             for node in cluster.nodes:
                 status = node.status()
                 resident = resident_bytes(node.process.pid)
-                rows.append({"when": when, "role": status["role"], "rss_mb": resident / 1e6,
-                             "rocksdb_mb": status["rocksdb_memory"] / 1e6,
-                             "beyond_mb": (resident - status["rocksdb_memory"]) / 1e6})
+                rows.append({"when": when, "role": status["role"], "rss_mb": resident / 1e6})
 
         look("fresh")
         tools.redis_benchmark(leader.client, "incr", 50, 50000)

@@ -5,8 +5,9 @@
 sync      a store whose syncs take 5 ms: commands a sync, latency in syncs
 writes    writes a second beside etcd: one Go load program for both, and redis-benchmark; medians of
           interleaved runs in random order; CPU seconds that the servers take for 1000 writes
-memory    what an idle server holds beyond RocksDB's caches
-failover  a leader killed again and again: until a client writes again
+memory    what an idle server holds
+failover  a leader killed, stopped, frozen again and again: until a client writes again
+large     ten million keys, 1 GiB (needs 12 GiB of memory): pauses by snapshots, a lost disk replaced
 """
 
 import argparse
@@ -25,6 +26,7 @@ sys.path[:0] = [str(here), str(here.parents[1] / "tests" / "cluster")]
 
 # pylint: disable=wrong-import-position
 import failover  # noqa: E402
+import large  # noqa: E402
 import memory  # noqa: E402
 import sync  # noqa: E402
 import table  # noqa: E402
@@ -32,13 +34,13 @@ import writes  # noqa: E402
 from harness.outcome import Failure  # noqa: E402
 
 SECTIONS = {"sync": sync.measure, "writes": writes.measure, "memory": memory.measure,
-            "failover": failover.measure}
+            "failover": failover.measure, "large": large.measure}
 
 
 def options_of(arguments):
     parser = argparse.ArgumentParser(prog="run.py", description=__doc__.split("\n", 1)[0])
     parser.add_argument("sections", nargs="*", metavar="SECTION",
-                        help=f"of {', '.join(SECTIONS)}; all without one")
+                        help=f"of {', '.join(SECTIONS)}; without one, all but large")
     parser.add_argument("--server", type=pathlib.Path, required=True, help="the program synod-server")
     parser.add_argument("--load", type=pathlib.Path, help="the program built of load/")
     parser.add_argument("--json", type=pathlib.Path, help="where the results go")
@@ -46,13 +48,14 @@ def options_of(arguments):
                         help="folder on the disk that is measured")
     parser.add_argument("--rounds", type=int, default=3, help="runs of each row of `writes`")
     parser.add_argument("--seconds", type=float, default=2.0, help="of each run")
-    parser.add_argument("--kills", type=int, default=20, help="of `failover`")
+    parser.add_argument("--kills", type=int, default=50, help="of `failover`")
+    parser.add_argument("--keys", type=int, default=10_000_000, help="of `large`")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6))
     chosen = parser.parse_args(arguments)
     for name in chosen.sections:
         if name not in SECTIONS:
             parser.error(f"no section '{name}'; there are {', '.join(SECTIONS)}")
-    chosen.sections = chosen.sections or list(SECTIONS)
+    chosen.sections = chosen.sections or [name for name in SECTIONS if name != "large"]
     chosen.server = chosen.server.resolve()
     return chosen
 
