@@ -215,6 +215,12 @@ TEST_CASE("the unhealthy get nothing until there are too few others",
   CHECK(picks(calm, 2) == "--");
 }
 
+TEST_CASE("without a panic, the last healthy one of a thousand is picked", "[balance]") {
+  auto pool = balancer_of<round_robin>(equal_backends(1000), {}, {.zones = {.panic_percent = 0}});
+  for (std::uint32_t i = 1; i < 1000; ++i) pool.set_health(i, backend_health::unhealthy, {});
+  CHECK(picks(pool, 3) == "aaa");
+}
+
 TEST_CASE("the drained get nothing, in a panic neither", "[balance][lb_panic_wakes_drained]") {
   auto pool = balancer_of<round_robin>(equal_backends(4));
   pool.set_health(0, backend_health::drained, {});

@@ -58,10 +58,12 @@ constexpr void divide_load(std::span<zone_load> out, Part part, std::uint64_t wh
 /// What each zone gets; the percents add up to 100, or to 0 where nobody may be picked. `out` has
 /// as many elements as `zones`. Envoy's rules, to the integer:
 /// - A zone's health is min(100, 140 x healthy / all); it takes that part of what the zones before
-/// it
-///   have left. Where all together have less than 100, it is scaled up to that.
+///   it have left. Where all together have less than 100, it is scaled up to that.
 /// - A zone panics if less than 50 % of it is healthy, but not while the zones have 100 together.
 /// - If all panic, each gets as much as it has backends.
+///
+/// Where there is no panic and every health is rounded down to 0, the healthy that are left get
+/// all.
 constexpr void share_zones(std::span<zone_backends const> zones, zone_rules rules,
                            std::span<zone_load> out) noexcept {
   auto const health = [&](std::size_t i) {
@@ -71,9 +73,11 @@ constexpr void share_zones(std::span<zone_backends const> zones, zone_rules rule
   };
   std::uint32_t together = 0;
   std::uint64_t backends = 0;
+  std::uint64_t all_healthy = 0;
   for (std::size_t i = 0; i < zones.size(); ++i) {
     together = detail::min(100u, together + health(i));
     backends += zones[i].all;
+    all_healthy += zones[i].healthy;
   }
   bool const enough = SYNOD_MUTANT(lb_panic_despite_others, together == 100, false);
   bool all_panic = true;
@@ -90,6 +94,8 @@ constexpr void share_zones(std::span<zone_backends const> zones, zone_rules rule
     detail::divide_load(out, [&](std::size_t i) { return zones[i].all; }, backends);
   } else if (together > 0) {
     detail::divide_load(out, health, together);
+  } else if (all_healthy > 0) {
+    detail::divide_load(out, [&](std::size_t i) { return zones[i].healthy; }, all_healthy);
   }
 }
 
