@@ -44,6 +44,17 @@ int main() {
   call.finish(answered ? synod::call_outcome::success : synod::call_outcome::failure, now());
   // end call
 
+  // begin retry
+  std::vector<std::uint32_t> tried;
+  for (bool done = false; !done && tried.size() < 3;) {
+    auto attempt = pool.pick(now(), random, tried);
+    if (!attempt) break;
+    tried.push_back(attempt.backend());
+    done = send(addresses[attempt.backend()], "GET /");
+    attempt.finish(done ? synod::call_outcome::success : synod::call_outcome::failure, now());
+  }
+  // end retry
+
   // begin changes
   if (pool.reserve(10).code != synod::errc::ok) return 1;  // room for ten
   auto const added = pool.add({.weight = 2}, now()).value();

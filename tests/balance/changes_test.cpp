@@ -264,6 +264,29 @@ TEST_CASE("each zone has its own order, and gets its part", "[balance]") {
   CHECK(std::abs(all[1] - all[3]) <= 1);
 }
 
+TEMPLATE_TEST_CASE("a retry goes to a backend that was not tried, the nearest first",
+                   "[balance][lb_retries_at_the_same]", least_request, peak_ewma,
+                   earliest_deadline) {
+  auto pool =
+      balancer_of<TestType>({{.weight = 1000}, {}, {.zone = 2}, {.zone = 1}, {.zone = 1}, {}});
+  pool.set_health(4, backend_health::unhealthy, {});
+  pool.set_health(5, backend_health::drained, {});
+  synod::splitmix64 random{1};
+  std::vector<typename load_balancer<TestType>::permit> calls;  // so that 0 looks ever better
+  std::vector<std::uint32_t> tried{0};
+  for (std::uint32_t const next : {1u, 3u, 2u}) {
+    for (int i = 0; i < 20; ++i) {
+      calls.push_back(pool.pick({}, random, tried));
+      REQUIRE(calls.back().backend() == next);
+    }
+    tried.push_back(next);
+  }
+  CHECK(pool.state_of(0).active == 0);
+  CHECK(picked(pool, instant{}, random, tried) <= 1);  // all were tried: as if none were
+  for (std::uint32_t i = 0; i < 6; ++i) pool.remove(i);
+  CHECK(picked(pool, instant{}, random, tried) == no_backend);
+}
+
 TEST_CASE("slow start has Envoy's formula", "[balance][lb_new_ones_starve]") {
   slow_start const linear{.window = seconds(60)};
   CHECK(linear.part(seconds(0)) == Catch::Approx(0.1));

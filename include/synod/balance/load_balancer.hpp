@@ -81,6 +81,12 @@ class load_balancer {
   permit pick(instant now, splitmix64& random) noexcept {
     return pool_ ? pool_->pick(now, random) : permit{};
   }
+  /// For a retry or a second copy: none of those that were `tried`, as long as another one may be
+  /// picked. Where the policy names one of them three times, it is the least busy of the others in
+  /// the nearest zone that has any, the healthy first; that is O(capacity).
+  permit pick(instant now, splitmix64& random, std::span<std::uint32_t const> tried) noexcept {
+    return pool_ ? pool_->pick(now, random, tried) : permit{};
+  }
 
   /// One backend more, healthy from `now` on. Errors: as of `make`; `exhausted` where there is no
   /// room: `reserve` makes some.

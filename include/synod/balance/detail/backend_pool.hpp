@@ -110,16 +110,23 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
   }
 
   call_permit<backend_pool> pick(instant now, splitmix64& random) noexcept {
-    // In unsigned numbers a clock that went back is far ahead.
-    if (changed_ || now.ns - swept_at_.ns >= detector_.interval().ns) [[unlikely]] {
-      random_ = random;
-      look(now);
+    backend_group const* const group = next_group(now, random);
+    if (group == nullptr) return {};
+    return start(policy_.pick(*group, now, random), now);
+  }
+  call_permit<backend_pool> pick(instant now, splitmix64& random,
+                                 std::span<std::uint32_t const> tried) noexcept {
+    backend_group const* const group = next_group(now, random);
+    if (group == nullptr) return {};
+    std::uint32_t number = no_backend;
+    for (int i = 0; i < 3; ++i) {
+      number = policy_.pick(*group, now, random);
+      if (!is_among(tried, number)) return start(number, now);
     }
-    std::uint32_t const zone = zones_ <= 1 ? only_ : draw_zone(random);
-    if (zones_ == 0) return {};
-    std::uint32_t const number = policy_.pick(groups_[zone], now, random);
-    ++backends_[number].active;
-    return {*this, {backends_[number].life, now, number}};
+    // To ask on would not do: of two choices the worse one is never taken.
+    std::uint32_t const other = best_untried(tried, random);
+    return start(SYNOD_MUTANT(lb_retries_at_the_same, other != no_backend, false) ? other : number,
+                 now);
   }
   static std::uint32_t backend(ticket const& of) noexcept { return of.number; }
   bool finish(ticket of, call_outcome how, instant now) noexcept {
@@ -139,6 +146,43 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
   }
 
  private:
+  // Null where nobody may be picked.
+  backend_group const* next_group(instant now, splitmix64& random) noexcept {
+    // In unsigned numbers a clock that went back is far ahead.
+    if (changed_ || now.ns - swept_at_.ns >= detector_.interval().ns) [[unlikely]] {
+      random_ = random;
+      look(now);
+    }
+    if (zones_ == 0) return nullptr;
+    return &groups_[zones_ == 1 ? only_ : draw_zone(random)];
+  }
+  call_permit<backend_pool> start(std::uint32_t number, instant now) noexcept {
+    ++backends_[number].active;
+    return {*this, {backends_[number].life, now, number}};
+  }
+
+  static bool is_among(std::span<std::uint32_t const> numbers, std::uint32_t number) noexcept {
+    for (std::uint32_t const one : numbers) {
+      if (one == number) return true;
+    }
+    return false;
+  }
+  std::uint32_t best_untried(std::span<std::uint32_t const> tried,
+                             splitmix64& random) const noexcept {
+    auto const is_better = [](backend_state const& a, backend_state const& b) {
+      if (a.is_well() != b.is_well()) return a.is_well();
+      return a.zone != b.zone ? a.zone < b.zone : a.active < b.active;
+    };
+    std::uint32_t best = no_backend;
+    auto const first = static_cast<std::uint32_t>(random.below(capacity()));  // wins among equals
+    for (std::uint32_t i = 0; i < capacity(); ++i) {
+      std::uint32_t const number = (first + i) % capacity();
+      if (!may_be_picked(number) || is_among(tried, number)) continue;
+      if (best == no_backend || is_better(backends_[number], backends_[best])) best = number;
+    }
+    return best;
+  }
+
   bool is_there(std::uint32_t number) const noexcept {
     return number < backends_.size() && backends_[number].life != 0;
   }
@@ -195,8 +239,7 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
       if (loads_[zone].percent == 0) continue;
       std::uint32_t end = first;
       for (std::uint32_t i = 0; i < capacity(); ++i) {
-        if (backends_[i].zone != zone) continue;
-        if (loads_[zone].panic ? may_panic(i) : is_healthy(i)) members_[end++] = i;
+        if (backends_[i].zone == zone && may_be_picked(i)) members_[end++] = i;
       }
       groups_[zone] = {backends_.data(),  capacity(), members_.data() + first,
                        end - first,       first,      zone,
@@ -207,6 +250,9 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
       only_ = zone;
     }
     changed_ = false;
+  }
+  bool may_be_picked(std::uint32_t number) const noexcept {
+    return loads_[backends_[number].zone].panic ? may_panic(number) : is_healthy(number);
   }
   bool is_healthy(std::uint32_t number) const noexcept {
     return is_there(number) && backends_[number].is_well();
