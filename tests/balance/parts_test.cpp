@@ -39,6 +39,19 @@ synod::rendezvous nodes_of(std::uint32_t count) {
   return synod::rendezvous::make(names).value();
 }
 
+/// A request for each of 200 keys at that second; backends below `failing` fail. How many each got.
+std::vector<int> hashed_round(hashed& pool, std::uint32_t second, std::uint32_t failing) {
+  std::vector<int> got(pool.placement().size());
+  for (int key = 0; key < 200; ++key) {
+    auto call = pool.pick(key);
+    REQUIRE(static_cast<bool>(call));
+    ++got[call.backend()];
+    call.finish(call.backend() < failing ? call_outcome::failure : call_outcome::success,
+                synod::instant{} + synod::seconds(second));
+  }
+  return got;
+}
+
 }  // namespace
 
 TEST_CASE("an aperture is a client's part of the ring", "[balance]") {
@@ -160,6 +173,39 @@ TEST_CASE("an unhealthy backend's keys go elsewhere and come back", "[balance]")
   for (int i = 0; i < 100; ++i) REQUIRE(picked(pool, i) >= 4);
   pool.set_healthy(owner, true);
   CHECK(picked(pool, "key") != no_backend);
+}
+
+TEST_CASE("the keys of a backend that fails go elsewhere for a while, and no others", "[balance]") {
+  auto pool = hashed::make(nodes_of(4)).value();
+  auto const usual = hashed_round(pool, 100, 0);
+  CHECK(hashed_round(pool, 100, 1)[0] == 5);
+  for (int key = 0; key < 200; ++key) {  // dropped permits, which tell no time
+    std::uint32_t const owner = pool.placement().owner_index(key);
+    REQUIRE((picked(pool, key) == owner) == (owner != 0));
+  }
+  CHECK(hashed_round(pool, 120, 0)[0] == 0);
+  hashed_round(pool, 130, 0);
+  CHECK(hashed_round(pool, 130, 0) == usual);
+  CHECK(hashed::make(nodes_of(4), {}, {.base_ejection_time = {}}).error().code == errc::bad_option);
+}
+
+TEST_CASE("where most hashed backends are ejected, all that are healthy are used", "[balance]") {
+  auto pool = hashed::make(nodes_of(5)).value();
+  pool.set_healthy(4, false);
+  auto const usual = hashed_round(pool, 100, 0);
+  CHECK(hashed_round(pool, 100, 2)[0] == 5);  // half of them are no panic
+  hashed_round(pool, 100, 3);
+  CHECK(hashed_round(pool, 100, 4) == usual);
+}
+
+TEST_CASE("an ejection stays with the name of a hashed backend", "[balance]") {
+  auto pool = hashed::make(nodes_of(3)).value();
+  hashed_round(pool, 100, 1);
+  REQUIRE(pool.change(synod::rendezvous::make({{"new"}, {"node 0"}, {"node 1"}}).value()).code ==
+          errc::ok);
+  CHECK_FALSE(pool.is_ejected(0));
+  CHECK(pool.is_ejected(1));
+  CHECK(hashed_round(pool, 100, 0)[1] == 0);
 }
 
 TEST_CASE("hashed requests outlive backends and balancer", "[balance][dropped_permits_leak]") {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <new>
+#include <span>
 #include <utility>
 
 #include "synod/balance/detail/pool_owner.hpp"
@@ -14,47 +15,105 @@
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
 #include "synod/hash/policy.hpp"
+#include "synod/resilience/outlier_detector.hpp"
 #include "synod/ring/bounded.hpp"
+#include "synod/ring/detail/shared_array.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
 namespace detail {
 
-/// The requests of a hash balancer.
+/// The requests of a hash balancer, and which nodes are open to them.
 template <class Loads>
 class alignas(64) hashed_calls : public permit_pool<hashed_calls<Loads>> {
  public:
   using ticket = load_place;
 
-  explicit hashed_calls(Loads&& loads) noexcept : loads_(std::move(loads)) {}
+  /// `loads` has no nodes yet.
+  hashed_calls(Loads&& loads, outlier_detector const& detector) noexcept
+      : loads_(std::move(loads)), detector_(detector) {}
 
   Loads const& loads() const noexcept { return loads_; }
-  void set_open(std::uint32_t node, bool open) noexcept { loads_.set_open(node, open); }
+  bool is_ejected(std::uint32_t node) const noexcept {
+    return node < hosts_.size() && hosts_[node].ejected();
+  }
+  void set_healthy(std::uint32_t node, bool healthy) noexcept {
+    if (std::exchange(hosts_[node].healthy, healthy) != healthy) changed_ = true;
+  }
   error change(typename Loads::placement_type&& next) noexcept {
+    auto kept = shared_array<host>::allocate(next.size());
+    if (!kept) return ring_out_of_memory;
+    for (std::uint32_t i = 0; i < next.size(); ++i) {
+      std::uint32_t const old = loads_.placement().index_of(next.nodes()[i].name);
+      kept[i] = old == no_node ? host{} : hosts_[old];
+    }
     std::uint64_t const before = loads_.items();
-    error const wrong = loads_.change(std::move(next));
+    if (error const wrong = loads_.change(std::move(next)); wrong.code != errc::ok) return wrong;
     lost_ += before - loads_.items();
-    return wrong;
+    hosts_ = std::move(kept);
+    changed_ = true;
+    return {};
   }
 
   std::uint64_t under_way() const noexcept { return loads_.items() + lost_; }
 
   call_permit<hashed_calls> pick(std::uint64_t hash) noexcept {
+    if (changed_) reopen();
     ticket place = loads_.assign_hash(hash);
     if (place.empty()) return {};
     return {*this, std::move(place)};
   }
   std::uint32_t backend(ticket const& of) const noexcept { return loads_.index_of(of); }
-  bool finish(ticket&& of, call_outcome, instant) noexcept {
+  bool finish(ticket&& of, call_outcome how, instant now) noexcept {
+    std::uint32_t const node = loads_.index_of(of);
     bool const counted = loads_.release(std::move(of));
     if (!counted) --lost_;
+    if (counted && how != call_outcome::cancelled) record(hosts_[node], how, now);
     this->one_ended();
     return counted;
   }
 
  private:
+  struct host : outlier_host {
+    bool healthy = true;
+  };
+  std::span<host> hosts() noexcept { return {hosts_.data(), hosts_.size()}; }
+
+  // A pick by key is told neither the time nor a generator, so both come from the end of a request.
+  void record(host& one, call_outcome how, instant now) noexcept {
+    splitmix64 jitter{now.ns};
+    // In unsigned numbers a clock that went back is far ahead.
+    if (now.ns - swept_at_.ns >= detector_.interval().ns) [[unlikely]] {
+      swept_at_ = now;
+      detector_.sweep(hosts(), now, jitter);
+      changed_ = true;
+    }
+    if (how == call_outcome::success) {
+      detector_.succeeded(one);
+    } else if (detector_.failed(hosts(), one, now, jitter)) {
+      changed_ = true;
+    }
+  }
+
+  [[gnu::cold, gnu::noinline]] void reopen() noexcept {
+    std::size_t left = 0;
+    std::size_t ejected = 0;
+    for (host const& one : hosts()) {
+      if (one.healthy) ++(one.ejected() ? ejected : left);
+    }
+    bool const panic = left < ejected;
+    for (std::uint32_t i = 0; i < hosts_.size(); ++i) {
+      loads_.set_open(i, hosts_[i].healthy && (panic || !hosts_[i].ejected()));
+    }
+    changed_ = false;
+  }
+
   Loads loads_;
   std::uint64_t lost_ = 0;  // requests under way on nodes that left
+  bool changed_ = false;    // who is open has to be decided anew
+  outlier_detector detector_;
+  shared_array<host> hosts_;  // by the index of the node
+  instant swept_at_;
 };
 
 }  // namespace detail
@@ -63,6 +122,10 @@ class alignas(64) hashed_calls : public permit_pool<hashed_calls<Loads>> {
 /// ...), while that has less than its bound of all that is under way, and to another one if not:
 /// the rule of `bounded_loads`, with permits and health. For caches, sessions, and whatever is warm
 /// where it was last.
+///
+/// A backend that fails is ejected for a while (`outlier_detector`), and returns when a request
+/// ends after that. While more than half of the healthy ones are ejected, all of those are used
+/// (panic).
 ///
 /// A backend is a node of the placement; its number is the index in `placement().nodes()`, good
 /// until the next `change`. Only `make` and `change` allocate. One thread at a time.
@@ -74,13 +137,18 @@ class hash_balancer {
  public:
   using permit = call_permit<calls>;
 
-  /// All nodes are healthy at first. Errors: `exhausted`.
-  static result<hash_balancer> make(Placement nodes, load_factor factor = {}) noexcept {
-    auto loads = bounded::make(std::move(nodes), factor);
+  /// All nodes are healthy at first. `outliers` are as in `load_balancer_options`. Errors:
+  /// `bad_option`, `exhausted`.
+  static result<hash_balancer> make(Placement nodes, load_factor factor = {},
+                                    outlier_options const& outliers = {
+                                        .max_ejected_percent = 100}) noexcept {
+    auto const detector = outlier_detector::make(outliers);
+    if (!detector) return detector.error();
+    auto loads = bounded::make(Placement{}, factor);
     if (!loads) return loads.error();
-    auto* const made = new (std::nothrow) calls(std::move(*loads));
-    if (made == nullptr) return detail::ring_out_of_memory;
-    return hash_balancer{made};
+    hash_balancer made{new (std::nothrow) calls(std::move(*loads), *detector)};
+    if (error const wrong = made.change(std::move(nodes)); wrong.code != errc::ok) return wrong;
+    return made;
   }
 
   /// For a request with a key. Without a backend only where no healthy one is there.
@@ -90,17 +158,17 @@ class hash_balancer {
   permit pick(instant, splitmix64& random) noexcept { return pick_hash(random()); }
 
   /// Whether a backend gets requests. Its keys go to the others meanwhile, and come back. Errors:
-  /// `unknown`. There is no panic: to use all again is the program's decision.
+  /// `unknown`. No panic overrules this: to use all again is the program's decision.
   error set_healthy(std::uint32_t backend, bool healthy) noexcept {
     if (!calls_ || backend >= placement().size()) {
       return {errc::unknown, "hash balancer: no such backend", backend};
     }
-    calls_->set_open(backend, healthy);
+    calls_->set_healthy(backend, healthy);
     return {};
   }
 
-  /// The nodes from now on; those of the same name keep their requests and their health. Errors:
-  /// `exhausted`; nothing has changed then.
+  /// The nodes from now on; those of the same name keep their requests, health and ejection.
+  /// Errors: `exhausted`; nothing has changed then.
   error change(Placement next) noexcept {
     return calls_ ? calls_->change(std::move(next)) : detail::ring_out_of_memory;
   }
@@ -110,6 +178,10 @@ class hash_balancer {
   /// The requests that a backend has now.
   std::uint64_t active(std::uint32_t backend) const noexcept {
     return calls_->loads().items_on(backend);
+  }
+  /// Whether it is out for a while, since it fails more than the others.
+  bool is_ejected(std::uint32_t backend) const noexcept {
+    return calls_ && calls_->is_ejected(backend);
   }
 
  private:
