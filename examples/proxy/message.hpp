@@ -81,7 +81,10 @@ class message final : public http::basic_parser<IsRequest> {
     while (!this->is_done() && !from.unread().empty()) {
       auto const bytes = from.unread();
       from.read(this->put(boost::asio::const_buffer{bytes.data(), bytes.size()}, wrong));
-      if (wrong == http::error::need_more) return {};
+      if (wrong == http::error::need_more) {
+        // The parser has no limit of its own for the header of a chunk, and for trailers.
+        return from.unread().size() < input::room ? error_code{} : http::error::header_limit;
+      }
       if (wrong) return wrong;
     }
     return {};

@@ -85,3 +85,21 @@ TEST_CASE("what is no HTTP, hides its length or is too long is refused") {
   large.body_limit(10);
   CHECK(read(large, "POST / HTTP/1.1\r\nContent-Length: 11\r\n\r\n") == http::error::body_limit);
 }
+
+TEST_CASE("a chunk header or a trailer that fills the buffer is an error") {
+  for (std::string const line : {"1;", "0\r\nA: "}) {
+    std::string const text = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n" + line +
+                             std::string(2 * input::room, 'x');
+    request message;
+    input in;
+    error_code wrong;
+    for (auto rest = boost::asio::buffer(text); !wrong;) {
+      std::size_t const count = boost::asio::buffer_copy(in.space(), rest);
+      REQUIRE(count > 0);  // a read of no bytes ends at once, again and again
+      in.received(count);
+      rest += count;
+      wrong = message.read(in);
+    }
+    CHECK(wrong == http::error::header_limit);
+  }
+}
