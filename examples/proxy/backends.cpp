@@ -3,8 +3,6 @@
 
 #include <sys/socket.h>
 
-#include <algorithm>
-#include <array>
 #include <random>
 #include <stdexcept>
 #include <utility>
@@ -42,16 +40,7 @@ backends::backends(asio::io_context& its_loop, proxy_options const& options)
 }
 
 balancing::permit backends::pick(std::vector<std::uint32_t>& tried) {
-  // Those that were tried are held meanwhile: a policy that counts requests then looks further.
-  std::array<balancing::permit, 16> passed;
-  balancing::permit chosen;
-  for (balancing::permit& one : passed) {
-    chosen = balancing_.pick(now(), random);
-    if (!has_backend(chosen)) break;
-    if (std::find(tried.begin(), tried.end(), backend_of(chosen)) == tried.end()) break;
-    one = std::move(chosen);
-  }
-  if (!has_backend(chosen)) chosen = std::move(passed.front());  // all have been tried
+  balancing::permit chosen = balancing_.pick(now(), random, tried);
   if (!has_backend(chosen)) return chosen;
   std::uint32_t const which = backend_of(chosen);
   tried.push_back(which);

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -36,8 +37,8 @@ class balancing_by {
                                                  {.outliers = outliers})
                   .value()) {}
 
-  permit pick(synod::instant now, synod::splitmix64& random) {
-    return std::visit([&](auto& pool) { return permit{pool.pick(now, random)}; }, pool_);
+  permit pick(synod::instant now, synod::splitmix64& random, std::span<std::uint32_t const> tried) {
+    return std::visit([&](auto& pool) { return permit{pool.pick(now, random, tried)}; }, pool_);
   }
   bool is_ejected(std::uint32_t backend) const {
     return std::visit([&](auto const& pool) { return pool.state_of(backend).ejected; }, pool_);

@@ -36,6 +36,8 @@ class http_client final : public client, public std::enable_shared_from_this<htt
     if ((is_idle && all_.is_stopping()) ||
         now - last_ > synod::milliseconds(all_.options.idle_timeout_ms)) {
       close();
+      // Last, since it may be all that keeps this client.
+      if (auto const silent = awaited_.lock()) silent->stop(asio::error::timed_out);
     }
   }
 
@@ -118,8 +120,10 @@ class http_client final : public client, public std::enable_shared_from_this<htt
       self->last_ = now();
       if (from->answer().is_done()) return self->finish();
       from->answer().out.clear();
+      self->awaited_ = from;
       from->read_on(
           [self](answered const& more, std::optional<synod::call_failure> failure, error_code) {
+            self->awaited_.reset();
             if (failure) return self->close();  // the client sees that something is missing
             self->pass_on(more);
           });
@@ -155,6 +159,7 @@ class http_client final : public client, public std::enable_shared_from_this<htt
   std::string from_;
   input in_;
   std::shared_ptr<forwarded_request> request_;
+  std::weak_ptr<exchange> awaited_;  // for more of its response
   std::string own_answer_;
   synod::instant last_ = now();  // when the client was heard, or took something
   bool is_calling_ = false;

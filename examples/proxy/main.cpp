@@ -62,7 +62,8 @@ void describe(CLI::App& line, proxy_options& o) {
   number("--max-requests", o.max_requests, 1, 1'000'000,
          "under way at the backends; beyond, clients get status 503");
   number("--max-body-kib", o.max_body_kib, 0, 1 << 20, "of a request, which is kept for retries");
-  number("--idle-timeout-ms", o.idle_timeout_ms, 1, 3'600'000, "of clients that say nothing");
+  number("--idle-timeout-ms", o.idle_timeout_ms, 1, 3'600'000,
+         "of clients that say nothing, and of responses that stand still");
 }
 
 int serve(proxy_options const& options) {

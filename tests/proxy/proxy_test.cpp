@@ -12,6 +12,7 @@
 #include <functional>
 #include <future>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -116,7 +117,10 @@ class blunt_server {
 
 /// A server in a process of its own.
 struct server_process {
-  explicit server_process(std::uint16_t its_port) : port(its_port) { start(); }
+  explicit server_process(std::uint16_t its_port, std::chrono::milliseconds its_delay = 1ms)
+      : port(its_port), delay(its_delay) {
+    start();
+  }
   ~server_process() { end(); }
   server_process(server_process const&) = delete;
 
@@ -126,7 +130,7 @@ struct server_process {
     close_range(3, ~0u, 0);  // or it would keep the connections of the others open
     try {
       asio::io_context loop;
-      demo_server const one{loop, "here", {1ms}, port};
+      demo_server const one{loop, "here", {delay}, port};
       loop.run_for(60s);
     } catch (...) {
     }
@@ -139,6 +143,7 @@ struct server_process {
     pid = 0;
   }
   std::uint16_t port;
+  std::chrono::milliseconds delay;
   pid_t pid = 0;
 };
 
@@ -229,6 +234,18 @@ TEST_CASE("what never reached a server is sent to the next one, whatever it is")
   for (int i = 0; i < 6; ++i) CHECK(ask(one.all.port(), post).ends_with("\r\n\r\nok"));
 }
 
+TEST_CASE("a retry goes to another server, however much the policy prefers the one that died") {
+  server_process fast{free_port()};
+  server_process slow{free_port(), 300ms};
+  proxy_options options = before({fast.port, slow.port});
+  options.by = policy::peak_ewma;
+  running_proxy one{options};
+  std::this_thread::sleep_for(100ms);  // for the servers to listen
+  for (int i = 0; i < 4; ++i) ask(one.all.port(), get);
+  fast.end();
+  CHECK(ask(one.all.port(), get).starts_with("HTTP/1.1 200 "));
+}
+
 TEST_CASE("who does not take connections has executed nothing") {
   asio::io_context loop;
   tcp::acceptor full{loop};
@@ -258,6 +275,18 @@ TEST_CASE("long responses are passed on as they come, whatever their end is") {
     std::string const answer = ask(one.all.port(), get);
     CHECK(answer.size() - answer.find("\r\n\r\n") - 4 == body.size());
   }
+}
+
+TEST_CASE("a server that freezes within a long response is given up") {
+  std::optional<blunt_server> frozen;
+  frozen.emplace("HTTP/1.1 200 OK\r\nContent-Length: 300000\r\n\r\nbegun", true);
+  proxy_options options = before({frozen->port});
+  options.idle_timeout_ms = 500;
+  running_proxy one{options};
+  CHECK(ask(one.all.port(), get).ends_with("begun"));
+  CHECK(one.ask([](proxy& all) { return all.clients; }) == 0);
+  CHECK(one.ask([](proxy& all) { return all.behind.all[0].failures; }) == 1);
+  frozen.reset();  // a proxy that still waits for it would never stop
 }
 
 TEST_CASE("a broken response of moderate size is replaced by that of another server") {
