@@ -321,6 +321,16 @@ TEST_CASE("a backend that turns healthy starts slowly again", "[balance][lb_slow
   CHECK(std::abs(counts(least, 2, 1100, now)[1] - 100) <= 2);
 }
 
+TEST_CASE("least request is two choices again when the last slow start is over", "[balance]") {
+  auto pool =
+      balancer_of<least_request>({{}}, {.slow_start = {.window = seconds(30)}}, {.capacity = 2});
+  instant const came = instant{} + seconds(100);
+  REQUIRE(pool.add({}, came).value() == 1);
+  CHECK(counts(pool, 2, 110, came)[1] <= 11);
+  auto two = balancer_of<power_of_two>(equal_backends(2));
+  CHECK(picks(pool, 40, came + seconds(30)) == picks(two, 40));
+}
+
 TEST_CASE("load balancers print themselves", "[balance]") {
   auto pool = balancer_of<round_robin>(equal_backends(3));
   synod::splitmix64 random{1};

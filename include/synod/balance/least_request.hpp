@@ -10,6 +10,7 @@
 #include "synod/balance/policy.hpp"
 #include "synod/balance/slow_start.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/base/min_max.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -50,17 +51,20 @@ class least_request : public plain_policy {
 
   void regroup(backend_group const& group, instant now) noexcept {
     double const first = group.backends[group.numbers[0]].weight;
-    bool equal = true;
-    for (std::uint32_t i = 0; i < group.size && equal; ++i) {
+    instant& equal_from = equal_from_[group.zone] = {};
+    for (std::uint32_t i = 0; i < group.size; ++i) {
       backend_state const& one = group.backends[group.numbers[i]];
-      equal = one.weight == first && slow_start_.weight_of(one, now) == one.weight;
+      if (one.weight != first) {
+        equal_from = {UINT64_MAX};
+      } else if (slow_start_.weight_of(one, now) != first) {
+        equal_from = detail::max(equal_from, one.healthy_since + slow_start_.window);
+      }
     }
-    equal_[group.zone] = equal;
-    if (!equal) schedule_.regroup(group, weights(now));
+    if (equal_from != instant{}) schedule_.regroup(group, weights(now));
   }
 
   std::uint32_t pick(backend_group const& group, instant now, splitmix64& random) noexcept {
-    if (!equal_[group.zone]) return schedule_.pick(group, weights(now));
+    if (now.ns < equal_from_[group.zone].ns) return schedule_.pick(group, weights(now));
     return detail::better_of_two(
         group, random, [&](std::uint32_t number) { return group.backends[number].active; });
   }
@@ -69,7 +73,7 @@ class least_request : public plain_policy {
   double bias_;
   synod::slow_start slow_start_;
   detail::deadline_schedule schedule_;
-  std::array<bool, max_backend_zones> equal_{};
+  std::array<instant, max_backend_zones> equal_from_{};  // when all weigh the same
 };
 
 }  // namespace synod::inline SYNOD_ABI
