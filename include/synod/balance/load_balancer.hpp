@@ -78,7 +78,7 @@ class load_balancer {
 
   /// A permit for a request to the backend that is next; one without a backend where there is none
   /// to pick.
-  permit pick(instant now, splitmix64& random) noexcept {
+  [[gnu::always_inline]] permit pick(instant now, splitmix64& random) noexcept {
     return pool_ ? pool_->pick(now, random) : permit{};
   }
   /// For a retry or a second copy: none of those that were `tried`, as long as another one may be

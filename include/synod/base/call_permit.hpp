@@ -37,9 +37,10 @@ class [[nodiscard]] call_permit {
       : giver_(std::exchange(other.giver_, nullptr)), ticket_(std::move(other.ticket_)) {}
   /// What it held before is given back.
   constexpr call_permit& operator=(call_permit&& other) noexcept {
-    call_permit taken{std::move(other)};
-    std::swap(giver_, taken.giver_);
-    std::swap(ticket_, taken.ticket_);
+    if (this == &other) return *this;
+    finish(call_outcome::cancelled, {});
+    giver_ = std::exchange(other.giver_, nullptr);
+    ticket_ = std::move(other.ticket_);
     return *this;
   }
   constexpr ~call_permit() {

@@ -65,7 +65,7 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
     backends_ = std::move(backends);
     members_ = std::move(members);
     hosts_ = std::move(hosts);
-    changed_ = true;
+    mark_changed();
     return {};
   }
 
@@ -75,7 +75,7 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
     if (free_ == backends_.size()) return no_backend;
     backends_[free_] = {++lives_, one.weight, now, 0, static_cast<std::uint8_t>(one.zone)};
     ++size_;
-    changed_ = true;
+    mark_changed();
     return free_++;
   }
   bool remove(std::uint32_t number) noexcept {
@@ -85,7 +85,8 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
     hosts_[number] = {};
     --size_;
     free_ = detail::min(free_, number);
-    return changed_ = true;
+    mark_changed();
+    return true;
   }
   bool set_health(std::uint32_t number, backend_health health, instant now) noexcept {
     if (!is_there(number)) return false;
@@ -96,12 +97,14 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
           SYNOD_MUTANT(lb_slow_start_once, detail::max(now, instant{1}), one.healthy_since);
     }
     one.health = health;
-    return changed_ = true;
+    mark_changed();
+    return true;
   }
   bool set_weight(std::uint32_t number, double weight) noexcept {
     if (!is_there(number)) return false;
     backends_[number].weight = weight;
-    return changed_ = true;
+    mark_changed();
+    return true;
   }
 
   zone_load load_of(std::uint32_t zone, instant now) noexcept {
@@ -109,7 +112,8 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
     return zone < max_backend_zones ? loads_[zone] : zone_load{};
   }
 
-  call_permit<backend_pool> pick(instant now, splitmix64& random) noexcept {
+  // Inline, since a permit that is returned through memory costs as much as the pick.
+  [[gnu::always_inline]] call_permit<backend_pool> pick(instant now, splitmix64& random) noexcept {
     backend_group const* const group = next_group(now, random);
     if (group == nullptr) return {};
     return start(policy_.pick(*group, now, random), now);
@@ -131,7 +135,7 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
   static std::uint32_t backend(ticket const& of) noexcept { return of.number; }
   bool finish(ticket of, call_outcome how, instant now) noexcept {
     bool const counts = still_counts(of);
-    if (counts) {
+    if (counts) [[likely]] {
       backend_state& one = backends_[of.number];
       --one.active;
       policy_.finished(of.number, one, now - of.started, how, now);
@@ -148,13 +152,14 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
  private:
   // Null where nobody may be picked.
   backend_group const* next_group(instant now, splitmix64& random) noexcept {
-    // In unsigned numbers a clock that went back is far ahead.
-    if (changed_ || now.ns - swept_at_.ns >= detector_.interval().ns) [[unlikely]] {
+    if (only_ != nullptr && !is_sweep_due(now)) [[likely]] {
+      return only_;
+    }
+    if (changed_ || is_sweep_due(now)) [[unlikely]] {
       random_ = random;
       look(now);
     }
-    if (zones_ == 0) return nullptr;
-    return &groups_[zones_ == 1 ? only_ : draw_zone(random)];
+    return zones_ <= 1 ? only_ : &groups_[draw_zone(random)];
   }
   call_permit<backend_pool> start(std::uint32_t number, instant now) noexcept {
     ++backends_[number].active;
@@ -205,19 +210,29 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
 
   [[gnu::cold, gnu::noinline]] void failed(std::uint32_t number, instant now) noexcept {
     if (!detector_.failed(hosts(), hosts_[number], now, random_)) return;
-    changed_ = backends_[number].ejected = true;
+    backends_[number].ejected = true;
+    mark_changed();
+  }
+
+  void mark_changed() noexcept {
+    changed_ = true;
+    only_ = nullptr;
+  }
+  // In unsigned numbers a clock that went back is far ahead.
+  bool is_sweep_due(instant now) const noexcept {
+    return now.ns - swept_at_.ns >= detector_.interval().ns;
   }
 
   // What time and changes have brought since the last pick.
   [[gnu::cold, gnu::noinline]] void look(instant now) noexcept {
-    if (now.ns - swept_at_.ns >= detector_.interval().ns) {
+    if (is_sweep_due(now)) {
       swept_at_ = now;
       detector_.sweep(hosts(), now, random_);
       for (std::uint32_t i = 0; i < capacity(); ++i) {
         if (backends_[i].ejected == hosts_[i].ejected()) continue;
         backends_[i].ejected = hosts_[i].ejected();
         backends_[i].healthy_since = detail::max(now, instant{1});
-        changed_ = true;
+        mark_changed();
       }
     }
     if (changed_) regroup(now);
@@ -246,8 +261,7 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
                        loads_[zone].panic};
       policy_.regroup(groups_[zone], now);
       first = end;
-      ++zones_;
-      only_ = zone;
+      only_ = ++zones_ == 1 ? &groups_[zone] : nullptr;
     }
     changed_ = false;
   }
@@ -275,8 +289,8 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
   shared_array<std::uint32_t> members_;   // of all groups
   std::uint32_t lost_ = 0;                // requests under way on backends that left
   bool changed_ = true;
-  std::uint32_t zones_ = 0;  // that get requests
-  std::uint32_t only_ = 0;   // the last of them
+  std::uint32_t zones_ = 0;              // that get requests
+  backend_group const* only_ = nullptr;  // where that is one, and nothing has changed
   std::array<backend_group, max_backend_zones> groups_{};
   std::array<zone_load, max_backend_zones> loads_{};
   zone_rules rules_;
