@@ -51,8 +51,8 @@ class peak_ewma : public plain_policy {
   void regroup(backend_group const& group, instant now) noexcept {
     for (std::uint32_t i = 0; i < group.size; ++i) {
       std::uint32_t const number = group.numbers[i];
-      std::uint64_t const life = group.backends[number].life;
-      if (costs_[number].life != life) costs_[number] = {life, 0, now, 0};
+      std::uint64_t const its_life = group.backends[number].life;
+      if (costs_[number].life != its_life) costs_[number] = {its_life, 0, now, 0};
     }
   }
 
