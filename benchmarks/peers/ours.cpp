@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// This library's placements and commit indices, and the baseline of the latter.
+// This library's placements, load balancers and commit indices, and the baseline of the latter.
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -11,6 +12,8 @@
 
 #include "benchmarks/peers/contender.hpp"
 #include "benchmarks/quorum_rows.hpp"
+#include "synod/balance.hpp"
+#include "synod/base/chrono.hpp"
 #include "synod/quorum.hpp"
 #include "synod/quorum/joint.hpp"
 #include "synod/ring.hpp"
@@ -116,6 +119,28 @@ struct network_rows {
   std::uint64_t answer(std::size_t i) const { return find(i); }
 };
 
+// A pick and the end of its request. The clock is read for both, as a program would.
+template <class Policy>
+struct requests {
+  explicit requests(std::int64_t count)
+      : pool(synod::load_balancer<Policy>::make(
+                 std::vector<synod::backend_options>(static_cast<std::size_t>(count)))
+                 .value()) {}
+
+  static synod::instant now() { return synod::from_chrono(std::chrono::steady_clock::now()); }
+  static std::size_t size() { return std::size_t{1} << 16; }
+  std::uint64_t find(std::size_t) const {
+    auto call = pool.pick(now(), random);
+    std::uint32_t const backend = call.backend();
+    call.finish(synod::call_outcome::success, now());
+    return backend;
+  }
+  std::uint64_t answer(std::size_t i) const { return find(i); }
+
+  mutable synod::load_balancer<Policy> pool;
+  mutable synod::splitmix64 random{1};
+};
+
 template <class Lookup, class... Parts>
 auto made_of(Parts&&... parts) {
   return std::make_unique<Lookup>(Lookup{std::forward<Parts>(parts)...});
@@ -195,6 +220,11 @@ std::vector<contender> ours(input const& given) {
   all.add_by_text<synod::rendezvous>("owner_text/rendezvous/synod", {100, 1000}, "-");
   all.add_by_bucket<synod::detail::jump_rule>("owner/jump/synod", "jump");
   all.add_by_bucket<synod::detail::jump_back_rule>("owner/jump_back/synod", "jump_back");
+
+  all.add("request/two_choices/synod", "nodes", {100, 10'000}, "-",
+          [](std::int64_t count) { return made_of<requests<synod::power_of_two>>(count); });
+  all.add("request/peak_ewma/synod", "nodes", {100, 10'000}, "-",
+          [](std::int64_t count) { return made_of<requests<synod::peak_ewma>>(count); });
 
   using synod::majority;
   all.add("commit_index/synod", "voters", {3, 5, 7}, "commit_index", [](std::int64_t voters) {

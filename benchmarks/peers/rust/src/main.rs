@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 //! The rivals that are written in Rust, behind the protocol of ../../README.md.
 
+mod balancers;
 mod contender;
 mod logs;
 mod placements;
@@ -31,6 +32,7 @@ fn main() {
     let mut all: Vec<Contender> = placements::contenders();
     all.extend(quorums::contenders());
     all.extend(logs::contenders());
+    all.extend(balancers::contenders());
 
     let mut out = std::io::stdout().lock();
     for one in &all {
