@@ -6,7 +6,8 @@ when one backend of three stalls.
     benchmarks/proxy/run.py build/release/examples/synod-proxy [--rounds N] [--seconds N]
 
 Needs the Debian packages haproxy, nginx-light and wrk. All on loopback, each proxy with one thread,
-keep-alive on both sides, least busy backend first. Rounds are interleaved; printed are medians.
+keep-alive on both sides, least busy backend first. Rounds are interleaved; printed are medians,
+and the errors of all rounds. The proxy has one core, the load and the backends have the others.
 Where one backend stalls, it is stopped (SIGSTOP) for the middle third of the time; every proxy gives
 an attempt up after 250 ms, tries another backend then, and takes a backend out after 5 failures.
 """
@@ -19,6 +20,8 @@ import statistics
 import subprocess
 import tempfile
 import time
+
+CORES = sorted(os.sched_getaffinity(0))
 
 HAPROXY = """
 global
@@ -125,6 +128,7 @@ def measure(begin, seconds, stalled=None):
     port = free_port()
     proxy = begin(port)
     try:
+        os.sched_setaffinity(proxy.pid, CORES[-1:])
         before = cpu_seconds(proxy.pid)
         load = subprocess.Popen(["wrk", "-t1", "-c50", f"-d{seconds}s", "--latency",
                                  f"http://127.0.0.1:{port}/"], stdout=subprocess.PIPE, text=True)
@@ -155,6 +159,7 @@ def main():
     arguments.add_argument("--rounds", type=int, default=5)
     arguments.add_argument("--seconds", type=int, default=6)
     chosen = arguments.parse_args()
+    os.sched_setaffinity(0, CORES[:-1] or CORES)
     with tempfile.TemporaryDirectory() as folder:
         os.chmod(folder, 0o755)
         ports = [free_port() for _ in range(3)]
@@ -170,8 +175,9 @@ def main():
                 print(f"{title}:")
                 for name, runs in results.items():
                     medians = [f"{key} {statistics.median(run[key] for run in runs):.1f}"
-                               for key in runs[0]]
-                    print(f"  {name:37}", ", ".join(medians), flush=True)
+                               for key in runs[0] if key != "errors"]
+                    errors = sum(run["errors"] for run in runs)
+                    print(f"  {name:37}", ", ".join(medians) + f", errors {errors}", flush=True)
         finally:
             for process in behind:
                 process.send_signal(signal.SIGCONT)
