@@ -215,6 +215,12 @@ TEST_CASE("the unhealthy get nothing until there are too few others",
   CHECK(picks(calm, 2) == "--");
 }
 
+TEST_CASE("without a panic, the last healthy one of a thousand is picked", "[balance]") {
+  auto pool = balancer_of<round_robin>(equal_backends(1000), {}, {.zones = {.panic_percent = 0}});
+  for (std::uint32_t i = 1; i < 1000; ++i) pool.set_health(i, backend_health::unhealthy, {});
+  CHECK(picks(pool, 3) == "aaa");
+}
+
 TEST_CASE("the drained get nothing, in a panic neither", "[balance][lb_panic_wakes_drained]") {
   auto pool = balancer_of<round_robin>(equal_backends(4));
   pool.set_health(0, backend_health::drained, {});
@@ -258,6 +264,29 @@ TEST_CASE("each zone has its own order, and gets its part", "[balance]") {
   CHECK(std::abs(all[1] - all[3]) <= 1);
 }
 
+TEMPLATE_TEST_CASE("a retry goes to a backend that was not tried, the nearest first",
+                   "[balance][lb_retries_at_the_same]", least_request, peak_ewma,
+                   earliest_deadline) {
+  auto pool =
+      balancer_of<TestType>({{.weight = 1000}, {}, {.zone = 2}, {.zone = 1}, {.zone = 1}, {}});
+  pool.set_health(4, backend_health::unhealthy, {});
+  pool.set_health(5, backend_health::drained, {});
+  synod::splitmix64 random{1};
+  std::vector<typename load_balancer<TestType>::permit> calls;  // so that 0 looks ever better
+  std::vector<std::uint32_t> tried{0};
+  for (std::uint32_t const next : {1u, 3u, 2u}) {
+    for (int i = 0; i < 20; ++i) {
+      calls.push_back(pool.pick({}, random, tried));
+      REQUIRE(calls.back().backend() == next);
+    }
+    tried.push_back(next);
+  }
+  CHECK(pool.state_of(0).active == 0);
+  CHECK(picked(pool, instant{}, random, tried) <= 1);  // all were tried: as if none were
+  for (std::uint32_t i = 0; i < 6; ++i) pool.remove(i);
+  CHECK(picked(pool, instant{}, random, tried) == no_backend);
+}
+
 TEST_CASE("slow start has Envoy's formula", "[balance][lb_new_ones_starve]") {
   slow_start const linear{.window = seconds(60)};
   CHECK(linear.part(seconds(0)) == Catch::Approx(0.1));
@@ -290,6 +319,16 @@ TEST_CASE("a backend that turns healthy starts slowly again", "[balance][lb_slow
       equal_backends(1), {.slow_start = {.window = seconds(100)}}, {.capacity = 2});
   REQUIRE(least.add({}, now).value() == 1);
   CHECK(std::abs(counts(least, 2, 1100, now)[1] - 100) <= 2);
+}
+
+TEST_CASE("least request is two choices again when the last slow start is over", "[balance]") {
+  auto pool =
+      balancer_of<least_request>({{}}, {.slow_start = {.window = seconds(30)}}, {.capacity = 2});
+  instant const came = instant{} + seconds(100);
+  REQUIRE(pool.add({}, came).value() == 1);
+  CHECK(counts(pool, 2, 110, came)[1] <= 11);
+  auto two = balancer_of<power_of_two>(equal_backends(2));
+  CHECK(picks(pool, 40, came + seconds(30)) == picks(two, 40));
 }
 
 TEST_CASE("load balancers print themselves", "[balance]") {
