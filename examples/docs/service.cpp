@@ -11,6 +11,7 @@
 #include <chrono>
 #include <csignal>
 #include <iostream>
+#include <stop_token>
 #include <thread>
 #include <vector>
 
@@ -29,6 +30,14 @@ struct counter {
   int apply(add const& more) { return sum += more.amount; }
   int query(total const&) const { return sum; }
 };
+
+// begin cancel
+void count_until(std::stop_token const& stop, synod::replicated<counter>& machine) {
+  synod::cancellable mine{machine};
+  std::stop_callback const on_stop{stop, [&] { mine.cancel(); }};
+  while (mine.call(add{1})) std::cout << "counted\n";
+}
+// end cancel
 
 // begin callee
 // A service or a client: this unit needs only synod/service/replicated.hpp and the machine.
@@ -142,5 +151,6 @@ int main(int arguments, char**) {
   boost::asio::co_spawn(loop, count(other, is_over), boost::asio::detached);
   while (!is_over) loop.run_one();
   // end loop
-  return add_twice(machine, 1) == 13 ? 0 : 4;
+  if (add_twice(machine, 1) != 13) return 4;
+  std::jthread const counts{[&](std::stop_token const& stop) { count_until(stop, machine); }};
 }

@@ -120,14 +120,14 @@ class bad_network {
 /// A program that calls, and remembers what became of it.
 struct caller {
   template <class Call>
-  void add(Call const& call, instant until) {
+  void add(Call const& call, instant until, std::uint64_t scope = 0) {
     std::size_t const number = std::is_same_v<Call, how_often> ? 1 : 0;
     std::vector<std::byte> bytes(types[number].size(&call));
     types[number].write(&call, bytes);
     became.push_back(call_status::not_running);
     waiting += 1;
     auto* const who = reinterpret_cast<void*>(became.size() - 1);
-    calls.add({{who, nullptr}, &types[number], bytes.size(), until}, bytes);
+    calls.add({{who, nullptr}, &types[number], bytes.size(), until, scope}, bytes);
   }
   /// `each(number, status)`
   template <class Each>
@@ -224,6 +224,46 @@ TEST_CASE("what is unknown is settled before anything else is answered",
     }
   }
   CHECK(settled > 25);
+}
+
+TEST_CASE("what is cancelled ends at once, and is never executed unless it is unknown") {
+  std::map<call_status, int> seen;
+  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+    INFO("seed " << seed);
+    splitmix64 random{seed};
+    caller program;
+    bad_network log{program.calls, seed};
+    std::vector<std::uint64_t> scopes;
+    instant now;
+    for (int turn = 0; turn < 200 || program.waiting != 0; ++turn) {
+      REQUIRE(turn < 100'000);
+      for (int n = 0; turn < 200 && n < 3; ++n) {
+        scopes.push_back(random.below(3));
+        program.add(note{program.became.size()}, now + minutes(10), scopes.back());
+      }
+      now = now + milliseconds(4);
+      log.pass(milliseconds(4));
+      program.calls.send(log, now);
+      program.take([](std::size_t, call_status status) { CHECK(status == call_status::done); });
+      if (random.below(10) != 0) continue;
+      std::uint64_t const scope = 1 + random.below(2);
+      program.calls.cancel({&scope, 1});
+      program.take([&](std::size_t which, call_status) { CHECK(scopes[which] == scope); });
+      for (std::size_t i = 0; i < scopes.size(); ++i) {
+        if (scopes[i] == scope && program.became[i] == call_status::not_running)
+          FAIL(i << " waits");
+      }
+    }
+    log.is_good = true;
+    log.pass({});
+    for (std::size_t i = 0; i < scopes.size(); ++i) {
+      ++seen[program.became[i]];
+      CHECK(log.count(i) <= (program.became[i] == call_status::cancelled ? 0u : 1u));
+    }
+  }
+  CHECK(seen.size() == 3);
+  CHECK(seen[call_status::cancelled] > 100);
+  CHECK(seen[call_status::unknown] > 100);
 }
 
 TEST_CASE("calls beyond one session's window go through others") {

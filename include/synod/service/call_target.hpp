@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <source_location>
 
 #include "synod/base/abi.hpp"
@@ -20,19 +21,27 @@ struct call_listener {
   void tell(call_status status, void* answer = nullptr) const { hear(who, status, answer); }
 };
 
+/// Calls that are cancelled together. Only their target reads and writes this, under its lock.
+struct cancel_scope {
+  std::uint64_t id = 0;  ///< given at the first call
+  bool is_cancelled = false;
+};
+
 /// A call of a machine's list, by its place there.
 struct untyped_call {
   std::size_t number = 0;
   void const* call = nullptr;
   duration timeout;  ///< 0: as the service or the client was told
+  cancel_scope* scope = nullptr;
 };
 
-/// A service, or a client of one. A call is read before either function returns.
+/// A service, or a client of one. A call is read before `call` or `submit` returns.
 class call_target {
  public:
   /// Returns once the listener was told.
   virtual void call(untyped_call const& call, call_listener listener, std::source_location by) = 0;
   virtual void submit(untyped_call const& call, call_listener listener) = 0;
+  virtual void cancel(cancel_scope& scope) = 0;
 
  protected:
   ~call_target() = default;

@@ -41,6 +41,7 @@ struct outstanding_call {
   detail::call_type const* type = nullptr;
   std::size_t bytes = 0;  ///< of the call, for who bounds them
   instant until;
+  std::uint64_t scope = 0;  ///< by which it can be cancelled
 };
 
 /// What became of it; where it is done, what the machine said stands beside it.
@@ -130,6 +131,14 @@ class outstanding_calls {
   bool waits() const noexcept { return in_use_ != 0 || !commands_.empty() || !questions_.empty(); }
   /// How often a machine has answered.
   std::uint64_t responses() const noexcept { return responses_; }
+
+  /// The calls of these scopes, which are sorted, end as if their time were up: as cancelled where
+  /// that is certain, otherwise as unknown. `send` is due.
+  void cancel(std::span<std::uint64_t const> scopes) {
+    give_up_if(call_status::cancelled, [&](outstanding_call const& call) {
+      return std::binary_search(scopes.begin(), scopes.end(), call.scope);
+    });
+  }
 
   /// Everything ends: as not running where that is certain, otherwise as unknown.
   void end() {
@@ -400,38 +409,43 @@ class outstanding_calls {
   void expire(instant now) {
     if (now < looks_) return;
     looks_ = now + resolution_;
-    expire_unsent(commands_, now);
-    expire_unsent(questions_, now);
+    give_up_if(call_status::timed_out,
+               [&](outstanding_call const& call) { return call.until <= now; });
+  }
+  template <class Ends>
+  void give_up_if(call_status reason, Ends ends) {
+    give_up_unsent(commands_, reason, ends);
+    give_up_unsent(questions_, reason, ends);
     for (std::size_t i = 0; i < places_.size(); ++i) {
       place const& one = places_[i];
       bool const is_call = one.what == kind::command || one.what == kind::question;
-      if (is_call && one.call.until <= now) give_up(i);
+      if (is_call && ends(one.call)) give_up(i, reason);
     }
   }
-  /// Each has a time of its own, so that any of them may be due.
-  void expire_unsent(byte_queue<outstanding_call>& queue, instant now) {
+  template <class Ends>
+  void give_up_unsent(byte_queue<outstanding_call>& queue, call_status reason, Ends ends) {
     bool is_due = false;
-    queue.for_each_head([&](outstanding_call const& call) { is_due |= call.until <= now; });
+    queue.for_each_head([&](outstanding_call const& call) { is_due |= ends(call); });
     if (!is_due) return;
     byte_queue<outstanding_call> kept;
     for (; !queue.empty(); queue.pop()) {
       outstanding_call const& call = queue.front();
-      if (call.until <= now) {
-        finished_.push({}, call, call_status::timed_out);
+      if (ends(call)) {
+        finished_.push({}, call, reason);
       } else {
         kept.push(queue.front_bytes(), call);
       }
     }
     queue = std::move(kept);
   }
-  void give_up(std::size_t which) {
+  void give_up(std::size_t which, call_status reason) {
     place& one = places_[which];
     if (one.under_way) {
       sent_[static_cast<std::size_t>(one.number - front_)].answered = true;
     } else {
       forget(asked_again_, which);
       forget(ready_, which);
-      if (forget(without_session_, which)) return finish_without_session(which);
+      if (forget(without_session_, which)) return finish_without_session(which, reason);
     }
     if (one.what == kind::command && sessions_[one.session].now == stage::open) {
       // Its number will never be answered, and late copies must not come behind what is called
@@ -440,7 +454,7 @@ class outstanding_calls {
           SYNOD_MUTANT(calls_leave_late_copies, stage::ending, stage::ended);
       settling_ += SYNOD_MUTANT(calls_leave_late_copies, 1u, 0u);
     }
-    finish(which, may_be_executed(one) ? call_status::unknown : call_status::timed_out);
+    finish(which, may_be_executed(one) ? call_status::unknown : reason);
   }
   static bool forget(array_queue<std::size_t>& queue, std::size_t which) {
     std::size_t const before = queue.size();
@@ -458,8 +472,8 @@ class outstanding_calls {
     if (one.what == kind::command) leave_session(one);
     free_place(which);
   }
-  void finish_without_session(std::size_t which) {
-    finished_.push({}, places_[which].call, call_status::timed_out);
+  void finish_without_session(std::size_t which, call_status reason) {
+    finished_.push({}, places_[which].call, reason);
     free_place(which);
   }
   void end_waiting(byte_queue<outstanding_call>& queue) {

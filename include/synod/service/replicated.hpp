@@ -66,6 +66,8 @@ concept is_complete = requires { sizeof(T); };
 
 template <class Machine>
 class replicated_within;
+template <class Machine>
+class cancellable;
 
 /// What `service` and `client` have in common. A function that takes a `replicated<accounts>&` can
 /// be given either, and is cheap to compile: this header knows no network, no disk and no codec.
@@ -133,30 +135,59 @@ class replicated {
   replicated_within<Machine> within(
       any_duration timeout, std::source_location by = std::source_location::current()) const {
     SYNOD_EXPECTS_OF(by, timeout != duration{}, "within: no time at all");
-    return replicated_within<Machine>{*target_, timeout};
+    return replicated_within<Machine>{*target_, timeout, scope_};
   }
 
  protected:
-  explicit replicated(detail::call_target& target, duration timeout = {}) noexcept
-      : target_(&target), timeout_(timeout) {}
+  explicit replicated(detail::call_target& target, duration timeout = {},
+                      detail::cancel_scope* scope = nullptr) noexcept
+      : target_(&target), timeout_(timeout), scope_(scope) {}
   ~replicated() = default;
 
  private:
+  friend cancellable<Machine>;
+
   template <class Call>
   detail::untyped_call untyped(Call const& call) const noexcept {
     static_assert(call_of<Call, Machine>, "the machine does not name this in its list of `calls`");
-    return {detail::place_in<Call, typename Machine::calls>, &call, timeout_};
+    return {detail::place_in<Call, typename Machine::calls>, &call, timeout_, scope_};
   }
 
   detail::call_target* target_;
   duration timeout_;
+  detail::cancel_scope* scope_;
 };
 
-/// What `within` gives. It must not outlive the service or client.
+/// What `within` gives. It must not outlive the service, client or `cancellable`.
 template <class Machine>
 class replicated_within final : public replicated<Machine> {
   friend replicated<Machine>;
   using replicated<Machine>::replicated;
+};
+
+/// The same machine, whose calls can be cancelled. It must not outlive the service or client. Its
+/// calls may outlive it: destroying it cancels nothing.
+///
+///     synod::cancellable mine{jobs};
+///     auto next = mine.submit(next_job{});
+///     mine.cancel();
+template <class Machine>
+class cancellable final : public replicated<Machine> {
+ public:
+  /// Not of another `cancellable`, whose `cancel` would not reach these calls.
+  explicit cancellable(replicated<Machine> const& machine,
+                       std::source_location by = std::source_location::current())
+      : replicated<Machine>(*machine.target_, machine.timeout_, &own_) {
+    SYNOD_EXPECTS_OF(by, machine.scope_ == nullptr, "cancellable: made of another one");
+  }
+
+  /// Ends the calls that were made through this, and all later ones, as `cancelled`. A command that
+  /// was sent cannot be taken back, and is `unknown`; what is answered already stays so. From any
+  /// thread, also from a callback; does not wait.
+  void cancel() { this->target_->cancel(own_); }
+
+ private:
+  detail::cancel_scope own_;
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -24,6 +24,7 @@ enum class call_status : std::uint8_t {
   response_too_large,  ///< done, but what the machine said is longer than it may be
   answer_unreadable,   ///< done, but the answer holds an enum beyond its last_value, or is too deep
   unknown,             ///< executed once, or not at all
+  cancelled,           ///< not done: the caller has cancelled it
 };
 
 constexpr char const* name_of(call_status status) noexcept {
@@ -39,6 +40,7 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::answer_unreadable:
       return "done, but the answer cannot be read: an enumeration beyond its last_value?";
     case call_status::unknown: return "unknown: executed once, or not at all";
+    case call_status::cancelled: return "not done: cancelled";
   }
   return "?";
 }

@@ -92,11 +92,25 @@ class call_host : public synod::detail::call_target,
       std::lock_guard const lock(mutex_);
       is_closed = is_closed_;
       if (!is_closed) {
-        submitted_.push(std::span{bytes}.first(size), outstanding_call{listener, &type, size, {}},
-                        refused, call.timeout);
+        std::uint64_t scope = 0;
+        if (call.scope != nullptr) {
+          if (call.scope->id == 0) call.scope->id = ++scopes_;
+          if (call.scope->is_cancelled) refused = call_status::cancelled;
+          scope = call.scope->id;
+        }
+        submitted_.push(std::span{bytes}.first(size),
+                        outstanding_call{listener, &type, size, {}, scope}, refused, call.timeout);
       }
     }
     is_closed ? listener.tell(call_status::not_running) : wake();
+  }
+
+  void cancel(synod::detail::cancel_scope& scope) override {
+    // Held throughout: whoever hears that a call was cancelled may destroy the host at once.
+    std::lock_guard const lock(mutex_);
+    if (std::exchange(scope.is_cancelled, true) || scope.id == 0 || is_closed_) return;
+    cancelled_.insert(std::upper_bound(cancelled_.begin(), cancelled_.end(), scope.id), scope.id);
+    wake();
   }
 
   /// As `service::change_nodes`.
@@ -237,11 +251,13 @@ class call_host : public synod::detail::call_target,
   }
 
   void take_submitted() {
+    std::vector<std::uint64_t> cancelled;
     {
       std::lock_guard const lock(mutex_);
       std::swap(submitted_, taken_);
+      std::swap(cancelled_, cancelled);
     }
-    if (taken_.empty()) return;
+    if (taken_.empty() && cancelled.empty()) return;
     instant const taken_at = now();
     for (; !taken_.empty(); taken_.pop()) {
       submitted next = taken_.front();
@@ -253,6 +269,7 @@ class call_host : public synod::detail::call_target,
         calls_.finished().push({}, next.what, next.refused);
       }
     }
+    if (!cancelled.empty()) calls_.cancel(cancelled);
   }
 
   void tell_settled(bool done) {
@@ -318,6 +335,8 @@ class call_host : public synod::detail::call_target,
 
   mutable std::mutex mutex_;
   byte_queue<submitted> submitted_;
+  std::vector<std::uint64_t> cancelled_;  // scopes, sorted
+  std::uint64_t scopes_ = 0;
   std::string failure_;
   bool is_closed_ = false;
 
