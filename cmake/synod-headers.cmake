@@ -294,6 +294,7 @@ set(SYNOD_HEADERS
   synod/machine/detail/kv_table.hpp
   synod/machine/detail/probed_table.hpp
   synod/machine/detail/session_snapshot.hpp
+  synod/machine/event_history.hpp
   synod/machine/glob.hpp
   synod/machine/key_list.hpp
   synod/machine/kv.hpp
@@ -363,6 +364,7 @@ set(SYNOD_HEADERS
   synod/service/any_log.hpp
   synod/service/call_target.hpp
   synod/service/call_type.hpp
+  synod/service/event_watch.hpp
   synod/service/exactly_once_client.hpp
   synod/service/future.hpp
   synod/service/go_on_alone.hpp

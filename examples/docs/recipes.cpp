@@ -10,6 +10,7 @@
 #include "examples/machines/lock.hpp"
 #include "examples/machines/rate_limiter.hpp"
 #include "synod/service.hpp"
+#include "synod/service/event_watch.hpp"
 
 // begin lock
 void only_one_at_a_time(synod::replicated<lock>& guard) {
@@ -55,6 +56,19 @@ void watch(synod::replicated<configuration>& settings) {
 }
 // end watch
 
+// begin follow
+std::uint64_t follow(synod::replicated<configuration>& settings, std::uint64_t seen) {
+  synod::event_watch<change> changes{seen};
+  while (true) {
+    auto const next = changes.next(settings);
+    if (next.status() == synod::call_status::timed_out) continue;  // nothing has changed
+    if (!next) return changes.index();  // cancelled, or stopped: go on from here next time
+    if (next->missed != 0) std::cout << next->missed << " changes are no longer kept\n";
+    std::cout << next->event.name << " became " << next->event.value << '\n';
+  }
+}
+// end follow
+
 // begin limit
 bool is_allowed(synod::replicated<rate_limiter>& limiter, std::string const& user) {
   auto const pause = limiter.within(synod::milliseconds(200)).call(may{user});
@@ -91,6 +105,8 @@ int main() {
   synod::service<configuration> settings{alone};
   std::thread works{[&] { worker(jobs); }};
   std::thread watches{[&] { watch(settings); }};
+  synod::cancellable followed{settings};
+  std::thread follows{[&] { follow(followed, 0); }};
   jobs.call(put{"the dishes"}).value();
   settings.call(set{"color", "blue", 0}).value();
 
@@ -100,6 +116,8 @@ int main() {
 
   while (jobs.within(synod::milliseconds(50)).call(work{})) std::this_thread::yield();
   goes_on = false;
+  followed.cancel();
+  follows.join();
   works.join();
   watches.join();
   return allowed >= 10 && allowed < 50 ? 0 : 1;

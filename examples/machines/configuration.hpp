@@ -6,10 +6,14 @@
 #include <string>
 
 #include "synod/machine/calls.hpp"
+#include "synod/machine/event_history.hpp"
 
 struct setting {
   std::string value;
   std::uint64_t version = 0;  // grows with every change; 0: there is none
+};
+struct change {
+  std::string name, value;
 };
 
 struct set {
@@ -25,13 +29,15 @@ struct changed {  // waits for a version above this one
 };
 
 struct configuration {
-  using calls = synod::calls<set, get, changed>;
+  using calls = synod::calls<set, get, changed, synod::events_after<change>>;
 
   std::map<std::string, setting> all;
+  synod::event_history<change> changes;
 
   bool apply(synod::context const& in, set const& s) {
     if (query(get{s.name}).version != s.if_version) return false;
     all[s.name] = {s.value, in.index.value};
+    changes.publish({s.name, s.value});
     return true;
   }
   setting query(get const& g) const {
@@ -43,4 +49,5 @@ struct configuration {
     if (now.version <= c.version) return synod::not_yet;
     return now;
   }
+  auto query(synod::events_after<change> const& e) const { return changes.query(e); }
 };

@@ -9,6 +9,7 @@
 #include "examples/machines/lock.hpp"
 #include "examples/machines/rate_limiter.hpp"
 #include "synod/local_cluster.hpp"
+#include "synod/service/event_watch.hpp"
 #include "synod/simulate.hpp"
 #include "tests/support/catch.hpp"
 
@@ -79,6 +80,40 @@ TEST_CASE("a setting changes only for who has seen the last one") {
   CHECK(three.call(changed{"color", red.version}).status() == call_status::timed_out);
   CHECK(three.call(set{"color", "blue", red.version}).value());
   CHECK(three.call(changed{"color", red.version}).value().value == "blue");
+}
+
+TEST_CASE("a watch sees every change in order, under any leader, and resumes by index") {
+  local_cluster<configuration> three;
+  synod::event_watch<change> changes;
+  std::uint64_t seen = 0;
+  for (std::uint64_t made = 0; made < 300;) {
+    CHECK(changes.next(three).status() == call_status::timed_out);
+    for (int i = 0; i < 100; ++i) three.call(set{std::to_string(++made), "x", 0}).value();
+    std::size_t const leader = three.leader();
+    three.kill(leader);
+    while (seen < made) {
+      auto const next = changes.next(three).value();
+      REQUIRE(next.index == ++seen);
+      CHECK(next.missed == 0);
+      CHECK(next.event.name == std::to_string(seen));
+      if (seen == 110) changes = synod::event_watch<change>{changes.index()};
+    }
+    three.start(leader);
+  }
+}
+
+TEST_CASE("a watch that fell behind is told what it missed, and long events come in parts") {
+  local_cluster<configuration> one{1, {.all = {}, .changes = {.capacity = 3}}};
+  for (char const* name : {"a", "b", "c", "d", "e", "f"}) {
+    one.call(set{name, std::string(400'000, 'x'), 0}).value();
+  }
+  synod::event_watch<change> changes{1};
+  auto const first = changes.next(one).value();
+  CHECK(first.index == 4);
+  CHECK(first.missed == 2);
+  CHECK(first.event.name == "d");
+  CHECK(changes.next(one)->missed == 0);
+  CHECK(changes.next(one)->event.name == "f");
 }
 
 TEST_CASE("ten calls at once, then one each 100 ms") {
