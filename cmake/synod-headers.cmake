@@ -403,6 +403,7 @@ set(SYNOD_HEADERS
   synod/sim/links.hpp
   synod/sim/log_oracles.hpp
   synod/sim/machine_hosts.hpp
+  synod/sim/machine_laws.hpp
   synod/sim/mailbag.hpp
   synod/sim/nemesis.hpp
   synod/sim/network.hpp

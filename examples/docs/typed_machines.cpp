@@ -4,9 +4,11 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "synod/local_cluster.hpp"
+#include "synod/sim/machine_laws.hpp"
 
 // begin machine
 struct deposit {
@@ -173,4 +175,15 @@ int main() {
   if (board.call(shown{}).value() != "closed today") return 9;
   board.pass(synod::seconds(2));
   if (board.call(shown{}).value() != "") return 10;
+
+  // begin laws
+  auto const any_call = [](synod::splitmix64& random) -> std::variant<deposit, transfer> {
+    auto const amount = static_cast<std::int64_t>(random.below(100));
+    if (random.below(2) == 0) return deposit{"ann", amount};
+    return transfer{"ann", "bob", amount};
+  };
+  auto const laws = synod::check_laws<accounts>(any_call);  // or CHECK(...) around it
+  std::cout << laws << '\n';                                // all laws hold
+  // end laws
+  if (!laws) return 11;
 }

@@ -2,4 +2,5 @@
 // The main header for testing a machine of yours on a cluster where everything goes wrong.
 #pragma once
 
+#include "synod/sim/machine_laws.hpp"
 #include "synod/sim/simulate.hpp"

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "synod/sim/machine_laws.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "tests/support/catch.hpp"
+
+namespace {
+
+enum class mistake {
+  none,
+  global_in_answer,
+  global_in_state,
+  hidden_member,
+  bad_call,
+  bad_answer,
+  bad_state,
+  question_writes,
+  never_expires,
+  throws
+};
+mistake made = mistake::none;
+std::uint64_t global = 0;
+
+enum class color : std::uint8_t { red, green, added_later };
+constexpr color last_value(color) { return color::green; }
+
+/// Only its elements become bytes.
+struct counted_colors : std::vector<color> {
+  counted_colors() = default;
+  int hidden = 0;
+};
+
+struct paint {
+  color with = color::red;
+};
+struct look {};
+
+struct wall {
+  using calls = synod::calls<paint, look>;
+  counted_colors coats;
+  std::uint64_t number = 0;
+  std::optional<synod::instant> dries;
+
+  color apply(synod::context const& in, paint const& p) {
+    coats.push_back(made == mistake::bad_state ? color::added_later : p.with);
+    dries = in.now + synod::seconds(1);
+    if (made == mistake::global_in_state) number = ++global;
+    if (made == mistake::hidden_member && ++coats.hidden == 3) ++number;
+    if (made == mistake::throws && coats.size() == 2) throw std::length_error("too thick");
+    return made == mistake::bad_answer ? color::added_later : p.with;
+  }
+  synod::blocking<std::uint64_t> query(look const&) const {
+    if (dries) return synod::not_yet;
+    if (made == mistake::question_writes) ++const_cast<wall*>(this)->number;
+    return made == mistake::global_in_answer ? ++global : number;
+  }
+  std::optional<synod::instant> next_deadline() const { return dries; }
+  void expire(synod::instant) {
+    if (made != mistake::never_expires) dries.reset();
+  }
+};
+
+std::variant<paint, look> any(synod::splitmix64& random) {
+  if (random.below(2) == 0) return look{};
+  return paint{made == mistake::bad_call ? color::added_later : color::green};
+}
+
+}  // namespace
+
+TEST_CASE("each broken law is named, with the calls that led to it") {
+  auto const finds = [](mistake one, char const* law, char const* step) {
+    made = one;
+    auto const found = synod::check_laws<wall>(any);
+    INFO(found);
+    CHECK_FALSE(found);
+    CHECK(found.broken.starts_with(law));
+    CHECK(found.steps.find(step) != std::string::npos);
+  };
+  finds(mistake::global_in_answer, "the same calls give different answers", "look{}");
+  finds(mistake::global_in_state, "the same calls give different states", "paint{1}");
+  finds(mistake::hidden_member, "something is missing in the bytes", "paint{1}");
+  finds(mistake::bad_call, "a call cannot be read back", "paint{2}");
+  finds(mistake::bad_answer, "an answer cannot be read back", "paint{1}");
+  finds(mistake::bad_state, "a snapshot cannot be read back", "paint{1}");
+  finds(mistake::question_writes, "a question changes the state", "look{}");
+  finds(mistake::never_expires, "expire ends nothing", "expire");
+  finds(mistake::throws, "an exception leaves the machine: paint{1} throws too thick", "paint{1}");
+  made = mistake::none;
+  CHECK(synod::check_laws<wall>(any));
+}
