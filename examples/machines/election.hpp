@@ -10,8 +10,7 @@
 #include "synod/machine/calls.hpp"
 
 struct candidate {
-  std::uint64_t term =
-      0;  // grows from leader to leader: what they write to should refuse older ones
+  std::uint64_t term = 0;  // grows from leader to leader: what they write to refuses older ones
   std::string name;
 };
 

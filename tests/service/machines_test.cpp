@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// The machines of examples/machines/, in virtual time and in the simulator.
-#include <set>
+// The machines of examples/machines/, in virtual time.
+#include <string>
 
 #include "examples/machines/configuration.hpp"
 #include "examples/machines/election.hpp"
@@ -10,7 +10,6 @@
 #include "examples/machines/rate_limiter.hpp"
 #include "synod/local_cluster.hpp"
 #include "synod/service/event_watch.hpp"
-#include "synod/simulate.hpp"
 #include "tests/support/catch.hpp"
 
 using synod::call_status;
@@ -142,34 +141,4 @@ TEST_CASE("only who holds the lock changes the settings beside it") {
   CHECK_FALSE(three.call(set_as_holder{first, {"color", "green", seen.version}}).value());
   CHECK(three.call(set_as_holder{second, {"color", "blue", seen.version}}).value());
   CHECK(three.call(changed{"color", seen.version}).value().value == "blue");
-}
-
-TEST_CASE("the simulator finds nothing wrong with them", "[heavy]") {
-  auto const tokens_grow = [](lock const& l) {
-    return std::ranges::is_sorted(l.line, std::ranges::less_equal{}, &lock::claim::token);
-  };
-  auto const of_the_lock = [](synod::splitmix64& random) {
-    using any = std::variant<acquire, release, my_turn>;
-    std::uint64_t const token = 1 + random.below(100);
-    if (random.below(3) == 0) return any{acquire{synod::milliseconds(10 + random.below(500))}};
-    return random.below(2) == 0 ? any{release{token}} : any{my_turn{token}};
-  };
-  auto const locks = synod::simulate<lock>(100, of_the_lock, tokens_grow);
-  INFO(locks.schedule());
-  CHECK(locks);
-
-  auto const each_taken_once = [](job_queue const& q) {
-    std::set<std::uint64_t> numbers;
-    for (auto const& one : q.taken) numbers.insert(one.first.number);
-    return numbers.size() == q.taken.size();
-  };
-  auto const of_the_queue = [](synod::splitmix64& random) {
-    using any = std::variant<put, take, finish, work>;
-    if (random.below(2) == 0) return any{put{std::to_string(random())}};
-    if (random.below(3) == 0) return any{work{}};
-    return any{take{synod::milliseconds(10 + random.below(500))}};
-  };
-  auto const queues = synod::simulate<job_queue>(100, of_the_queue, each_taken_once);
-  INFO(queues.schedule());
-  CHECK(queues);
 }

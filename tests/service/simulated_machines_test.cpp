@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: BSL-1.0
+// The machines of examples/machines/ under their laws, and in the simulator.
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "examples/machines/accounts.hpp"
+#include "examples/machines/election.hpp"
+#include "examples/machines/guarded_settings.hpp"
+#include "examples/machines/job_queue.hpp"
+#include "examples/machines/rate_limiter.hpp"
+#include "synod/simulate.hpp"
+#include "tests/support/catch.hpp"
+
+namespace {
+
+using synod::context;
+using synod::instant;
+
+std::string any_name(synod::splitmix64& random) { return std::to_string(random.below(3)); }
+
+bool has_mistake = false;
+
+struct audited_bank {
+  using calls = accounts::calls;
+  accounts bank;
+  std::int64_t paid_in = 0;
+
+  receipt apply(deposit const& d) { return paid_in += d.amount, bank.apply(d); }
+  receipt apply(transfer const& t) {
+    receipt const said = bank.apply(t);
+    if (has_mistake && said.ok && said.left == 0) bank.held.erase(t.to);  // the wrong account
+    return said;
+  }
+  std::int64_t query(balance_of const& b) const { return bank.query(b); }
+};
+
+std::variant<deposit, transfer, balance_of> any_payment(synod::splitmix64& random) {
+  auto const amount = static_cast<std::int64_t>(1 + random.below(8));
+  switch (random.below(4)) {
+    case 0: return deposit{any_name(random), amount};
+    case 1: return balance_of{any_name(random)};
+    default: return transfer{any_name(random), any_name(random), amount};
+  }
+}
+bool the_sum_stands(audited_bank const& b) {
+  std::int64_t sum = 0;
+  for (auto const& [who, amount] : b.bank.held) {
+    if (amount < 0) return false;
+    sum += amount;
+  }
+  return sum == b.paid_in;
+}
+
+using changes_after = synod::events_after<change>;
+template <template <class...> class List>
+using recipe_calls = List<acquire, release, my_turn, set, changes_after, put, take, work, campaign,
+                          stay, resign, may>;
+
+/// The others in one log, since the simulator is compiled anew for each machine.
+struct recipes {
+  using calls = recipe_calls<synod::calls>;
+  guarded_settings guarded{{}, {{}, {.capacity = 4}}};
+  job_queue jobs;
+  election group;
+  rate_limiter limiter;
+  std::uint64_t jobs_put = 0;
+  instant now;
+
+  auto apply(context const& in, acquire const& c) { return guarded.apply(in, c); }
+  auto apply(context const& in, release const& c) { return guarded.apply(in, c); }
+  auto query(my_turn const& c) const { return guarded.query(c); }
+  bool apply(context const& in, set c) {  // as the holder would, who has read it
+    c.if_version += guarded.query(get{c.name}).version;
+    auto const& line = guarded.guard.line;
+    return guarded.apply(in, set_as_holder{line.empty() ? 0 : line.front().token, c});
+  }
+  auto query(changes_after const& c) const { return guarded.settings.query(c); }
+  void apply(put const& c) { ++jobs_put, jobs.apply(c); }
+  auto apply(context const& in, take const& c) { return jobs.apply(in, c); }
+  auto query(work const& c) const { return jobs.query(c); }
+  auto apply(context const& in, campaign const& c) { return group.apply(in, c); }
+  auto apply(context const& in, stay const& c) { return group.apply(in, c); }
+  void apply(resign const& c) { group.apply(c); }
+  auto apply(context const& in, may const& c) {
+    now = in.now;
+    for (int i = 0; i < 5; ++i) (void)limiter.apply(in, c);  // so that the limit is reached
+    return limiter.apply(in, c);
+  }
+
+  std::optional<instant> next_deadline() const {
+    std::optional<instant> first;
+    for (auto const due : {guarded.next_deadline(), jobs.next_deadline(), group.next_deadline(),
+                           limiter.next_deadline()}) {
+      if (due && (!first || *due < *first)) first = due;
+    }
+    return first;
+  }
+  void expire(instant at) {
+    now = at;
+    auto const if_due = [&](auto& part) {
+      if (auto const due = part.next_deadline(); due && *due <= at) part.expire(at);
+    };
+    if_due(guarded), if_due(jobs), if_due(group), if_due(limiter);
+  }
+};
+
+recipe_calls<std::variant> any_recipe(synod::splitmix64& random) {
+  synod::duration const lifetime = synod::milliseconds(10 + random.below(500));
+  std::uint64_t const token = 1 + random.below(100);
+  switch (random.below(12)) {
+    case 0: return acquire{lifetime};
+    case 1: return release{token};
+    case 2: return my_turn{token};
+    case 3: return set{any_name(random), std::to_string(token), random.below(2)};
+    case 4: return changes_after{random.below(3), 2};
+    case 5: return put{std::to_string(token)};
+    case 6: return take{lifetime};
+    case 7: return work{};
+    case 8: return campaign{any_name(random), lifetime};
+    case 9: return stay{token};
+    case 10: return resign{token};
+    default: return may{any_name(random)};
+  }
+}
+char const* what_is_wrong(recipes const& r) {
+  std::uint64_t token = 0;
+  for (auto const& one : r.guarded.guard.line) {
+    if (std::exchange(token, one.token) >= one.token) return "tokens do not grow";
+  }
+  std::uint64_t term = 0;
+  for (auto const& one : r.group.candidates) {
+    if (std::exchange(term, one.who.term) >= one.who.term) return "terms do not grow";
+    if (one.ends < r.now) return "a silent candidate stays";
+  }
+  if (r.jobs.waiting.size() + r.jobs.taken.size() != r.jobs_put) return "a job is lost or doubled";
+  configuration const& settings = r.guarded.settings;
+  if (settings.all.empty() != settings.changes.kept.empty()) return "a change is not published";
+  if (!settings.all.empty()) {
+    change const& last = settings.changes.kept.back();
+    if (settings.query(get{last.name}).value != last.value) return "the last event is not true";
+  }
+  for (auto const& [user, used] : r.limiter.used_up_to) {
+    if (used > r.now + rate_limiter::burst) return "more than a burst is allowed";
+  }
+  return "";
+}
+
+}  // namespace
+
+TEST_CASE("the example machines keep the laws") {
+  CHECK(synod::check_laws<accounts>(any_payment, 40));
+  CHECK(synod::check_laws<recipes>(any_recipe, 40));
+}
+
+TEST_CASE("the simulator finds nothing wrong with them", "[heavy]") {
+  CHECK(synod::simulate<audited_bank>(20, any_payment, the_sum_stands));
+  CHECK(synod::simulate<recipes>(100, any_recipe, what_is_wrong));
+}
+
+TEST_CASE("a mistake in the bank is found, and again by its seed alone", "[heavy]") {
+  has_mistake = true;
+  auto const found = synod::simulate<audited_bank>(200, any_payment, the_sum_stands, 5);
+  std::uint64_t const seed = 5 + found.summary().runs() - 1;
+  auto const again = synod::simulate<audited_bank>(1, any_payment, the_sum_stands, seed);
+  has_mistake = false;
+  INFO(found);
+  CHECK(found.schedule().find("seed " + std::to_string(seed) + ",") != std::string::npos);
+  CHECK(found.schedule().find(": transfer{") != std::string::npos);
+  CHECK(again.schedule() == found.schedule());
+}
