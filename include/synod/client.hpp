@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
+#include <concepts>
 #include <memory>
 #include <source_location>
 #include <string>
@@ -30,7 +31,9 @@ class client : private adapters::running_host, public replicated<Machine> {
   /// and calls time out. Throws `service_error` for an option that is wrong.
   explicit client(client_options const& options)
       : running_host(make(options)), replicated<Machine>(host()) {}
-  explicit client(std::string servers) : client(client_options{.servers = std::move(servers)}) {}
+  // A template, since g++ 12 would also try to make a string of `{.servers = ...}`.
+  template <std::convertible_to<std::string> Text>
+  explicit client(Text servers) : client(client_options{.servers = std::move(servers)}) {}
   /// Runs in the loop of the caller: as of `service`.
   client(boost::asio::io_context& loop, client_options const& options)
       : running_host(loop, make(options)), replicated<Machine>(host()) {}
