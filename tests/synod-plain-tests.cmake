@@ -71,6 +71,21 @@ if(SYNOD_HAS_THREAD_SANITIZER AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   set_tests_properties(threads.ring PROPERTIES TIMEOUT 120)
 endif()
 
+# A service under bad input, many threads and kill -9: watched by the sanitizers of the build, or else by the
+# thread sanitizer. Not optimised, which compiles much faster.
+if(TARGET synod::asio)
+  add_executable(synod-service-threads threads/service.cpp)
+  target_link_libraries(synod-service-threads PRIVATE synod::asio)
+  target_include_directories(synod-service-threads PRIVATE "${PROJECT_SOURCE_DIR}")
+  target_compile_options(synod-service-threads PRIVATE -O0)
+  if(TARGET synod-ring-threads) # g++ warns of the fences in Boost.Asio
+    target_compile_options(synod-service-threads PRIVATE -fsanitize=thread $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
+    target_link_options(synod-service-threads PRIVATE -fsanitize=thread)
+  endif()
+  add_test(NAME threads.service COMMAND synod-service-threads)
+  set_tests_properties(threads.service PROPERTIES TIMEOUT 300 ENVIRONMENT TSAN_OPTIONS=halt_on_error=1)
+endif()
+
 # std::format, with whichever compiler here has it.
 add_test(NAME format
   COMMAND "${CMAKE_COMMAND}"
