@@ -294,6 +294,7 @@ set(SYNOD_HEADERS
   synod/machine/detail/kv_table.hpp
   synod/machine/detail/probed_table.hpp
   synod/machine/detail/session_snapshot.hpp
+  synod/machine/event_history.hpp
   synod/machine/glob.hpp
   synod/machine/key_list.hpp
   synod/machine/kv.hpp
@@ -363,6 +364,7 @@ set(SYNOD_HEADERS
   synod/service/any_log.hpp
   synod/service/call_target.hpp
   synod/service/call_type.hpp
+  synod/service/event_watch.hpp
   synod/service/exactly_once_client.hpp
   synod/service/future.hpp
   synod/service/go_on_alone.hpp
@@ -401,6 +403,7 @@ set(SYNOD_HEADERS
   synod/sim/links.hpp
   synod/sim/log_oracles.hpp
   synod/sim/machine_hosts.hpp
+  synod/sim/machine_laws.hpp
   synod/sim/mailbag.hpp
   synod/sim/nemesis.hpp
   synod/sim/network.hpp
@@ -457,6 +460,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/checked_options.hpp
   synod/adapters/asio/client_connections.hpp
   synod/adapters/asio/client_host.hpp
+  synod/adapters/asio/detail/io_handler.hpp
   synod/adapters/asio/detail/peer_acceptor.hpp
   synod/adapters/asio/detail/peer_connection.hpp
   synod/adapters/asio/detail/peer_dialer.hpp

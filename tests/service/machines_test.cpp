@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// The machines of examples/machines/, in virtual time and in the simulator.
-#include <set>
+// The machines of examples/machines/, in virtual time.
+#include <string>
 
 #include "examples/machines/configuration.hpp"
 #include "examples/machines/election.hpp"
@@ -9,7 +9,7 @@
 #include "examples/machines/lock.hpp"
 #include "examples/machines/rate_limiter.hpp"
 #include "synod/local_cluster.hpp"
-#include "synod/simulate.hpp"
+#include "synod/service/event_watch.hpp"
 #include "tests/support/catch.hpp"
 
 using synod::call_status;
@@ -81,6 +81,40 @@ TEST_CASE("a setting changes only for who has seen the last one") {
   CHECK(three.call(changed{"color", red.version}).value().value == "blue");
 }
 
+TEST_CASE("a watch sees every change in order, under any leader, and resumes by index") {
+  local_cluster<configuration> three;
+  synod::event_watch<change> changes;
+  std::uint64_t seen = 0;
+  for (std::uint64_t made = 0; made < 300;) {
+    CHECK(changes.next(three).status() == call_status::timed_out);
+    for (int i = 0; i < 100; ++i) three.call(set{std::to_string(++made), "x", 0}).value();
+    std::size_t const leader = three.leader();
+    three.kill(leader);
+    while (seen < made) {
+      auto const next = changes.next(three).value();
+      REQUIRE(next.index == ++seen);
+      CHECK(next.missed == 0);
+      CHECK(next.event.name == std::to_string(seen));
+      if (seen == 110) changes = synod::event_watch<change>{changes.index()};
+    }
+    three.start(leader);
+  }
+}
+
+TEST_CASE("a watch that fell behind is told what it missed, and long events come in parts") {
+  local_cluster<configuration> one{1, {.all = {}, .changes = {.capacity = 3}}};
+  for (char const* name : {"a", "b", "c", "d", "e", "f"}) {
+    one.call(set{name, std::string(400'000, 'x'), 0}).value();
+  }
+  synod::event_watch<change> changes{1};
+  auto const first = changes.next(one).value();
+  CHECK(first.index == 4);
+  CHECK(first.missed == 2);
+  CHECK(first.event.name == "d");
+  CHECK(changes.next(one)->missed == 0);
+  CHECK(changes.next(one)->event.name == "f");
+}
+
 TEST_CASE("ten calls at once, then one each 100 ms") {
   local_cluster<rate_limiter> three;
   for (int i = 0; i < 10; ++i) CHECK(three.call(may{"ann"}).value() == synod::duration{});
@@ -107,34 +141,4 @@ TEST_CASE("only who holds the lock changes the settings beside it") {
   CHECK_FALSE(three.call(set_as_holder{first, {"color", "green", seen.version}}).value());
   CHECK(three.call(set_as_holder{second, {"color", "blue", seen.version}}).value());
   CHECK(three.call(changed{"color", seen.version}).value().value == "blue");
-}
-
-TEST_CASE("the simulator finds nothing wrong with them", "[heavy]") {
-  auto const tokens_grow = [](lock const& l) {
-    return std::ranges::is_sorted(l.line, std::ranges::less_equal{}, &lock::claim::token);
-  };
-  auto const of_the_lock = [](synod::splitmix64& random) {
-    using any = std::variant<acquire, release, my_turn>;
-    std::uint64_t const token = 1 + random.below(100);
-    if (random.below(3) == 0) return any{acquire{synod::milliseconds(10 + random.below(500))}};
-    return random.below(2) == 0 ? any{release{token}} : any{my_turn{token}};
-  };
-  auto const locks = synod::simulate<lock>(100, of_the_lock, tokens_grow);
-  INFO(locks.schedule());
-  CHECK(locks);
-
-  auto const each_taken_once = [](job_queue const& q) {
-    std::set<std::uint64_t> numbers;
-    for (auto const& one : q.taken) numbers.insert(one.first.number);
-    return numbers.size() == q.taken.size();
-  };
-  auto const of_the_queue = [](synod::splitmix64& random) {
-    using any = std::variant<put, take, finish, work>;
-    if (random.below(2) == 0) return any{put{std::to_string(random())}};
-    if (random.below(3) == 0) return any{work{}};
-    return any{take{synod::milliseconds(10 + random.below(500))}};
-  };
-  auto const queues = synod::simulate<job_queue>(100, of_the_queue, each_taken_once);
-  INFO(queues.schedule());
-  CHECK(queues);
 }

@@ -23,6 +23,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/asio/detail/io_handler.hpp"
 #include "synod/adapters/asio/node_list.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/byte_queue.hpp"
@@ -91,11 +92,25 @@ class call_host : public synod::detail::call_target,
       std::lock_guard const lock(mutex_);
       is_closed = is_closed_;
       if (!is_closed) {
-        submitted_.push(std::span{bytes}.first(size), outstanding_call{listener, &type, size, {}},
-                        refused, call.timeout);
+        std::uint64_t scope = 0;
+        if (call.scope != nullptr) {
+          if (call.scope->id == 0) call.scope->id = ++scopes_;
+          if (call.scope->is_cancelled) refused = call_status::cancelled;
+          scope = call.scope->id;
+        }
+        submitted_.push(std::span{bytes}.first(size),
+                        outstanding_call{listener, &type, size, {}, scope}, refused, call.timeout);
       }
     }
     is_closed ? listener.tell(call_status::not_running) : wake();
+  }
+
+  void cancel(synod::detail::cancel_scope& scope) override {
+    // Held throughout: whoever hears that a call was cancelled may destroy the host at once.
+    std::lock_guard const lock(mutex_);
+    if (std::exchange(scope.is_cancelled, true) || scope.id == 0 || is_closed_) return;
+    cancelled_.insert(std::upper_bound(cancelled_.begin(), cancelled_.end(), scope.id), scope.id);
+    wake();
   }
 
   /// As `service::change_nodes`.
@@ -132,9 +147,9 @@ class call_host : public synod::detail::call_target,
   /// A turn of the loop is due.
   void wake() {
     if (is_woken_.exchange(true)) return;
-    boost::asio::post(loop_, [weak = weak_from_this()] {
-      if (auto const self = weak.lock()) self->turn();
-    });
+    boost::asio::post(loop_, detail::io_handler([weak = weak_from_this()] {
+                        if (auto const self = weak.lock()) self->turn();
+                      }));
   }
 
   /// Calls that were not answered yet.
@@ -221,9 +236,9 @@ class call_host : public synod::detail::call_target,
       std::lock_guard const lock(mutex_);
       failure_ = std::move(why);
     }
-    boost::asio::post(loop_, [weak = weak_from_this()] {
-      if (auto const self = weak.lock()) self->stop();
-    });
+    boost::asio::post(loop_, detail::io_handler([weak = weak_from_this()] {
+                        if (auto const self = weak.lock()) self->stop();
+                      }));
   }
 
   boost::asio::io_context& loop_;
@@ -243,11 +258,13 @@ class call_host : public synod::detail::call_target,
   }
 
   void take_submitted() {
+    std::vector<std::uint64_t> cancelled;
     {
       std::lock_guard const lock(mutex_);
       std::swap(submitted_, taken_);
+      std::swap(cancelled_, cancelled);
     }
-    if (taken_.empty()) return;
+    if (taken_.empty() && cancelled.empty()) return;
     instant const taken_at = now();
     for (; !taken_.empty(); taken_.pop()) {
       submitted next = taken_.front();
@@ -259,6 +276,7 @@ class call_host : public synod::detail::call_target,
         calls_.finished().push({}, next.what, next.refused);
       }
     }
+    if (!cancelled.empty()) calls_.cancel(cancelled);
   }
 
   static constexpr char const* has_stopped = "nodes: the service has stopped";
@@ -273,19 +291,19 @@ class call_host : public synod::detail::call_target,
   void tell_later() {
     if (is_telling_ || (told_.empty() && calls_.finished().empty())) return;
     is_telling_ = true;
-    boost::asio::post(loop_, [weak = weak_from_this()] {
-      auto const self = weak.lock();
-      if (!self) return;
-      // A listener may throw, and may end this: the others are told all the same.
-      struct finally {
-        call_host& host;
-        ~finally() {
-          host.is_telling_ = false;
-          host.tell_later();
-        }
-      } const rest{*self};
-      self->tell();
-    });
+    boost::asio::post(loop_, detail::io_handler([weak = weak_from_this()] {
+                        auto const self = weak.lock();
+                        if (!self) return;
+                        // A listener may throw, and may end this: the others are told all the same.
+                        struct finally {
+                          call_host& host;
+                          ~finally() {
+                            host.is_telling_ = false;
+                            host.tell_later();
+                          }
+                        } const rest{*self};
+                        self->tell();
+                      }));
   }
   void tell() {
     while (true) {
@@ -310,14 +328,15 @@ class call_host : public synod::detail::call_target,
     if (!due || (armed_ && *armed_ <= *due)) return;
     armed_ = due;
     timer_.expires_at(to_chrono(*due));
-    timer_.async_wait([weak = weak_from_this()](boost::system::error_code stopped) {
-      if (stopped) return;
-      auto const self = weak.lock();
-      if (!self || self->is_stopped_) return;
-      self->armed_.reset();
-      self->on_time();
-      self->turn();
-    });
+    timer_.async_wait(
+        detail::io_handler([weak = weak_from_this()](boost::system::error_code stopped) {
+          if (stopped) return;
+          auto const self = weak.lock();
+          if (!self || self->is_stopped_) return;
+          self->armed_.reset();
+          self->on_time();
+          self->turn();
+        }));
   }
 
   std::span<synod::detail::call_type const> types_;
@@ -326,6 +345,8 @@ class call_host : public synod::detail::call_target,
 
   mutable std::mutex mutex_;
   byte_queue<submitted> submitted_;
+  std::vector<std::uint64_t> cancelled_;  // scopes, sorted
+  std::uint64_t scopes_ = 0;
   std::string failure_;
   bool is_closed_ = false;
 
