@@ -23,7 +23,6 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/detail/io_handler.hpp"
 #include "synod/adapters/asio/node_list.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/byte_queue.hpp"
@@ -147,9 +146,9 @@ class call_host : public synod::detail::call_target,
   /// A turn of the loop is due.
   void wake() {
     if (is_woken_.exchange(true)) return;
-    boost::asio::post(loop_, detail::io_handler([weak = weak_from_this()] {
-                        if (auto const self = weak.lock()) self->turn();
-                      }));
+    boost::asio::post(loop_, [weak = weak_from_this()] {
+      if (auto const self = weak.lock()) self->turn();
+    });
   }
 
   /// Calls that were not answered yet.
@@ -236,9 +235,9 @@ class call_host : public synod::detail::call_target,
       std::lock_guard const lock(mutex_);
       failure_ = std::move(why);
     }
-    boost::asio::post(loop_, detail::io_handler([weak = weak_from_this()] {
-                        if (auto const self = weak.lock()) self->stop();
-                      }));
+    boost::asio::post(loop_, [weak = weak_from_this()] {
+      if (auto const self = weak.lock()) self->stop();
+    });
   }
 
   boost::asio::io_context& loop_;
@@ -291,19 +290,19 @@ class call_host : public synod::detail::call_target,
   void tell_later() {
     if (is_telling_ || (told_.empty() && calls_.finished().empty())) return;
     is_telling_ = true;
-    boost::asio::post(loop_, detail::io_handler([weak = weak_from_this()] {
-                        auto const self = weak.lock();
-                        if (!self) return;
-                        // A listener may throw, and may end this: the others are told all the same.
-                        struct finally {
-                          call_host& host;
-                          ~finally() {
-                            host.is_telling_ = false;
-                            host.tell_later();
-                          }
-                        } const rest{*self};
-                        self->tell();
-                      }));
+    boost::asio::post(loop_, [weak = weak_from_this()] {
+      auto const self = weak.lock();
+      if (!self) return;
+      // A listener may throw, and may end this: the others are told all the same.
+      struct finally {
+        call_host& host;
+        ~finally() {
+          host.is_telling_ = false;
+          host.tell_later();
+        }
+      } const rest{*self};
+      self->tell();
+    });
   }
   void tell() {
     while (true) {
@@ -328,15 +327,14 @@ class call_host : public synod::detail::call_target,
     if (!due || (armed_ && *armed_ <= *due)) return;
     armed_ = due;
     timer_.expires_at(to_chrono(*due));
-    timer_.async_wait(
-        detail::io_handler([weak = weak_from_this()](boost::system::error_code stopped) {
-          if (stopped) return;
-          auto const self = weak.lock();
-          if (!self || self->is_stopped_) return;
-          self->armed_.reset();
-          self->on_time();
-          self->turn();
-        }));
+    timer_.async_wait([weak = weak_from_this()](boost::system::error_code stopped) {
+      if (stopped) return;
+      auto const self = weak.lock();
+      if (!self || self->is_stopped_) return;
+      self->armed_.reset();
+      self->on_time();
+      self->turn();
+    });
   }
 
   std::span<synod::detail::call_type const> types_;

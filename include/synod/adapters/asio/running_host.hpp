@@ -15,7 +15,6 @@
 #include <utility>
 
 #include "synod/adapters/asio/call_host.hpp"
-#include "synod/adapters/asio/detail/io_handler.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
 
@@ -44,12 +43,12 @@ class running_host {
                      "service: ended by one of its own callbacks, for which it waits");
     std::lock_guard const lock(own_->stopping);
     if (!own_->thread.joinable()) return;
-    boost::asio::post(own_->loop, detail::io_handler([this] {
-                        host_->prepare_to_stop([this] {
-                          host_->stop();
-                          own_->loop.stop();
-                        });
-                      }));
+    boost::asio::post(own_->loop, [this] {
+      host_->prepare_to_stop([this] {
+        host_->stop();
+        own_->loop.stop();
+      });
+    });
     own_->thread.join();
   }
 

@@ -23,7 +23,6 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/detail/io_handler.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 #include "synod/replica/snapshots.hpp"
@@ -104,11 +103,11 @@ class saving_process : public std::enable_shared_from_this<saving_process> {
   }
 
   void read() {
-    from_.async_read_some(boost::asio::buffer(buffer_.data() + filled_, buffer_.size() - filled_),
-                          detail::io_handler([self = shared_from_this()](
-                                                 boost::system::error_code wrong, std::size_t n) {
-                            if (self->hears_.part) self->came(wrong ? 0 : n);
-                          }));
+    from_.async_read_some(
+        boost::asio::buffer(buffer_.data() + filled_, buffer_.size() - filled_),
+        [self = shared_from_this()](boost::system::error_code wrong, std::size_t n) {
+          if (self->hears_.part) self->came(wrong ? 0 : n);
+        });
   }
   void came(std::size_t n) {
     filled_ += n;

@@ -18,7 +18,6 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/adapters/asio/detail/io_handler.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
 #include "synod/adapters/asio/peer_address.hpp"
 #include "synod/base/abi.hpp"
@@ -55,11 +54,10 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
     ++connections_;
     auto const one = std::make_shared<request>(shared_from_this(), std::move(socket));
     one->timer.expires_after(longest);
-    one->timer.async_wait(
-        detail::io_handler([weak = std::weak_ptr(one)](boost::system::error_code) {
-          boost::system::error_code ignored;
-          if (auto const late = weak.lock()) late->socket.close(ignored);
-        }));
+    one->timer.async_wait([weak = std::weak_ptr(one)](boost::system::error_code) {
+      boost::system::error_code ignored;
+      if (auto const late = weak.lock()) late->socket.close(ignored);
+    });
     boost::asio::async_read_until(one->socket,
                                   boost::asio::dynamic_buffer(one->text, max_request_bytes),
                                   "\r\n\r\n", [one](boost::system::error_code failed, std::size_t) {
@@ -82,12 +80,11 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
 
   void answer(std::shared_ptr<request> const& one) {
     one->text = response_to(one->text);
-    boost::asio::async_write(one->socket, boost::asio::buffer(std::as_const(one->text)),
-                             detail::io_handler([one](boost::system::error_code, std::size_t) {
-                               boost::system::error_code ignored;
-                               one->socket.shutdown(boost::asio::ip::tcp::socket::shutdown_both,
-                                                    ignored);
-                             }));
+    boost::asio::async_write(
+        one->socket, boost::asio::buffer(one->text), [one](boost::system::error_code, std::size_t) {
+          boost::system::error_code ignored;
+          one->socket.shutdown(boost::asio::ip::tcp::socket::shutdown_both, ignored);
+        });
   }
 
   // `GET /metrics?x=1 HTTP/1.1`

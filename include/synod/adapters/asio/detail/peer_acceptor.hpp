@@ -11,7 +11,6 @@
 #include <string>
 #include <utility>
 
-#include "synod/adapters/asio/detail/io_handler.hpp"
 #include "synod/adapters/asio/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -59,8 +58,7 @@ class peer_acceptor {
   }
 
   void accept(std::shared_ptr<Owner> const& owner) {
-    io_handler then([this, owner](error_code failed) {
-      tcp::socket socket(std::move(accepted_));
+    acceptor_.async_accept([this, owner](error_code failed, tcp::socket socket) {
       if (!acceptor_.is_open()) return;
       if (!failed) {
         owner->on_accepted(std::move(socket));
@@ -69,11 +67,10 @@ class peer_acceptor {
       // Most often there is no descriptor left: to try again at once would be a busy loop.
       owner->on_accept_failed(failed.message());
       pause_.expires_after(std::chrono::milliseconds(100));
-      pause_.async_wait(io_handler([this, owner](error_code stopped) {
+      pause_.async_wait([this, owner](error_code stopped) {
         if (!stopped && acceptor_.is_open()) accept(owner);
-      }));
+      });
     });
-    acceptor_.async_accept(accepted_, std::move(then));
   }
 
   void stop() {
@@ -99,7 +96,6 @@ class peer_acceptor {
 
   boost::asio::io_context& loop_;
   tcp::acceptor acceptor_;
-  tcp::socket accepted_{loop_};
   boost::asio::steady_timer pause_;
 };
 

@@ -11,7 +11,6 @@
 #include <string>
 #include <utility>
 
-#include "synod/adapters/asio/detail/io_handler.hpp"
 #include "synod/adapters/asio/peer_address.hpp"
 #include "synod/adapters/asio/peer_options.hpp"
 #include "synod/adapters/asio/redial_pause.hpp"
@@ -62,9 +61,8 @@ class peer_dialer {
     error_code no_number;
     auto const address = boost::asio::ip::make_address(to_.at.host, no_number);
     if (!no_number) {
-      socket_.async_connect({address, to_.at.port}, io_handler([this, owner](error_code failed) {
-                              dialled(owner, failed);
-                            }));
+      socket_.async_connect({address, to_.at.port},
+                            [this, owner](error_code failed) { dialled(owner, failed); });
       return;
     }
     resolver_.async_resolve(
@@ -93,10 +91,9 @@ class peer_dialer {
   template <class F>
   void wait(duration span, F then) {
     timer_.expires_after(to_chrono(span));
-    timer_.async_wait(
-        io_handler([this, then = std::move(then), mine = ++waits_](error_code stopped) {
-          if (!stopped && mine == waits_) then();
-        }));
+    timer_.async_wait([this, then = std::move(then), mine = ++waits_](error_code stopped) {
+      if (!stopped && mine == waits_) then();
+    });
   }
   void stop_waiting() {
     ++waits_;

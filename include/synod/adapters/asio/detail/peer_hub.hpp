@@ -14,7 +14,6 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/detail/io_handler.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
 #include "synod/adapters/asio/detail/peer_connection.hpp"
 #include "synod/adapters/asio/detail/peer_dialer.hpp"
@@ -405,7 +404,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
   void watch_for_unmet(duration pause) {
     unmet_timer_.expires_after(to_chrono(pause));
     unmet_timer_.async_wait(
-        io_handler([this, self = this->shared_from_this()](boost::system::error_code stopped) {
+        [this, self = this->shared_from_this()](boost::system::error_code stopped) {
           if (stopped || is_stopped_) return;
           has_told_unmet_ = true;
           std::vector<node_id> unmet;
@@ -417,7 +416,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
           if (unmet.empty()) return;
           handler_.on_unmet(unmet);
           watch_for_unmet(report_once::quiet);
-        }));
+        });
   }
 
   void refuse(connection& c, peer_refusal const& why) {
