@@ -27,6 +27,13 @@ if(TARGET synod::asio)
 endif()
 
 file(GLOB snippets CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/docs/*.cpp")
+# Each of these brings a whole service: half a minute to compile, and a moment to run.
+set(services service recipes protocols tls)
+list(TRANSFORM services REPLACE ".+" "${CMAKE_CURRENT_SOURCE_DIR}/docs/\\0.cpp")
+set_source_files_properties(${services} PROPERTIES COMPILE_OPTIONS "-O0;-g0")
+if(SYNOD_BUILD_TESTS AND NOT "modules" IN_LIST SYNOD_TESTS) # a build for programs and searches
+  list(REMOVE_ITEM snippets ${services})
+endif()
 foreach(snippet IN LISTS snippets)
   cmake_path(GET snippet STEM name)
   if(name MATCHES "^(service|recipes|protocols|async_call)$")

@@ -293,6 +293,26 @@ TEST_CASE(
   CHECK(g.last(3) == 8);
 }
 
+TEST_CASE("probe_and_replicate.txt: the logs of the paper's figure 7 become the leader's") {
+  std::vector<std::string> const logs{"1114455666",   "111445566", "1114",       "11144556666",
+                                      "111445567777", "1114444",   "11122233333"};
+  group g(7);
+  for (name n = 1; n <= 7; ++n) {
+    at last{1, 0};
+    for (char const digit : logs[n - 1]) {
+      auto const term = static_cast<std::uint64_t>(digit - '0');
+      g.hear(n, n % 7 + 1, appends(7, last, term, 1), {"x"});
+      g.sync(n);
+      last = {last.index + 1, term};
+    }
+  }
+  g.lose_all();
+  g.elect(1);
+  for (name n = 1; n <= 7; ++n) {
+    CHECK(g.terms(n) == std::vector<std::uint64_t>{1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 8});
+  }
+}
+
 TEST_CASE("forget_leader.txt: term and vote stay, and the leader's next word restores it",
           "[OP1]") {
   usual_group g(3);

@@ -95,7 +95,7 @@ concept log_reader = requires(S const& storage, log_index i, std::uint64_t bytes
 /// carries nothing is one piece.
 template <log_reader S>
 entry_run one_piece(S const& storage, entry_run which) noexcept {
-  if (which.kind == entry_kind::payload) {
+  if (which.kind == entry_kind::payload && which.last != which.first.index) {
     which.last = storage.fits(which.first.index, which.last, ~std::uint64_t{0});
   }
   return which;

@@ -45,18 +45,22 @@ class run_list {
     return kept_[nth_holding(i)].in();
   }
 
+  /// Whether i, which is not beyond the end, is a payload in the last run, and not the first there.
+  constexpr bool continues_last_payloads(log_index i) const noexcept {
+    return !kept_.empty() && kept_.back().first < i && kept_.back().kind() == entry_kind::payload;
+  }
+
   constexpr entry_run nth(std::size_t n) const noexcept {
     log_index const end = n + 1 == kept_.size() ? last_ : previous(kept_[n + 1].first);
     return {{kept_[n].first, kept_[n].in()}, end, kept_[n].kind()};
   }
 
   /// Adds what follows the last entry.
-  constexpr void append(entry_run const& added) noexcept {
+  [[gnu::always_inline]] constexpr void append(entry_run const& added) noexcept {
     SYNOD_EXPECTS(added.first.index == next(last_), "run_list: a gap");
     if (kept_.empty() || added.kind == entry_kind::configuration ||
         !kept_.back().same_kind_as(added)) {
-      if (kept_.full()) forget_oldest();
-      kept_.push_back(packed{added});
+      begin_run(packed{added});
     }
     last_ = added.last;
   }
@@ -98,6 +102,10 @@ class run_list {
     std::size_t n = kept_.size() - 1;
     while (kept_[n].first > i) --n;
     return n;
+  }
+  [[gnu::noinline]] constexpr void begin_run(packed added) noexcept {
+    if (kept_.full()) forget_oldest();
+    kept_.push_back(added);
   }
   constexpr void forget_oldest() noexcept {
     entry_run const oldest = nth(0);

@@ -55,21 +55,23 @@ struct append_content {
   }
 
   if (first <= storage.base().index) return false;
-  std::optional<entry_run> const held = log.run_at(first);
-  if (!held) return false;
-  content.entry_term = content.previous.ballot = held->first.ballot;
-  if (held->first.index == first) {  // the entry before is of another run
-    std::optional<ballot> const term = log.ballot_at(content.previous.index);
-    if (!term) return false;
-    content.previous.ballot = *term;
+  log_index last = s.log.last_index();
+  if (s.log.continues_last_payloads(first)) [[likely]] {
+    content.entry_term = content.previous.ballot = s.log.last().ballot;
+  } else {
+    std::optional<entry_run> const held = log.run_at(first);
+    std::optional<ballot> const term_before = log.ballot_at(content.previous.index);
+    if (!held || !term_before) return false;
+    content.previous.ballot = *term_before;
+    content.entry_term = held->first.ballot;
+    content.kind = held->kind;
+    last = held->last;
   }
   log_index const match = probing ? content.previous.index : peer.match_index;
-  log_index const window{match.value + s.options.max_in_flight};
-  log_index last = held->last < window ? held->last : window;
-  if (held->kind == entry_kind::payload) {
+  if (log_index const window{match.value + s.options.max_in_flight}; window < last) last = window;
+  if (content.kind == entry_kind::payload && last != first) {
     last = storage.fits(first, last, s.options.max_message_bytes);
   }
-  content.kind = held->kind;
   content.count = static_cast<std::uint32_t>(last.value - content.previous.index.value);
   return true;
 }
@@ -83,7 +85,7 @@ inline bool send_append(auto& node, std::size_t place, bool with_entries) noexce
   }
   if (with_entries) node.state.peers[place].sent(next.last());
   node.send(node.peer(place), node.needs_nothing(), message_type::append, [&](message& request) {
-    request.position = next.previous;
+    request.position = {{next.previous.index.value}, {next.previous.ballot.value}};  // in registers
     request.commit = node.state.commit;
     request.entry_term = next.entry_term;
     request.kind = next.kind;
@@ -187,15 +189,16 @@ inline void truncate_after(auto& node, log_position kept) noexcept {
 }
 
 /// Writes the entries that the log lacks, in place of those that conflict with them.
-inline void append_missing(auto& node, message const& request, verification const& v) noexcept {
+[[gnu::always_inline]] inline void append_missing(auto& node, message const& request,
+                                                  verification const& v) noexcept {
   if (v.already_held == request.count) return node.write_term_if_new();
   log_batch b;
   if (v.truncate_after) {
     truncate_after(node, *v.truncate_after);
     b.truncate_from = next(v.truncate_after->index);
   }
-  b.entries = entries_of(request);
-  b.entries->first.index.value += v.already_held;
+  log_position const first{{request.position.index.value + 1 + v.already_held}, request.entry_term};
+  b.entries.emplace() = {first, entries_of(request).last, request.kind};
   node.state.log.append(*b.entries);
   b.skip = v.already_held;
   if (request.kind == entry_kind::configuration) {
@@ -213,7 +216,7 @@ inline void reject_append(auto& node, node_id to, message const& request,
   });
 }
 
-inline void handle_append(auto& node, node_id from, message const& request) noexcept {
+[[gnu::noinline]] void handle_append(auto& node, node_id from, message const& request) noexcept {
   auto& s = node.state;
   if (request.term < s.term) [[unlikely]] {  // only the term counts: what is rejected is not named
     return node.send(from, node.needs_term(), message_type::append_reply, [](message&) {});
@@ -244,7 +247,7 @@ inline void handle_append(auto& node, node_id from, message const& request) noex
 /// its own term commit by counting, older ones follow with them (section 5.4.2). `match` is what
 /// one of them has just come to hold. True where the commit index rose.
 template <class System>
-inline bool advance_commit(state<System>& s, log_index match) noexcept {
+[[gnu::always_inline]] inline bool advance_commit(state<System>& s, log_index match) noexcept {
   if (match <= s.commit) return false;
   log_index const held = reached_by_quorum(
       s, s.on_disk.last(), [&](std::size_t place) { return s.peers[place].match_index; });

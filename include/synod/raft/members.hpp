@@ -68,7 +68,7 @@ inline void configure(auto& node, membership const& who) noexcept {
   log_position const at{next(s.log.last_index()), s.term};
   rearrange_peers(s, who, node.now);
   s.adopt({at, who});
-  node.append({at, at.index, entry_kind::configuration}, who);
+  node.append({at, at.index, entry_kind::configuration}, &who);
 }
 
 /// One change at a time: the last configuration is committed, and so is an entry of this term, or

@@ -98,7 +98,7 @@ constexpr snapshot_chunk chunk_in(message const& f) noexcept {
 inline constexpr std::uint64_t max_snapshot_bytes = (std::uint64_t{1} << 60) - 1;
 
 /// Whether somebody votes in it, and all else is as it may be.
-constexpr bool is_group(std::optional<membership> const& who) noexcept {
+[[gnu::noinline]] constexpr bool is_group(std::optional<membership> const& who) noexcept {
   return who && !who->members.empty() && who->check().code == errc::ok;
 }
 
@@ -111,8 +111,9 @@ constexpr bool plausible_chunk(message const& f, std::uint64_t bytes) noexcept {
 /// Whether some node could have sent this message with so many payload entries, or so many bytes of
 /// a snapshot, beside them. What is refused here is dropped, as if lost. `entries_also_in`: the
 /// messages that bring entries, beside `append`.
-constexpr bool plausible(message const& f, std::uint32_t payload_entries, std::uint64_t bytes = 0,
-                         message_type entries_also_in = message_type::append) noexcept {
+[[gnu::always_inline]] constexpr bool plausible(
+    message const& f, std::uint32_t payload_entries, std::uint64_t bytes = 0,
+    message_type entries_also_in = message_type::append) noexcept {
   if (f.type > message_type::timeout_now || f.kind > entry_kind::configuration) return false;
   static_assert(max_ballot == max_index && (max_index & (max_index + 1)) == 0);
   if ((f.term.value | f.position.index.value | f.commit.value) > max_index) return false;

@@ -59,7 +59,7 @@ void forget_leader(state<System>& s, instant now) noexcept {
 /// Under a new leader the time-outs are drawn anew: the shortest of the last ones was that of the
 /// leader itself.
 template <class System>
-inline void follow(state<System>& s, node_id leader, instant now) noexcept {
+[[gnu::always_inline]] inline void follow(state<System>& s, node_id leader, instant now) noexcept {
   if (s.leader != leader) {
     s.leader = leader;
     randomize_election_timeout(s);

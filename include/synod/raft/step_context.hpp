@@ -40,7 +40,7 @@ struct step_context {
   auto log() const noexcept { return log_view{state.log, host.storage()}; }
 
   template <class Do>
-  void for_each_peer(Do&& act) const noexcept {
+  [[gnu::always_inline]] void for_each_peer(Do&& act) const noexcept {
     for (std::size_t place = 0; place < state.member_count(); ++place) {
       if (place != state.own_place()) act(place);
     }
@@ -70,11 +70,11 @@ struct step_context {
   void write_term_if_new() noexcept {
     if (term_is_new) write_hard_state();
   }
-  void append(entry_run const& added, std::optional<membership> const& who = {}) noexcept {
+  [[gnu::always_inline]] void append(entry_run added, membership const* who = nullptr) noexcept {
     state.log.append(added);
     log_batch b;
     b.entries = added;
-    if (who) b.who = who;
+    if (who != nullptr) b.who = *who;
     write(b);
   }
 

@@ -117,12 +117,15 @@ class core_host {
   template <class Sink>
   void look_for_failure([[maybe_unused]] instant now, [[maybe_unused]] Sink&& sink) noexcept {
     if constexpr (fallible_store<Store>) {
-      if (std::optional<failed_write> const failure = store_->failure()) {
-        effects<Sink> host{*this, sink, {}};
-        core_.step(write_failed{failure->which}, now, host);
-        stopped_ = failure->why;
-      }
+      if (store_->failure().has_value()) fail(now, sink);
     }
+  }
+  template <class Sink>
+  [[gnu::cold, gnu::noinline]] void fail(instant now, Sink& sink) noexcept {
+    failed_write const failure = *store_->failure();
+    effects<Sink> host{*this, sink, {}};
+    core_.step(write_failed{failure.which}, now, host);
+    stopped_ = failure.why;
   }
 
   void release() noexcept {

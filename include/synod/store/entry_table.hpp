@@ -89,7 +89,8 @@ class entry_table {
   }
   /// The bytes of [first, last], which are in the table; empty unless one chunk holds them all.
   /// O(log chunks), of the newest O(1).
-  std::optional<std::span<std::byte const>> read(log_index first, log_index last) const noexcept {
+  [[gnu::always_inline]] std::optional<std::span<std::byte const>> read(
+      log_index first, log_index last) const noexcept {
     entry_chunk const& chunk = holding(first);
     if (last > chunk.last()) return std::nullopt;
     return chunk.read(first, last);
