@@ -91,6 +91,10 @@ struct node_events {
   }
   void happened() noexcept { node.clients_.pump(); }
   void on_second_cluster(synod::adapters::peer_refusal const& why) noexcept {
+    if (why.why == synod::adapters::hello_refusal::another_incarnation) {
+      return node.stop({exit_data, text_of(node.options_.data, ": ", to_text(why),
+                                           ", an empty directory, and --replace")});
+    }
     node.stop({exit_command_line,
                text_of("--peers: ", to_text(why), " than a cluster that runs. Remove ",
                        node.options_.data,
@@ -294,7 +298,7 @@ std::string log_node<Core>::metrics() const {
 void leave_alone(server_options const& options, event_log& out) {
   synod::any_log log = open_data_directory(options, {}).log;
   std::string const at = to_text(options.own_address());
-  auto const wrong = synod::go_on_alone(log, synod::node_id{options.id}, at);
+  auto const wrong = synod::go_on_alone(log, synod::node_id{options.id}, at, random_bits());
   if (wrong.code != errc::ok) {
     throw failure{exit_data, text_of(options.data, ": ", to_text(wrong), " ", log.last_error())};
   }

@@ -75,7 +75,8 @@ void describe(CLI::App& line, server_options& o) {
            reads_address(o.listen))
       ->required();
   add_text(line, "--peers",
-           "all nodes and where they listen for each other, this one too: the same on every node. "
+           "all nodes and where they listen for each other, this one too: the same on all "
+           "founders; who joins names itself and any of the others. "
            "An address may be followed by /learner or /priority=N",
            "ID=HOST:PORT,...",
            [&o](std::string const& text) { return synod::adapters::parse_peers(text, o.peers); })

@@ -145,7 +145,8 @@ void leave_alone(wishes const& wanted) {
   any_log log = adapters::open_data(wanted.directory,
                                     {owner.cluster, owner.node, adapters::random_bits(), {}}, why);
   if (!log) throw bad_input{why};
-  if (error const wrong = go_on_alone(log, owner.node, wanted.address); wrong.code != errc::ok) {
+  if (error const wrong = go_on_alone(log, owner.node, wanted.address, adapters::random_bits());
+      wrong.code != errc::ok) {
     throw bad_input{wanted.directory + ": " + to_text(wrong)};
   }
   std::cout << to_text(owner) << " goes on alone, at " << wanted.address

@@ -327,10 +327,10 @@ TEST_CASE("a list of nodes is amended once all know how, and only the one that w
     return read_response(std::span{out}.first(machine.apply({9}, bytes, out))).value().status;
   };
   auto const list = [](std::string_view text) { return std::as_bytes(std::span{text}); };
-  says(session_protocol{amended_nodes_version - 1});
+  says(session_protocol{synod::amended_nodes_version - 1});
   CHECK(says(session_amend_nodes{list("a"), list("")}) == session_status::bad_command);
   CHECK(machine.nodes().empty());
-  says(session_protocol{amended_nodes_version});
+  says(session_protocol{synod::amended_nodes_version});
   CHECK(says(session_amend_nodes{list("a"), list("")}) == session_status::ok);
   CHECK(says(session_amend_nodes{list("bb"), list("")}) == session_status::stale);
   CHECK(machine.nodes().size() == 1);

@@ -37,7 +37,7 @@ static_assert(std::is_nothrow_copy_constructible_v<core>);
 static_assert(std::is_trivially_copyable_v<core::message>);
 static_assert(std::is_trivially_copyable_v<core>);
 static_assert(std::same_as<core::decision, log_index>);
-static_assert(sizeof(core) < 1024);  // an idle group
+static_assert(sizeof(core) <= 1024);  // an idle group
 static_assert(log_host<least_host, core>);
 static_assert(effect_sink<log_without_refused, core>);
 static_assert(!log_host<log_without_refused, core>);

@@ -63,8 +63,8 @@ state sounding_out() {
 TEST_CASE("these are all the members of the state") {
   // A new one does not compile here, and then wants its place below.
   auto const [options, random, writes, term, vote, term_write, log, on_disk, in_force, all_vote,
-              quorums, role, has_restarted, quick_elections, transfer_beats, leader, commit,
-              randomized_election_timeout, deadline, incoming, votes, term_start, peers,
+              place_of_self, quorums, role, has_restarted, quick_elections, transfer_beats, leader,
+              commit, randomized_election_timeout, deadline, incoming, votes, term_start, peers,
               last_contact, reads, successor] = leading();
   CHECK(options.self == node_id{1});
   CHECK(peers.size() == max_group_size);

@@ -382,3 +382,18 @@ TEST_CASE("a leader that is to become a learner hands over, and goes on learning
   CHECK(!g[2].keeps_up({1}, g.now));
   CHECK(g.role(1) == role::follower);
 }
+
+TEST_CASE("no empty node gets a vote, also where the others would be a quorum",
+          "[raft][members][S35]") {
+  usual_group g(3);
+  g.elect(1);
+  g.join(4);
+  CHECK(g.change(1, {voter(4)}, leave_joint::explicitly).reason == refusal::no_quorum);
+  g.cut(4);
+  REQUIRE(g.change(1, {learner(4)}).accepted);
+  g.settle();
+  CHECK(g.change(1, {voter(4)}, leave_joint::explicitly).reason == refusal::no_quorum);
+  g.mend(4);
+  beat(g, 1);
+  CHECK(g.change(1, {voter(4)}, leave_joint::explicitly).accepted);
+}

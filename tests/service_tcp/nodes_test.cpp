@@ -71,7 +71,6 @@ class changing_service {
     return *nodes_[id];
   }
   std::string directory(std::uint64_t id) const { return data + "/" + std::to_string(id); }
-  std::string peer_address(std::uint64_t id) { return address(peers_, id); }
   service<counter>& operator[](std::uint64_t id) { return *nodes_.at(id); }
   void lose(std::uint64_t id) { nodes_.erase(id); }
   /// Another address from its next start on.
@@ -91,6 +90,12 @@ class changing_service {
     std::string last;
     eventually([&] { return (last = to_text(nodes_.at(at)->metrics().members)) == expected; });
     return last;
+  }
+  void leave_alone(std::uint64_t id) {
+    std::string why;
+    any_log log = adapters::open_data(directory(id), {"synod", {id}, 0, {}}, why);
+    REQUIRE(log);
+    CHECK(go_on_alone(log, {id}, address(peers_, id), adapters::random_bits()).code == errc::ok);
   }
   bool knows_of_removal(std::uint64_t id) {
     return eventually(
@@ -285,12 +290,7 @@ TEST_CASE("one of three goes on alone where the other disks are lost, and gets o
   for (int i = 0; i < 10; ++i) REQUIRE(group[1].call(add{1}).done());
   for (std::uint64_t const id : {1u, 2u, 3u}) group.lose(id);
 
-  {
-    std::string why;
-    any_log log = adapters::open_data(group.directory(1), {"synod", {1}, 0, {}}, why);
-    REQUIRE(log);
-    CHECK(go_on_alone(log, {1}, group.peer_address(1)).code == errc::ok);
-  }
+  group.leave_alone(1);
   group.start(1, {1, 2, 3});
   CHECK(group[1].call(total{}).value() == 10);
 
@@ -417,4 +417,52 @@ TEST_CASE("roles wait until every node is known to read them", "[service][nodes]
   CHECK_THROWS_WITH(
       group[1].change_nodes(group.list({1, 2, 3})),
       "nodes: not all nodes have been seen with a version that knows learners and priorities");
+}
+
+TEST_CASE("a backup that is restored twice makes two services", "[service][nodes][OP21]") {
+  test::scratch_directory disks;
+  changing_service group;
+  group.data = disks.log();
+  group.found({1});
+  group.lose(1);
+  std::filesystem::copy(group.directory(1), group.directory(9));
+  group.leave_alone(1);
+  group.start(1, {1});
+  for (std::uint64_t const id : {2u, 3u}) group.start(id, {1, id}, true);
+  REQUIRE(group.members(3, "voters 1 2 3") == "voters 1 2 3");
+  group.lose(1);
+  REQUIRE(group[2].call(add{100}).done());
+  for (std::uint64_t const id : {2u, 3u}) group.lose(id);
+
+  std::filesystem::remove_all(group.directory(1));
+  std::filesystem::rename(group.directory(9), group.directory(1));
+  group.leave_alone(1);
+  REQUIRE(group.start(1, {1}).call(add{1}).done());
+  for (std::uint64_t const id : {2u, 3u}) group.start(id, {1, id}, true);
+  CHECK(group[2].call(total{}).value() == 100);
+  CHECK(group[1].metrics().connected == 0);
+  CHECK(group[1].call(total{}).value() == 1);
+}
+
+TEST_CASE("a founder that comes back with an empty disk stops", "[service][nodes][S09]") {
+  changing_service group;
+  group.found({1, 2});
+  group.lose(2);
+  group.start(2, {1, 2});
+  CHECK(eventually([&] { return group[2].failure().starts_with("data: another disk"); }));
+}
+
+TEST_CASE("wrong addresses in the log do not keep nodes apart",
+          "[service][nodes][OP17][wrong_addresses_part_nodes]") {
+  test::scratch_directory disks;
+  changing_service group;
+  group.data = disks.log();
+  group.found({1});
+  group.start(2, {1, 2}, true);
+  REQUIRE(group.members(2, "voters 1 2") == "voters 1 2");
+  group[1].change_nodes("1=127.0.0.1:1,2=127.0.0.1:2");
+  for (std::uint64_t const id : {1u, 2u}) group.lose(id);
+  group.start(1, {1});
+  group.start(2, {1, 2}, true);
+  CHECK(group[2].call(add{1}).done());
 }

@@ -46,7 +46,8 @@ TEST_CASE("what cores did in a simulated run they do again, and a changed line i
   }
   CHECK(tried > 10);
 
-  std::size_t const in_the_middle = lines.size() / 2;
+  std::size_t in_the_middle = lines.size() / 2;  // an effect: an event may have had none
+  while (lines.at(in_the_middle).find(" sends ") == std::string::npos) ++in_the_middle;
   lines.erase(lines.begin() + static_cast<std::ptrdiff_t>(in_the_middle));
   std::size_t const found = replay<simulated_raft>(lines);
   CHECK(found > in_the_middle);

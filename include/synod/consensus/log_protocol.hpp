@@ -47,8 +47,8 @@ struct read_index {
 /// When the joint configuration of a change is left.
 enum class leave_joint : std::uint8_t {
   automatically,
-  /// By a later `change_members` without changes. It is entered at once, so newcomers should have
-  /// been learners before. Voters may become learners this way.
+  /// By a later `change_members` without changes. It is entered at once, so new voters must be
+  /// learners that have caught up. Voters may become learners this way.
   explicitly,
 };
 constexpr leave_joint last_value(leave_joint) noexcept { return leave_joint::explicitly; }

@@ -183,7 +183,8 @@ class core {
   /// A leader begins a change of the group, and whoever leads then completes it: members.hpp.
   /// While newcomers of another change still catch up, both go on as one. Refused are `full` while
   /// a configuration is not yet committed, or joint, `no_quorum` where those who would vote are not
-  /// heard, `impossible` as of `first_configuration`, or where there would be no safe quorums.
+  /// heard or have not caught up, `impossible` as of `first_configuration`, or where there would be
+  /// no safe quorums.
   template <log_host<core> Host>
     requires changes_members
   void step(change_members const& asked, instant now, Host& host) noexcept {
@@ -319,7 +320,7 @@ class core {
     if (s_.role != role::leader) [[unlikely]] {
       if (!tells_of_removal(node, f)) return elections_.on_reply(node, from, f);
       return node.stop(
-          {errc::removed, "raft: this node was removed from its group", f.position.index.value});
+          {errc::removed, "this node was removed from its group", f.position.index.value});
     }
     std::size_t const place = s_.in_force.who.place_of(from);
     if (f.term != s_.term || place == s_.member_count()) return;
@@ -355,7 +356,9 @@ class core {
     if (!may_configure(s_)) return refusal::full;
     bool const is_safe = leads_to_safety<system>(next, checked<Config>::elections_meet);
     if (SYNOD_MUTANT(changes_to_unsafe_quorums, !is_safe, false)) return refusal::impossible;
-    if (next.is_joint() && !would_work(s_, next, now)) return refusal::no_quorum;
+    if (next.is_joint() && !(would_work(s_, next, now) && have_caught_up(s_, next))) {
+      return refusal::no_quorum;
+    }
     return std::nullopt;
   }
   std::optional<refusal> refusal_of(read_index const&) const noexcept {

@@ -96,11 +96,13 @@ bool would_work(state<System> const& s, membership const& next, instant now) noe
   return outcome == verdict::won;
 }
 
-/// Whether a member has all but what is on its way.
+/// Whether a member has all but what is on its way, and something: with an empty log it cannot
+/// vote.
 template <class System>
 bool has_caught_up(state<System> const& s, std::size_t place) noexcept {
   progress const& peer = s.peers[place];
-  return peer.state == replication_state::replicate && peer.next_index == next(s.log.last_index());
+  return peer.state == replication_state::replicate && peer.match_index != log_index{} &&
+         peer.next_index == next(s.log.last_index());
 }
 /// The same of everybody who is to vote.
 template <class System>
@@ -110,6 +112,17 @@ bool have_caught_up(state<System> const& s) noexcept {
     if (s.in_force.who.members[place].joining && !SYNOD_MUTANT(promotes_the_empty, has, true)) {
       return false;
     }
+  }
+  return true;
+}
+
+/// The same of those who get a vote by a joint configuration that is entered at once.
+template <class System>
+bool have_caught_up(state<System> const& s, membership const& joint) noexcept {
+  for (group_member const& one : joint.members) {
+    if (!one.incoming || votes_in(s.in_force.who, one.node)) continue;
+    std::size_t const place = s.in_force.who.place_of(one.node);
+    if (place == s.member_count() || !has_caught_up(s, place)) return false;
   }
   return true;
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -25,10 +26,12 @@ namespace synod::inline SYNOD_ABI {
 /// is lost, also where it was acknowledged. It is another cluster from
 /// then on: the old nodes are refused should they come back, but a
 /// majority of them could still agree among themselves: never start them again.
+/// `entropy`: 64 random bits, so that each recovery of one backup is a cluster of its own.
 ///
 /// Errors: `empty`, the log was never founded; `removed`, this node is not in its group; and
 /// those of the log.
-inline error go_on_alone(any_log& log, node_id self, std::string_view address) {
+inline error go_on_alone(any_log& log, node_id self, std::string_view address,
+                         std::uint64_t entropy) {
   auto const held = log.recover();
   if (!held) return held.error();
   if (held->configurations.empty()) return {errc::empty, "recovery: the log holds nothing", 0};
@@ -65,7 +68,7 @@ inline error go_on_alone(any_log& log, node_id self, std::string_view address) {
     if (one.node != self) log.put_note(incarnation_note(one.node), "0");  // no disk has that one
   }
   log.put_note(founders_note,
-               std::to_string(self.value) + " alone, since entry " + std::to_string(end.value));
+               std::to_string(self.value) + " alone, as cluster " + std::to_string(entropy));
   return log.sync();
 }
 

@@ -78,6 +78,7 @@ class reconfiguration {
 
  private:
   configuration const& members() const noexcept { return replica_.core().members(); }
+  peer_location const& own() const noexcept { return *find_node(options_.nodes, options_.self); }
   std::optional<node_id> leader() const noexcept { return replica_.core().leadership().leader; }
   static std::string_view as_text(std::span<std::byte const> bytes) noexcept {
     return {reinterpret_cast<char const*>(bytes.data()), bytes.size()};
@@ -97,6 +98,11 @@ class reconfiguration {
     read_ = text;
     if (parse_peers(text, wanted_)) wanted_.clear();  // from a newer version
     for (peer_location const& each : wanted_) transport_.meet(each);
+    peer_location const* const listed = find_node(wanted_, options_.self);
+    if (listed != nullptr && listed->at != own().at) {
+      reports_.warn("the list of nodes has this one at " + to_text(listed->at) +
+                    ", and it listens at " + to_text(own().at));
+    }
   }
   void change_members(instant now) {
     std::optional<refusal> why;
@@ -153,14 +159,13 @@ class reconfiguration {
   void ask_others(instant now) {
     asks_next_ = now + duration{options_.election_timeout.ns / 2};
     if (leader()) return void(asks_to_join_ = false);
-    group_member const* const own = members().who.find(options_.self);
+    group_member const* const member = members().who.find(options_.self);
     for (peer_location const& each : nodes()) {
       if (asks_to_join_) {
         std::uint32_t const version = transport_.protocol_of(each.node);
         if (version != 0 && version < amended_nodes_version) handle_join_reply(not_upgraded);
-        send(each.node, forwarded_type::join, options_.replaces.value,
-             text_of_peers({*find_node(options_.nodes, options_.self)}));
-      } else if (own != nullptr && own->learner) {
+        send(each.node, forwarded_type::join, options_.replaces.value, text_of_peers({own()}));
+      } else if (member != nullptr && member->learner) {
         send(each.node, forwarded_type::check_member, 0);
       }
     }
@@ -168,21 +173,13 @@ class reconfiguration {
   /// Any node that knows a leader proposes the new list. Of several that do, the first counts.
   void handle_join(node_id from, std::string_view entry, node_id replaces, instant now) {
     peer_location comes;
-    if (!leader() || members().who.find(options_.self) == nullptr) return;
-    if (entry.size() > machine::max_node_list_bytes || detail::read_peer(entry, comes) ||
-        comes.node != from)
-      return;
-    auto const reply = [&](std::string_view why_not) {
-      send(from, forwarded_type::join_reply, 0, why_not);
-    };
+    if (entry.size() > machine::max_node_list_bytes || detail::read_peer(entry, comes)) return;
+    if (comes.node != from || members().who.find(options_.self) == nullptr) return;
     read_wanted();
-    if (peer_location const* const listed = find_node(nodes(), from)) {
-      return reply(
-          listed->at == comes.at ? "" : "its number is that of the node at " + to_text(listed->at));
-    }
-    if (replica_.machine().protocol() < amended_nodes_version) return reply(not_upgraded);
     node_list next = nodes();
-    if (auto const wrong = amend(next, comes, replaces)) return reply(*wrong);
+    auto reply = reply_to_join(comes, replaces);
+    if (!reply) reply = amend(next, comes, replaces);
+    if (reply) return send(from, forwarded_type::join_reply, 0, *reply);
     std::string const list = text_of_peers(next);
     auto const framed = machine::framed_command(
         machine::session_amend_nodes{std::as_bytes(std::span{list}), replica_.machine().nodes()});
@@ -190,6 +187,24 @@ class reconfiguration {
     forwarded_request proposal;  // of no number: nobody waits for the answer
     proposal.entries = 1;
     transport_.sender().send(*leader(), proposal, framed);
+  }
+  /// Why it cannot; an empty text: it is in the list; nothing: it is to be.
+  std::optional<std::string> reply_to_join(peer_location const& comes, node_id replaces) const {
+    if (!leader())
+      return "the others have no leader. A majority of them must run; if it is lost, let one go on "
+             "alone first";
+    if (peer_location const* const listed = find_node(nodes(), comes.node)) {
+      return listed->at == comes.at ? ""
+                                    : "its number is that of the node at " + to_text(listed->at);
+    }
+    if (replica_.machine().protocol() < amended_nodes_version) return std::string(not_upgraded);
+    if (comes.at.host == "0.0.0.0" || comes.at.host == "::")
+      return "its own address must be one that the others can dial";
+    if (auto const* const old = members().who.find(replaces); old != nullptr && old->retiring) {
+      return "that node is being replaced already (" + to_text(members().who) +
+             "). If a newcomer is lost, replace that one";
+    }
+    return std::nullopt;
   }
   void handle_join_reply(std::string_view why_not) {
     if (why_not.empty()) asks_to_join_ = false;

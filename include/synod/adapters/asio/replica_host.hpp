@@ -346,11 +346,14 @@ class replica_host {
     if constexpr (requires { Core::name; }) return Core::name;
     return {};
   }
-  /// Whether this node, by what another one has answered, founded a cluster beside one that runs.
-  /// With others of its kind it might become a second one: it must end, and its log opens no more.
+  /// Whether this node, by what another one has answered, founded a cluster beside one that runs:
+  /// with another list, or in place of a disk that it had. With others of its kind it might become
+  /// a second one: it must end, and its log opens no more.
   bool founds_second_cluster(peer_refusal const& answered) {
-    if (answered.why != hello_refusal::other_members || has_leader() || !is_unused(log_) ||
-        options_.joins || log_.note(second_cluster_note))
+    bool const had_a_disk = answered.why == hello_refusal::another_incarnation &&
+                            answered.found == std::to_string(log_.incarnation());
+    if (answered.why != hello_refusal::other_members && !had_a_disk) return false;
+    if (options_.joins || has_leader() || !is_unused(log_) || log_.note(second_cluster_note))
       return false;
     (void)write_note(log_, second_cluster_note, "1");
     return true;

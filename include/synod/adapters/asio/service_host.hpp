@@ -172,10 +172,12 @@ class service_host final : public call_host {
                                                             &std::free};
     return found ? found.get() : path;
   }
-  /// A new node with another list than a service that runs stops: with its majority it might found
-  /// a second one.
+  /// A new node with another list than a service that runs, or with a number that is taken, stops:
+  /// with its majority it might found a second one.
   void refused(peer_refusal const& why) {
     if (std::exchange(has_failed_, true)) return;
+    if (why.why == hello_refusal::another_incarnation)
+      return fail("data: " + to_text(why) + ", an empty directory, and `replaces`");
     fail("peers: this node was given the nodes " + why.found + "; the service has " + why.expected +
          ". Remove the directory of this node, which holds nothing yet, and start it with the same "
          "list, or, where it is to join a service that runs, with `joins`");

@@ -223,12 +223,13 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     peer_location location;
     std::optional<peer_address> other_address;  // that it had before, or still has
     std::unique_ptr<peer_dialer<peer_hub>> dialer;
-    std::shared_ptr<connection> link;  // open
-    std::optional<synod::life> life;   // the latest that was met
-    std::uint64_t process = 0;         // of that life
-    bool is_dialling = false;          // or waits for its next dial
-    bool is_refused = false;           // or refuses, when it dials: that says more than who dials
-    bool is_in_trouble = false;        // dialled in vain, and that was told
+    std::shared_ptr<connection> link;   // open
+    std::optional<synod::life> life;    // the latest that was met
+    std::uint64_t process = 0;          // of that life
+    bool is_dialling = false;           // or waits for its next dial
+    bool is_refused = false;            // or refuses, when it dials: that says more than who dials
+    bool is_in_trouble = false;         // dialled in vain, and that was told
+    std::uint64_t wrong_way_dials = 0;  // of that node, since the last connection
     bool is_guest = false;  // has left, or is not known yet: it may come, and is not dialled
   };
 
@@ -254,6 +255,12 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
   // id.
   bool has_to_dial(peer const& p) const {
     return !p.is_guest && !p.link && (self_.node < p.location.node || follows_log_);
+  }
+  // Whatever its id. An address in the log may be wrong, and to mend it takes a quorum: who keeps
+  // coming while this node does not reach it is let in.
+  bool may_dial_us(peer const& p) const {
+    return p.is_guest ||
+           SYNOD_MUTANT(wrong_addresses_part_nodes, follows_log_ && p.wrong_way_dials >= 2, false);
   }
   // Whether a dial in vain means nothing: the other side dials, and still has time to.
   bool is_greeting(peer const& p) const {
@@ -344,7 +351,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     peer const* const p = find(from.node);
     std::optional<known_peer> known;
     if (p != nullptr) {
-      known = known_peer{handler_.incarnation_of(from.node), p->life, p->process, p->is_guest};
+      known = known_peer{handler_.incarnation_of(from.node), p->life, p->process, may_dial_us(*p)};
     } else if (!self_.founders.empty() && may_belong_together(from, self_)) {  // it came later
       known = known_peer{handler_.incarnation_of(from.node), {}, 0, true};
     }
@@ -381,6 +388,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     p.life = from.life;
     p.process = from.process;
     p.is_in_trouble = false;
+    p.wrong_way_dials = 0;
     forget(c);
     c.open();
     p.dialer->pause().reset();
@@ -455,7 +463,9 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
       if (is_wrong_way && p.is_refused) return;
     } else if (is_wrong_way) {
       peer& p = *find(c.hello->from.node);
-      if (!p.link) p.dialer->hurry(this->shared_from_this());
+      if (p.link) return;
+      ++p.wrong_way_dials;
+      p.dialer->hurry(this->shared_from_this());
       return;
     } else if (peer* const p = c.hello ? find(c.hello->from.node) : nullptr) {
       p->is_refused = true;
