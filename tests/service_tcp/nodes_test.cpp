@@ -129,6 +129,13 @@ void found_and_change(changing_service& group) {
   REQUIRE(group.members(4, "voters 1 2 4") == "voters 1 2 4");
 }
 
+/// Node 1, and node 2, of which only the log tells it.
+void found_and_join(changing_service& group) {
+  group.found({1});
+  group.start(2, {1, 2}, true);
+  REQUIRE(group.members(2, "voters 1 2") == "voters 1 2");
+}
+
 }  // namespace
 
 TEST_CASE("every node is replaced while clients call, and no call fails", "[service][nodes]") {
@@ -356,9 +363,7 @@ TEST_CASE("a node that has joined, and lost its disk, does not come back under i
   test::scratch_directory disks;
   changing_service group;
   group.data = disks.log();
-  group.found({1});
-  group.start(2, {1, 2}, true);
-  REQUIRE(group.members(2, "voters 1 2") == "voters 1 2");
+  found_and_join(group);
   for (std::uint64_t const id : {1u, 2u}) group.lose(id);
   std::filesystem::remove_all(group.directory(2));
   group.start(1, {1});
@@ -457,9 +462,7 @@ TEST_CASE("wrong addresses in the log do not keep nodes apart",
   test::scratch_directory disks;
   changing_service group;
   group.data = disks.log();
-  group.found({1});
-  group.start(2, {1, 2}, true);
-  REQUIRE(group.members(2, "voters 1 2") == "voters 1 2");
+  found_and_join(group);
   group[1].change_nodes("1=127.0.0.1:1,2=127.0.0.1:2");
   for (std::uint64_t const id : {1u, 2u}) group.lose(id);
   group.start(1, {1});

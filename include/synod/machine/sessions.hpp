@@ -290,16 +290,20 @@ class sessions {
   session_response take_nodes(std::span<std::byte const> body, bool amends) noexcept {
     bool const is_known =
         SYNOD_MUTANT(amends_before_all_know, protocol_ >= amended_nodes_version, true);
+    // Read member by member: the codec of an optional is dear to compile.
     synod::detail::byte_reader from{body};
     std::span<std::byte const> list;
-    std::optional<std::span<std::byte const>> instead_of;
-    bool const is_read = from.get(list) && (!amends || (is_known && from.get(instead_of)));
+    std::span<std::byte const> instead_of;
+    bool compares = false;
+    bool const is_read = from.get(list) && (!amends || (is_known && from.get(compares))) &&
+                         (!compares || from.get(instead_of));
     if (!is_read || from.at() != body.size() || list.empty() || list.size() > max_node_list_bytes) {
       return answered(session_status::bad_command);
     }
-    if (instead_of && nodes_ != std::vector<std::byte>(instead_of->begin(), instead_of->end())) {
-      if (SYNOD_MUTANT(amends_any_list, true, false)) return answered(session_status::stale);
-    }
+    bool is_same = instead_of.size() == nodes_.size();
+    for (std::size_t i = 0; is_same && i < nodes_.size(); ++i) is_same = instead_of[i] == nodes_[i];
+    if (SYNOD_MUTANT(amends_any_list, compares && !is_same, false))
+      return answered(session_status::stale);
     nodes_.assign(list.begin(), list.end());
     return answered(session_status::ok);
   }

@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -80,21 +79,22 @@ class forwarding {
     drop_done();
   }
   /// Nothing is handed on to a node that has gone, until it is heard again.
-  bool has_gone(node_id node) const noexcept {
-    return std::find(gone_.begin(), gone_.end(), node) != gone_.end();
-  }
+  bool has_gone(node_id node) const noexcept { return place_among_gone(node) < gone_.size(); }
   void heard(node_id node) noexcept {
-    if (!gone_.empty()) std::erase(gone_, node);
+    if (!has_gone(node)) return;
+    gone_[place_among_gone(node)] = gone_.back();
+    gone_.pop_back();
   }
 
   /// This node follows that leader, or is it. One that has handed over answers in a moment; one
   /// that was replaced since it stands still never does. So it gets a fiftieth of the usual time.
   void follows(node_id leader, instant now) noexcept {
-    if (std::exchange(leader_, leader) == leader) return;
+    if (leader_ == leader) return;
+    leader_ = leader;
     instant const soon =
         now + duration{SYNOD_MUTANT(waits_for_old_leaders, timeout_.ns / 50, timeout_.ns)};
     for (std::size_t i = 0; i < open_.size() && open_[i].to != leader; ++i) {
-      open_[i].until = std::min(open_[i].until, soon);
+      if (soon < open_[i].until) open_[i].until = soon;
     }
   }
 
@@ -183,6 +183,11 @@ class forwarding {
       what.reason = refusal::not_leader;
     }
     each(waits.id, what);
+  }
+  std::size_t place_among_gone(node_id node) const noexcept {
+    std::size_t place = 0;
+    while (place < gone_.size() && gone_[place] != node) ++place;
+    return place;
   }
   void close(open_request& waits) noexcept {
     waits.done = true;

@@ -48,7 +48,7 @@ class log_table {
   std::optional<entry_run> run_at(log_index i) const noexcept {
     entry_run const* const held = find_run(i);
     if (held == nullptr) return std::nullopt;
-    return entry_run{held->first, held->last, held->kind};
+    return *held;
   }
   log_index fits(log_index first, log_index last, std::uint64_t bytes) const noexcept {
     return entries_.fits(first, last, bytes);
@@ -109,8 +109,8 @@ class log_table {
     std::optional<entry_run> const held = run_at(upto);
     if (!held) return;
     base_ = {upto, held->first.ballot};
-    auto const kept =
-        std::find_if(runs_.begin(), runs_.end(), [&](entry_run const& r) { return r.last > upto; });
+    auto kept = runs_.begin();
+    while (kept != runs_.end() && kept->last <= upto) ++kept;
     runs_.erase(runs_.begin(), kept);
     if (!runs_.empty() && runs_.front().first.index <= upto) {
       runs_.front().first.index = next(upto);
@@ -143,7 +143,7 @@ class log_table {
   }
   [[gnu::noinline]] entry_run const* find_older_run(log_index i) const noexcept {
     auto const begins_after = [](log_index at, entry_run const& r) { return at < r.first.index; };
-    return &*(std::upper_bound(runs_.begin(), runs_.end(), i, begins_after) - 1);
+    return std::upper_bound(runs_.data(), runs_.data() + runs_.size(), i, begins_after) - 1;
   }
 
   bool continues_run(entry_run const& added) const noexcept {
