@@ -30,7 +30,7 @@
 namespace synod::inline SYNOD_ABI::adapters {
 
 /// What the child writes comes through a pipe, in parts. Memory: the child takes that of the
-/// snapshot, and of each page that either of the two changes meanwhile. To begin takes about 10 ms
+/// snapshot, and of each page that either of the two changes meanwhile. To begin takes 10 to 30 ms
 /// for each GiB that this process has; whatever it holds open, the child closes at once.
 class saving_process : public std::enable_shared_from_this<saving_process> {
  public:

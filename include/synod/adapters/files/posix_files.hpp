@@ -4,6 +4,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,6 +15,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <filesystem>
+#include <memory>
 #include <span>
 #include <string>
 #include <system_error>
@@ -170,8 +172,25 @@ class posix_files {
     if (::fsync(directory_.get()) != 0) return system_error();
     return made;
   }
+  /// To free the blocks of a large file takes up to a second for each GiB, and happens when it is
+  /// closed for the last time: a thread of its own does that, which nobody waits for.
   error remove(std::string const& name) const {
-    return ::unlinkat(directory_.get(), name.c_str(), 0) == 0 ? error{} : system_error();
+    auto held = std::make_unique<owned_descriptor>(
+        ::openat(directory_.get(), name.c_str(), O_RDONLY | O_CLOEXEC));
+    if (::unlinkat(directory_.get(), name.c_str(), 0) != 0) return system_error();
+    if (::lseek(held->get(), 0, SEEK_END) < off_t{4} << 20) return {};
+    auto const close = [](void* which) -> void* {
+      delete static_cast<owned_descriptor*>(which);
+      return nullptr;
+    };
+    owned_descriptor* const last = held.release();
+    pthread_t closer;
+    if (::pthread_create(&closer, nullptr, close, last) == 0) {
+      ::pthread_detach(closer);
+    } else {
+      close(last);
+    }
+    return {};
   }
   /// Makes `bytes` the whole content of a file, or leaves it as it was. On disk when it returns,
   /// which takes two syncs.
