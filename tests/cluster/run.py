@@ -39,7 +39,7 @@ MUTANTS = {
     "session_snapshot_lacks_replies": "sessions-count-once",
     "session_keeps_time_to_itself": "clock-jumps",
     "kv_restores_longer_lifetimes": "lifetimes-survive-the-leader",
-    "nothing_is_synced": "power-cut",
+    "nothing_is_synced": "power-cut-on-rocksdb",
 }
 
 

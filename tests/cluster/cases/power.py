@@ -20,7 +20,17 @@ def cut(cluster, nodes):
 @case(seconds=120)
 def power_cut(context):
     """the power of all nodes goes at once, then of one: only what was synced is left, and it is enough"""
-    with context.cluster() as cluster:
+    cut_again_and_again(context, "files")
+
+
+@case(seconds=120)
+def power_cut_on_rocksdb(context):
+    """the same with logs on RocksDB"""
+    cut_again_and_again(context, "rocksdb")
+
+
+def cut_again_and_again(context, store):
+    with context.cluster(extra=["--store", store]) as cluster:
         for node in cluster.nodes:
             node.disk = Disk(node.data.with_name(f"disk-{node.number}"))
             node.data = node.disk.place / "data"
