@@ -98,7 +98,7 @@ int main(int arguments, char**) {
   if (arguments > 3) start_the_fourth();
   if (arguments > 4) {
     synod::client<counter> machine{"10.0.0.1:8379"};
-    replace_the_third(machine);
+    keep_three(machine);
   }
 
   // begin alone
