@@ -114,7 +114,7 @@ if(SYNOD_TESTS_MUTANTS)
     R01 R02 R03 R04 R05 R06 R07 R08 R09 R10 R11 R12 R21 R22 R23 R27 R30
     changes_to_unsafe_quorums configures_twice confirms_old_terms follows_other_rules hands_over_early
     hands_over_to_the_dead leads_from_outside new_half_by_old_voters promotes_the_empty
-    leaves_joint_unasked votes_after_restart window_counts_no_bytes)
+    demotes_before_commit leaves_joint_unasked votes_after_restart window_counts_no_bytes)
   synod_mutants(NAME balance MUTANTS
     dropped_permits_leak lb_all_begin_alike lb_change_begins_anew lb_decay_by_sample
     lb_failures_attract lb_failures_look_fast lb_last_of_equals lb_left_still_count

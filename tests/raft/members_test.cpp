@@ -397,3 +397,21 @@ TEST_CASE("no empty node gets a vote, also where the others would be a quorum",
   beat(g, 1);
   CHECK(g.change(1, {voter(4)}, leave_joint::explicitly).accepted);
 }
+
+TEST_CASE("voters become learners, and their leader dies before it has that on disk",
+          "[raft][members][S33][demotes_before_commit]") {
+  usual_group g(3);
+  g.elect(1);
+  REQUIRE(g.change(1, {learner(2), learner(3)}, leave_joint::explicitly).accepted);
+  g.settle();
+  REQUIRE(g.change(1, {}).accepted);
+  g.settle();
+  g.tick(1);
+  REQUIRE(text(g.see(1).in_force.who) == "voters 1, learners 2 3");
+  g.deliver_all();
+  g.crash(1);
+  g.restart(1);
+  g.pass(seconds(20));
+  CHECK(g.role(1) == role::leader);
+  CHECK(text(g.see(3).in_force.who) == "voters 1, learners 2 3");
+}

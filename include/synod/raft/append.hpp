@@ -113,10 +113,22 @@ inline bool has_room_in_flight(auto const& node, progress const& peer) noexcept 
   return true;
 }
 
+/// Whether the configuration in force takes a member's vote, and is not yet committed. That member
+/// gets no entries meanwhile: should the voters lose the configuration in a crash, they would need
+/// its vote, and it would neither give it to a shorter log nor campaign.
+[[gnu::noinline]] bool is_losing_its_vote(auto const& node, std::size_t place) noexcept {
+  configuration const& last = node.state.in_force;
+  if (node.state.commit >= last.at.index || last.who.members[place].votes()) return false;
+  auto const before = node.host.storage().configuration_before(last.at.index);
+  return SYNOD_MUTANT(demotes_before_commit, before && votes_in(before->who, node.peer(place)),
+                      false);
+}
+
 /// Sends what the follower lacks, as far as its window allows.
 [[gnu::always_inline]] inline void replicate_to(auto& node, std::size_t place) noexcept {
   auto const& s = node.state;
   progress const& peer = s.peers[place];
+  if (!s.all_vote && is_losing_its_vote(node, place)) return;
   while (peer.next_index <= s.log.last_index() && peer.may_send(s.options.max_in_flight)) {
     if (!has_room_in_flight(node, peer) || !send_append(node, place, true)) return;
   }
