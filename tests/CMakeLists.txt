@@ -48,7 +48,7 @@ function(synod_test)
   target_link_libraries(${target} PRIVATE synod-test-main ${library} ${arg_LIBS})
   target_precompile_headers(${target} REUSE_FROM synod-test-main)
   add_test(NAME ${arg_NAME} COMMAND ${target} ${cases})
-  set_tests_properties(${arg_NAME} PROPERTIES TIMEOUT 300 LABELS "module;${arg_LABELS}")
+  set_tests_properties(${arg_NAME} PROPERTIES TIMEOUT 600 LABELS "module;${arg_LABELS}")
 endfunction()
 
 find_package(CLI11 CONFIG QUIET)

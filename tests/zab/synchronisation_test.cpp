@@ -44,7 +44,7 @@ basic_group<Config> with_3_behind(needs what) {
 
 TEMPLATE_TEST_CASE(
     "DIFF, TRUNC and SNAP survive a crash at every step, with what is proposed meanwhile",
-    "[Z5][Z6][Z7][Z10][Z17][Z-01][Z-02][Z-06][Z-07][M8][R07]", by_zab, by_paxos) {
+    "[Z5][Z6][Z7][Z10][Z17][Z-01][Z-02][Z-06][Z-07][M8][R07][heavy]", by_zab, by_paxos) {
   needs const what = GENERATE(needs::diff, needs::trunc, needs::snap);
   int const steps = GENERATE(range(0, 24));
   CAPTURE(what, steps);
