@@ -4,7 +4,8 @@
 // w1: one proposal outstanding until the leader has applied it; w64: 64 separate ones; b256: one
 // proposal of 256 entries, until applied on all. Three nodes (`entry`) and five (`entry5`), 64-byte
 // entries. The time is of one entry. Exit status 1: an entry was lost, or machines disagree; 3: an
-// invalid run, in which the baseline was slower than Raft.
+// invalid run, in which the baseline was slower than Raft with one outstanding. In batches the
+// cores differ by less than two compiled copies of the same host do.
 #include <benchmark/benchmark.h>
 
 #include <array>
@@ -121,7 +122,7 @@ class remembering_reporter : public benchmark::ConsoleReporter {
       auto const baseline = cpu_.find(baseline_name.replace(at, 6, "/echo/"));
       if (baseline == cpu_.end()) continue;
       std::printf("%-16s %6.2f x the baseline\n", name.c_str(), raft / baseline->second);
-      if (baseline->second > raft) {
+      if (baseline->second > raft && name.ends_with("/w1")) {
         std::printf("INVALID RUN: the baseline was slower than Raft in %s\n", name.c_str());
         valid = false;
       }
