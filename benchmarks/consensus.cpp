@@ -5,7 +5,7 @@
 // proposal of 256 entries, until applied on all. Three nodes (`entry`) and five (`entry5`), 64-byte
 // entries. The time is of one entry. Exit status 1: an entry was lost, or machines disagree; 3: an
 // invalid run, in which the baseline was slower than Raft with one outstanding. In batches the
-// cores differ by less than two compiled copies of the same host do.
+// two are so close that either may be ahead.
 #include <benchmark/benchmark.h>
 
 #include <array>
