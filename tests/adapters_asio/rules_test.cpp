@@ -43,6 +43,8 @@ TEST_CASE("A hello that agrees in everything is accepted, any other is refused f
   hello = right;
   hello.from.agrees_by = "zab";
   CHECK(verdict(hello, {}, met) == hello_refusal::another_agreement);
+  CHECK(to_text(*judge(hello, peers::identity(2), {}, met)) ==
+        "another consensus protocol (zab instead of one without a name)");
   hello = right;
   hello.from.node = {2};
   CHECK(verdict(hello, {}, met) == hello_refusal::own_id);

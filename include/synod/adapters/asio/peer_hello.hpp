@@ -175,7 +175,10 @@ inline std::optional<peer_refusal> judge(peer_hello const& hello, peer_identity 
     return refused_for(hello_refusal::another_cluster, from.cluster, self.cluster);
   }
   if (SYNOD_MUTANT(mixes_protocols, from.agrees_by != self.agrees_by, false)) {
-    return refused_for(hello_refusal::another_agreement, from.agrees_by, self.agrees_by);
+    auto const protocol_of = [](peer_identity const& who) {  // none is what a client says
+      return who.agrees_by.empty() && who.node != node_id{} ? "one without a name" : who.agrees_by;
+    };
+    return refused_for(hello_refusal::another_agreement, protocol_of(from), protocol_of(self));
   }
   if (!may_belong_together(from, self)) {
     return refused_for(hello_refusal::other_members, from.founders, self.founders);
