@@ -400,3 +400,33 @@ TEST_CASE("the fingerprint covers the sessions and their replies (X6)",
     for (std::size_t j = 0; j < i; ++j) CHECK(prints[i] != prints[j]);
   }
 }
+
+TEST_CASE("a response that cannot be kept comes with the first answer, once all nodes do that",
+          "[machine][sessions]") {
+  for (std::uint32_t const protocol :
+       {synod::long_responses_version - 1, synod::long_responses_version}) {
+    auto machine = sessions<talker>::make({.max_reply_bytes = 8}).value();
+    bytes room(100);
+    std::uint64_t index = 0;
+    auto const says = [&](bytes const& entry) {
+      std::size_t const size = machine.apply({++index}, entry, room);
+      return synod::machine::read_response(std::span{room}.first(size)).value();
+    };
+    says(command(synod::machine::session_protocol{protocol}));
+    log_index const id = says(command(synod::machine::session_open{seconds(1)})).session;
+    auto without_room = machine;
+    bytes const call = request(id, 1, 1, {std::byte{9}});
+    auto const first = says(call);
+    CHECK(first.status == status::reply_too_large);
+    CHECK(first.sequence == 1);
+    CHECK(bytes(first.response.begin(), first.response.end()) ==
+          bytes(protocol < synod::long_responses_version ? 0 : 9, std::byte{0x55}));
+    without_room.apply({index}, call, {});
+    CHECK(without_room == machine);
+    CHECK(says(call).response.empty());
+    CHECK(says(request(id, 2, 1, {std::byte{8}})).response.size() == 8);
+    CHECK(
+        says(request(id, 3, 1, {std::byte{200}})).response.empty());  // more than there is room for
+    CHECK(machine.inner().said == 3);
+  }
+}

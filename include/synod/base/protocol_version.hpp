@@ -9,12 +9,14 @@
 namespace synod::inline SYNOD_ABI {
 
 /// Of this program. It rises with everything new in messages, logs and snapshots.
-inline constexpr std::uint32_t protocol_version = 6;
+inline constexpr std::uint32_t protocol_version = 7;
 /// The programs of that version and of later ones work together with this one, so that a cluster
 /// can be upgraded node by node.
 inline constexpr std::uint32_t oldest_protocol_version = 5;
 /// Since which lists of nodes are amended (`session_amend_nodes`), and name learners and
 /// priorities.
 inline constexpr std::uint32_t amended_nodes_version = 6;
+/// Since which the first answer to a request has a response that its session cannot keep.
+inline constexpr std::uint32_t long_responses_version = 7;
 
 }  // namespace synod::inline SYNOD_ABI

@@ -100,7 +100,8 @@ constexpr char const* name_of(session_status status) noexcept {
   return "?";
 }
 
-/// What is answered to every command. Of the same request always the same bytes.
+/// What is answered to every command. Of the same request always the same bytes, but for a
+/// `response` with `reply_too_large`.
 struct session_response {
   session_status status = session_status::ok;
   log_index session;                    ///< the session it concerns; 0: none

@@ -35,6 +35,8 @@ concept bounds_its_responses = requires(M const& m) {
 /// gets the stored response, byte for byte, whatever that was; one before first_outstanding is
 /// `stale`; one that is further ahead than responses are kept is refused; one of a session that is
 /// not open is `no_session`, and the session does not come back. None of these is executed.
+/// A response that is too long to be stored is `reply_too_large`; since `long_responses_version`
+/// the first answer has it all the same, where there is room.
 ///
 /// Who has no session sends `session_direct`: executed as often as it arrives, and answered with
 /// the whole response of `Inner`, however large. Questions (`query`) are those of `Inner`, in its
@@ -75,7 +77,9 @@ class sessions {
     if (!command.empty() && command.front() == static_cast<std::byte>(session_verb::direct)) {
       return direct(index, command.subspan(1), out);
     }
-    return synod::detail::respond(answer(index, command), out);
+    session_response const said = answer(index, command, out);
+    bool const is_in_place = said.status != session_status::ok && !said.response.empty();
+    return is_in_place ? respond_around(said, out) : synod::detail::respond(said, out);
   }
 
   /// Asks `Inner`: question and answer are its own, without any session.
@@ -194,12 +198,13 @@ class sessions {
     return response;
   }
 
-  session_response answer(log_index index, std::span<std::byte const> command) noexcept {
+  session_response answer(log_index index, std::span<std::byte const> command,
+                          std::span<std::byte> out) noexcept {
     if (command.empty()) return answered(session_status::bad_command);
     auto const body = command.subspan(1);
     switch (static_cast<session_verb>(command.front())) {
       case session_verb::open: return on<session_open>(index, body);
-      case session_verb::request: return on<session_request>(index, body);
+      case session_verb::request: return on<session_request>(index, body, out);
       case session_verb::keep_alive: return on<session_keep_alive>(index, body);
       case session_verb::close: return on<session_close>(index, body);
       case session_verb::advance: return on<session_advance>(index, body);
@@ -212,9 +217,9 @@ class sessions {
   }
 
   template <class Command>
-  session_response on(log_index index, std::span<std::byte const> body) noexcept {
+  session_response on(log_index index, std::span<std::byte const> body, auto... more) noexcept {
     auto const command = decode<Command>(body);
-    return command ? run(index, *command) : answered(session_status::bad_command);
+    return command ? run(index, *command, more...) : answered(session_status::bad_command);
   }
 
   session_response run(log_index index, session_open const& command) noexcept {
@@ -229,7 +234,8 @@ class sessions {
     return answered(session_status::ok, index);
   }
 
-  session_response run(log_index index, session_request const& request) noexcept {
+  session_response run(log_index index, session_request const& request,
+                       std::span<std::byte> out) noexcept {
     session_response response = answered(session_status::ok, request.session);
     response.sequence = request.sequence;
     session* client = open_.find(request.session);
@@ -250,10 +256,10 @@ class sessions {
     }
     stored_reply& reply = client->reply_to(request.sequence);
     if (SYNOD_MUTANT(session_executes_again, reply.sequence != request.sequence, true)) {
-      execute(index, request, reply);
+      response.response = execute(index, request, reply, out);
     }
     response.status = reply.status;
-    response.response = reply.bytes;
+    if (reply.status == session_status::ok) response.response = reply.bytes;
     return response;
   }
 
@@ -317,6 +323,16 @@ class sessions {
   }
 
   // Written around the response of the machine inside, where that has put it.
+  static std::size_t respond_around(session_response const& said,
+                                    std::span<std::byte> out) noexcept {
+    synod::detail::byte_writer to{out.data()};
+    to.put(said.status);
+    to.put(said.session);
+    to.put(said.sequence);
+    to.put(static_cast<synod::detail::length_field>(said.response.size()));
+    return response_head + said.response.size();
+  }
+
   std::size_t direct(log_index index, std::span<std::byte const> body,
                      std::span<std::byte> out) noexcept {
     auto const command = decode<session_direct>(body);
@@ -324,24 +340,21 @@ class sessions {
     bool const has_head = out.size() >= response_head;
     auto const rest = has_head ? out.subspan(response_head) : std::span<std::byte>{};
     std::size_t const size = apply_inner({index, now_, {}}, command->command, rest);
-    if (has_head && size <= rest.size()) {
-      session_response const head = answered(session_status::ok);
-      synod::detail::byte_writer to{out.data()};
-      to.put(head.status);
-      to.put(head.session);
-      to.put(head.sequence);
-      to.put(static_cast<synod::detail::length_field>(size));
-    }
-    return response_head + size;
+    if (!has_head || size > rest.size()) return response_head + size;
+    return respond_around({session_status::ok, {}, 0, rest.first(size)}, out);
   }
 
-  void execute(log_index index, session_request const& request, stored_reply& reply) noexcept {
-    std::span const room{scratch_.bytes};
+  // Gives a response that is not stored, and stands in `out` behind the head.
+  std::span<std::byte const> execute(log_index index, session_request const& request,
+                                     stored_reply& reply, std::span<std::byte> out) noexcept {
+    std::size_t const most = limits_.max_reply_bytes;
+    bool const has_more = protocol_ >= long_responses_version && out.size() > response_head + most;
+    auto const room = has_more ? out.subspan(response_head) : std::span{scratch_.bytes};
     std::size_t const size = apply_inner({index, now_, request.session}, request.command, room);
     reply.sequence = request.sequence;
-    reply.status = size <= room.size() ? session_status::ok : session_status::reply_too_large;
-    if (size > room.size()) return reply.bytes.clear();
-    reply.bytes.assign(room.begin(), room.begin() + static_cast<std::ptrdiff_t>(size));
+    reply.status = size <= most ? session_status::ok : session_status::reply_too_large;
+    reply.bytes.assign(room.data(), room.data() + (size <= most ? size : 0));
+    return room.first(size > most && size <= room.size() ? size : 0);
   }
 
   std::size_t apply_inner(context const& in, std::span<std::byte const> command,
