@@ -88,7 +88,7 @@ nav:
               - 0017 A change of members is a plan in the log: decisions/0017-a-change-of-members-is-a-plan-in-the-log.md
               - 0018 What is new between nodes waits until all of them know it: decisions/0018-new-protocols-wait-for-all.md
               - 0019 A newcomer asks: decisions/0019-a-newcomer-asks.md
-              - 0020 The server shares the host of a service: decisions/0020-the-server-shares-the-host.md
+              - 0020 An order goes in rounds: decisions/0020-an-order-goes-in-rounds.md
               - 0021 A frozen view shares segments: decisions/0021-a-frozen-view-shares-segments.md
               - 0022 A register has epochs: decisions/0022-a-register-has-epochs.md
               - 0023 Three protocols share phase 2: decisions/0023-three-protocols-share-phase-two.md
@@ -129,7 +129,7 @@ extra:
     resilience.md: [resilient, circuit_breaker, retry_policy, retry_budget, hedging_policy, call_permit, adapters::async_call]
     machines.md: [state_machine, machine::sessions, machine::session_client, machine::kv, machine::counter]
     tls.md: [tls, service_options, client_options]
-    service.md: [service, client, replicated, reply, service_options, client_options]
+    service.md: [service, basic_service, client, replicated, ordered, reply, service_tuning, service_options, client_options]
     replica.md: [replica, replica_options, answer, outcome, replica_counters]
     reflection.md: [encode, decode, encode_frame, decode_frame, to_text, fingerprint, relabel]
     file-log.md: [adapters::file_log, adapters::file_log_options]

@@ -372,6 +372,9 @@ set(SYNOD_HEADERS
   synod/replica/waiting_list.hpp
   # service
   synod/service/any_log.hpp
+  synod/service/any_typed_machine.hpp
+  synod/service/byte_calls.hpp
+  synod/service/call_orders.hpp
   synod/service/call_target.hpp
   synod/service/call_type.hpp
   synod/service/event_watch.hpp
@@ -381,6 +384,7 @@ set(SYNOD_HEADERS
   synod/service/local_cluster.hpp
   synod/service/memory_disk.hpp
   synod/service/metrics.hpp
+  synod/service/outstanding_call.hpp
   synod/service/outstanding_calls.hpp
   synod/service/replicated.hpp
   synod/service/reply.hpp
@@ -487,15 +491,18 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/peer_handler.hpp
   synod/adapters/asio/peer_hello.hpp
   synod/adapters/asio/peer_options.hpp
+  synod/adapters/asio/raft_on_any_log.hpp
   synod/adapters/asio/reconfiguration.hpp
   synod/adapters/asio/redial_pause.hpp
   synod/adapters/asio/replica_host.hpp
   synod/adapters/asio/report_once.hpp
   synod/adapters/asio/running_host.hpp
   synod/adapters/asio/service_host.hpp
+  synod/adapters/asio/service_node.hpp
   synod/adapters/asio/snapshot_saver.hpp
   synod/adapters/asio/status_pages.hpp
   synod/service/asio.hpp
+  synod/service/implementation.hpp
   synod/service/protocol_agreement.hpp
   synod/service/required_versions.hpp
   synod/service/version_announcer.hpp

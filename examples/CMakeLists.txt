@@ -16,10 +16,16 @@ foreach(example IN LISTS examples)
   synod_example(synod-example-${name} ${example})
 endforeach()
 
+# Beside the tests, services take the node that is compiled for those.
+set(service synod::asio)
+if(TARGET synod-service-node)
+  set(service synod-service-node)
+endif()
+
 # The bank is a service: it needs a network, a disk and somebody who pays.
 if(TARGET synod::asio)
   add_executable(synod-example-bank bank.cpp)
-  target_link_libraries(synod-example-bank PRIVATE synod::asio)
+  target_link_libraries(synod-example-bank PRIVATE ${service})
   add_test(NAME examples.synod-example-bank COMMAND sh -c
     "rm -rf bank && printf -- '- ann 100\nann bob 30\n' | $<TARGET_FILE:synod-example-bank> 1 1=127.0.0.1:0 bank")
   set_tests_properties(examples.synod-example-bank PROPERTIES TIMEOUT 120
@@ -32,7 +38,12 @@ if(SYNOD_BUILD_TESTS AND NOT "modules" IN_LIST SYNOD_TESTS) # a build for progra
 endif()
 foreach(snippet IN LISTS snippets)
   cmake_path(GET snippet STEM name)
-  if(name MATCHES "^(service|recipes|protocols|async_call)$")
+  if(name MATCHES "^(service|recipes)$")
+    if(TARGET synod::asio)
+      synod_example(synod-docs-${name} ${snippet})
+      target_link_libraries(synod-docs-${name} PRIVATE ${service})
+    endif()
+  elseif(name MATCHES "^(byte_service|protocols|async_call)$")
     if(TARGET synod::asio)
       synod_example(synod-docs-${name} ${snippet})
       target_link_libraries(synod-docs-${name} PRIVATE synod::asio)
@@ -40,7 +51,7 @@ foreach(snippet IN LISTS snippets)
   elseif(name STREQUAL "tls") # with the certificates that its page makes
     if(TARGET synod::tls)
       add_executable(synod-docs-tls ${snippet})
-      target_link_libraries(synod-docs-tls PRIVATE synod::tls)
+      target_link_libraries(synod-docs-tls PRIVATE synod::tls ${service})
       add_test(NAME examples.synod-docs-tls COMMAND sh -ec
         "mkdir -p tls && cd tls && sed -n '/^```sh/,/^```\$/p' '${PROJECT_SOURCE_DIR}/docs/tls.md' | grep -v '^```' >make && sh -e make && '$<TARGET_FILE:synod-docs-tls>'")
       set_tests_properties(examples.synod-docs-tls PROPERTIES TIMEOUT 120)
@@ -99,7 +110,7 @@ if(CLI11_FOUND AND TARGET synod::rocksdb AND TARGET synod::tls)
   include(server/parts.cmake)
   add_library(synod-server-main OBJECT server/main.cpp server/data_directory.cpp)
   target_link_libraries(synod-server-main PUBLIC synod-server-parts synod::rocksdb synod-tool-parts)
-  add_executable(synod-server server/make_node.cpp)
+  add_executable(synod-server server/make_service.cpp)
   target_link_libraries(synod-server PRIVATE synod-server-main)
 else()
   message(STATUS "synod: no synod-server, which needs RocksDB, Boost.Asio, OpenSSL and CLI11 (on "

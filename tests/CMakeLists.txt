@@ -51,6 +51,14 @@ function(synod_test)
   set_tests_properties(${arg_NAME} PROPERTIES TIMEOUT 600 LABELS "module;${arg_LABELS}")
 endfunction()
 
+# The node of all typed services, compiled once for the tests and the examples of docs/.
+if(TARGET synod::asio)
+  file(CONFIGURE OUTPUT service_node.cpp CONTENT "#include \"synod/service/implementation.hpp\"\n")
+  add_library(synod-service-node STATIC "${CMAKE_CURRENT_BINARY_DIR}/service_node.cpp")
+  target_link_libraries(synod-service-node PUBLIC synod::asio)
+  target_compile_definitions(synod-service-node PUBLIC SYNOD_SEPARATE_COMPILATION ${mutants})
+endif()
+
 find_package(CLI11 CONFIG QUIET)
 file(GLOB tests CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */*_test.cpp)
 set(modules ${tests})
@@ -78,10 +86,10 @@ foreach(module IN LISTS modules)
   elseif(module STREQUAL "service_tcp" AND NOT TARGET synod::asio)
     message(STATUS "synod: no synod::asio, so no tests of services")
   elseif(module STREQUAL "service_tcp")
-    synod_test(NAME service_tcp SOURCES ${sources} LIBS synod::asio)
+    synod_test(NAME service_tcp SOURCES ${sources} LIBS synod-service-node)
   elseif(module STREQUAL "tls")
     if(TARGET synod::tls)
-      synod_test(NAME tls SOURCES ${sources} LIBS synod::tls)
+      synod_test(NAME tls SOURCES ${sources} LIBS synod::tls synod-service-node)
     else()
       message(STATUS "synod: no synod::tls, so no tests of it")
     endif()
@@ -159,6 +167,7 @@ if(SYNOD_TESTS_MUTANTS)
   synod_mutants(NAME replica MUTANTS held_questions_sleep waits_for_old_leaders waits_for_the_impossible
     snapshots_ignore_transfers transfers_pin_the_log)
   synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies
+    answers_overtake orders_leave_late_copies orders_let_pass rounds_overlap sessions_rest_for_ever
     OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent)
   synod_mutants(NAME resilience MUTANTS
     all_hosts_are_ejected attempts_outlive_the_call backoff_never_resets backoff_overflows

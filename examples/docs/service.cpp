@@ -152,5 +152,13 @@ int main(int arguments, char**) {
   while (!is_over) loop.run_one();
   // end loop
   if (add_twice(machine, 1) != 13) return 4;
+
+  // begin ordered
+  synod::ordered mine{machine};
+  auto first = mine.submit(add{10});  // 23
+  auto second = mine.submit(add{1});  // 24, although nobody has waited for the first
+  auto seen = mine.submit(total{});   // 24
+  // end ordered
+  if (*first.get() != 23 || *second.get() != 24 || *seen.get() != 24) return 5;
   std::jthread const counts{[&](std::stop_token const& stop) { count_until(stop, machine); }};
 }

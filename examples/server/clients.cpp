@@ -2,9 +2,7 @@
 #include "examples/server/clients.hpp"
 
 #include <algorithm>
-#include <array>
-#include <span>
-#include <type_traits>
+#include <boost/asio/post.hpp>
 
 #include "examples/server/node_commands.hpp"
 #include "examples/server/own_commands.hpp"
@@ -17,18 +15,13 @@ namespace {
 namespace asio = boost::asio;
 using error_code = boost::system::error_code;
 
-constexpr std::chrono::milliseconds sweep_every{20};
-constexpr unsigned sweeps_to_expire = 10;
+constexpr std::chrono::milliseconds sweep_every{200};
 constexpr std::chrono::milliseconds accept_pause{100};
 constexpr std::size_t spare_requests = 1024;
 constexpr std::size_t spare_bytes = 1024;  // that a spare request keeps
 
 // A ticket is a seat and the number of a request; numbers go on where a seat is taken again.
 constexpr int number_bits = 44;
-// A seat that nobody has: of what the server itself says to the log.
-constexpr std::uint64_t own_seat = (std::uint64_t{1} << (64 - number_bits)) - 1;
-constexpr synod::ticket opens_session{own_seat << number_bits};
-constexpr synod::ticket closes_session{opens_session.value + 1};
 
 // Clients send a transaction in one go: without this, its commands would be executed one by one,
 // and those of an aborted one, too.
@@ -59,12 +52,14 @@ clients::clients(asio::io_context& loop, client_limits const& limits, event_log&
       users_(who),
       acceptor_(loop),
       sweeper_(loop),
-      acceptor_pause_(loop),
-      sessions_(limits.max_sessions) {}
+      acceptor_pause_(loop) {}
 
-void clients::serve(asio::ip::tcp::acceptor acceptor, node& behind) {
+void clients::serve(asio::ip::tcp::acceptor acceptor, node behind,
+                    std::function<void(synod::service_error const*)> ended) {
   acceptor_ = std::move(acceptor);
-  node_ = &behind;
+  node_ = std::move(behind);
+  ended_ = std::move(ended);
+  node_->attach(*this);
   accept();
   sweep();
 }
@@ -133,11 +128,11 @@ synod::ticket clients::ticket_of(connection const& which, std::uint64_t number) 
   return {std::uint64_t{which.place()} << number_bits | number};
 }
 
-void clients::on_answer(synod::ticket id, synod::answer const& what) noexcept {
-  if (id == opens_session) return sessions_.opened(what, clock::now());
-  std::uint64_t const place = id.value >> number_bits;
-  if (place >= seats_.size() || !seats_[place].who) return;
-  seats_[place].who->on_answer(id.value & ((std::uint64_t{1} << number_bits) - 1), what);
+void clients::on_reply(synod::ticket id, synod::call_status status,
+                       std::span<std::byte const> answer) noexcept {
+  connection* const to = seats_[id.value >> number_bits].who.get();
+  if (to != nullptr)
+    to->on_reply(id.value & ((std::uint64_t{1} << number_bits) - 1), status, answer);
 }
 
 void clients::mark(connection& which) {
@@ -146,18 +141,7 @@ void clients::mark(connection& which) {
   dirty_.push_back(which.shared_from_this());
 }
 
-void clients::pump() {
-  if (is_pumping_) return;
-  is_pumping_ = true;
-  if (retry_now_) {
-    retry_now_ = false;
-    for (auto const& each : retrying_) {
-      each->is_retrying = false;
-      each->retry();
-      mark(*each);
-    }
-    retrying_.clear();
-  }
+void clients::on_turn() noexcept {
   while (!dirty_.empty()) {
     pumping_.swap(dirty_);
     for (auto const& each : pumping_) {
@@ -166,42 +150,22 @@ void clients::pump() {
     }
     pumping_.clear();
   }
-  is_pumping_ = false;
-  maintain_sessions();
-  if (node_ != nullptr) node_->after_requests();
-  finish_drain();
-}
-
-void clients::maintain_sessions() {
-  if (node_ == nullptr || draining_) return;
-  sessions_.maintain([this](auto const& command) {
-    std::array<std::byte, 32> bytes;
-    auto const size = synod::machine::encode_command(command, bytes);
-    bool const opens = std::is_same_v<decltype(command), synod::machine::session_open const&>;
-    node_->propose(opens ? opens_session : closes_session, std::span{bytes}.first(*size));
-  });
-}
-
-void clients::retry_later(connection& which) {
-  if (std::exchange(which.is_retrying, true)) return;
-  retrying_.push_back(which.shared_from_this());
+  if (!drain_until_ || !is_drained()) return;
+  drain_until_.reset();
+  asio::post(sweeper_.get_executor(), [this] { node_->stop(); });
 }
 
 void clients::sweep() {
   sweeper_.expires_after(sweep_every);
   sweeper_.async_wait([this](error_code stopped) {
     if (stopped) return;
-    if (++sweeps_ % sweeps_to_expire == 0) expire(clock::now());
-    if (!retrying_.empty() && node_->has_leader()) retry_now_ = true;
-    pump();
+    auto const now = clock::now();
+    for (std::size_t i = 0; i < seats_.size(); ++i) {
+      if (auto const who = seats_[i].who) who->expire(now);
+    }
+    turn();
     sweep();
   });
-}
-
-void clients::expire(clock::time_point now) {
-  for (std::size_t i = 0; i < seats_.size(); ++i) {
-    if (auto const who = seats_[i].who) who->expire(now);
-  }
 }
 
 // --- memory ---
@@ -241,7 +205,6 @@ std::unique_ptr<request> clients::take_request() {
 }
 
 void clients::give_back(std::unique_ptr<request> used) {
-  if (used) sessions_.give_up(used->what);
   if (!used || spare_.size() >= spare_requests ||
       used->what.command.capacity() + used->reply.capacity() > spare_bytes) {
     return;
@@ -249,7 +212,6 @@ void clients::give_back(std::unique_ptr<request> used) {
   used->what.clear();
   used->reply.clear();
   used->stands = request::state::queued;
-  used->executed = used->answered = used->uncertain = false;
   spare_.push_back(std::move(used));
 }
 
@@ -287,7 +249,7 @@ void clients::execute(connection& from, std::vector<std::string_view> const& wor
     return run_own_command(*this, from, *info, words);
   }
   request& made = from.new_request();
-  if (info->what != verb::synod || !translate_change(*node_, words, made.what)) {
+  if (info->what != verb::synod || !translate_change(node_, words, made.what)) {
     translate(*info, words, made.what);
   }
   if (!made.what.error.empty()) {
@@ -313,36 +275,33 @@ std::string clients::log_in(connection& which, std::string_view name, std::strin
 
 // --- the end ---
 
-void clients::drain(std::chrono::milliseconds longest, std::function<void()> idle) {
+void clients::drain(std::chrono::milliseconds longest) {
   draining_ = true;
-  drained_ = std::move(idle);
   drain_until_ = clock::now() + longest;
   error_code ignored;
   acceptor_.close(ignored);
-  finish_drain();
+  node_->hand_over({});
+  turn();
 }
 
-void clients::finish_drain() {
-  if (!draining_ || !drained_) return;
-  bool const late = clock::now() >= drain_until_;
-  if (!late && node_->hands_over()) return;
-  for (seat const& each : seats_) {
-    if (!late && each.who && each.who->waits()) return;
-  }
-  std::exchange(drained_, nullptr)();
+bool clients::is_drained() const {
+  auto const waits = [](seat const& each) { return each.who && each.who->waits(); };
+  return clock::now() >= *drain_until_ ||
+         (!node_->hands_over() && std::none_of(seats_.begin(), seats_.end(), waits));
 }
 
-void clients::close() {
+void clients::on_end(synod::service_error const* failed) noexcept {
+  drain_until_.reset();
   draining_ = true;
   error_code ignored;
   acceptor_.close(ignored);
   sweeper_.cancel(ignored);
   acceptor_pause_.cancel(ignored);
-  expire(clock::time_point::max());
-  pump();
+  on_turn();
   for (std::size_t i = 0; i < seats_.size(); ++i) {
     if (auto const who = seats_[i].who) who->drop();
   }
+  ended_(failed);
 }
 
 }  // namespace synod_server

@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,11 +19,9 @@
 #include "examples/server/connection.hpp"
 #include "examples/server/log.hpp"
 #include "examples/server/node.hpp"
-#include "examples/server/request_sessions.hpp"
 #include "examples/server/users.hpp"
 #include "synod/adapters/asio/byte_buffer.hpp"
 #include "synod/adapters/asio/encryption.hpp"
-#include "synod/replica/answer.hpp"
 
 namespace synod_server {
 
@@ -31,38 +31,30 @@ struct client_counts {
   std::uint64_t rejected = 0;  ///< beyond max_clients
   std::uint64_t commands = 0;
   std::uint64_t protocol_errors = 0;
-  std::uint64_t evicted = 0;  ///< to make room for others
-  std::uint64_t tried_again = 0;
+  std::uint64_t evicted = 0;     ///< to make room for others
   std::uint64_t unanswered = 0;  ///< ended as UNKNOWN
 };
 
-/// The handler of the replica's answers. Single-threaded: everything happens in the loop.
-class clients {
+/// Everything happens in the loop of the service.
+class clients final : private synod::adapters::loop_caller {
  public:
   /// `tls` outlives the clients; none: they are plain.
   /// `who`: outlives them too; none: everybody may ask.
   clients(boost::asio::io_context& loop, client_limits const& limits, event_log& out,
           synod::adapters::encryption* tls = nullptr, users* who = nullptr);
 
-  /// Begins to take connections, from an acceptor that listens.
-  void serve(boost::asio::ip::tcp::acceptor acceptor, node& behind);
-
-  /// As the replica calls it. The reply is written later, by `pump`.
-  void on_answer(synod::ticket id, synod::answer const& what) noexcept;
-  /// Writes what has become ready; to be called after every call of the replica.
-  void pump();
-  /// A leader is known (again): what waited for one is tried now.
-  void leader_changed() { retry_now_ = true; }
-
-  /// Takes no more connections and requests; `idle` is called when all is answered and written, at
-  /// the latest after `longest`.
-  void drain(std::chrono::milliseconds longest, std::function<void()> idle);
-  /// Answers what is left, as far as that is possible, and ends all connections.
-  void close();
+  /// Begins to take connections, from an acceptor that listens. When the service has stopped, what
+  /// is left is answered, all connections end, and `ended` is called, with the reason where it has
+  /// stopped by itself.
+  void serve(boost::asio::ip::tcp::acceptor acceptor, node behind,
+             std::function<void(synod::service_error const*)> ended);
+  /// Takes no more connections and requests, and stops the service when all is answered and
+  /// another node leads, at the latest after `longest`.
+  void drain(std::chrono::milliseconds longest);
 
   // For the connections.
   client_limits const& limits() const noexcept { return limits_; }
-  node& behind() noexcept { return *node_; }
+  node const& behind() const noexcept { return node_; }
   event_log& out() noexcept { return out_; }
   bool is_draining() const noexcept { return draining_; }
   void execute(connection& from, std::vector<std::string_view> const& words);
@@ -72,8 +64,9 @@ class clients {
   bool is_stranger(connection const& which) const noexcept {
     return users_ != nullptr && which.user.empty();
   }
+  /// It is to be pumped, in the next `turn`.
   void mark(connection& which);
-  void retry_later(connection& which);
+  void turn() { node_->turn(); }
   void remember(connection& which);
   /// Whether a connection may take so many bytes more. Where all have too much together, those
   /// that hold most are ended first, this one too.
@@ -84,7 +77,6 @@ class clients {
   synod::ticket ticket_of(connection const& which, std::uint64_t number) const noexcept;
   void count_protocol_error(connection const& which, std::string_view problem);
   client_counts& counts() noexcept { return counts_; }
-  request_sessions& sessions() noexcept { return sessions_; }
 
   template <class Do>
   void for_each(Do&& act) const {
@@ -96,17 +88,19 @@ class clients {
   std::size_t connected() const noexcept { return connected_; }
   std::size_t memory() const noexcept { return memory_; }
   std::vector<std::string_view>& words() noexcept { return words_; }
-  byte_list& room_for_wrapping() noexcept { return wrapped_; }
   /// What was said by bytes of TLS, of one connection at a time.
   synod::adapters::byte_buffer& unsealed() noexcept { return unsealed_; }
 
  private:
+  void on_reply(synod::ticket id, synod::call_status status,
+                std::span<std::byte const> answer) noexcept override;
+  void on_turn() noexcept override;
+  void on_end(synod::service_error const* failed) noexcept override;
+
   void accept();
   void admit(boost::asio::ip::tcp::socket socket);
   void sweep();
-  void expire(clock::time_point now);
-  void finish_drain();
-  void maintain_sessions();
+  bool is_drained() const;
 
   struct seat {
     std::shared_ptr<connection> who;
@@ -117,7 +111,7 @@ class clients {
   event_log& out_;
   synod::adapters::encryption* tls_;
   users* users_;
-  node* node_ = nullptr;
+  node node_;
   boost::asio::ip::tcp::acceptor acceptor_;
   boost::asio::steady_timer sweeper_;
   boost::asio::steady_timer acceptor_pause_;
@@ -125,16 +119,12 @@ class clients {
   std::vector<std::uint32_t> free_seats_;
   std::vector<std::shared_ptr<connection>> dirty_;
   std::vector<std::shared_ptr<connection>> pumping_;
-  std::vector<std::shared_ptr<connection>> retrying_;
   std::vector<std::unique_ptr<request>> spare_;
   std::vector<std::string_view> words_;
-  byte_list wrapped_;
   synod::adapters::byte_buffer unsealed_;
   client_counts counts_;
-  request_sessions sessions_;
   std::uint64_t next_id_ = 1;
   std::size_t connected_ = 0;
-  unsigned sweeps_ = 0;
   std::size_t memory_ = 0;
   clock::time_point started_ = clock::now();
   repeated_event rejected_said_;
@@ -143,10 +133,8 @@ class clients {
   repeated_event evicted_said_;
   repeated_event accept_said_;
   bool draining_ = false;
-  bool retry_now_ = false;
-  bool is_pumping_ = false;
-  clock::time_point drain_until_{};
-  std::function<void()> drained_;
+  std::optional<clock::time_point> drain_until_;
+  std::function<void(synod::service_error const*)> ended_;
 };
 
 }  // namespace synod_server

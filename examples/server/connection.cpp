@@ -7,7 +7,9 @@
 #include <tuple>
 
 #include "examples/server/clients.hpp"
+#include "synod/base/chrono.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/base/protocol_version.hpp"
 
 namespace synod_server {
 
@@ -22,7 +24,28 @@ constexpr std::size_t longest_read = 64 << 10;  // at once, beyond which it is a
 constexpr std::chrono::seconds linger_time{2};
 constexpr std::chrono::seconds longest_handshake{10};
 constexpr std::uint32_t values_in_log = 16;  // commands under way that may reply a whole value
-constexpr char const* unknown_outcome = "UNKNOWN outcome: the command may or may not be executed";
+
+// Of a call that is not `done`.
+char const* error_of(synod::call_status status, translation const& asked) noexcept {
+  using synod::call_status;
+  bool const is_read_in_log = asked.only_reads && asked.how != synod::delivery::question;
+  switch (status) {
+    case call_status::not_running: return "TRYAGAIN this node stops: not executed";
+    case call_status::too_large:
+      return "ERR the command is longer than the log takes: not executed";
+    case call_status::overloaded: return "TRYAGAIN as many commands wait as may: not executed";
+    case call_status::out_of_order:
+      return "TRYAGAIN not executed: it could not keep its place among those of this connection";
+    case call_status::response_too_large:
+      if (is_read_in_log) return "TRYAGAIN the reply was lost with a leader";
+      return "TOOLARGE executed, but the reply is too long to be sent, or to be kept for a second "
+             "try";
+    case call_status::unknown:
+      if (!asked.only_reads) return "UNKNOWN outcome: the command may or may not be executed";
+      [[fallthrough]];
+    default: return "TRYAGAIN no leader answered in time: not executed";
+  }
+}
 
 }  // namespace
 
@@ -33,6 +56,7 @@ connection::connection(clients& all, asio::ip::tcp::socket socket, std::uint32_t
       socket_(std::move(socket)),
       tls_(std::move(tls)),
       id_(id),
+      order_(all.behind()->new_order()),
       first_(first_number),
       place_(place),
       from_(std::move(from)),
@@ -75,9 +99,9 @@ bool connection::has_room_for_value(bool in_log) const noexcept {
   return room() / expected_ > values_ && (!in_log || values_ < values_in_log);
 }
 
-// A request comes back from the node.
+// A request comes back from the service.
 void connection::lands(request const& r) noexcept {
-  bool const in_log = r.stands == request::state::told;
+  bool const in_log = r.what.how != synod::delivery::question;
   --(in_log ? told_ : asked_);
   if (in_log) in_log_ -= r.what.command.size();
   if (r.what.replies_value) --values_;
@@ -106,200 +130,75 @@ void connection::parse() {
   }
 }
 
+// The service keeps the order. Here it is bounded what one connection has under way, and what its
+// replies may take.
 void connection::issue() {
-  if (refused_ != 0) {
-    settle_refused();
-    if (refused_ != 0) return;
-  }
-  node& behind = all_.behind();
-  while (issued_ < slots_.size() && refused_ == 0) {
+  using synod::delivery;
+  if (issued_ == slots_.size()) return;
+  auto const now = clock::now();
+  for (; issued_ < slots_.size(); ++issued_) {
     request& r = *slots_[issued_];
-    if (r.stands == request::state::done) {
-      ++issued_;
-      continue;
-    }
-    bool const in_log = !r.what.asks || r.what.through_log || told_ != 0;
+    if (r.stands == request::state::done) continue;
+    // A question behind a command goes with it, instead of waiting for its sync. A command waits
+    // for the questions before it, which may have to be asked again.
+    bool const in_log = r.what.how != delivery::question || told_ != 0;
     if (r.stands != request::state::queued || (in_log && asked_ != 0)) return;
-    if (in_log && r.what.wrapped) {
-      held_ -= r.what.command.size();
-      all_.sessions().number(r.what, clock::now());
-      held_ += r.what.command.size();
-    }
     std::size_t const bytes = in_log ? r.what.command.size() : 0;
     if (in_log_ != 0 && in_log_ + bytes > all_.limits().max_bytes_in_log) return;
-    if (r.what.replies_value) {
-      if (!has_room_for_value(in_log)) return;
-      ++values_;
+    if (r.what.replies_value && !has_room_for_value(in_log)) return;
+    if (now >= r.due && !writing_) {
+      finish(r, error_of(synod::call_status::timed_out, r.what));
+      continue;
     }
+    if (writing_) r.due = now + all_.limits().request_timeout;
+    if (in_log && r.what.how == delivery::question) r.what.how = delivery::exactly_once;
+    if (r.what.how == delivery::exactly_once && r.what.replies_value &&
+        all_.behind()->state().protocol() < synod::long_responses_version) {
+      r.what.how = delivery::at_most_once;
+    }
+    r.stands = request::state::under_way;
+    ++(in_log ? told_ : asked_);
     in_log_ += bytes;
-    synod::ticket const id = all_.ticket_of(*this, first_ + issued_);
-    if (!in_log) {
-      r.stands = request::state::asked;
-      ++asked_;
-      ++issued_;
-      behind.query(id, r.what.command);
-      continue;
-    }
-    r.stands = request::state::told;
-    ++told_;
-    ++issued_;
-    if (r.what.wrapped) {
-      behind.propose(id, r.what.command);
-    } else {
-      byte_list& wrapped = all_.room_for_wrapping();
-      wrap_for_log(r.what.command, wrapped);
-      behind.propose(id, wrapped);
-    }
+    if (r.what.replies_value) ++values_;
+    all_.behind()->add(all_.ticket_of(*this, first_ + issued_), r.what.how, order_,
+                       synod::from_chrono(r.due), r.what.command);
   }
 }
 
-void connection::on_answer(std::uint64_t number, synod::answer const& what) {
-  if (number < first_ || number - first_ >= slots_.size()) return;
-  request& r = *slots_[number - first_];
-  bool const from_log = r.stands == request::state::told;
-  if (!from_log && r.stands != request::state::asked) return;  // its time was up
-  lands(r);
-  answered(number - first_, from_log, what);
-  all_.mark(*this);
-}
-
-// The question is asked again, later, and so are those behind it.
-void connection::put_back(std::size_t which) {
-  slots_[which]->stands = request::state::queued;
-  issued_ = std::min(issued_, which);
-}
-
-// Not where it was a request of a session that had ended. An earlier attempt may have been.
-bool connection::is_executed(request& r, synod::answer const& what) {
-  if (r.what.session == synod::log_index{}) return true;
-  held_ -= r.what.command.size();
-  bool const executed = all_.sessions().on_response(r.what, what.response);
-  held_ += r.what.command.size();
-  return executed;
-}
-
-void connection::answered(std::size_t which, bool from_log, synod::answer const& what) {
+void connection::on_reply(std::uint64_t number, synod::call_status status,
+                          std::span<std::byte const> answer) {
+  if (number < first_ || number - first_ >= slots_.size()) return;  // of one that had this place
+  std::size_t const which = number - first_;
   request& r = *slots_[which];
-  switch (what.what) {
-    case synod::outcome::response: {
-      if (!is_executed(r, what)) {
-        if (!r.uncertain) break;
-        r.executed = true;
-        return finish(r, unknown_outcome);
-      }
-      if (r.what.replies_value) {
-        expected_ = std::max(what.response.size() + 64, expected_ - expected_ / 8);
-      }
-      // An answer that finds no room is thrown away.
-      if (!from_log && (which >= issued_ || (which != 0 && room() < what.response.size()))) {
-        return put_back(which);
-      }
-      r.executed = from_log;
-      r.answered = !from_log;
-      r.stands = request::state::done;
-      bool const first = which == 0;
-      std::size_t const before = r.reply.size();
-      reply_writer writer{first ? out_ : r.reply, r.protocol};
-      render(r.what.form, from_log, what.response, writer);
-      held_ += r.reply.size() - before;
-      return;
-    }
-    case synod::outcome::too_large:
-      r.executed = from_log;
-      return finish(r, "TOOLARGE executed, but the reply is longer than this server sends");
-    case synod::outcome::refused:
-      if (what.reason == synod::refusal::too_large) {
-        return finish(r, "ERR the command is longer than the log takes: not executed");
-      }
-      if (what.reason == synod::refusal::stopped) {
-        return finish(r, "TRYAGAIN this node has stopped: not executed");
-      }
-      [[fallthrough]];
-    case synod::outcome::superseded:
-    case synod::outcome::pending: break;
-    case synod::outcome::unknown:
-      if (from_log && !r.what.asks && !r.what.once) {
-        r.executed = true;
-        ++all_.counts().unanswered;
-        return finish(r, unknown_outcome);
-      }
-      r.uncertain = from_log && r.what.once;
-      break;
+  lands(r);
+  all_.mark(*this);
+  if (status != synod::call_status::done) {
+    if (status == synod::call_status::unknown && !r.what.only_reads) ++all_.counts().unanswered;
+    return finish(r, error_of(status, r.what));
   }
-  if (all_.is_draining()) {
-    return finish(r, r.uncertain ? unknown_outcome : "TRYAGAIN this node stops: not executed");
-  }
-  r.stands = request::state::refused;
-  ++refused_;
-  all_.retry_later(*this);
-}
-
-// When nothing is under way any more: what was refused goes to the node once more, unless a later
-// command of this connection has been executed, which may not be overtaken. What was asked after a
-// refused question is asked again, so that no answer is older than one before it.
-void connection::settle_refused() {
-  if (!retry_due_ || flying() != 0) return;
-  retry_due_ = false;
-  std::size_t last_executed = slots_.size();
-  for (std::size_t i = slots_.size(); i-- > 0 && last_executed == slots_.size();) {
-    if (slots_[i]->executed) last_executed = i;
-  }
-  bool again = false;
-  for (std::size_t i = 0; i < slots_.size(); ++i) {
-    request& r = *slots_[i];
-    bool const overtaken = last_executed != slots_.size() && i < last_executed;
-    if (r.stands == request::state::refused) {
-      if (overtaken) {
-        finish(r,
-               r.uncertain ? unknown_outcome : "TRYAGAIN not executed, while a later command was");
-        continue;
-      }
-    } else if (!again || r.stands != request::state::done || !r.answered) {
-      continue;
-    }
-    if (!r.reply.empty()) held_ -= r.reply.size();
-    r.reply.clear();
-    r.answered = false;
+  if (r.what.replies_value) expected_ = std::max(answer.size() + 64, expected_ - expected_ / 8);
+  // An answer that finds no room is thrown away: it is asked for again, and so are those behind it.
+  if (r.what.how == synod::delivery::question &&
+      (which >= issued_ || (which != 0 && room() < answer.size()))) {
     r.stands = request::state::queued;
-    if (!again) issued_ = i;
-    again = true;
+    issued_ = std::min(issued_, which);
+    return;
   }
-  refused_ = 0;
-  if (again) ++all_.counts().tried_again;
+  r.stands = request::state::done;
+  reply_writer writer{which == 0 ? out_ : r.reply, r.protocol};
+  render(r.what, answer, writer);
+  held_ += r.reply.size();
 }
 
 void connection::finish(request& r, std::string_view error) {
   r.stands = request::state::done;
-  std::size_t const before = r.reply.size();
-  r.reply.clear();
   reply_writer{r.reply, r.protocol}.error(error);
-  held_ += r.reply.size() - before;
+  held_ += r.reply.size();
 }
 
 void connection::expire(clock::time_point now) {
   if (lingering_ && now >= linger_until_) return drop();
-  if (tls_ && !tls_->is_open() && now >= since_ + longest_handshake) return drop();
-  bool any = false;
-  for (std::size_t i = 0; i < slots_.size(); ++i) {
-    request& r = *slots_[i];
-    if (r.stands == request::state::done || now < r.due) continue;
-    if (r.stands == request::state::queued && writing_ && !all_.is_draining()) continue;
-    any = true;
-    bool uncertain = r.uncertain;
-    if (r.stands == request::state::told) {
-      lands(r);
-      r.executed = uncertain = !r.what.asks;
-    } else if (r.stands == request::state::asked) {
-      lands(r);
-    } else if (r.stands == request::state::refused) {
-      --refused_;
-    }
-    if (uncertain) ++all_.counts().unanswered;
-    finish(r, uncertain
-                  ? "UNKNOWN outcome: no answer in time; the command may or may not be executed"
-                  : "TRYAGAIN no leader answered in time: not executed");
-  }
-  if (any) all_.mark(*this);
+  if (tls_ && !tls_->is_open() && now >= since_ + longest_handshake) drop();
 }
 
 // What was not asked because the client did not read has its time before it.
@@ -364,7 +263,7 @@ void connection::flush() {
                            if (failed) return self->drop();
                            self->excuse_queued();
                            self->all_.mark(*self);
-                           self->all_.pump();
+                           self->all_.turn();
                          });
       return;
     }
@@ -378,15 +277,18 @@ void connection::flush() {
 void connection::pump() {
   if (dropped_) return;
   // What is sent makes room for what waits, which may be answered at once.
+  auto const progress = [this] {
+    return std::tuple{first_, issued_, tail_ - head_, out_.size() - sent_};
+  };
   bool moved = true;
   while (moved) {
-    auto const before = std::tuple{first_, issued_, tail_ - head_};
+    auto const before = progress();
     drain();
     parse();
     issue();
     drain();
     flush();
-    moved = !dropped_ && !writing_ && before != std::tuple{first_, issued_, tail_ - head_};
+    moved = !dropped_ && !writing_ && before != progress();
   }
   if (dropped_) return;
   if (closing_ && slots_.empty() && out_.empty()) return linger();
@@ -427,7 +329,7 @@ void connection::unseal(std::size_t count) {
     closing_ = true;
   }
   all_.mark(*this);
-  all_.pump();
+  all_.turn();
   if (problem && !is_refused) on_read(asio::error::eof, 0);
 }
 
@@ -465,8 +367,12 @@ void connection::on_read(error_code wrong, std::size_t count) {
     return unseal(count);
   }
   tail_ += count;
+  // A pipeline is read whole: what is left would wait for the sync of its beginning.
+  while (!wrong && tail_ == in_.size() && tail_ - head_ < usual_buffer && make_room()) {
+    tail_ += socket_.read_some(asio::buffer(in_.data() + tail_, in_.size() - tail_), wrong);
+  }
   all_.mark(*this);
-  all_.pump();
+  all_.turn();
 }
 
 // Everything is said: no more is sent, and what still comes in is thrown away for a while, so that
@@ -491,7 +397,7 @@ void connection::end_with(std::string_view error) {
   for (std::size_t i = 0; i < slots_.size(); ++i) all_.give_back(std::move(slots_[i]));
   first_ += slots_.size();
   slots_.clear();
-  issued_ = asked_ = told_ = refused_ = values_ = 0;
+  issued_ = asked_ = told_ = values_ = 0;
   in_log_ = 0;
   held_ = 0;
   std::vector<char>(first_buffer).swap(in_);

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,7 +16,7 @@
 #include "examples/server/resp_reader.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/base/array_queue.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/service/reply.hpp"
 
 namespace synod_server {
 
@@ -26,20 +27,15 @@ using clock = std::chrono::steady_clock;
 /// A request under way.
 struct request {
   enum class state : std::uint8_t {
-    queued,   ///< not yet given to the node
-    asked,    ///< beside the log
-    told,     ///< to the log
-    refused,  ///< certainly without effect; to be given to the node once more
-    done,     ///< its reply waits for those before it
+    queued,  ///< not yet given to the service
+    under_way,
+    done,  ///< its reply waits for those before it
   };
 
   translation what;
   std::string reply;
-  clock::time_point due;  ///< after it, the client gets an error
+  clock::time_point due;  ///< after it, the service gives it up, or is not given it
   state stands = state::queued;
-  bool executed = false;   ///< by the log, or perhaps
-  bool answered = false;   ///< beside the log
-  bool uncertain = false;  ///< a request of a session that may have been executed
   std::uint8_t protocol = 2;
 };
 
@@ -53,16 +49,10 @@ struct client_limits {
   std::size_t max_bytes_in_log = 64 << 10;
   std::size_t max_unsent_bytes = 1 << 20;    ///< replies of a connection, before it is read on
   std::size_t max_memory_bytes = 128 << 20;  ///< of all connections
-  std::size_t max_sessions = 64;             ///< of this node, for all (request_sessions.hpp)
   std::chrono::milliseconds request_timeout{5000};
 };
 
-/// Reads requests, gives them to the node and writes the replies, in the order of the requests.
-///
-/// What a client sends one behind the other takes effect in that order: a question is asked beside
-/// the log only while no command of the connection is under way, otherwise through the log; a
-/// command waits for the questions before it. A refused request is tried again only where no later
-/// one of the connection has been executed.
+/// Reads requests, gives them to the service as calls of one order, and writes the replies.
 class connection : public std::enable_shared_from_this<connection> {
  public:
   connection(clients& all, boost::asio::ip::tcp::socket socket, std::uint32_t place,
@@ -71,12 +61,11 @@ class connection : public std::enable_shared_from_this<connection> {
 
   void start();
   /// What became of the request with this number.
-  void on_answer(std::uint64_t number, synod::answer const& what);
-  /// Replies, gives the node what may go to it, and reads on. To be called when something changed.
+  void on_reply(std::uint64_t number, synod::call_status status, std::span<std::byte const> answer);
+  /// Replies, gives the service what may go to it, and reads on. To be called when something
+  /// changed.
   void pump();
-  /// What was refused may be tried once more.
-  void retry() noexcept { retry_due_ = true; }
-  /// Ends requests whose time is up.
+  /// Ends it where its handshake, or its end, takes too long.
   void expire(clock::time_point now);
   /// Says why, after the replies that are ready, and ends.
   void end_with(std::string_view error);
@@ -97,7 +86,7 @@ class connection : public std::enable_shared_from_this<connection> {
     write(writer);
     held_ += r.reply.size();
   }
-  /// A request for the node, whose translation is filled in by the caller.
+  /// A request for the service, whose translation is filled in by the caller.
   request& new_request();
   /// The request gets this error, in its place.
   void finish(request& r, std::string_view error);
@@ -126,25 +115,20 @@ class connection : public std::enable_shared_from_this<connection> {
     std::size_t const sealed = tls_ ? tls_memory + tls_->to_send.capacity() : 0;
     return in_.capacity() + out_.capacity() + held_ + sealed + sizeof *this;
   }
-  std::size_t charged = 0;   ///< as the clients count it
-  bool is_dirty = false;     ///< is to be pumped
-  bool is_retrying = false;  ///< waits for the next attempt
+  std::size_t charged = 0;  ///< as the clients count it
+  bool is_dirty = false;    ///< is to be pumped
 
  private:
   static constexpr std::size_t tls_memory = 24 << 10;  // of OpenSSL, about, while nothing is said
 
-  std::size_t flying() const noexcept { return asked_ + told_; }
   std::string_view unread() const noexcept { return {in_.data() + head_, tail_ - head_}; }
   bool may_parse() const noexcept;
   std::size_t room() const noexcept;
   bool has_room_for_value(bool in_log) const noexcept;
   void lands(request const& r) noexcept;
-  void put_back(std::size_t which);
-  bool is_executed(request& r, synod::answer const& what);
 
   void parse();
   void issue();
-  void settle_refused();
   void excuse_queued();
   void drain();
   void flush();
@@ -154,13 +138,13 @@ class connection : public std::enable_shared_from_this<connection> {
   std::size_t write_some(boost::system::error_code& wrong);
   void on_read(boost::system::error_code wrong, std::size_t count);
   void linger();
-  void answered(std::size_t which, bool from_log, synod::answer const& what);
   bool make_room();
 
   clients& all_;
   boost::asio::ip::tcp::socket socket_;
   std::unique_ptr<synod::adapters::encrypted_stream> tls_;
   std::uint64_t id_;
+  std::uint64_t order_;
   std::uint64_t first_;  // number of the first slot
   std::uint32_t place_;
   std::string from_;
@@ -173,10 +157,9 @@ class connection : public std::enable_shared_from_this<connection> {
   resp_reader reader_;
 
   synod::array_queue<std::unique_ptr<request>> slots_;
-  std::size_t issued_ = 0;  // slots before this one have been given to the node
-  std::uint32_t asked_ = 0;
-  std::uint32_t told_ = 0;
-  std::uint32_t refused_ = 0;
+  std::size_t issued_ = 0;    // slots before this one have been given to the service
+  std::uint32_t asked_ = 0;   // under way beside the log
+  std::uint32_t told_ = 0;    // under way through it
   std::uint32_t values_ = 0;  // of asked_ and told_, those whose reply may be a whole value
   std::size_t in_log_ = 0;    // bytes of the commands that told_ counts
   std::size_t held_ = 0;      // bytes in slots
@@ -187,7 +170,6 @@ class connection : public std::enable_shared_from_this<connection> {
   std::size_t sent_ = 0;
 
   std::uint8_t protocol_ = 2;
-  bool retry_due_ = false;
   bool reading_ = false;    // a read is under way
   bool writing_ = false;    // the socket is awaited
   bool closing_ = false;    // nothing more is read; ends when all is answered and sent

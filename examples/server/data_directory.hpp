@@ -2,20 +2,13 @@
 // The log in the data directory: on plain files, or on RocksDB.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 
+#include "examples/server/log_figures.hpp"
 #include "examples/server/options.hpp"
 #include "synod/service/any_log.hpp"
 
 namespace synod_server {
-
-/// What SYNOD STATUS tells of a log, as long as that is open.
-struct log_figures {
-  std::uint64_t last_index = 0;
-  std::uint64_t syncs = 0;
-  std::uint64_t rocksdb_memory = 0;
-};
 
 struct opened_log {
   synod::any_log log;

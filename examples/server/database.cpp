@@ -32,14 +32,6 @@ std::optional<Number> number_in(std::string_view text) {
 constexpr char const* not_an_integer = "ERR value is not an integer or out of range";
 constexpr std::int64_t ns_of_second = 1'000'000'000;
 constexpr std::int64_t ns_of_millisecond = 1'000'000;
-constexpr std::size_t direct_head = 1 + synod::encoded_size(machine::session_direct{});
-
-// A command of the key-value store as it stands in the log.
-template <class Body>
-void encode_for_log(Body const& body, byte_list& out) {
-  out.resize(synod::detail::command_size(body) + direct_head);
-  (void)machine::encode_direct(body, out);
-}
 
 // A count of units as nanoseconds; nothing where that does not fit.
 std::optional<std::int64_t> lifetime(std::string_view text, std::int64_t unit) {
@@ -55,8 +47,8 @@ constexpr bool is_as_long_as_values(reply_form form) noexcept {
 
 class translator {
  public:
-  translator(command_info const& info, argument_list arguments, translation& into, bool in_session)
-      : info_(info), words_(arguments), into_(into), in_session_(in_session) {}
+  translator(command_info const& info, argument_list arguments, translation& into)
+      : info_(info), words_(arguments), into_(into) {}
 
   void run() {
     switch (info_.what) {
@@ -101,19 +93,18 @@ class translator {
   void tell(Body const& body, reply_form form) {
     into_.form = form;
     into_.replies_value = is_as_long_as_values(form);
-    into_.wrapped = !in_session_;
-    in_session_ ? encode_into(body, into_.command) : encode_for_log(body, into_.command);
+    encode_into(body, into_.command);
   }
   template <class Body>
   void ask(Body const& body, reply_form form) {
-    into_.form = form;
-    into_.asks = true;
-    into_.replies_value = is_as_long_as_values(form);
-    encode_into(body, into_.command);
+    tell(body, form);
+    into_.how = synod::delivery::question;
+    into_.only_reads = true;
   }
+  // Only the log has the exact time.
   void remaining(reply_form form) {
-    ask(machine::kv_remaining{key()}, form);
-    into_.through_log = true;
+    tell(machine::kv_remaining{key()}, form);
+    into_.only_reads = true;
   }
 
   byte_list keys() const {
@@ -301,9 +292,11 @@ class translator {
 
   template <class Body>
   void tell_sessions(Body const& body, reply_form form) {
-    encode_into(body, into_.command);
-    into_.form = form;
-    into_.wrapped = true;
+    tell(body, form);
+    bool const may_be_repeated = Body::verb == machine::session_verb::request ||
+                                 Body::verb == machine::session_verb::keep_alive;
+    into_.how = may_be_repeated ? synod::delivery::entry_at_least_once
+                                : synod::delivery::entry_at_most_once;
   }
 
   void session(std::string_view what) {
@@ -329,7 +322,6 @@ class translator {
     }
     auto const id = number_in<std::uint64_t>(words_[3]);
     if (!id) return refuse(not_an_integer);
-    into_.once = !same_word(what, "close");
     if (call) return request(synod::log_index{*id});
     if (keep) {
       return tell_sessions(machine::session_keep_alive{synod::log_index{*id}},
@@ -355,7 +347,7 @@ class translator {
       return refuse("ERR SYNOD SESSION CALL takes a command of keys");
     }
     translation told;
-    translator{*info, inner, told, true}.run();
+    translator{*info, inner, told}.run();
     if (!told.error.empty()) return refuse(std::move(told.error));
     machine::session_request body;
     body.session = id;
@@ -363,13 +355,11 @@ class translator {
     body.first_outstanding = *first;
     body.command = told.command;
     tell_sessions(body, told.form);
-    into_.replies_value = told.replies_value;
   }
 
   command_info const& info_;
   argument_list words_;
   translation& into_;
-  bool in_session_;  // the command goes into a request of a session, as it is
 };
 
 void render_number(reply_form form, machine::kv_response const& answer, reply_writer& reply) {
@@ -479,31 +469,15 @@ void render_session_error(machine::session_status status, reply_writer& reply) {
 
 void translate(command_info const& info, argument_list arguments, translation& into) {
   into.clear();
-  translator{info, arguments, into, false}.run();
+  translator{info, arguments, into}.run();
 }
 
-void wrap_for_log(std::span<std::byte const> command, byte_list& out) {
-  machine::session_direct const body{command};
-  encode_into(body, out);
-}
-
-std::span<std::byte const> command_in(std::span<std::byte const> in_log) noexcept {
-  if (in_log.empty()) return {};
-  auto const body = in_log.subspan(1);
-  if (in_log[0] == std::byte(machine::session_verb::direct)) {
-    auto const read = synod::decode<machine::session_direct>(body);
-    return read ? read->command : std::span<std::byte const>{};
+void render(translation const& asked, std::span<std::byte const> answer, reply_writer& reply) {
+  reply_form const form = asked.form;
+  if (asked.how != synod::delivery::entry_at_most_once &&
+      asked.how != synod::delivery::entry_at_least_once) {
+    return render_kv(form, answer, reply);
   }
-  if (in_log[0] == std::byte(machine::session_verb::request)) {
-    auto const read = synod::decode<machine::session_request>(body);
-    return read ? read->command : std::span<std::byte const>{};
-  }
-  return {};
-}
-
-void render(reply_form form, bool from_log, std::span<std::byte const> answer,
-            reply_writer& reply) {
-  if (!from_log) return render_kv(form, answer, reply);
   auto const told = machine::read_response(answer);
   if (!told) return reply.error("ERR the answer of the machine cannot be read");
   if (form == reply_form::nodes_changed) return render_change(told->status, reply);

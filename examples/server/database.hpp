@@ -12,8 +12,8 @@
 
 #include "examples/server/commands.hpp"
 #include "examples/server/resp_reply.hpp"
-#include "synod/base/ids.hpp"
 #include "synod/machine/command.hpp"
+#include "synod/service/outstanding_call.hpp"
 
 namespace synod_server {
 
@@ -45,17 +45,10 @@ struct translation {
   /// Empty; otherwise the error to reply, with its code.
   std::string error;
   byte_list command;
-  /// It changes nothing: `command` is a question to the key-value store, which may be asked beside
-  /// the log, or go into it once it is wrapped.
-  bool asks = false;
-  /// `command` is in the log's form.
-  bool wrapped = false;
-  /// It must be exact in time, which only the log gives.
-  bool through_log = false;
-  /// It is a request of a session: executed once, however often it is sent.
-  bool once = false;
-  /// That session, where it is one of this node (request_sessions.hpp).
-  synod::log_index session;
+  /// `command` is for the key-value store, unless this says that it is an entry for the sessions.
+  synod::delivery how = synod::delivery::exactly_once;
+  /// It changes nothing, although it may go through the log.
+  bool only_reads = false;
   /// Its reply may be as long as a value.
   bool replies_value = false;
   reply_form form = reply_form::ok;
@@ -64,8 +57,8 @@ struct translation {
   void clear() noexcept {
     error.clear();
     command.clear();
-    asks = wrapped = through_log = once = replies_value = false;
-    session = {};
+    how = synod::delivery::exactly_once;
+    only_reads = replies_value = false;
     form = reply_form::ok;
   }
 };
@@ -74,16 +67,8 @@ struct translation {
 /// and renew. `into` keeps its memory.
 void translate(command_info const& info, argument_list arguments, translation& into);
 
-/// Puts a question to the key-value store into the log's form.
-void wrap_for_log(std::span<std::byte const> command, byte_list& out);
-
-/// The command for the key-value store in one that is in the log's form, and is sent directly or as
-/// a request of a session; empty: it is another one.
-std::span<std::byte const> command_in(std::span<std::byte const> in_log) noexcept;
-
-/// Replies what the machine answered to a command of this form: to one in the log (the answer of
-/// the sessions), or to a question (that of the key-value store).
-void render(reply_form form, bool from_log, std::span<std::byte const> answer, reply_writer& reply);
+/// Replies what the machine answered to it.
+void render(translation const& asked, std::span<std::byte const> answer, reply_writer& reply);
 
 /// `out` becomes the bytes of a command or question.
 template <class Body>

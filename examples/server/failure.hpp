@@ -5,6 +5,7 @@
 #include <string>
 
 #include "examples/server/options.hpp"
+#include "synod/service/service_options.hpp"
 
 namespace synod_server {
 
@@ -13,5 +14,8 @@ struct failure {
   exit_code code = exit_internal;
   std::string text;
 };
+
+/// What the service says, in the words of the command line. `data`: the directory.
+failure failure_of(synod::service_error const& why, std::string const& data);
 
 }  // namespace synod_server

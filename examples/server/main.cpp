@@ -3,7 +3,6 @@
 #include <sys/resource.h>
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <csignal>
 #include <cstdlib>
@@ -15,12 +14,13 @@
 
 #include "examples/server/clients.hpp"
 #include "examples/server/data_directory.hpp"
+#include "examples/server/failure.hpp"
 #include "examples/server/listening.hpp"
 #include "examples/server/log.hpp"
+#include "examples/server/make_service.hpp"
 #include "examples/server/options.hpp"
-#include "examples/server/running_node.hpp"
 #include "examples/server/users.hpp"
-#include "synod/adapters/asio/status_pages.hpp"
+#include "synod/adapters/random_bits.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/text.hpp"
 #include "synod/tls.hpp"
@@ -30,6 +30,8 @@ namespace {
 using namespace synod_server;
 
 constexpr std::chrono::milliseconds time_to_drain{2000};
+// With what stands around it in a message, 1 MiB and 64 KiB.
+constexpr std::size_t longest_command = (1u << 20) + (64u << 10) - 320;
 constexpr rlim_t files_beside_clients = 256;  // of the log, the other nodes and the loop
 
 // Files that may be open: as many as the system lets this process have.
@@ -83,47 +85,78 @@ std::unique_ptr<users> open_users(server_options const& options, event_log& out)
   return opened;
 }
 
+synod::service_options service_options_of(server_options const& options) {
+  return {.id = options.id,
+          .peers = synod::adapters::text_of_peers(options.peers),
+          .joins = options.joins,
+          .replaces = options.replaces,
+          .status = options.status ? to_text(*options.status) : "",
+          .cluster = options.cluster,
+          .call_timeout = synod::milliseconds(options.request_timeout_ms),
+          .election_timeout = synod::milliseconds(options.election_timeout_ms),
+          .max_calls = std::size_t{1} << 20,
+          .snapshot_entries = options.snapshot_entries,
+          .events = {}};
+}
+
+synod::service_tuning tuning_of(server_options const& options, event_log& out) {
+  return {.limits = {},  // small ones: clients open sessions, too
+          .sessions = {.window = synod::machine::session_limits{}.max_outstanding,
+                       .max_sessions = 64,
+                       .waits_for_session = false},
+          .max_call_bytes = longest_command,
+          .max_waiting_bytes = std::size_t{options.client_memory_mib} << 20,
+          .heartbeat = synod::milliseconds(options.heartbeat_ms),
+          .answer_timeout = synod::milliseconds(options.request_timeout_ms),
+          .keep_entries = options.keep_entries,
+          .reports = [&out](synod::adapters::report_level level, std::string_view what) {
+            level == synod::adapters::report_level::info ? out.info(what) : out.warn(what);
+          }};
+}
+
 exit_code serve(server_options const& options, event_log& out) {
   client_limits limits = limits_of(options);
   rlim_t const files = raise_file_limit(out, limits);
   auto const tls = open_tls(options, out);
   boost::asio::io_context loop{1};
   auto acceptor = listen_for_clients(loop, options.listen);
-  std::string const clients_at = text_of_listener(acceptor, options.listen);
-
   auto const who = open_users(options, out);
   clients all{loop, limits, out, tls.get(), who.get()};
-  auto const behind = make_node(loop, options, clients_at, tls, all, out);
-  auto const pages = std::make_shared<synod::adapters::status_pages>(
-      loop, synod::adapters::status_pages::host{[&] { return behind->metrics(); },
-                                                [&] { return behind->unready(); }});
-  std::optional<failure> failed;
-  auto const end = [&] {
-    pages->stop();
-    behind->abandon();
-    all.close();
-    loop.stop();
+  node behind{options.id, options.cluster, name_of(options.by),
+              text_of_listener(acceptor, options.listen)};
+
+  auto chosen = service_options_of(options);
+  if (tls) chosen.tls = [&](synod::encryption_opening const&, std::string&) { return tls; };
+  chosen.open_log = [&](synod::log_opening const& by, std::string&) {
+    opened_log opened = open_data_directory(options, by.on_progress);
+    behind.figures = std::move(opened.figures);
+    return std::move(opened.log);
   };
-  behind->start([&](failure why) {
-    failed = std::move(why);
-    boost::asio::post(loop, end);
+  auto tuning = tuning_of(options, out);
+  tuning.about = behind.clients_at;
+  tuning.more_metrics = [&] {
+    return text_of("# TYPE synod_keys gauge\nsynod_keys ", behind->state().inner().size(), "\n");
+  };
+  auto keys = synod::machine::kv::make({}, synod::adapters::random_bits());
+  std::optional<synod::service_error> failed;
+  auto const service = make_service(loop, options, chosen, std::move(keys).value(), tuning);
+  behind.service = &service->node();
+  out.info(text_of("life ", behind->log().current_life().value, ": log up to ",
+                   behind.figures().last_index, ", applied ",
+                   behind->current_metrics().applied.value, ", keys ",
+                   behind->state().inner().size()));
+
+  all.serve(std::move(acceptor), behind, [&](synod::service_error const* why) {
+    if (why != nullptr) failed = *why;
+    loop.stop();
   });
-  if (options.status) {
-    if (auto const wrong = pages->listen(*options.status)) {
-      throw failure{exit_address, "--status: " + *wrong};
-    }
-    pages->begin();
-  }
   boost::asio::signal_set signals{loop, SIGTERM, SIGINT};
   signals.async_wait([&](boost::system::error_code stopped, int) {
     if (stopped) return;
     out.info("asked to stop: takes no more requests, answers those under way");
-    behind->hand_over({});
-    behind->after_requests();
-    all.drain(time_to_drain, [&] { boost::asio::post(loop, end); });
+    all.drain(time_to_drain);
   });
-  all.serve(std::move(acceptor), *behind);
-  out.info(text_of("ready: clients ", clients_at, ", nodes ", to_text(options.own_address()),
+  out.info(text_of("ready: clients ", behind.clients_at, ", nodes ", to_text(options.own_address()),
                    tls ? ", TLS" : "", ", data ", options.data, ", at most ", limits.max_clients,
                    " clients and ", files, " open files"));
   loop.run();
@@ -150,6 +183,10 @@ int main(int count, char** words) {
     if (parsed.options->alone) return leave_alone(*parsed.options, out), exit_clean;
     return serve(*parsed.options, out);
   } catch (failure const& why) {
+    out.error(why.text);
+    return why.code;
+  } catch (synod::service_error const& wrong) {
+    failure const why = failure_of(wrong, parsed.options->data);
     out.error(why.text);
     return why.code;
   } catch (std::bad_alloc const&) {

@@ -13,6 +13,6 @@ namespace synod_server {
 bool translate_change(node const& behind, argument_list words, translation& into);
 
 /// Begins SYNOD TRANSFER. Gives the error to reply, if any.
-std::string transfer(node& behind, argument_list words);
+std::string transfer(node const& behind, argument_list words);
 
 }  // namespace synod_server

@@ -25,6 +25,9 @@ enum exit_code : int {
 
 /// By which the nodes agree.
 enum class protocol : std::uint8_t { raft, paxos, zab };
+constexpr char const* name_of(protocol which) noexcept {
+  return which == protocol::raft ? "raft" : which == protocol::paxos ? "paxos" : "zab";
+}
 
 /// What a new log is kept on.
 enum class store_kind : std::uint8_t { files, rocksdb };

@@ -12,6 +12,8 @@
 
 #include "examples/server/clients.hpp"
 #include "examples/server/node_commands.hpp"
+#include "synod/quorum/print_membership.hpp"
+#include "synod/text.hpp"
 #include "synod/version.hpp"
 
 namespace synod_server {
@@ -45,21 +47,64 @@ std::uint64_t seconds_since(clock::time_point start) {
       std::chrono::duration_cast<std::chrono::seconds>(clock::now() - start).count());
 }
 
-void add_peers(std::string& text, node_status const& now) {
-  for (auto const& peer : now.peers) {
-    add_line(text, "peer" + std::to_string(peer.id),
-             peer.where + (peer.connected ? ",connected" : ",not connected"));
+// --- SYNOD STATUS ---
+
+char const* role_of(node const& behind, synod::service_metrics const& now) {
+  if (!behind->failure().empty()) return "stopped";
+  if (now.who_leads.leads) return "leader";
+  if (behind->campaigns()) return "candidate";
+  auto const* const own = now.members.find({behind.id});
+  return own != nullptr && own->learner ? "learner" : "follower";
+}
+
+std::string status_text(clients const& all) {
+  node const& behind = all.behind();
+  synod::service_metrics const now = behind->current_metrics();
+  synod::node_id const leader = now.who_leads.leader.value_or(synod::node_id{});
+  log_figures const disk = behind.figures();
+  auto const snapshot = behind->log().snapshot().value_or(synod::snapshot_info{});
+  std::string text;
+  add_line(text, "id", behind.id);
+  add_line(text, "role", role_of(behind, now));
+  add_line(text, "leader", leader.value);
+  add_line(text, "leader_clients",
+           leader.value == behind.id ? behind.clients_at : behind->about(leader));
+  add_line(text, "term", now.who_leads.ballot.value);
+  add_line(text, "commit", now.committed.value);
+  add_line(text, "applied", now.applied.value);
+  add_line(text, "last_index", disk.last_index);
+  add_line(text, "snapshot_index", snapshot.at.index.value);
+  add_line(text, "snapshot_bytes", snapshot.bytes);
+  add_line(text, "snapshots_taken", now.counters.snapshots_taken);
+  add_line(text, "log_entries", disk.last_index - now.compacted.value);
+  add_line(text, "commands_applied", now.counters.applied);
+  add_line(text, "batches", now.counters.batches);
+  add_line(text, "syncs", disk.syncs);
+  add_line(text, "rocksdb_memory", disk.rocksdb_memory);
+  add_line(text, "keys", behind->state().inner().size());
+  add_line(text, "sessions", behind->state().open_sessions());
+  add_line(text, "replicated_ms", behind->state().now().ns / 1'000'000);
+  add_line(text, "connections", all.connected());
+  add_line(text, "protocol", behind.protocol);
+  add_line(text, "protocol_version", now.protocol);
+  add_line(text, "members", synod::to_text(now.members));
+  for (auto const& peer : behind->nodes()) {
+    if (peer.node.value == behind.id) continue;
+    add_line(
+        text, text_of("peer", peer.node.value),
+        to_text(peer.at) + (behind->is_connected(peer.node) ? ",connected" : ",not connected"));
   }
+  return text;
 }
 
 // --- INFO ---
 
-void info_server(std::string& text, node_status const& now, clients const& all) {
+void info_server(std::string& text, clients const& all) {
   add_line(text, "synod_version", version);
   add_line(text, "redis_version", "7.0.0");  // what clients may take its replies for
   add_line(text, "redis_mode", "standalone");
   add_line(text, "process_id", static_cast<std::uint64_t>(getpid()));
-  add_line(text, "cluster", now.cluster);
+  add_line(text, "cluster", all.behind().cluster);
   add_line(text, "uptime_in_seconds", seconds_since(all.started()));
 }
 void info_clients(std::string& text, clients& all) {
@@ -68,10 +113,10 @@ void info_clients(std::string& text, clients& all) {
   add_line(text, "client_memory", all.memory());
   add_line(text, "client_memory_limit", all.limits().max_memory_bytes);
 }
-void info_memory(std::string& text, node_status const& now, clients const& all) {
+void info_memory(std::string& text, clients const& all) {
   add_line(text, "used_memory_rss", resident_bytes());
-  add_line(text, "rocksdb_memory", now.rocksdb_memory);
-  add_line(text, "keys_memory", now.key_bytes);
+  add_line(text, "rocksdb_memory", all.behind().figures().rocksdb_memory);
+  add_line(text, "keys_memory", all.behind()->state().inner().bytes());
   add_line(text, "client_memory", all.memory());
 }
 void info_stats(std::string& text, clients& all) {
@@ -81,15 +126,14 @@ void info_stats(std::string& text, clients& all) {
   add_line(text, "total_commands_processed", counts.commands);
   add_line(text, "protocol_errors", counts.protocol_errors);
   add_line(text, "evicted_clients", counts.evicted);
-  add_line(text, "retried", counts.tried_again);
   add_line(text, "unknown_outcomes", counts.unanswered);
 }
-void info_keyspace(std::string& text, node_status const& now) {
-  if (now.keys != 0) add_line(text, "db0", "keys=" + std::to_string(now.keys));
+void info_keyspace(std::string& text, clients const& all) {
+  std::size_t const keys = all.behind()->state().inner().size();
+  if (keys != 0) add_line(text, "db0", text_of("keys=", keys));
 }
 
 void info(clients& all, connection& from, word_list const& words) {
-  node_status const now = all.behind().status();
   auto const wanted = [&](std::string_view section) {
     if (words.size() == 1) return true;
     return std::any_of(words.begin() + 1, words.end(), [&](std::string_view word) {
@@ -106,12 +150,12 @@ void info(clients& all, connection& from, word_list const& words) {
     text.append("# ").append(name).append("\r\n");
     add();
   };
-  section("Server", [&] { info_server(text, now, all); });
+  section("Server", [&] { info_server(text, all); });
   section("Clients", [&] { info_clients(text, all); });
-  section("Memory", [&] { info_memory(text, now, all); });
+  section("Memory", [&] { info_memory(text, all); });
   section("Stats", [&] { info_stats(text, all); });
-  section("Raft", [&] { text += status_text(now, all); });
-  section("Keyspace", [&] { info_keyspace(text, now); });
+  section("Raft", [&] { text += status_text(all); });
+  section("Keyspace", [&] { info_keyspace(text, all); });
   from.reply([&](reply_writer& r) { r.verbatim(text); });
 }
 
@@ -389,17 +433,16 @@ void config(clients& all, connection& from, word_list const& words) {
 
 void synod_command(clients& all, connection& from, word_list const& words) {
   if (same_word(words[1], "status")) {
-    return from.reply(
-        [&](reply_writer& r) { r.verbatim(status_text(all.behind().status(), all)); });
+    return from.reply([&](reply_writer& r) { r.verbatim(status_text(all)); });
   }
   if (same_word(words[1], "nodes")) {
-    return from.reply([&](reply_writer& r) { r.bulk(text_of_peers(all.behind().nodes())); });
+    return from.reply([&](reply_writer& r) { r.bulk(text_of_peers(all.behind()->nodes())); });
   }
   if (same_word(words[1], "transfer")) {
     std::string const wrong = transfer(all.behind(), words);
     return from.reply([&](reply_writer& r) { wrong.empty() ? r.simple("OK") : r.error(wrong); });
   }
-  if (all.behind().take_snapshot()) {
+  if (all.behind()->take_snapshot()) {
     return from.reply([](reply_writer& r) { r.simple("Snapshot begun"); });
   }
   from.reply([](reply_writer& r) {
@@ -472,35 +515,6 @@ std::string unknown_command(std::vector<std::string_view> const& words) {
   for (std::size_t i = 1; i < words.size() && text.size() < 256; ++i) {
     text += text_of("'", words[i].substr(0, 128), "' ");
   }
-  return text;
-}
-
-std::string status_text(node_status const& now, clients const& all) {
-  std::string text;
-  add_line(text, "id", now.id);
-  add_line(text, "role", now.role);
-  add_line(text, "leader", now.leader);
-  add_line(text, "leader_clients", now.leader_clients);
-  add_line(text, "term", now.term);
-  add_line(text, "commit", now.commit);
-  add_line(text, "applied", now.applied);
-  add_line(text, "last_index", now.last_index);
-  add_line(text, "snapshot_index", now.snapshot_index);
-  add_line(text, "snapshot_bytes", now.snapshot_bytes);
-  add_line(text, "snapshots_taken", now.snapshots_taken);
-  add_line(text, "log_entries", now.log_entries);
-  add_line(text, "commands_applied", now.commands_applied);
-  add_line(text, "batches", now.batches);
-  add_line(text, "syncs", now.syncs);
-  add_line(text, "rocksdb_memory", now.rocksdb_memory);
-  add_line(text, "keys", now.keys);
-  add_line(text, "sessions", now.sessions);
-  add_line(text, "replicated_ms", now.replicated_ms);
-  add_line(text, "connections", all.connected());
-  add_line(text, "protocol", now.protocol);
-  add_line(text, "protocol_version", now.protocol_version);
-  add_line(text, "members", now.members);
-  add_peers(text, now);
   return text;
 }
 

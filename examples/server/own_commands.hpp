@@ -12,7 +12,6 @@ namespace synod_server {
 
 class clients;
 class connection;
-struct node_status;
 
 /// Whether a command, of right arity, never reaches the machine.
 bool is_own_command(command_info const& info, std::vector<std::string_view> const& words) noexcept;
@@ -23,8 +22,5 @@ void run_own_command(clients& all, connection& from, command_info const& info,
 
 /// As Redis says it.
 std::string unknown_command(std::vector<std::string_view> const& words);
-
-/// The lines `name:value` of SYNOD STATUS.
-std::string status_text(node_status const& now, clients const& all);
 
 }  // namespace synod_server

@@ -6,18 +6,33 @@
 #include <concepts>
 #include <memory>
 #include <source_location>
+#include <span>
 #include <string>
 #include <utility>
 
-#include "synod/adapters/asio/client_host.hpp"
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/service/byte_calls.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/service/future.hpp"
 #include "synod/service/replicated.hpp"
 #include "synod/service/service_options.hpp"
 
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/adapters/asio/client_host.hpp"
+#endif
+
 namespace synod::inline SYNOD_ABI {
+
+namespace adapters {
+class client_host;
+/// Begins to dial. Throws `service_error`. Defined in client_host.hpp; a template, so that it can
+/// be compiled in one unit alone.
+template <class Host>
+std::shared_ptr<call_host> start_client(boost::asio::io_context& loop,
+                                        std::span<synod::detail::call_type const> types,
+                                        client_options const& options);
+}  // namespace adapters
 
 /// Asks a service that listens for clients (`service_options::clients`), with the same machine and
 /// the same calls. Each is executed once, also where the server that was asked dies.
@@ -50,10 +65,8 @@ class client : private adapters::running_host, public replicated<Machine> {
  private:
   static auto make(client_options const& options) {
     return [&options](boost::asio::io_context& loop) {
-      auto host = std::make_shared<adapters::client_host>(
+      return adapters::start_client<adapters::client_host>(
           loop, detail::call_types<Machine, detail::all_calls<Machine>>, options);
-      host->start();
-      return host;
     };
   }
 };

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: BSL-1.0
 // The node of synod-server-quorums: Raft under the rule that the cluster's name (--cluster) says.
 // Under each, nodes 1 and 2 of five commit, and the other three elect nobody.
-#include "examples/server/log_node.hpp"
+#include "examples/server/make_service.hpp"
+#include "synod/adapters/asio/service_host.hpp"
 #include "synod/quorum/by_expression.hpp"
 #include "synod/quorum/by_node.hpp"
 #include "synod/quorum/flexible.hpp"
@@ -52,13 +53,13 @@ struct by_chosen_rule : synod::raft::with<synod::option::storage<synod::any_log>
 
 }  // namespace
 
-std::unique_ptr<running_node> make_node(asio::io_context& loop, server_options const& options,
-                                        std::string clients_at,
-                                        std::shared_ptr<synod::adapters::encryption> tls,
-                                        clients& handler, event_log& out) {
-  chosen_rule::name = options.cluster;
-  return std::make_unique<log_node<synod::raft::core<by_chosen_rule>>>(
-      loop, options, std::move(clients_at), std::move(tls), handler, out);
+std::unique_ptr<kv_service> make_service(boost::asio::io_context& loop, server_options const&,
+                                         synod::service_options const& chosen,
+                                         synod::machine::kv keys,
+                                         synod::service_tuning const& tuning) {
+  chosen_rule::name = chosen.cluster;
+  return std::make_unique<synod::service<synod::machine::kv, synod::raft::core<by_chosen_rule>>>(
+      loop, chosen, std::move(keys), tuning);
 }
 
 }  // namespace synod_server

@@ -72,17 +72,16 @@ void is_answered(std::vector<std::string> const& request) {
   if (!told.error.empty()) return;
   synod::machine::sessions<synod::machine::kv> machine;
   static std::vector<std::byte> room(machine.max_response_bytes());
-  if (told.asks) {
+  bool const is_entry = told.how == synod::delivery::entry_at_most_once ||
+                        told.how == synod::delivery::entry_at_least_once;
+  if (told.how == synod::delivery::question)
     check(machine.query(told.command, room) <= room.size());
-    byte_list wrapped;
-    wrap_for_log(told.command, wrapped);
-    told.command = wrapped;
-  }
-  std::size_t const size = machine.apply({1}, told.command, room);
+  std::size_t const size = is_entry ? machine.apply({1}, told.command, room)
+                                    : synod::machine::kv{}.apply({1}, told.command, room);
   check(size <= room.size());
   std::string reply;
   reply_writer writer{reply, 2};
-  render(told.form, true, std::span{room}.first(size), writer);
+  render(told, std::span{room}.first(size), writer);
   check(reply.size() >= 3 && reply.substr(reply.size() - 2) == "\r\n");
   check(reply.find("cannot be read") == reply.npos);
   check(reply.find("no such command") == reply.npos);

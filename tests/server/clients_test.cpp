@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Clients on real sockets before a node that answers when the test says so.
+// Clients on real sockets before the calls of a service, whose log answers when the test says so.
 #include "examples/server/clients.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -19,6 +19,8 @@
 #include "synod/adapters/asio/peer_address.hpp"
 #include "synod/machine/kv_commands.hpp"
 #include "synod/machine/session_commands.hpp"
+#include "synod/machine/session_nodes.hpp"
+#include "synod/service/memory_disk.hpp"
 #include "synod/tls.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/tls/authority.hpp"
@@ -31,64 +33,83 @@ namespace asio = boost::asio;
 namespace machine = synod::machine;
 using asio::ip::tcp;
 
-// What a client asked of the node.
+// What the service has proposed, entry by entry, or asked.
 struct asked {
   synod::ticket id;
+  std::uint32_t offset = 0;
   bool in_log = false;
   byte_list what;
 };
 
-class fake_node final : public node {
+class fake_node final : public synod::adapters::service_node<machine::kv> {
  public:
-  void propose(synod::ticket id, std::span<std::byte const> command) noexcept override {
-    take(id, true, command);
+  fake_node(asio::io_context& loop, std::uint32_t sessions)
+      : service_node(loop, {}, {synod::seconds(10), 1000, 100'000, 200'000, {16, sessions, false}},
+                     {}) {}
+
+  void propose(synod::ticket id, synod::payload entries) noexcept override {
+    if (refuses) return calls_.on_answer(id, synod::refused(*refuses));
+    std::uint32_t offset = 0;
+    for (synod::payload_reader each{entries}; !each.done();) take(id, offset++, true, each.next());
   }
   void query(synod::ticket id, std::span<std::byte const> question) noexcept override {
-    take(id, false, question);
+    if (refuses) return calls_.on_answer(id, synod::refused(*refuses));
+    take(id, 0, false, question);
   }
-  bool has_leader() const noexcept override { return leader; }
-  std::string unready() const override { return {}; }
-  void hand_over(synod::node_id to) override { successor = to; }
+  // To the oldest; a refusal, and the unknown, also to what was proposed with it.
+  void answer(synod::answer what) {
+    REQUIRE_FALSE(waiting.empty());
+    asked const next = waiting.front();
+    bool const ends_all =
+        what.what == synod::outcome::refused || what.what == synod::outcome::unknown;
+    do waiting.pop_front();
+    while (ends_all && !waiting.empty() && waiting.front().id == next.id);
+    what.offset = next.offset;
+    calls_.on_answer(next.id, what);
+  }
+  void agree_on(std::uint32_t protocol) {
+    byte_list entry;
+    encode_into(machine::session_protocol{protocol}, entry);
+    state_.apply({1}, entry, {});
+  }
+
+  synod::service_metrics current_metrics() const override {
+    synod::service_metrics now;
+    now.who_leads.leader = leader;
+    now.who_leads.leads = leader.value == 7;
+    return now;
+  }
+  machine::sessions<machine::kv> const& state() const noexcept override { return state_; }
+  synod::any_log const& log() const noexcept override { return log_; }
+  bool take_snapshot() noexcept override { return snapshot; }
+  synod::adapters::node_list const& nodes() const noexcept override { return members_; }
+  bool is_connected(synod::node_id node) const override { return node.value < 3; }
+  std::string about(synod::node_id) const override { return {}; }
+  bool campaigns() const noexcept override { return false; }
+  void hand_over(synod::node_id to) noexcept override {
+    if (to.value != 0) successor = to;
+  }
   bool hands_over() const noexcept override { return successor.has_value(); }
-  std::span<std::byte const> nodes_in_log() const noexcept override { return {}; }
-  std::string metrics() const override { return {}; }
-  bool take_snapshot() override { return snapshot; }
-  void after_requests() noexcept override {}
-  node_status status() const override {
-    node_status s;
-    s.id = 7;
-    s.role = "leader";
-    s.leader = leader_id;
-    s.peers = {{1, "", true}, {2, "", true}, {3, "", false}};
-    return s;
-  }
 
-  std::vector<synod::adapters::peer_location> const& nodes() const noexcept override {
-    return members;
-  }
-
-  bool leader = true;
-  std::uint64_t leader_id = 7;
+  synod::node_id leader{7};
   std::optional<synod::node_id> successor;
-  std::vector<synod::adapters::peer_location> members{
-      {{1}, {"10.0.0.1", 7379}}, {{2}, {"10.0.0.2", 7379}}, {{3}, {"10.0.0.3", 7379}}};
   bool snapshot = true;
   std::deque<asked> waiting;
   std::size_t taken = 0;
   std::optional<synod::refusal> refuses;  // at once
-  clients* all = nullptr;
 
  private:
-  void take(synod::ticket id, bool in_log, std::span<std::byte const> what) {
+  void serve(synod::instant at) noexcept override { calls_.send(*this, at); }
+  void end() noexcept override {}
+  void take(synod::ticket id, std::uint32_t offset, bool in_log, std::span<std::byte const> what) {
     ++taken;
-    if (refuses) {
-      synod::answer no;
-      no.what = synod::outcome::refused;
-      no.reason = *refuses;
-      return all->on_answer(id, no);
-    }
-    waiting.push_back({id, in_log, {what.begin(), what.end()}});
+    waiting.push_back({id, offset, in_log, {what.begin(), what.end()}});
   }
+
+  machine::sessions<machine::kv> state_;
+  synod::any_log log_{std::make_shared<synod::memory_disk>(1)};
+  synod::adapters::node_list members_{
+      {{1}, {"10.0.0.1", 7379}}, {{2}, {"10.0.0.2", 7379}}, {{3}, {"10.0.0.3", 7379}}};
 };
 
 client_limits small_limits() {
@@ -97,7 +118,6 @@ client_limits small_limits() {
   limits.max_outstanding = 8;
   limits.max_unsent_bytes = 64 << 10;
   limits.max_memory_bytes = 1 << 20;
-  limits.max_sessions = 0;
   limits.request_timeout = std::chrono::milliseconds{60'000};
   return limits;
 }
@@ -105,14 +125,15 @@ client_limits small_limits() {
 class world {
  public:
   explicit world(client_limits const& limits = small_limits(),
-                 synod::adapters::encryption* tls = nullptr, users* who = nullptr)
-      : all(loop, limits, out, tls, who) {
+                 synod::adapters::encryption* tls = nullptr, users* who = nullptr,
+                 std::uint32_t sessions = 0)
+      : service(std::make_shared<fake_node>(loop, sessions)), all(loop, limits, out, tls, who) {
     tcp::acceptor acceptor{loop, tcp::endpoint{asio::ip::address_v4::loopback(), 0}};
     port = acceptor.local_endpoint().port();
-    behind.all = &all;
-    all.serve(std::move(acceptor), behind);
+    all.serve(std::move(acceptor), {7, "synod", "raft", "", [] { return log_figures{}; }, &behind},
+              [this](synod::service_error const*) { has_ended = true; });
   }
-  ~world() { all.close(); }
+  ~world() { behind.stop(); }
 
   // Lets everything happen that can happen now.
   void turn() {
@@ -127,18 +148,12 @@ class world {
     while (clock::now() < end) turn();
   }
 
-  void answer(synod::answer const& what) {
-    REQUIRE_FALSE(behind.waiting.empty());
-    asked const next = behind.waiting.front();
-    behind.waiting.pop_front();
-    all.on_answer(next.id, what);
-  }
   void answer(synod::outcome what, synod::refusal reason = synod::refusal::not_leader) {
     synod::answer a;
     a.what = what;
     a.reason = reason;
-    answer(a);
-    all.pump();
+    behind.answer(a);
+    behind.turn();
     turn();
   }
   // As the machine would: a number, or a value.
@@ -159,16 +174,18 @@ class world {
     synod::answer a;
     a.what = synod::outcome::response;
     a.response = whole;
-    answer(a);
-    all.pump();
+    behind.answer(a);
+    behind.turn();
     turn();
   }
 
   asio::io_context loop;
   event_log out{log_level::error, 7};
-  fake_node behind;
+  std::shared_ptr<fake_node> service;
+  fake_node& behind = *service;
   clients all;
   std::uint16_t port = 0;
+  bool has_ended = false;
 };
 
 class client {
@@ -349,7 +366,7 @@ TEST_CASE("clients: an order that cannot be followed is refused, and why", "[ser
   CHECK(begins(me.ask("SYNOD TRANSFER 3\r\n"), "-ERR only another voter"));
   CHECK(me.ask("SYNOD TRANSFER 2\r\n") == "+OK\r\n");
   CHECK(in.behind.successor == synod::node_id{2});
-  in.behind.leader_id = 2;
+  in.behind.leader = {2};
   CHECK(me.ask("SYNOD TRANSFER 2\r\n") == "+OK\r\n");
   CHECK(begins(me.ask("SYNOD TRANSFER 1\r\n"), "-ERR say it to the leader: node 2"));
   me.send("SYNOD REMOVE 3\r\n");
@@ -518,12 +535,8 @@ TEST_CASE("clients: replies come in the order of the requests", "[server]") {
   me.send("SET a 1\r\nPING\r\nINCR b\r\nECHO x\r\n");
   CHECK(me.receive().empty());
   REQUIRE(in.behind.waiting.size() == 2);
-  asked const first = in.behind.waiting.front();
-  in.behind.waiting.pop_front();
-  in.answer_ok(5);  // of INCR
-  CHECK(me.receive().empty());
-  in.behind.waiting.push_back(first);
   in.answer_ok();
+  in.answer_ok(5);
   CHECK(me.receive() == "+OK\r\n+PONG\r\n:5\r\n$1\r\nx\r\n");
 }
 
@@ -543,9 +556,9 @@ TEST_CASE("clients: each reply in the protocol of the moment of its request", "[
   (void)synod::encode(head, whole);
   unmet.what = synod::outcome::response;
   unmet.response = whole;
-  in.answer(unmet);
-  in.answer(unmet);
-  in.all.pump();
+  in.behind.answer(unmet);
+  in.behind.answer(unmet);
+  in.behind.turn();
   std::string const replies = me.receive();
   CHECK(begins(replies, "$-1\r\n%7\r\n"));
   CHECK(replies.substr(replies.size() - 3) == "_\r\n");
@@ -589,38 +602,30 @@ TEST_CASE("clients: what was refused is tried again", "[server]") {
   world in;
   client me{in};
   me.send("SET a 1\r\n");
-  in.answer(synod::outcome::refused);
-  CHECK(me.receive().empty());
-  in.all.leader_changed();
-  in.all.pump();
-  REQUIRE(in.behind.waiting.size() == 1);
-  in.answer(synod::outcome::superseded);
-  in.turn_for(std::chrono::milliseconds{60});  // by itself, while a leader is known
-  REQUIRE(in.behind.waiting.size() == 1);
+  for (auto const what : {synod::outcome::refused, synod::outcome::superseded}) {
+    in.answer(what);
+    in.turn_for(std::chrono::milliseconds{20});
+    CHECK(me.receive().empty());
+    REQUIRE(in.behind.waiting.size() == 1);
+  }
   in.answer_ok();
   CHECK(me.receive() == "+OK\r\n");
-
-  SECTION("but not while there is no leader") {
-    in.behind.leader = false;
-    me.send("SET a 2\r\n");
-    in.answer(synod::outcome::refused);
-    std::size_t const taken = in.behind.taken;
-    in.turn_for(std::chrono::milliseconds{60});
-    CHECK(in.behind.taken == taken);
-  }
 }
 
-TEST_CASE("clients: a refused command does not overtake one that was executed", "[server]") {
+TEST_CASE("clients: a command does not overtake one that is under way", "[server]") {
   world in;
   client me{in};
-  me.send("SET a 1\r\nSET a 2\r\n");
+  me.send("SET a 1\r\n");
+  byte_list const first = in.behind.waiting.at(0).what;
+  me.send("SET a 2\r\n");
+  CHECK(in.behind.waiting.size() == 1);
   in.answer(synod::outcome::refused);
-  in.turn_for(std::chrono::milliseconds{60});
-  REQUIRE(in.behind.waiting.size() == 1);  // the second alone
+  in.turn_for(std::chrono::milliseconds{20});
+  REQUIRE(in.behind.waiting.size() == 2);
+  CHECK(in.behind.waiting[0].what == first);
   in.answer_ok();
-  in.turn_for(std::chrono::milliseconds{60});
-  CHECK(in.behind.waiting.empty());
-  CHECK(me.receive() == "-TRYAGAIN not executed, while a later command was\r\n+OK\r\n");
+  in.answer_ok();
+  CHECK(me.receive() == "+OK\r\n+OK\r\n");
 }
 
 TEST_CASE("clients: commands refused together are tried again in their order", "[server]") {
@@ -629,7 +634,6 @@ TEST_CASE("clients: commands refused together are tried again in their order", "
   me.send("SET a 1\r\nSET a 2\r\n");
   byte_list const first = in.behind.waiting[0].what;
   byte_list const second = in.behind.waiting[1].what;
-  in.answer(synod::outcome::refused);
   in.answer(synod::outcome::refused);
   in.turn_for(std::chrono::milliseconds{60});
   REQUIRE(in.behind.waiting.size() == 2);
@@ -664,10 +668,17 @@ TEST_CASE("clients: an outcome that nobody knows is said to be unknown", "[serve
 TEST_CASE("clients: refusals that do not pass", "[server]") {
   world in;
   client me{in};
-  in.behind.refuses = synod::refusal::too_large;
-  CHECK(begins(me.ask("SET a 1\r\n"), "-ERR the command is longer than the log takes"));
-  in.behind.refuses = synod::refusal::stopped;
-  CHECK(begins(me.ask("SET a 1\r\n"), "-TRYAGAIN this node has stopped"));
+  auto const set = [](std::size_t bytes) {
+    return "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$" + std::to_string(bytes) + "\r\n" +
+           std::string(bytes, 'x') + "\r\n";
+  };
+  CHECK(begins(me.ask(set(100'001)), "-ERR the command is longer than the log takes"));
+  // What clients that have gone left behind is bounded, too.
+  for (int i = 0; i < 3; ++i) {
+    client gone{in};
+    gone.send(set(90'000));
+  }
+  CHECK(begins(me.ask("SET a 1\r\n"), "-TRYAGAIN as many commands wait as may"));
 }
 
 TEST_CASE("clients: nobody waits for ever", "[server]") {
@@ -675,7 +686,6 @@ TEST_CASE("clients: nobody waits for ever", "[server]") {
   limits.request_timeout = std::chrono::milliseconds{100};
   world in{limits};
   client me{in};
-  in.behind.leader = false;
   in.behind.refuses = synod::refusal::not_leader;
   me.send("SET a 1\r\n");
   in.turn_for(std::chrono::milliseconds{400});
@@ -686,7 +696,7 @@ TEST_CASE("clients: nobody waits for ever", "[server]") {
   REQUIRE(in.behind.waiting.size() == 2);
   in.turn_for(std::chrono::milliseconds{400});
   std::string const replies = me.receive();
-  CHECK(begins(replies, "-UNKNOWN outcome: no answer in time"));
+  CHECK(begins(replies, "-UNKNOWN outcome"));
   CHECK(replies.find("-TRYAGAIN no leader answered in time") != std::string::npos);
   in.answer_ok();  // too late: nobody hears it
   in.answer_ok(0, "1");
@@ -759,7 +769,7 @@ TEST_CASE("clients: a connection has so many requests under way, and is read on 
   CHECK(in.behind.waiting.size() == 8);
   in.answer_ok(1);
   in.answer_ok(2);
-  CHECK(in.behind.waiting.size() == 8);
+  CHECK(in.behind.waiting.size() == 6);  // two more go when these are answered
   for (int i = 3; i <= 20; ++i) in.answer_ok(i);
   std::string expected;
   for (int i = 1; i <= 20; ++i) expected += ":" + std::to_string(i) + "\r\n";
@@ -871,6 +881,24 @@ TEST_CASE("clients: who reads slowly waits for itself, and is not told that ther
   CHECK(most < (512u << 10));
 }
 
+TEST_CASE("clients: a pipeline goes on when a reply has been read that took all its room",
+          "[server]") {
+  auto limits = small_limits();
+  limits.max_memory_bytes = 64 << 20;
+  limits.max_unsent_bytes = 16 << 10;  // one question at a time
+  world in{limits};
+  client me{in};
+  std::string const value(12 << 20, 'v');  // more than a socket takes
+  me.send("GET a\r\nGET a\r\n");
+  in.answer_ok(0, value);
+  CHECK(in.behind.waiting.empty());
+  for (std::size_t got = 0; got < value.size() && !me.ended;) got += me.receive().size();
+  in.turn();
+  REQUIRE(in.behind.waiting.size() == 1);
+  in.answer_ok(0, "b");
+  CHECK(me.receive().ends_with("$1\r\nb\r\n"));
+}
+
 TEST_CASE("clients: who holds most is ended when all hold too much", "[server]") {
   world in;
   client small{in};
@@ -918,12 +946,11 @@ TEST_CASE("clients: a clean stop answers what is under way and takes no more", "
   world in;
   client me{in};
   me.send("SET a 1\r\n");
-  bool idle = false;
-  in.all.drain(std::chrono::seconds{10}, [&] { idle = true; });
+  in.all.drain(std::chrono::seconds{10});
   me.send("SET a 2\r\n");
-  CHECK_FALSE(idle);
+  CHECK_FALSE(in.has_ended);
   in.answer_ok();
-  CHECK(idle);
+  CHECK(in.has_ended);
   CHECK(me.receive() == "+OK\r\n");
   CHECK(in.behind.waiting.empty());
 }
@@ -934,10 +961,9 @@ TEST_CASE("clients: what is open at the end is answered all the same", "[server]
   client other{in};
   me.send("SET a 1\r\nGET a\r\n");
   other.send("GET a\r\n");
-  in.all.drain(std::chrono::milliseconds{0}, [] {});
-  in.all.close();
+  in.all.drain(std::chrono::milliseconds{0});
   std::string const replies = me.receive();
-  CHECK(begins(replies, "-UNKNOWN outcome: no answer in time"));
+  CHECK(begins(replies, "-UNKNOWN outcome"));
   CHECK(replies.find("\r\n-TRYAGAIN ") != std::string::npos);
   CHECK(begins(other.receive(), "-TRYAGAIN "));
   CHECK(other.ended);
@@ -945,16 +971,10 @@ TEST_CASE("clients: what is open at the end is answered all the same", "[server]
 
 namespace {
 
-client_limits limits_with_a_session() {
-  client_limits limits = small_limits();
-  limits.max_sessions = 1;
-  return limits;
-}
-
 // A server whose own session has just been opened, with the first command behind it.
 struct world_with_a_session : world {
-  explicit world_with_a_session(client_limits const& limits = limits_with_a_session())
-      : world(limits) {
+  explicit world_with_a_session(client_limits const& limits = small_limits())
+      : world(limits, nullptr, nullptr, 1) {
     client first{*this};
     first.send("INCR a\r\n");  // sent once: there is no session yet
     answer_ok(1);
@@ -969,13 +989,12 @@ struct world_with_a_session : world {
     synod::answer a;
     a.what = synod::outcome::response;
     a.response = bytes;
-    answer(a);
-    all.pump();
+    behind.answer(a);
+    behind.turn();
     turn();
   }
   void lose_leader() {
     answer(synod::outcome::unknown);
-    all.leader_changed();
     turn_for(std::chrono::milliseconds{30});
   }
   // The request under way as the log has it.
@@ -1036,7 +1055,7 @@ TEST_CASE("clients: a request whose session had ended is sent again only if it w
 }
 
 TEST_CASE("clients: a request that is given up ends its session, not the service", "[server]") {
-  client_limits limits = limits_with_a_session();
+  client_limits limits = small_limits();
   limits.request_timeout = std::chrono::milliseconds{300};
   world_with_a_session in{limits};
   client me{in};
@@ -1047,7 +1066,30 @@ TEST_CASE("clients: a request that is given up ends its session, not the service
   REQUIRE(in.behind.waiting.size() == 1);
   CHECK(in.behind.waiting.front().what[0] == std::byte(machine::session_verb::close));
   me.send("INCR a\r\n");
-  REQUIRE(in.behind.waiting.size() == 3);
-  CHECK(in.behind.waiting[1].what[0] == std::byte(machine::session_verb::direct));
-  CHECK(in.behind.waiting[2].what[0] == std::byte(machine::session_verb::open));
+  CHECK(in.behind.waiting.size() == 1);  // not before a late copy is shut out
+  in.answer_of_session({machine::session_status::ok, synod::log_index{7}, 0, {}});
+  REQUIRE(in.behind.waiting.size() == 2);
+  CHECK(in.behind.waiting[0].what[0] == std::byte(machine::session_verb::direct));
+  CHECK(in.behind.waiting[1].what[0] == std::byte(machine::session_verb::open));
+}
+
+TEST_CASE("clients: what replies a value is a request once all nodes answer long ones",
+          "[server]") {
+  world_with_a_session in;
+  client me{in};
+  me.send("GETSET a 1\r\n");
+  CHECK(in.behind.waiting.at(0).what[0] == std::byte(machine::session_verb::direct));
+  in.answer_ok();
+  CHECK(me.receive() == "$-1\r\n");
+
+  in.behind.agree_on(synod::long_responses_version);
+  me.send("GETSET a 2\r\nGET a\r\n");
+  CHECK(in.sent().sequence == 1);
+  in.lose_leader();
+  for (std::uint64_t const sequence : {1u, 2u}) {
+    in.answer_of_session({machine::session_status::reply_too_large, {7}, sequence, {}});
+  }
+  std::string const replies = me.receive();
+  CHECK(begins(replies, "-TOOLARGE executed"));
+  CHECK(replies.ends_with("\r\n-TRYAGAIN the reply was lost with a leader\r\n"));
 }

@@ -28,20 +28,15 @@ class database {
     translation told;
     translate(*info, command, told);
     if (!told.error.empty()) return "-" + told.error;
-    std::string beside;
-    if (told.asks) {
-      REQUIRE_FALSE(told.wrapped);
-      std::size_t const size = machine_.query(told.command, room_);
-      beside = rendered(told.form, false, size);
-      byte_list wrapped;
-      wrap_for_log(told.command, wrapped);
-      told.command = wrapped;
-    } else {
-      REQUIRE(told.wrapped);
-    }
-    std::size_t const size = machine_.apply({++index_}, told.command, room_);
-    std::string const reply = rendered(told.form, true, size);
-    if (told.asks) CHECK(beside == reply);
+    bool const asks = told.how == synod::delivery::question;
+    std::string const beside =
+        asks ? rendered(told, written(machine_.query(told.command, room_))) : "";
+    if (!asks && told.how != synod::delivery::exactly_once)
+      return rendered(told, applied(told.command));
+    byte_list direct;
+    encode_into(machine::session_direct{told.command}, direct);
+    std::string const reply = rendered(told, machine::read_response(applied(direct))->response);
+    if (asks) CHECK(beside == reply);
     return reply;
   }
 
@@ -53,11 +48,17 @@ class database {
   }
 
  private:
-  std::string rendered(reply_form form, bool from_log, std::size_t size) {
+  std::span<std::byte const> written(std::size_t size) const {
     REQUIRE(size <= room_.size());
+    return std::span{room_}.first(size);
+  }
+  std::span<std::byte const> applied(byte_list const& entry) {
+    return written(machine_.apply({++index_}, entry, room_));
+  }
+  static std::string rendered(translation const& asked, std::span<std::byte const> answer) {
     std::string out;
     reply_writer writer{out, 2};
-    render(form, from_log, std::span{room_}.first(size), writer);
+    render(asked, answer, writer);
     REQUIRE(out.size() >= 2);
     return out.substr(0, out.size() - 2);
   }

@@ -2,9 +2,8 @@
 // A service on another protocol than Raft: a fixed leader with a quorum.
 #include <memory>
 
-#include "synod/adapters/asio/running_host.hpp"
 #include "synod/adapters/asio/service_host.hpp"
-#include "synod/service/replicated.hpp"
+#include "synod/service.hpp"
 #include "tests/machine/two_programs.hpp"
 #include "tests/primary/primary.hpp"
 #include "tests/service_tcp/three_nodes.hpp"
@@ -15,17 +14,7 @@ using namespace synod::test::upgrade;
 
 namespace {
 
-using primary_host = adapters::service_host<first_program, test::primary::core<any_log>>;
-
-struct node : private adapters::running_host, public replicated<first_program> {
-  explicit node(service_options const& options)
-      : running_host([&](boost::asio::io_context& loop) {
-          auto made = std::make_shared<primary_host>(loop, options);
-          made->start({});
-          return made;
-        }),
-        replicated<first_program>(running_host::host()) {}
-};
+using node = service<first_program, test::primary::core<any_log>>;
 
 }  // namespace
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "synod/service.hpp"
+#include "synod/service/memory_disk.hpp"
 #include "tests/adapters_asio/peers.hpp"
 
 namespace synod::test {

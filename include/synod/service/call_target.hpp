@@ -33,6 +33,7 @@ struct untyped_call {
   void const* call = nullptr;
   duration timeout;  ///< 0: as the service or the client was told
   cancel_scope* scope = nullptr;
+  std::uint64_t order = 0;  ///< of `new_order`; 0: any
 };
 
 /// A service, or a client of one. A call is read before `call` or `submit` returns.
@@ -42,6 +43,7 @@ class call_target {
   virtual void call(untyped_call const& call, call_listener listener, std::source_location by) = 0;
   virtual void submit(untyped_call const& call, call_listener listener) = 0;
   virtual void cancel(cancel_scope& scope) = 0;
+  virtual std::uint64_t new_order() noexcept = 0;
 
  protected:
   ~call_target() = default;

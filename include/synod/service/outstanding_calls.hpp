@@ -10,6 +10,12 @@
 // time is up after it was sent; then late copies of it may still be on their way. They are shut out
 // before anything else is asked: the session is closed by an entry of the log.
 //
+// The calls of an order go in rounds, one at a time: commands as one proposal, or questions. Each
+// proposal begins with the first command that is not answered, and a log takes of a proposal all,
+// or a first part. So, whichever copies are executed, none has a command before those in front of
+// it were. A command keeps its place by its number in a session. One that loses its session gets
+// another one only if nothing behind it may have been executed; otherwise it is `out_of_order`.
+//
 // long because calls, sessions and what was sent refer to each other, and none stands alone
 #pragma once
 
@@ -31,44 +37,48 @@
 #include "synod/machine/session_client.hpp"
 #include "synod/machine/session_commands.hpp"
 #include "synod/replica/answer.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/call_orders.hpp"
+#include "synod/service/outstanding_call.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
-/// A call, and who waits for it until when.
-struct outstanding_call {
-  detail::call_listener listener;
-  detail::call_type const* type = nullptr;
-  std::size_t bytes = 0;  ///< of the call, for who bounds them
-  instant until;
-  std::uint64_t scope = 0;  ///< by which it can be cancelled
+/// How the sessions of a machine are used.
+struct session_use {
+  /// Commands that one session has under way: at most the machine's `max_outstanding`.
+  std::uint32_t window = machine::session_client::max_window;
+  std::uint32_t max_sessions = 32;
+  /// False: a command of an order that finds no room in a session goes at once, `at_most_once`.
+  bool waits_for_session = true;
 };
 
-/// What became of it; where it is done, what the machine said stands beside it.
-struct finished_call {
-  outstanding_call what;
-  call_status status = call_status::unknown;
-};
-
-/// A value that somebody drives: `add` what is called, `send` when something was added or answered,
+/// Somebody drives it: `add` what is called, `send` when something was added or answered,
 /// and when `next_deadline` is due; tell it every answer; take what is `finished`. No clock, no
 /// I/O, one thread at a time. Calls need memory until they are finished; nothing here bounds how
 /// many there are.
 class outstanding_calls {
  public:
-  /// The longest command or question.
-  static constexpr std::size_t max_call_bytes = std::size_t{1} << 20;
-  /// The longest proposal that is ever sent: a call, and what stands around it.
-  static constexpr std::size_t max_proposal_bytes = max_call_bytes + 256;
+  /// What stands around a command in a proposal is less than this.
+  static constexpr std::size_t proposal_overhead = 256;
+  /// As much as goes together in one; a single call may be longer.
+  static constexpr std::size_t batch_bytes = std::size_t{256} << 10;
 
   /// A session ends after so much replicated time without a command; every `resolution` it is
   /// looked for calls whose time is up.
   explicit outstanding_calls(duration session_timeout = seconds(60),
-                             duration resolution = milliseconds(100)) noexcept
-      : session_timeout_(session_timeout), resolution_(resolution) {}
+                             duration resolution = milliseconds(100), session_use use = {}) noexcept
+      : session_timeout_(session_timeout), resolution_(resolution), use_(use) {}
 
   void add(outstanding_call const& call, std::span<std::byte const> bytes) {
-    (call.type->is_question ? questions_ : commands_).push(bytes, call);
+    bool const is_question = call.how == delivery::question;
+    if (call.order == 0 && (is_question || call.how == delivery::exactly_once)) {
+      return (is_question ? questions_ : commands_).push(bytes, call);
+    }
+    std::size_t const added = take_place(is_question ? kind::question : kind::command);
+    place& one = places_[added];
+    one.call = call;
+    one.bytes.assign(bytes.begin(), bytes.end());
+    one.command_size = bytes.size();
+    orders_.append(call.order, added);
   }
 
   /// A command, such as a `session_direct`, that is executed before anything is called. It may be
@@ -92,14 +102,23 @@ class outstanding_calls {
   /// may call `on_answer`, but nothing else.
   template <class To>
   void send(To& to, instant now) {
+    now_ = now;
     expire(now);
     rest_where_refused(now);
-    if (now >= resumes_) {
+    if (now < resumes_) return;
+    std::uint64_t before = 0;
+    do {
+      before = responses_;
+      send_orders(to);
       propose(to);
       ask(to);
-      rest_where_refused(now);
-    }
-    now_ = now;
+    } while (!refused_ && (responses_ != before || !orders_.due.empty()));
+    rest_where_refused(now);
+  }
+  /// What was refused need not wait any longer: there is another leader. `send` is due.
+  void resume() noexcept {
+    refused_ = false;
+    resumes_ = {};
   }
 
   /// What became of something that was sent, as a replica tells it. An answer to what is not waited
@@ -151,10 +170,12 @@ class outstanding_calls {
       if (one.what != kind::command && one.what != kind::question) continue;
       finish(i, may_be_executed(one) ? call_status::unknown : call_status::not_running);
     }
-    *this = outstanding_calls(session_timeout_, resolution_, std::move(finished_));
+    auto untold = std::move(finished_);
+    *this = outstanding_calls(session_timeout_, resolution_, use_);
+    finished_ = std::move(untold);
   }
 
-  /// The oldest first; to be taken by who drives this.
+  /// Those without a `handler`, the oldest first; to be taken by who drives this.
   byte_queue<finished_call>& finished() noexcept { return finished_; }
 
  private:
@@ -164,6 +185,8 @@ class outstanding_calls {
     kind what = kind::none;
     bool under_way = false;        // sent, and not answered
     bool may_be_in_log = false;    // an earlier attempt may be
+    bool is_numbered = false;      // a command that has its form for the log
+    bool is_overtaken = false;     // one behind it in its order may have been executed
     std::uint32_t session = 0;     // its place
     std::uint64_t number = 0;      // under which it was sent last
     std::size_t command_size = 0;  // the end of `bytes` is the command itself
@@ -180,21 +203,15 @@ class outstanding_calls {
     stage now = stage::unused;
     machine::session_client client;
     std::uint32_t commands = 0;  // that wait in it
+    instant used;
   };
+  using order = detail::call_orders::order;
 
-  static constexpr std::uint32_t window = machine::session_client::max_window;
-  static constexpr std::size_t max_sessions = 32;
+  static constexpr std::size_t none = detail::call_orders::none;
   static constexpr std::size_t request_head = 64;  // more than stands around a command
-  /// As much as goes together; one call may be longer.
-  static constexpr std::size_t batch_bytes = std::size_t{256} << 10;
+  static constexpr std::uint32_t batch_entries = 2048;
   /// After a refusal, and after an attempt of which nothing is known.
   static constexpr duration pause = milliseconds(5);
-
-  outstanding_calls(duration session_timeout, duration resolution,
-                    byte_queue<finished_call>&& finished) noexcept
-      : session_timeout_(session_timeout),
-        resolution_(resolution),
-        finished_(std::move(finished)) {}
 
   // --- out ---
 
@@ -205,16 +222,16 @@ class outstanding_calls {
   template <class To>
   void propose(To& to) {
     while (!refused_) {
-      batch_.clear();
-      std::uint64_t const id = front_ + sent_.size();
-      std::uint32_t entries = 0;
-      while (std::optional<std::size_t> const next = next_entry()) {
-        append(*next, id);
-        ++entries;
-      }
-      if (entries == 0) return;
-      to.propose(ticket{id}, payload{batch_, entries});
+      while (std::optional<std::size_t> const next = next_entry()) append(*next);
+      if (batch_.empty()) return;
+      flush(to);
     }
+  }
+  template <class To>
+  void flush(To& to) {
+    std::uint32_t const entries = std::exchange(in_batch_, 0);
+    if (entries != 0) to.propose(ticket{sent_.back().id}, payload{batch_, entries});
+    batch_.clear();
   }
   template <class To>
   void ask(To& to) {
@@ -230,9 +247,95 @@ class outstanding_calls {
         added.bytes.assign(questions_.front_bytes().begin(), questions_.front_bytes().end());
         questions_.pop();
       }
-      std::uint64_t const id = front_ + sent_.size();
-      note_sent(which, id);
-      to.query(ticket{id}, places_[which].bytes);
+      ask(to, which);
+    }
+  }
+  template <class To>
+  void ask(To& to, std::size_t which) {
+    std::uint64_t const id = front_ + sent_.size();
+    note_sent(which, id);
+    to.query(ticket{id}, places_[which].bytes);
+  }
+
+  /// The next round of each order that has none under way. Its last commands stay in the batch.
+  template <class To>
+  void send_orders(To& to) {
+    while (!refused_ && !orders_.blocked.empty() && send_round(to, *orders_.blocked.front())) {
+      end_turn(orders_.blocked);
+    }
+    while (!refused_ && !orders_.due.empty()) {
+      order& in = *orders_.due.front();
+      if (send_round(to, in)) {
+        end_turn(orders_.due);
+      } else {
+        orders_.due.drop_front(1);
+        orders_.blocked.push_back(&in);
+      }
+    }
+    if (!std::exchange(lacks_session_, false)) return;
+    if (auto const opens = open_session()) ready_.push_back(*opens);
+  }
+  void end_turn(array_queue<order*>& queue) {
+    order& in = *queue.front();
+    queue.drop_front(1);
+    in.is_queued = false;
+    if (in.first != none) orders_.offer(in);
+  }
+  /// False: the order is blocked.
+  template <class To>
+  bool send_round(To& to, order& in) {
+    if (std::exchange(in.has_lost_session, false)) end_overtaken(in);
+    if (in.first == none) return true;
+    bool const asks = places_[in.first].what == kind::question;
+    if (settling_ != 0 && !places_[in.first].is_numbered) return false;
+    if (asks || !fits(places_[in.first].bytes.size() + request_head)) flush(to);
+    round_.clear();
+    for (std::size_t i = in.first; i != none && !refused_; i = orders_.next(i)) {
+      place& one = places_[i];
+      if (asks != (one.what == kind::question) || round_.size() == batch_entries) break;
+      if (asks) {
+        round_.push_back(i);
+      } else if (fits(one.bytes.size() + request_head) && (one.is_numbered || number(one))) {
+        append(i);
+      } else {
+        return i != in.first;
+      }
+    }
+    for (std::size_t i = 0; i < round_.size() && !refused_; ++i) ask(to, round_[i]);
+    return true;
+  }
+  /// Gives a command of an order its form for the log. False: it has to wait.
+  bool number(place& one) {
+    if (settling_ != 0) return false;
+    if (one.call.how == delivery::exactly_once && !give_session(one)) {
+      lacks_session_ = true;
+      if (use_.waits_for_session) return false;
+      one.call.how = delivery::at_most_once;
+    }
+    if (!use_.waits_for_session && one.is_numbered) {  // one more is opened before it is needed
+      lacks_session_ |= std::none_of(sessions_.begin() + one.session + 1, sessions_.end(),
+                                     [](session const& each) { return each.now == stage::open; });
+    }
+    if (one.call.how == delivery::at_most_once) {
+      scratch_.resize(one.command_size + request_head);
+      scratch_.resize(
+          machine::encode_command(machine::session_direct{command_of(one)}, scratch_).value());
+      one.bytes.swap(scratch_);
+    }
+    return one.is_numbered = true;
+  }
+  static std::span<std::byte const> command_of(place const& one) noexcept {
+    return std::span{one.bytes}.last(one.command_size);
+  }
+  /// Commands that have lost their session, and cannot be executed before all that stand behind.
+  void end_overtaken(order& in) {
+    bool is_followed = false;
+    for (std::size_t i = in.last; i != none;) {
+      place const& one = places_[i];
+      std::size_t const which = std::exchange(i, orders_.previous(i));
+      is_followed |= one.is_numbered;
+      if (!one.is_numbered && SYNOD_MUTANT(orders_let_pass, is_followed || one.is_overtaken, false))
+        finish(which, call_status::out_of_order);
     }
   }
 
@@ -249,12 +352,7 @@ class outstanding_calls {
       std::size_t const next = without_session_.front();
       place& one = places_[next];
       if (!fits(one.command_size + request_head)) return std::nullopt;
-      std::vector<std::byte> command(
-          one.bytes.end() - static_cast<std::ptrdiff_t>(one.command_size), one.bytes.end());
-      if (!give_session(one, command)) {
-        one.bytes = std::move(command);
-        return open_session();
-      }
+      if (!give_session(one)) return open_session();
       without_session_.drop_front(1);
       return next;
     }
@@ -271,24 +369,31 @@ class outstanding_calls {
     return next;
   }
   bool fits(std::size_t more) const noexcept {
-    return batch_.empty() || batch_.size() + framed_bytes(more) <= batch_bytes;
+    return batch_.empty() ||
+           (batch_.size() + framed_bytes(more) <= batch_bytes && in_batch_ < batch_entries);
   }
 
-  /// False: none has room.
+  /// False: none has room. The command may be the end of `one.bytes`.
   bool give_session(place& one, std::span<std::byte const> command) {
-    one.bytes.resize(command.size() + request_head);
+    scratch_.resize(command.size() + request_head);
     for (std::size_t i = 0; i < sessions_.size(); ++i) {
       session& in = sessions_[i];
-      if (in.now != stage::open) continue;
-      auto const built = in.client.request(command, one.bytes);
+      if (in.now != stage::open || in.commands == use_.window) continue;
+      auto const built = in.client.request(command, scratch_);
       if (!built) continue;
-      one.bytes.resize(built->size);
+      scratch_.resize(built->size);
+      one.bytes.swap(scratch_);
       one.command_size = command.size();
       one.session = static_cast<std::uint32_t>(i);
       ++in.commands;
-      return true;
+      in.used = now_;
+      return one.is_numbered = true;
     }
     return false;
+  }
+  bool give_session(place& one) { return give_session(one, command_of(one)); }
+  static bool has_session(place const& one) noexcept {
+    return one.is_numbered && one.call.how == delivery::exactly_once;
   }
   /// The entry that opens another one; nothing where one is being opened, or there are enough.
   std::optional<std::size_t> open_session() {
@@ -297,9 +402,9 @@ class outstanding_calls {
       if (sessions_[i].now == stage::opening) return std::nullopt;
       if (sessions_[i].now == stage::unused) which = i;
     }
-    if (which == max_sessions) return std::nullopt;
+    if (which == use_.max_sessions) return std::nullopt;
     if (which == sessions_.size()) sessions_.emplace_back();
-    sessions_[which] = {stage::opening, {}, 0};
+    sessions_[which] = {stage::opening, {}, 0, {}};
     return step(kind::open_session, which, machine::session_open{session_timeout_});
   }
   template <class Command>
@@ -312,24 +417,32 @@ class outstanding_calls {
     return added;
   }
 
-  void append(std::size_t which, std::uint64_t id) {
+  void append(std::size_t which) {
     std::span<std::byte const> const bytes = places_[which].bytes;
     std::size_t const at = batch_.size();
     batch_.resize(at + framed_bytes(bytes.size()));
     frame_entry(bytes, batch_.data() + at);
-    note_sent(which, id);
+    note_sent(which, front_ + sent_.size() - in_batch_++);
   }
   void note_sent(std::size_t which, std::uint64_t id) {
     places_[which].number = front_ + sent_.size();
     places_[which].under_way = true;
     sent_.push_back({id, which, false});
+    if (order* const in = orders_.of(which)) in->under_way += SYNOD_MUTANT(rounds_overlap, 1u, 0u);
+  }
+  void note_answered(std::size_t which) {
+    places_[which].under_way = false;
+    order* const in = orders_.of(which);
+    if (in == nullptr) return;
+    in->under_way -= SYNOD_MUTANT(rounds_overlap, 1u, 0u);
+    orders_.offer(*in);
   }
 
   // --- in ---
 
   void hear(std::size_t which, answer const& what) {
     place& one = places_[which];
-    one.under_way = false;
+    note_answered(which);
     switch (what.what) {
       case outcome::refused: refused_ = true; return again(which);
       case outcome::pending: ++responses_; return again(which);
@@ -341,7 +454,12 @@ class outstanding_calls {
       case outcome::response: break;
     }
     ++responses_;
-    if (one.what == kind::question) return finish(which, call_status::done, what.response);
+    if (one.what == kind::question) {
+      // An answer is no older than those to the questions before it.
+      bool const is_early = orders_.of(which) != nullptr && orders_.previous(which) != none;
+      if (SYNOD_MUTANT(answers_overtake, is_early, false)) return;
+      return finish(which, call_status::done, what.response);
+    }
     auto const said = machine::read_response(what.response);
     if (!said) return no_answer(which);
     switch (one.what) {
@@ -356,25 +474,36 @@ class outstanding_calls {
         sessions_[one.session].now = stage::unused;
         --settling_;
         return free_place(which);
-      default: return executed(which, *said);
+      default: break;
     }
+    if (has_session(one)) return executed(which, *said);
+    bool const is_entry = one.call.how != delivery::at_most_once;
+    finish(which, call_status::done, is_entry ? what.response : said->response);
   }
   void again(std::size_t which) {
+    if (orders_.of(which) != nullptr) return;  // with the next round
     (places_[which].what == kind::question ? asked_again_ : ready_).push_back(which);
   }
   void no_answer(std::size_t which) {
-    places_[which].may_be_in_log = SYNOD_MUTANT(calls_forget_attempts, true, false);
+    place& one = places_[which];
+    one.may_be_in_log = SYNOD_MUTANT(calls_forget_attempts, true, false);
+    bool const goes_once = one.what == kind::command && !has_session(one) &&
+                           one.call.how != delivery::entry_at_least_once;
+    if (goes_once) return finish(which, call_status::unknown);
     refused_ = true;
     again(which);
   }
 
   void opened(std::size_t which, machine::session_response const& said) {
-    if (said.status != machine::session_status::ok) {  // as many are open as may be: later
+    session& in = sessions_[places_[which].session];
+    if (said.status == machine::session_status::ok) {
+      in = {stage::open, machine::session_client{said.session, use_.window}, 0, now_};
+    } else if (use_.waits_for_session) {  // as many are open as may be: later
       refused_ = true;
       return again(which);
+    } else {
+      in.now = stage::unused;
     }
-    sessions_[places_[which].session] = {stage::open, machine::session_client{said.session, window},
-                                         0};
     free_place(which);
   }
 
@@ -386,10 +515,14 @@ class outstanding_calls {
       in.now = stage::ended;
       if (one.may_be_in_log) return finish(which, call_status::unknown);
       leave_session(one);
-      return without_session_.push_back(which);
+      order* const its_order = orders_.of(which);
+      if (its_order == nullptr) return without_session_.push_back(which);
+      its_order->has_lost_session = true;
+      return;
     }
     if (!in.client.on_response(said)) return no_answer(which);  // of something else
-    if (said.status == machine::session_status::ok) {
+    // A response that is too long to be kept comes with the first answer alone.
+    if (said.status == machine::session_status::ok || !said.response.empty()) {
       return finish(which, call_status::done, said.response);
     }
     finish(which, said.status == machine::session_status::reply_too_large
@@ -399,6 +532,7 @@ class outstanding_calls {
 
   void leave_session(place& one) {
     session& in = sessions_[one.session];
+    one.is_numbered = false;
     if (--in.commands != 0) return;
     if (in.now == stage::ended) in.now = stage::unused;
     if (in.now != stage::ending) return;
@@ -418,6 +552,18 @@ class outstanding_calls {
     looks_ = now + resolution_;
     give_up_if(call_status::timed_out,
                [&](outstanding_call const& call) { return call.until <= now; });
+    orders_.forget_empty();
+    if (in_use_ == 0 && places_.size() > 2 * batch_entries) {  // after a burst
+      places_ = std::vector<place>{};
+      free_ = std::vector<std::size_t>{};
+      orders_ = {};
+    }
+    // What may have ended by now is not used again.
+    for (session& each : sessions_) {
+      bool const rests = each.now == stage::open && each.commands == 0 &&
+                         (now - each.used).ns > session_timeout_.ns / 2;
+      if (SYNOD_MUTANT(sessions_rest_for_ever, rests, false)) each.now = stage::unused;
+    }
   }
   template <class Ends>
   void give_up_if(call_status reason, Ends ends) {
@@ -438,7 +584,7 @@ class outstanding_calls {
     for (; !queue.empty(); queue.pop()) {
       outstanding_call const& call = queue.front();
       if (ends(call)) {
-        finished_.push({}, call, reason);
+        tell(call, reason);
       } else {
         kept.push(queue.front_bytes(), call);
       }
@@ -446,47 +592,69 @@ class outstanding_calls {
     queue = std::move(kept);
   }
   void give_up(std::size_t which, call_status reason) {
+    order const* const in = orders_.of(which);
+    std::size_t next =
+        in != nullptr && may_be_executed(places_[which]) ? orders_.next(which) : none;
+    give_up_one(which, reason);
+    // Sent again without it, those behind it might come before a late copy.
+    while (next != none && SYNOD_MUTANT(orders_leave_late_copies, true, false)) {
+      place const& behind = places_[next];
+      if (!behind.is_numbered && !in->has_lost_session) return;
+      std::size_t const follower = std::exchange(next, orders_.next(next));
+      if (!behind.is_numbered) continue;
+      give_up_one(follower,
+                  behind.call.until <= now_ ? call_status::timed_out : call_status::out_of_order);
+    }
+  }
+  void give_up_one(std::size_t which, call_status reason) {
     place& one = places_[which];
+    if (may_be_executed(one)) reason = call_status::unknown;
     if (one.under_way) {
       sent_[static_cast<std::size_t>(one.number - front_)].answered = true;
-    } else {
+      note_answered(which);
+    } else if (orders_.of(which) == nullptr) {
       forget(asked_again_, which);
       forget(ready_, which);
-      if (forget(without_session_, which)) return finish_without_session(which, reason);
+      forget(without_session_, which);
     }
-    if (one.what == kind::command && sessions_[one.session].now == stage::open) {
+    if (has_session(one) && sessions_[one.session].now == stage::open) {
       // Its number will never be answered, and late copies must not come behind what is called
       // next.
       sessions_[one.session].now =
           SYNOD_MUTANT(calls_leave_late_copies, stage::ending, stage::ended);
       settling_ += SYNOD_MUTANT(calls_leave_late_copies, 1u, 0u);
     }
-    finish(which, may_be_executed(one) ? call_status::unknown : reason);
+    finish(which, reason);
   }
-  static bool forget(array_queue<std::size_t>& queue, std::size_t which) {
+  static void forget(array_queue<std::size_t>& queue, std::size_t which) {
     std::size_t const before = queue.size();
     std::size_t kept = 0;
     for (std::size_t i = 0; i < before; ++i) {
       if (queue[i] != which) queue[kept++] = queue[i];
     }
     queue.truncate(kept);
-    return kept != before;
   }
 
   void finish(std::size_t which, call_status status, std::span<std::byte const> response = {}) {
     place& one = places_[which];
-    finished_.push(response, one.call, status);
-    if (one.what == kind::command) leave_session(one);
+    tell(one.call, status, response);
+    if (orders_.of(which) != nullptr) {
+      std::size_t before = one.is_numbered ? orders_.previous(which) : none;
+      while (before != none && !std::exchange(places_[before].is_overtaken, true)) {
+        before = orders_.previous(before);
+      }
+      orders_.remove(which);
+    }
+    if (has_session(one)) leave_session(one);
     free_place(which);
   }
-  void finish_without_session(std::size_t which, call_status reason) {
-    finished_.push({}, places_[which].call, reason);
-    free_place(which);
+  void tell(outstanding_call const& call, call_status status,
+            std::span<std::byte const> response = {}) {
+    if (call.handler != nullptr) return call.handler->on_reply(call, status, response);
+    finished_.push(response, call, status);
   }
   void end_waiting(byte_queue<outstanding_call>& queue) {
-    for (; !queue.empty(); queue.pop()) {
-      finished_.push({}, queue.front(), call_status::not_running);
-    }
+    for (; !queue.empty(); queue.pop()) tell(queue.front(), call_status::not_running);
   }
 
   void forget_answered() noexcept {
@@ -507,7 +675,7 @@ class outstanding_calls {
     free_.pop_back();
     place& one = places_[taken];
     one.what = what;
-    one.under_way = one.may_be_in_log = false;
+    one.under_way = one.may_be_in_log = one.is_numbered = one.is_overtaken = false;
     ++in_use_;
     return taken;
   }
@@ -521,6 +689,7 @@ class outstanding_calls {
 
   duration session_timeout_;
   duration resolution_;
+  session_use use_;
   byte_queue<outstanding_call> commands_;   // not sent yet
   byte_queue<outstanding_call> questions_;  // not sent yet
   std::vector<place> places_;
@@ -529,11 +698,16 @@ class outstanding_calls {
   array_queue<std::size_t> ready_;            // to be proposed, or once more
   array_queue<std::size_t> without_session_;  // theirs has ended, and they were in no log
   array_queue<std::size_t> asked_again_;      // questions that were refused
+  detail::call_orders orders_;
+  std::vector<std::size_t> round_;  // of questions
   std::vector<session> sessions_;
+  bool lacks_session_ = false;  // the commands of orders want one more
   std::uint32_t settling_ = 0;  // what must be answered before anything is called
   array_queue<sent_entry> sent_;
   std::uint64_t front_ = 0;  // the number of the oldest; the others follow it without a gap
   std::vector<std::byte> batch_;
+  std::uint32_t in_batch_ = 0;
+  std::vector<std::byte> scratch_;
   byte_queue<finished_call> finished_;
   std::uint64_t responses_ = 0;
   machine::session_status first_status_ = machine::session_status::ok;

@@ -4,6 +4,7 @@
 
 #include <concepts>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <source_location>
 #include <type_traits>
@@ -68,6 +69,8 @@ template <class Machine>
 class replicated_within;
 template <class Machine>
 class cancellable;
+template <class Machine>
+class ordered;
 
 /// What `service` and `client` have in common. A function that takes a `replicated<accounts>&` can
 /// be given either, and is cheap to compile: this header knows no network, no disk and no codec.
@@ -75,7 +78,7 @@ class cancellable;
 /// Every call may come from any thread and is executed once, however often it has to be sent. A
 /// call is a struct of the machine's list: a command or a question. A question shows everything
 /// that was done before it was asked, by any node. Calls that are under way together are executed
-/// in any order: wait for the first where the order matters.
+/// in any order, unless they are `ordered`.
 ///
 /// After a call whose outcome is unknown, later calls are served only once it is settled: whoever
 /// then looks sees whether it was executed, for good.
@@ -135,27 +138,29 @@ class replicated {
   replicated_within<Machine> within(
       any_duration timeout, std::source_location by = std::source_location::current()) const {
     SYNOD_EXPECTS_OF(by, timeout != duration{}, "within: no time at all");
-    return replicated_within<Machine>{*target_, timeout, scope_};
+    return replicated_within<Machine>{*target_, timeout, scope_, order_};
   }
 
  protected:
   explicit replicated(detail::call_target& target, duration timeout = {},
-                      detail::cancel_scope* scope = nullptr) noexcept
-      : target_(&target), timeout_(timeout), scope_(scope) {}
+                      detail::cancel_scope* scope = nullptr, std::uint64_t order = 0) noexcept
+      : target_(&target), timeout_(timeout), scope_(scope), order_(order) {}
   ~replicated() = default;
 
  private:
   friend cancellable<Machine>;
+  friend ordered<Machine>;
 
   template <class Call>
   detail::untyped_call untyped(Call const& call) const noexcept {
     static_assert(call_of<Call, Machine>, "the machine does not name this in its list of `calls`");
-    return {detail::place_in<Call, detail::all_calls<Machine>>, &call, timeout_, scope_};
+    return {detail::place_in<Call, detail::all_calls<Machine>>, &call, timeout_, scope_, order_};
   }
 
   detail::call_target* target_;
   duration timeout_;
   detail::cancel_scope* scope_;
+  std::uint64_t order_;
 };
 
 /// What `within` gives. It must not outlive the service, client or `cancellable`.
@@ -177,7 +182,7 @@ class cancellable final : public replicated<Machine> {
   /// Not of another `cancellable`, whose `cancel` would not reach these calls.
   explicit cancellable(replicated<Machine> const& machine,
                        std::source_location by = std::source_location::current())
-      : replicated<Machine>(*machine.target_, machine.timeout_, &own_) {
+      : replicated<Machine>(*machine.target_, machine.timeout_, &own_, machine.order_) {
     SYNOD_EXPECTS_OF(by, machine.scope_ == nullptr, "cancellable: made of another one");
   }
 
@@ -188,6 +193,25 @@ class cancellable final : public replicated<Machine> {
 
  private:
   detail::cancel_scope own_;
+};
+
+/// The same machine, whose calls take effect in the order in which they were submitted, however
+/// many are under way, and whichever leader dies. It must not outlive what it is made of; its calls
+/// may outlive it.
+///
+///     synod::ordered mine{bank};
+///     auto paid_in = mine.submit(deposit{"ann", 100});
+///     auto paid = mine.submit(transfer{"ann", "bob", 30});  // finds the 100
+///
+/// Commands that follow each other go into the log together. A question waits for the commands
+/// before it, and they for the questions before them. A call that is not done does not hold up
+/// those behind it. One that is unknown was executed in its place, or not at all.
+template <class Machine>
+class ordered final : public replicated<Machine> {
+ public:
+  explicit ordered(replicated<Machine> const& machine) noexcept
+      : replicated<Machine>(*machine.target_, machine.timeout_, machine.scope_,
+                            machine.target_->new_order()) {}
 };
 
 }  // namespace synod::inline SYNOD_ABI

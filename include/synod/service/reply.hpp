@@ -26,6 +26,7 @@ enum class call_status : std::uint8_t {
   unknown,             ///< executed once, or not at all
   cancelled,           ///< not done: the caller has cancelled it
   query_threw,         ///< not done: an exception left the machine's `query`
+  out_of_order,        ///< not done: an `ordered` call that could not keep its place
 };
 
 constexpr char const* name_of(call_status status) noexcept {
@@ -43,6 +44,7 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::unknown: return "unknown: executed once, or not at all";
     case call_status::cancelled: return "not done: cancelled";
     case call_status::query_threw: return "not done: the machine's query threw an exception";
+    case call_status::out_of_order: return "not done: it could not be executed in its order";
   }
   return "?";
 }

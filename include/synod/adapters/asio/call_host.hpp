@@ -37,18 +37,39 @@
 
 namespace synod::inline SYNOD_ABI::adapters {
 
+/// Of the calls that wait in one host.
+struct call_limits {
+  duration timeout;
+  std::size_t max_calls = 0;
+  std::size_t max_call_bytes = std::size_t{1} << 20;      ///< of one
+  std::size_t max_waiting_bytes = std::size_t{64} << 20;  ///< of all
+  session_use sessions = {};
+};
+
+/// Code that runs in the loop of a host, and calls without a lock and without a copy of the answer:
+/// a server for clients of another protocol.
+class loop_caller {
+ public:
+  /// As of `reply_handler`, for the call that was added with this ticket.
+  virtual void on_reply(ticket id, call_status status,
+                        std::span<std::byte const> answer) noexcept = 0;
+  /// In every turn of the host, and again after replies: the place to `add` calls. It may not stop
+  /// or destroy the host, nor call `turn`: post that to the loop.
+  virtual void on_turn() noexcept = 0;
+  /// All calls have had their replies. `failed`: why the host has ended by itself; or null.
+  virtual void on_end(service_error const* failed) noexcept = 0;
+
+ protected:
+  ~loop_caller() = default;
+};
+
 /// What a service and a client share. Whoever derives from it says how entries and questions travel
 /// (`propose`, `query`), and drives it by `turn` after everything that happens in the loop.
 /// Listeners are told in a turn of the loop of their own: they may do anything, also end the host.
 class call_host : public synod::detail::call_target,
-                  public std::enable_shared_from_this<call_host> {
+                  public std::enable_shared_from_this<call_host>,
+                  private reply_handler {
  public:
-  struct limits {
-    duration session_timeout;
-    duration call_timeout;
-    std::size_t max_calls = 0;
-  };
-
   // --- from any thread ---
 
   void call(synod::detail::untyped_call const& call, synod::detail::call_listener listener,
@@ -76,11 +97,7 @@ class call_host : public synod::detail::call_target,
               synod::detail::call_listener listener) override {
     synod::detail::call_type const& type = types_[call.number];
     std::size_t size = type.size(call.call);
-    call_status refused = call_status::done;
-    if (size > outstanding_calls::max_call_bytes) refused = call_status::too_large;
-    if (waiting_.fetch_add(1) >= limits_.max_calls || waiting_bytes_ > max_waiting_bytes) {
-      refused = call_status::overloaded;
-    }
+    call_status refused = why_refused(size, waiting_++);
     if (refused != call_status::done) size = 0;
     thread_local std::vector<std::byte> bytes;
     if (bytes.size() < size) bytes.resize(size);
@@ -97,8 +114,10 @@ class call_host : public synod::detail::call_target,
           if (call.scope->is_cancelled) refused = call_status::cancelled;
           scope = call.scope->id;
         }
+        delivery const how = type.is_question ? delivery::question : delivery::exactly_once;
         submitted_.push(std::span{bytes}.first(size),
-                        outstanding_call{listener, &type, size, {}, scope}, refused, call.timeout);
+                        outstanding_call{how, {}, call.order, scope, size, listener, &type},
+                        refused, call.timeout);
       }
     }
     is_closed ? listener.tell(call_status::not_running) : wake();
@@ -111,6 +130,8 @@ class call_host : public synod::detail::call_target,
     cancelled_.insert(std::upper_bound(cancelled_.begin(), cancelled_.end(), scope.id), scope.id);
     wake();
   }
+
+  std::uint64_t new_order() noexcept override { return ++orders_; }
 
   /// As `service::change_nodes`.
   void change_nodes(std::string const& list, std::source_location by) {
@@ -133,7 +154,7 @@ class call_host : public synod::detail::call_target,
       self->when_settled_.push_back(taken);
       self->turn();
     });
-    auto const longest = std::chrono::nanoseconds(limits_.call_timeout.ns);
+    auto const longest = std::chrono::nanoseconds(limits_.timeout.ns);
     if (answer.wait_for(longest) != std::future_status::ready) {
       throw service_error("nodes: no leader has taken the list yet; perhaps one will");
     }
@@ -154,21 +175,56 @@ class call_host : public synod::detail::call_target,
   /// Why it ended by itself; empty while it runs, and where it was told to end.
   std::string failure() const {
     std::lock_guard const lock(mutex_);
-    return failure_;
+    return failure_ ? failure_->what() : "";
   }
 
   // --- in the thread of the loop ---
+
+  /// One caller at most, before it adds calls. It outlives the host's `stop`.
+  void attach(loop_caller& caller) noexcept { caller_ = &caller; }
+  /// A call of that caller, which ends at `until`, by the steady clock. `order` is of `new_order`,
+  /// or 0. It is sent in the next `turn`, or in this one. The reply may come before this returns.
+  void add(ticket id, delivery how, std::uint64_t order, instant until,
+           std::span<std::byte const> bytes) {
+    call_status const refused =
+        is_stopped_ ? call_status::not_running : why_refused(bytes.size(), waiting_);
+    if (refused != call_status::done) {
+      has_replied_ = true;
+      return caller_->on_reply(id, refused, {});
+    }
+    ++waiting_;
+    waiting_bytes_ += bytes.size();
+    calls_.add({.how = how,
+                .until = until,
+                .order = order,
+                .bytes = bytes.size(),
+                .handler = this,
+                .id = id},
+               bytes);
+  }
 
   virtual void propose(ticket id, payload entries) noexcept = 0;
   virtual void query(ticket id, std::span<std::byte const> question) noexcept = 0;
 
   /// Something has happened: serves what is to be served, and sets the timer.
   void turn() noexcept {
+    SYNOD_EXPECTS(!is_in_caller_, "turn: called by `on_turn`");
     if (is_stopped_) return;
-    is_woken_ = false;
-    take_submitted();
-    serve(now());
-    if (is_stopped_) return;
+    if (is_woken_ && is_woken_.exchange(false)) take_submitted();
+    for (int round = 0; round == 0 || has_replied_; ++round) {
+      if (round == max_rounds) {  // the loop has more to do
+        wake();
+        break;
+      }
+      has_replied_ = false;
+      if (caller_ != nullptr) {
+        is_in_caller_ = true;
+        caller_->on_turn();
+        is_in_caller_ = false;
+      }
+      serve(now());
+      if (is_stopped_) return;
+    }
     if (!when_settled_.empty() && calls_.is_settled()) {
       tell_settled(calls_.first_status() == machine::session_status::ok ? nullptr : knows_no_roles);
     }
@@ -181,6 +237,7 @@ class call_host : public synod::detail::call_target,
 
   /// Ends everything and tells everybody, before it returns.
   void stop() {
+    SYNOD_EXPECTS(!is_in_caller_, "service: stopped by `on_turn`; post that to the loop");
     if (is_stopped_) return;
     is_stopped_ = true;
     {
@@ -192,20 +249,24 @@ class call_host : public synod::detail::call_target,
     end();
     calls_.end();
     tell_settled(has_stopped);
+    if (caller_ != nullptr) caller_->on_end(failure_ ? &*failure_ : nullptr);
     tell();
     close();
   }
 
  protected:
   call_host(boost::asio::io_context& loop, std::span<synod::detail::call_type const> types,
-            limits const& chosen, std::function<void(std::string_view)> events)
+            call_limits const& chosen, std::function<void(std::string_view)> events)
       : loop_(loop),
-        calls_(chosen.session_timeout, resolution_of(chosen.call_timeout)),
+        calls_(session_timeout, resolution_of(chosen.timeout), chosen.sessions),
         types_(types),
         limits_(chosen),
         events_(std::move(events)),
         timer_(loop) {}
   ~call_host() = default;
+
+  /// Commands of a session keep it open for so long.
+  static constexpr duration session_timeout = seconds(60);
 
   static instant now() { return from_chrono(std::chrono::steady_clock::now()); }
   static std::optional<instant> earlier(std::optional<instant> a, std::optional<instant> b) {
@@ -226,11 +287,11 @@ class call_host : public synod::detail::call_target,
     if (events_) events_(event);
   }
   /// Ends by itself, once what is going on now is over.
-  void fail(std::string why) {
+  void fail(std::string const& why, failure_kind kind) {
     say("stopped: " + why);
     {
       std::lock_guard const lock(mutex_);
-      failure_ = std::move(why);
+      failure_.emplace(why, kind);
     }
     detail::post_to(loop_, [weak = weak_from_this()] {
       if (auto const self = weak.lock()) self->stop();
@@ -247,7 +308,14 @@ class call_host : public synod::detail::call_target,
     duration timeout;                         // 0: that of the options
   };
 
-  static constexpr std::size_t max_waiting_bytes = std::size_t{64} << 20;
+  static constexpr int max_rounds = 8;  // of one turn
+
+  /// `done`: it is not.
+  call_status why_refused(std::size_t bytes, std::size_t others) const noexcept {
+    if (others >= limits_.max_calls || waiting_bytes_ > limits_.max_waiting_bytes)
+      return call_status::overloaded;
+    return bytes > limits_.max_call_bytes ? call_status::too_large : call_status::done;
+  }
 
   static duration resolution_of(duration call_timeout) noexcept {
     return std::clamp(duration{call_timeout.ns / 8}, milliseconds(1), milliseconds(100));
@@ -264,8 +332,7 @@ class call_host : public synod::detail::call_target,
     instant const taken_at = now();
     for (; !taken_.empty(); taken_.pop()) {
       submitted next = taken_.front();
-      next.what.until =
-          taken_at + (next.timeout == duration{} ? limits_.call_timeout : next.timeout);
+      next.what.until = taken_at + (next.timeout == duration{} ? limits_.timeout : next.timeout);
       if (next.refused == call_status::done) {
         calls_.add(next.what, taken_.front_bytes());
       } else {
@@ -284,6 +351,13 @@ class call_host : public synod::detail::call_target,
 
   // --- what became of calls ---
 
+  void on_reply(outstanding_call const& call, call_status status,
+                std::span<std::byte const> answer) noexcept override {
+    --waiting_;
+    waiting_bytes_ -= call.bytes;
+    has_replied_ = true;
+    caller_->on_reply(call.id, status, answer);
+  }
   void tell_later() {
     if (is_telling_ || (told_.empty() && calls_.finished().empty())) return;
     is_telling_ = true;
@@ -335,23 +409,27 @@ class call_host : public synod::detail::call_target,
   }
 
   std::span<synod::detail::call_type const> types_;
-  limits limits_;
+  call_limits limits_;
   std::function<void(std::string_view)> events_;
 
   mutable std::mutex mutex_;
   byte_queue<submitted> submitted_;
   std::vector<std::uint64_t> cancelled_;  // scopes, sorted
   std::uint64_t scopes_ = 0;
-  std::string failure_;
+  std::optional<service_error> failure_;
   bool is_closed_ = false;
 
   std::atomic<bool> is_woken_{false};
   std::atomic<std::size_t> waiting_{0};
   std::atomic<std::size_t> waiting_bytes_{0};
+  std::atomic<std::uint64_t> orders_{0};
 
   byte_queue<submitted> taken_;
   byte_queue<finished_call> told_;
   std::vector<std::shared_ptr<std::promise<char const*>>> when_settled_;
+  loop_caller* caller_ = nullptr;
+  bool has_replied_ = false;  // to that one
+  bool is_in_caller_ = false;
   bool is_telling_ = false;
   bool is_stopped_ = false;
   boost::asio::steady_timer timer_;

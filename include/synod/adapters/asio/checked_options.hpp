@@ -19,12 +19,11 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-/// Commands of a session keep it open for so long.
-inline constexpr duration session_timeout = seconds(60);
 inline constexpr duration longest_call_timeout = hours(1);
 
-[[noreturn]] inline void refuse(std::string const& option, std::string const& why) {
-  throw service_error(option + ": " + why);
+[[noreturn]] inline void refuse(std::string const& option, std::string const& why,
+                                failure_kind kind = failure_kind::option) {
+  throw service_error(option + ": " + why, kind);
 }
 
 inline peer_address read_address(std::string const& option, std::string_view text) {

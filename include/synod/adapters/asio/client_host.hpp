@@ -37,8 +37,7 @@ class client_host final : public call_host {
  public:
   client_host(boost::asio::io_context& loop, std::span<synod::detail::call_type const> types,
               client_options const& chosen)
-      : call_host(loop, types, {detail::session_timeout, chosen.call_timeout, chosen.max_calls},
-                  chosen.events),
+      : call_host(loop, types, {chosen.call_timeout, chosen.max_calls}, chosen.events),
         cluster_(chosen.cluster),
         tls_(detail::open(chosen.tls, false, [this](std::string_view event) { say(event); })) {
     options_.seed = random_bits();
@@ -184,5 +183,14 @@ class client_host final : public call_host {
   bool is_in_trouble_ = false;
   report_once reports_;
 };
+
+template <class Host>
+std::shared_ptr<call_host> start_client(boost::asio::io_context& loop,
+                                        std::span<synod::detail::call_type const> types,
+                                        client_options const& options) {
+  auto host = std::make_shared<Host>(loop, types, options);
+  host->start();
+  return host;
+}
 
 }  // namespace synod::inline SYNOD_ABI::adapters

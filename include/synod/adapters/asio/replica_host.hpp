@@ -15,6 +15,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -24,6 +25,7 @@
 #include "synod/adapters/asio/large_machine.hpp"
 #include "synod/adapters/asio/node_notes.hpp"
 #include "synod/adapters/asio/node_reports.hpp"
+#include "synod/adapters/asio/raft_on_any_log.hpp"
 #include "synod/adapters/asio/reconfiguration.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
@@ -31,7 +33,6 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/protocol_version.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/raft/core.hpp"
 #include "synod/replica/replica.hpp"
 #include "synod/replica/stall_watch.hpp"
 #include "synod/service/any_log.hpp"
@@ -40,9 +41,6 @@
 #include "synod/text.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
-
-/// Raft on a log that is chosen while the program runs.
-struct raft_on_any_log : raft::with<option::storage<any_log>> {};
 
 struct replica_host_options {
   std::string cluster;
@@ -299,11 +297,15 @@ class replica_host {
 
   // --- how it stands ---
 
-  bool is_started() const noexcept { return replica_.has_value(); }
   /// False where it has stopped by itself, too.
   bool is_running() const noexcept { return replica_ && replica_->stopped().code == errc::ok; }
   bool has_leader() const noexcept {
     return replica_ && replica_->core().leadership().leader.has_value();
+  }
+  /// Whether it asks to lead; from `start` to `end`.
+  bool campaigns() const noexcept {
+    if constexpr (requires { replica_->core().campaigns(); }) return replica_->core().campaigns();
+    return false;
   }
   /// The `protocol_version` that all nodes have agreed on; 0: none yet. What is new in a later one
   /// is not to be sent, or written, before.
@@ -381,10 +383,6 @@ class replica_host {
   std::uint64_t certificate_expires_at() const noexcept {
     return options_.tls ? options_.tls->expires_at() : 0;
   }
-  bool campaigns() const noexcept {
-    if constexpr (requires { replica_->core().campaigns(); }) return replica_->core().campaigns();
-    return false;
-  }
   /// A leader without connections to a quorum refuses commands: once they are in its log, nobody
   /// can tell their outcome.
   bool is_cut_off() const noexcept {
@@ -422,6 +420,8 @@ class replica_host {
     if constexpr (requires { what.commit; }) {
       bool const is_news = !catches_up_to_ && what.commit != log_index{};
       if (is_news && has_leader()) catches_up_to_ = what.commit;
+    } else if constexpr (std::is_same_v<decltype(what), forwarded_request const&>) {
+      if (what.type == forwarded_type::answer) return wake();  // they come in bursts: one turn
     }
     owner_.happened();
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// A node of a service: Raft, its log, the other nodes and the clients, driven by one loop.
+// A node of a service: a protocol, its log, the other nodes and the clients, driven by one loop.
 #pragma once
 
 #include <algorithm>
@@ -9,7 +9,6 @@
 #include <cstdlib>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -17,18 +16,17 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/call_host.hpp"
 #include "synod/adapters/asio/checked_options.hpp"
 #include "synod/adapters/asio/client_connections.hpp"
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/replica_host.hpp"
+#include "synod/adapters/asio/service_node.hpp"
 #include "synod/adapters/asio/status_pages.hpp"
 #include "synod/adapters/files/data_log.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/machine/typed_machine.hpp"
 #include "synod/service/memory_disk.hpp"
 #include "synod/service/metrics.hpp"
 #include "synod/service/service_options.hpp"
@@ -50,31 +48,42 @@ struct service_events {
 
 }  // namespace detail
 
-/// `Core` is any log protocol on `any_log`.
-template <class Machine, class Core = raft::core<raft_on_any_log>>
-class service_host final : public call_host {
+/// `Machine` works on bytes; `Core` is any log protocol on `any_log`.
+template <class Machine, class Core>
+class service_host final : public service_node<Machine> {
+  using call_host::calls_;
+  using call_host::loop_;
+
  public:
-  service_host(boost::asio::io_context& loop, service_options const& options)
-      : call_host(loop, synod::detail::call_types<Machine, synod::detail::all_calls<Machine>>,
-                  {detail::session_timeout, options.call_timeout, options.max_calls},
-                  options.events),
+  service_host(boost::asio::io_context& loop, std::span<synod::detail::call_type const> types,
+               service_options const& options, service_tuning const& tuning)
+      : service_node<Machine>(loop, types,
+                              {options.call_timeout, options.max_calls, tuning.max_call_bytes,
+                               tuning.max_waiting_bytes, tuning.sessions},
+                              options.events),
         options_(options),
+        tuning_(tuning),
         nodes_(detail::check(options)),
-        tls_(detail::open(options.tls, true, [this](std::string_view event) { say(event); })),
+        tls_(detail::open(options.tls, true, [this](std::string_view event) { warn(event); })),
         node_(loop, node_options(), told_) {}
 
   /// Opens the log and takes part. Throws `service_error`.
   void start(Machine initial) {
+    auto made = sessions::make(tuning_.limits, std::move(initial));
+    if (!made) detail::refuse("limits", made.error().what);
+    check_tuning();
     open_log();
-    auto made = machine::make(session_limits(), typed_machine<Machine>{std::move(initial)});
-    if (error const wrong = node_.start(std::move(made).value()); wrong.code != errc::ok) {
-      detail::refuse(log_option(), node_.in_words(wrong));
+    if (auto const held = node_.log().snapshot(); held && held->bytes >> 20 != 0) {
+      inform("loads a snapshot of " + std::to_string(held->bytes >> 20) + " MiB");
     }
-    announce_version(now());
-    if (auto const wrong = node_.listen()) detail::refuse("peers", *wrong);
+    if (error const wrong = node_.start(std::move(made).value()); wrong.code != errc::ok) {
+      detail::refuse(log_option(), node_.in_words(wrong), failure_kind::data);
+    }
+    announce_version(call_host::now());
+    if (auto const wrong = node_.listen()) detail::refuse("peers", *wrong, failure_kind::address);
     if (!options_.clients.empty()) listen_for_clients();
     if (!options_.status.empty()) show_status();
-    detail::post_to(loop_, [weak = weak_from_this()] {
+    detail::post_to(loop_, [weak = this->weak_from_this()] {
       if (auto const self = weak.lock()) self->turn();
     });
   }
@@ -83,18 +92,22 @@ class service_host final : public call_host {
     node_.hand_over();
     if (!node_.hands_over()) return ready();
     ready_to_stop_ = ready;
-    turn();
+    this->turn();
   }
 
-  /// From any thread: as the last turn of the loop left it.
-  service_metrics metrics() const {
-    std::lock_guard const lock(metrics_mutex_);
-    return metrics_;
-  }
+  service_metrics current_metrics() const override { return node_.metrics(this->waiting_calls()); }
+  machine::sessions<Machine> const& state() const noexcept override { return node_->machine(); }
+  any_log const& log() const noexcept override { return node_.log(); }
+  bool take_snapshot() noexcept override { return node_.take_snapshot(); }
+  std::vector<peer_location> const& nodes() const noexcept override { return node_.nodes(); }
+  bool is_connected(node_id node) const override { return node_.is_connected(node); }
+  std::string about(node_id node) const override { return node_.about(node); }
+  bool campaigns() const noexcept override { return node_.campaigns(); }
+  void hand_over(node_id to) noexcept override { node_.hand_over(to); }
+  bool hands_over() const noexcept override { return node_.hands_over(); }
 
   void propose(ticket id, payload entries) noexcept override {
-    bool const has_version = node_->machine().inner().has_agreed();
-    if (!has_version && client_connections::owns(id)) {  // at the very beginning of a service
+    if (client_connections::owns(id) && !has_version()) {  // at the very beginning of a service
       return answered(id, synod::refused(refusal::full));
     }
     node_.propose(id, entries);
@@ -106,16 +119,16 @@ class service_host final : public call_host {
  private:
   using events = detail::service_events<service_host>;
   friend events;
-  using machine = synod::machine::sessions<typed_machine<Machine>>;
+  using sessions = machine::sessions<Machine>;
 
-  /// The same on all nodes: they decide what a machine refuses.
-  static synod::machine::session_limits session_limits() noexcept {
-    synod::machine::session_limits limits;
-    limits.max_sessions = 4096;
-    limits.max_outstanding = synod::machine::session_client::max_window;
-    limits.max_reply_bytes = std::uint32_t{1} << 20;
-    return limits;
+  /// A typed machine, whose nodes agree on its version.
+  static constexpr bool is_versioned = requires(Machine const& state) { state.has_agreed(); };
+
+  void report(report_level level, std::string_view what) const {
+    tuning_.reports ? tuning_.reports(level, what) : this->say(what);
   }
+  void inform(std::string_view what) const { report(report_level::info, what); }
+  void warn(std::string_view what) const { report(report_level::warning, what); }
 
   node_id self() const noexcept { return {options_.id}; }
   replica_host_options node_options() const {
@@ -126,18 +139,39 @@ class service_host final : public call_host {
     chosen.joins = options_.joins || options_.replaces != 0;
     chosen.replaces = {options_.replaces};
     chosen.election_timeout = options_.election_timeout;
-    chosen.heartbeat = {options_.election_timeout.ns / 10};
+    chosen.heartbeat = tuning_.heartbeat;
+    if (chosen.heartbeat == duration{}) chosen.heartbeat = {options_.election_timeout.ns / 10};
+    if (tuning_.about.size() <= max_peer_text) chosen.about = tuning_.about;
     chosen.tls = tls_;
-    chosen.replica.max_batch_bytes = outstanding_calls::max_proposal_bytes + 64;  // and the time
-    chosen.replica.answer_timeout = seconds(2);
+    chosen.replica.max_batch_bytes =
+        std::max(tuning_.max_call_bytes, outstanding_calls::batch_bytes) +
+        outstanding_calls::proposal_overhead + 64;  // and the time
+    chosen.replica.answer_timeout = tuning_.answer_timeout;
+    chosen.replica.keep_entries = tuning_.keep_entries;
     chosen.replica.snapshot_entries = options_.snapshot_entries;
     chosen.replica.batching = !options_.data.empty() || options_.open_log;  // memory needs no time
-    chosen.reports = [this](report_level, std::string_view what) { say(what); };
+    chosen.reports = [this](report_level level, std::string_view what) { report(level, what); };
     return chosen;
   }
 
   // --- start ---
 
+  void check_tuning() const {
+    constexpr std::uint32_t widest = machine::session_client::max_window;
+    std::uint32_t const window = std::min(tuning_.limits.max_outstanding, widest);
+    if (tuning_.sessions.window == 0 || tuning_.sessions.window > window)
+      detail::refuse("sessions", "a window of 0, or of more than 64 or `max_outstanding`");
+    if (tuning_.sessions.max_sessions == 0) detail::refuse("sessions", "`max_sessions` is zero");
+    if (tuning_.limits.max_timeout < call_host::session_timeout)
+      detail::refuse("limits", "`max_timeout` is less than a minute");
+    if (tuning_.max_call_bytes > peer_options{}.max_frame_bytes / 2)
+      detail::refuse("max_call_bytes", "is more than 2 MiB");
+    if (!options_.clients.empty() &&
+        (window < widest || tuning_.max_call_bytes < call_limits{}.max_call_bytes)) {
+      detail::refuse("clients",
+                     "they need a `max_outstanding` of 64, and `max_call_bytes` of 1 MiB");
+    }
+  }
   char const* log_option() const noexcept { return options_.open_log ? "open_log" : "data"; }
   void open_log() {
     log_opening const by{options_.cluster, self(), random_bits(), [this] { node_.wake(); }};
@@ -150,15 +184,16 @@ class service_host final : public call_host {
     } else {
       log = open_data(options_.data, by, why);
     }
-    if (!log) detail::refuse(log_option(), why);
+    if (!log) detail::refuse(log_option(), why, failure_kind::data);
     auto const founded = node_.open(std::move(log));
-    if (!founded) detail::refuse(log_option(), node_.in_words(founded.error()));
+    if (!founded) detail::refuse(log_option(), node_.in_words(founded.error()), failure_kind::data);
     if (options_.data.empty() && !options_.open_log) {
-      say("keeps everything in memory: when this node ends, what it knows is gone");
+      inform("keeps everything in memory: when this node ends, what it knows is gone");
     } else if (*founded) {
-      say("founded a new, empty log" + (options_.data.empty() ? "" : " in " + full(options_.data)));
+      inform("founded a new, empty log" +
+             (options_.data.empty() ? "" : " in " + full(options_.data)));
     } else if (members_in(node_.log()).empty()) {
-      say("asks the other nodes to take it in");
+      inform("asks the other nodes to take it in");
     }
     std::string const held = members_in(node_.log());
     if (tells_nodes(node_.log()) || held == list_of(nodes_)) return;
@@ -178,57 +213,78 @@ class service_host final : public call_host {
   /// with its majority it might found a second one.
   void refused(peer_refusal const& why) {
     if (std::exchange(has_failed_, true)) return;
-    if (why.why == hello_refusal::another_incarnation)
-      return fail("data: " + to_text(why) + ", an empty directory, and `replaces`");
-    fail("peers: this node was given the nodes " + why.found + "; the service has " + why.expected +
-         ". Remove the directory of this node, which holds nothing yet, and start it with the same "
-         "list, or, where it is to join a service that runs, with `joins`");
+    if (why.why == hello_refusal::another_incarnation) {
+      return this->fail("data: " + to_text(why) + ", an empty directory, and `replaces`",
+                        failure_kind::data);
+    }
+    this->fail("peers: another list of nodes: this node was given the nodes " + why.found +
+                   "; the service has " + why.expected +
+                   ". Remove the directory of this node, which holds nothing yet, and start it "
+                   "with the same "
+                   "list, or, where it is to join a service that runs, with `joins`",
+               failure_kind::option);
   }
 
   /// Before anything is called, so that the log tells from its beginning by which version.
-  void announce_version(instant at) {
-    if (!node_.is_running()) return;
-    node_.propose_here(
-        announcer_.due(node_->core(), node_->machine().inner(), node_.nodes(), calls_, at));
+  void announce_version([[maybe_unused]] instant at) {
+    if constexpr (is_versioned) {
+      if (!node_.is_running()) return;
+      node_.propose_here(announcer_.due(node_->core(), state().inner(), node_.nodes(), calls_, at));
+    }
+  }
+  bool has_version() const noexcept {
+    if constexpr (is_versioned) return state().inner().has_agreed();
+    return true;
   }
   void listen_for_clients() {
     clients_ = std::make_shared<client_connections>(
         loop_, *this, options_.cluster, tls_.get(),
         [this](std::string const& who, std::string const& why) {
-          say("no connection with " + who + ": " + why);
+          warn("no connection with " + who + ": " + why);
         });
     auto const at = detail::read_address("clients", options_.clients);
-    if (auto const wrong = clients_->listen(at)) detail::refuse("clients", *wrong);
+    if (auto const wrong = clients_->listen(at))
+      detail::refuse("clients", *wrong, failure_kind::address);
     clients_->begin();
   }
 
   void show_status() {
+    auto const metrics = [this] {
+      return to_text(current_metrics()) + (tuning_.more_metrics ? tuning_.more_metrics() : "");
+    };
     status_ = std::make_shared<status_pages>(
-        loop_,
-        status_pages::host{[this] { return to_text(metrics()); }, [this] { return unready(); }});
+        loop_, status_pages::host{metrics, [this] { return unready(); }});
     auto const at = detail::read_address("status", options_.status);
-    if (auto const wrong = status_->listen(at)) detail::refuse("status", *wrong);
+    if (auto const wrong = status_->listen(at))
+      detail::refuse("status", *wrong, failure_kind::address);
     status_->begin();
   }
   std::string unready() const {
     std::string const why = node_.unready();
-    return why.empty() && !announcer_.is_announced() ? "announces its version" : why;
+    return why.empty() && is_versioned && !announcer_.is_announced() ? "announces its version"
+                                                                     : why;
   }
 
   // --- the loop ---
 
   void serve(instant at) noexcept override {
     node_.begin_turn();
+    auto const leader = node_->core().leadership().leader;
+    if (std::exchange(leader_, leader) != leader && leader) calls_.resume();
     do {
       announce_version(at);
       calls_.send(*this, at);
     } while (node_.complete_writes());
     node_.end_turn();
-    note_metrics();
+    this->note_metrics();
     if (!node_.is_running() && !std::exchange(has_failed_, true)) {
-      fail(node_.in_words(node_->stopped()));
+      this->fail(node_.in_words(node_->stopped()), kind_of(node_->stopped().code));
     }
     if (ready_to_stop_ && !node_.hands_over()) may_stop();
+  }
+  static failure_kind kind_of(errc why) noexcept {
+    if (why == errc::write_failed || why == errc::corrupt) return failure_kind::disk;
+    return why == errc::removed ? failure_kind::removed : failure_kind::internal;
   }
   void may_stop() {
     if (ready_to_stop_) detail::post_to(loop_, std::exchange(ready_to_stop_, nullptr));
@@ -241,7 +297,7 @@ class service_host final : public call_host {
   }
   /// The next start has less to do, and may be of a program that has retired calls in the log.
   void close() noexcept override {
-    if (!options_.data.empty() && node_.take_snapshot()) say("stops: writes a snapshot");
+    if (!options_.data.empty() && node_.take_snapshot()) inform("stops: writes a snapshot");
     node_.close();
   }
   /// Who waits is the program itself, or a client.
@@ -250,23 +306,28 @@ class service_host final : public call_host {
     if (clients_) clients_->on_answer(id, what);
   }
 
-  void note_metrics() {
-    std::lock_guard const lock(metrics_mutex_);
-    metrics_ = node_.metrics(waiting_calls());
-  }
-
   service_options options_;
+  service_tuning tuning_;
   std::vector<peer_location> nodes_;
   std::shared_ptr<encryption> tls_;
   std::shared_ptr<client_connections> clients_;
   std::shared_ptr<status_pages> status_;
   events told_{*this};
-  replica_host<machine, events, Core> node_;
+  replica_host<sessions, events, Core> node_;
   version_announcer announcer_{self(), seconds(1)};
-  mutable std::mutex metrics_mutex_;
-  service_metrics metrics_;
+  std::optional<node_id> leader_;  // in the last turn
   std::function<void()> ready_to_stop_;
   bool has_failed_ = false;
 };
+
+template <class Machine, class Core>
+std::shared_ptr<service_node<Machine>> start_node(boost::asio::io_context& loop,
+                                                  std::span<synod::detail::call_type const> types,
+                                                  service_options const& options,
+                                                  service_tuning const& tuning, Machine initial) {
+  auto host = std::make_shared<service_host<Machine, Core>>(loop, types, options, tuning);
+  host->start(std::move(initial));
+  return host;
+}
 
 }  // namespace synod::inline SYNOD_ABI::adapters

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: BSL-1.0
+// A node of a service as the code in its loop sees it, whichever protocol it agrees by.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "synod/adapters/asio/call_host.hpp"
+#include "synod/adapters/asio/node_reports.hpp"
+#include "synod/adapters/asio/peer_address.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/machine/sessions.hpp"
+#include "synod/service/any_log.hpp"
+#include "synod/service/metrics.hpp"
+#include "synod/service/service_options.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+/// What a program may choose beside `service_options`, if its machine works on bytes.
+struct service_tuning {
+  /// The same on all nodes, for all time: they decide what the machine refuses.
+  machine::session_limits limits = {.max_sessions = 4096,
+                                    .max_outstanding = machine::session_client::max_window,
+                                    .max_reply_bytes = std::uint32_t{1} << 20};
+  session_use sessions = {};
+  std::size_t max_call_bytes = adapters::call_limits{}.max_call_bytes;  ///< the same on all nodes
+  std::size_t max_waiting_bytes = adapters::call_limits{}.max_waiting_bytes;
+  duration heartbeat = {};               ///< of a leader; 0: a tenth of the election time-out
+  duration answer_timeout = seconds(2);  ///< as of `replica_options`
+  std::uint64_t keep_entries = 10'000;   ///< as of `replica_options`
+  std::string about = {};                ///< for `service_node::about` of the others
+  adapters::reporter reports = {};       ///< instead of `events`, which knows no levels
+  std::function<std::string()> more_metrics = {};  ///< lines at the end of `/metrics`
+};
+
+namespace adapters {
+
+/// `Machine` works on bytes. But for `metrics`, all of this is for the thread of the loop, while
+/// the node runs; calls are made there by `attach`, `add` and `turn`.
+template <class Machine>
+class service_node : public call_host {
+ public:
+  /// From any thread, at any time: as the last turn of the loop left them.
+  service_metrics metrics() const {
+    std::lock_guard const lock(metrics_mutex_);
+    return metrics_;
+  }
+  virtual service_metrics current_metrics() const = 0;
+
+  /// What this node has applied, which may be less than the others have.
+  virtual machine::sessions<Machine> const& state() const noexcept = 0;
+  virtual any_log const& log() const noexcept = 0;
+  /// Begins to take one. False: there is nothing new, or one is under way.
+  virtual bool take_snapshot() noexcept = 0;
+
+  /// Who the service is to have, and where.
+  virtual std::vector<peer_location> const& nodes() const noexcept = 0;
+  virtual bool is_connected(node_id node) const = 0;
+  /// The `service_tuning::about` of a node that is connected.
+  virtual std::string about(node_id node) const = 0;
+
+  /// Whether this node asks to lead.
+  virtual bool campaigns() const noexcept = 0;
+  /// Where this node leads, that one is to lead; 0: any. `hands_over` until it does, or cannot.
+  virtual void hand_over(node_id to) noexcept = 0;
+  virtual bool hands_over() const noexcept = 0;
+
+ protected:
+  using call_host::call_host;
+  ~service_node() = default;
+
+  void note_metrics() {
+    std::lock_guard const lock(metrics_mutex_);
+    metrics_ = current_metrics();
+  }
+
+ private:
+  mutable std::mutex metrics_mutex_;
+  service_metrics metrics_;
+};
+
+/// Opens the log and takes part. Throws `service_error`. Defined in service_host.hpp.
+template <class Machine, class Core>
+std::shared_ptr<service_node<Machine>> start_node(boost::asio::io_context& loop,
+                                                  std::span<synod::detail::call_type const> types,
+                                                  service_options const& options,
+                                                  service_tuning const& tuning, Machine initial);
+
+}  // namespace adapters
+}  // namespace synod::inline SYNOD_ABI

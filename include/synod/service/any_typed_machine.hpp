@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: BSL-1.0
+// A typed machine without its type, so that one node is compiled for all machines of a program.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/machine/state_machine.hpp"
+#include "synod/machine/typed_machine.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// Holds a `typed_machine`, and does what that does. Of an empty one nothing may be asked.
+class any_typed_machine {
+ public:
+  any_typed_machine() = default;
+  template <class Machine>
+  explicit any_typed_machine(typed_machine<Machine> value)
+      : held_(new holder<Machine>(std::move(value))) {}
+  any_typed_machine(any_typed_machine const& other)
+      : held_(other.held_ ? other.held_->copy() : nullptr) {}
+  any_typed_machine(any_typed_machine&&) = default;
+  any_typed_machine& operator=(any_typed_machine other) noexcept {
+    held_.swap(other.held_);
+    return *this;
+  }
+
+  std::size_t apply(context const& in, std::span<std::byte const> command,
+                    std::span<std::byte> out) noexcept {
+    return held_->apply(in, command, out);
+  }
+  std::size_t apply(log_index index, std::span<std::byte const> command,
+                    std::span<std::byte> out) noexcept {
+    return apply(context{index, {}, {}}, command, out);
+  }
+  std::size_t query(std::span<std::byte const> question, std::span<std::byte> out) const noexcept {
+    return held_->query(question, out);
+  }
+  std::optional<instant> next_deadline() const noexcept { return held_->next_deadline(); }
+  void expire(instant now) noexcept { held_->expire(now); }
+  error halted() const noexcept { return held_->halted(); }
+  std::uint64_t fingerprint() const noexcept { return held_->fingerprint(); }
+  void save(std::vector<std::byte>& out) const { held_->save(out); }
+  result<any_typed_machine> restored(std::span<std::byte const> bytes) const {
+    return held_->restored(bytes);
+  }
+
+  bool has_agreed() const noexcept { return !agreed().heard.empty(); }
+  agreed_version const& agreed(std::size_t n = 0) const noexcept { return held_->agreed(n); }
+  std::vector<machine_version> known_versions() const { return held_->known_versions(); }
+  std::vector<std::byte> announcement(node_id from, std::vector<node_id> nodes) const {
+    return held_->announcement(from, std::move(nodes));
+  }
+
+  /// Equal states save equal bytes.
+  friend bool operator==(any_typed_machine const& a, any_typed_machine const& b) {
+    std::vector<std::byte> of_a;
+    std::vector<std::byte> of_b;
+    if (a.held_) a.save(of_a);
+    if (b.held_) b.save(of_b);
+    return of_a == of_b;
+  }
+
+ private:
+  struct base {
+    virtual ~base() = default;
+    virtual base* copy() const = 0;
+    virtual std::size_t apply(context const&, std::span<std::byte const>,
+                              std::span<std::byte>) noexcept = 0;
+    virtual std::size_t query(std::span<std::byte const>, std::span<std::byte>) const noexcept = 0;
+    virtual std::optional<instant> next_deadline() const noexcept = 0;
+    virtual void expire(instant) noexcept = 0;
+    virtual error halted() const noexcept = 0;
+    virtual std::uint64_t fingerprint() const noexcept = 0;
+    virtual void save(std::vector<std::byte>&) const = 0;
+    virtual result<any_typed_machine> restored(std::span<std::byte const>) const = 0;
+    virtual agreed_version const& agreed(std::size_t) const noexcept = 0;
+    virtual std::vector<machine_version> known_versions() const = 0;
+    virtual std::vector<std::byte> announcement(node_id, std::vector<node_id>) const = 0;
+  };
+  template <class Machine>
+  struct holder;
+
+  std::unique_ptr<base> held_;
+};
+
+template <class Machine>
+struct any_typed_machine::holder final : base {
+  explicit holder(typed_machine<Machine> from) : value(std::move(from)) {}
+
+  base* copy() const override { return new holder(value); }
+  std::size_t apply(context const& in, std::span<std::byte const> command,
+                    std::span<std::byte> out) noexcept override {
+    return value.apply(in, command, out);
+  }
+  std::size_t query(std::span<std::byte const> question,
+                    std::span<std::byte> out) const noexcept override {
+    return value.query(question, out);
+  }
+  std::optional<instant> next_deadline() const noexcept override {
+    if constexpr (has_deadlines<Machine>) return value.next_deadline();
+    return std::nullopt;
+  }
+  void expire([[maybe_unused]] instant now) noexcept override {
+    if constexpr (has_deadlines<Machine>) value.expire(now);
+  }
+  error halted() const noexcept override { return value.halted(); }
+  std::uint64_t fingerprint() const noexcept override { return value.fingerprint(); }
+  void save(std::vector<std::byte>& out) const override { value.save(out); }
+  result<any_typed_machine> restored(std::span<std::byte const> bytes) const override {
+    auto made = value.restored(bytes);
+    if (!made) return made.error();
+    return any_typed_machine{std::move(made).value()};
+  }
+  agreed_version const& agreed(std::size_t n) const noexcept override { return value.agreed(n); }
+  std::vector<machine_version> known_versions() const override { return value.known_versions(); }
+  std::vector<std::byte> announcement(node_id from, std::vector<node_id> nodes) const override {
+    return value.announcement(from, std::move(nodes));
+  }
+
+  typed_machine<Machine> value;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail

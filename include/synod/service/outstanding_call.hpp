@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: BSL-1.0
+// A call on its way to the machine: how it travels, and who waits for it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/ids.hpp"
+#include "synod/base/time.hpp"
+#include "synod/service/call_target.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+namespace detail {
+struct call_type;  // call_type.hpp
+}
+
+/// What the bytes of a call are, and what is done where its answer is lost.
+enum class delivery : std::uint8_t {
+  question,      ///< for `query`: asked again
+  exactly_once,  ///< a command: sent again, in a session
+  at_most_once,  ///< a command: not sent again, and `unknown`
+  /// A command for `machine::sessions` itself, which is answered by a `session_response`: not sent
+  /// again, and `unknown`.
+  entry_at_most_once,
+  entry_at_least_once,  ///< the same, but sent again
+};
+
+struct outstanding_call;
+
+/// Is told what became of a call at once, in the middle of the work of a node: it may not call
+/// that. `answer` is what the machine said, where the call is done; valid until this returns.
+class reply_handler {
+ public:
+  virtual void on_reply(outstanding_call const& call, call_status status,
+                        std::span<std::byte const> answer) noexcept = 0;
+
+ protected:
+  ~reply_handler() = default;
+};
+
+/// A call, and who waits for it until when: a `listener`, or a `handler`.
+struct outstanding_call {
+  delivery how = delivery::exactly_once;
+  instant until;
+  /// Calls with the same one are executed in the order of adding. 0 is none for a `question` and
+  /// for `exactly_once`; for the others it is an order like any other.
+  std::uint64_t order = 0;
+  std::uint64_t scope = 0;  ///< by which it can be cancelled
+  std::size_t bytes = 0;    ///< of the call, for who bounds them
+  detail::call_listener listener = {};
+  detail::call_type const* type = nullptr;  ///< reads the answer for the listener
+  reply_handler* handler = nullptr;
+  ticket id = {};  ///< by which the handler knows it
+};
+
+/// What became of it; where it is done, what the machine said stands beside it.
+struct finished_call {
+  outstanding_call what;
+  call_status status = call_status::unknown;
+};
+
+}  // namespace synod::inline SYNOD_ABI
