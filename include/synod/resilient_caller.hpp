@@ -132,14 +132,14 @@ class resilient_caller {
   /// more than a century is a contract violation.
   template <class Operation>
   auto call(Operation&& operation, std::source_location by = std::source_location::current()) {
-    using outcome = decltype(detail::run_attempt(operation, {}));
-    if constexpr (detail::empty_on_failure<outcome>) {
+    using returned = decltype(detail::run_attempt(operation, {}));
+    if constexpr (detail::empty_on_failure<returned>) {
       auto attempts = start(by);
-      if (attempts.ended()) return outcome{};
-      return attempts.run(operation, [](outcome const& one) { return !one; });
+      if (attempts.ended()) return returned{};
+      return attempts.run(operation, [](returned const& one) { return !one; });
     } else {
       static_assert(
-          !std::is_constructible_v<bool, outcome> && !std::is_enum_v<outcome>,
+          !std::is_constructible_v<bool, returned> && !std::is_enum_v<returned>,
           "resilient_caller: say which results are failures: call(operation, is_failure)");
       return call(operation, [](auto const&) { return false; }, by);
     }
