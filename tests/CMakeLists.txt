@@ -1,12 +1,14 @@
-# One executable a module, `synod-test-<module>`, of every tests/<module>/*_test.cpp: to add a test, write
-# the file.
+# One test a module, of every tests/<module>/*_test.cpp: to add a test, write the file. Modules that use the
+# same templates share a program, `synod-test-<group>`; any other has its own, `synod-test-<module>`.
+# The tag `[tests/<module>]` chooses the cases in the files of one module.
 
 set(SYNOD_TESTS "plain;modules" CACHE STRING
   "Which: plain (programs), modules (by Catch2), searches (by simulation, over all there is)")
 option(SYNOD_TESTS_MUTANTS "Tests of some modules once more under known wrong rules" OFF)
-set(cases "")
+option(SYNOD_TESTS_IN_GROUPS "Modules share programs: much faster for all of them, slower for one" ON)
+set(cases "~[.]")
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize") # which slow down what looks at millions of cases by a hundred
-  set(cases "~[heavy]~[.]")
+  string(APPEND cases "~[heavy]")
 endif()
 
 if("plain" IN_LIST SYNOD_TESTS)
@@ -39,15 +41,38 @@ if(TARGET synod::ranges)
   list(APPEND library synod::ranges)
 endif()
 
+# synod_group(<group> <module> ...). A module runs all cases of the program but those of the other modules,
+# so that none is left out, in whatever file it stands.
+macro(synod_group group)
+  if(SYNOD_TESTS_IN_GROUPS)
+    foreach(module ${ARGN})
+      set(program_of_${module} synod-test-${group})
+      set(others ${ARGN})
+      list(REMOVE_ITEM others ${module})
+      list(JOIN others "]~[tests/" others)
+      set(cases_of_${module} "~[tests/${others}]")
+    endforeach()
+  endif()
+endmacro()
+# The names of cases, and those in the modules' own headers, must differ within a group.
+synod_group(machines machine primary service sim)
+synod_group(network adapters_asio proxy)
+synod_group(parts balance check hash net plot reflect resilience support)
+synod_group(protocols caspaxos consensus election multi_paxos paxos raft zab)
+synod_group(replicas replica store)
+
 # synod_test(NAME <module> SOURCES <a_test.cpp> ... [LIBS <target> ...] [LABELS <label> ...])
 function(synod_test)
   cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME" "SOURCES;LIBS;LABELS")
-  set(target "synod-test-${arg_NAME}")
-  synod_test_units(units ${arg_NAME} ${arg_SOURCES})
-  add_executable(${target} ${units})
-  target_link_libraries(${target} PRIVATE synod-test-main ${library} ${arg_LIBS})
-  target_precompile_headers(${target} REUSE_FROM synod-test-main)
-  add_test(NAME ${arg_NAME} COMMAND ${target} ${cases})
+  set(target ${program_of_${arg_NAME}})
+  if(NOT TARGET ${target})
+    synod_test_program(${target})
+    target_link_libraries(${target} PRIVATE synod-test-main ${library})
+    target_precompile_headers(${target} REUSE_FROM synod-test-main)
+  endif()
+  target_link_libraries(${target} PRIVATE ${arg_LIBS})
+  synod_test_sources(${target} ${arg_SOURCES})
+  add_test(NAME ${arg_NAME} COMMAND ${target} "${cases_of_${arg_NAME}}${cases}" --warn NoTests)
   set_tests_properties(${arg_NAME} PROPERTIES TIMEOUT 600 LABELS "module;${arg_LABELS}")
 endfunction()
 
@@ -65,6 +90,9 @@ set(modules ${tests})
 list(TRANSFORM modules REPLACE "/.*" "")
 list(REMOVE_DUPLICATES modules)
 foreach(module IN LISTS modules)
+  if(NOT program_of_${module})
+    set(program_of_${module} synod-test-${module})
+  endif()
   set(sources ${tests})
   list(FILTER sources INCLUDE REGEX "^${module}/")
   if(module STREQUAL "server") # the parts of examples/server that need no disk
@@ -114,13 +142,14 @@ endif()
 # The charts of the tools are no part of the library; their test brings them along.
 file(GLOB charts CONFIGURE_DEPENDS
   "${PROJECT_SOURCE_DIR}/examples/plot/*.cpp" "${PROJECT_SOURCE_DIR}/examples/text/*.cpp")
-target_sources(synod-test-plot PRIVATE ${charts})
+target_sources(${program_of_plot} PRIVATE ${charts})
 
 # A module's tests once more, under each known wrong rule: every one of them must be noticed.
 # synod_mutants(NAME <module> MUTANTS <id> ...)
 function(synod_mutants)
   cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME" "MUTANTS")
-  add_test(NAME ${arg_NAME}.mutants COMMAND synod-test-${arg_NAME} --mutants ${arg_MUTANTS})
+  add_test(NAME ${arg_NAME}.mutants
+    COMMAND ${program_of_${arg_NAME}} "${cases_of_${arg_NAME}}~[.]" --mutants ${arg_MUTANTS})
   set_tests_properties(${arg_NAME}.mutants PROPERTIES TIMEOUT 300 LABELS mutants)
 endfunction()
 
@@ -178,7 +207,7 @@ if(SYNOD_TESTS_MUTANTS)
     outliers_are_never_forgiven pauses_pass_the_deadline permit_returns_twice phi_is_infinite
     probes_get_stuck pushback_keeps_the_backoff refused_are_no_requests silences_are_samples
     strangers_are_suspects throttle_opens_at_half transition_is_no_probe variance_is_negative)
-  if(TARGET synod-test-adapters_asio)
+  if(TEST adapters_asio)
     synod_mutants(NAME adapters_asio MUTANTS
       any_protocol mixes_protocols
       call_answers_at_once calls_outlive_their_group events_interrupt losers_are_not_stopped)
@@ -191,7 +220,7 @@ if(SYNOD_TESTS_MUTANTS)
   if(TARGET synod-test-tls)
     synod_mutants(NAME tls MUTANTS tls_clients_are_nodes tls_reads_files_once)
   endif()
-  if(TARGET synod-test-proxy)
+  if(TEST proxy)
     synod_mutants(NAME proxy MUTANTS
       proxy_copies_hide_stalls proxy_refusals_are_attempts proxy_waits_for_the_restarted
       proxy_repeats_everything proxy_repeats_what_is_late proxy_avoids_the_recovered)

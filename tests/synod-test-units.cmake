@@ -1,53 +1,31 @@
-# Several test files in one unit. Nearly all of a test's compile time goes into headers and templates that
-# the other files of its module want as well: together they cost a third.
+# Many files in one unit. Nearly all of a test's compile time goes into headers and templates that the other
+# files of its program want as well, and a unit compiles each of those once.
 
-set(SYNOD_TESTS_UNIT_SIZE 10)
+# synod_test_program(<target>): a program of one unit, which synod_test_sources fills. In it all headers come
+# first and every file is in a namespace of its own, so that no name meets another file's.
+function(synod_test_program target)
+  set(unit "${CMAKE_CURRENT_BINARY_DIR}/units/${target}.cpp")
+  add_executable(${target} "${unit}")
+  set(includes "$<REMOVE_DUPLICATES:$<TARGET_PROPERTY:${target},UNIT_INCLUDES>>")
+  set(bodies "$<TARGET_PROPERTY:${target},UNIT_BODIES>")
+  file(GENERATE OUTPUT "${unit}" CONTENT "$<JOIN:${includes},\n>\n$<JOIN:${bodies},\n>\n")
+endfunction()
 
-# synod_test_units(<variable> <name> <a_test.cpp> ...): what to compile instead of those files. In a unit
-# all headers come first and every file is in a namespace of its own, so that no name meets another
-# file's. A file that opens a namespace itself, or chooses its headers, stays by itself.
-function(synod_test_units variable name)
-  set(${variable} ${ARGN} PARENT_SCOPE)
-  if(NOT ARGN)
-    return()
-  endif()
-  set(units "")
-  set(files "")
+# synod_test_sources(<target> <file> ...): the namespace of tests/zab/a_test.cpp is tests_zab_a_test_cpp. A
+# file that opens a namespace of the library, or chooses its headers, stays by itself.
+function(synod_test_sources target)
   foreach(file IN LISTS ARGN)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${file}")
-    file(STRINGS "${file}" special LIMIT_COUNT 1 REGEX "^(namespace [a-z:_]+ {|#define|#if __has_include)")
+    file(STRINGS "${file}" special LIMIT_COUNT 1 REGEX "^(namespace synod|#define|#if __has_include)")
     if(special)
-      list(APPEND units "${file}")
+      target_sources(${target} PRIVATE "${file}")
     else()
-      list(APPEND files "${file}")
+      file(STRINGS "${file}" includes REGEX "^#include [<\"]")
+      cmake_path(ABSOLUTE_PATH file)
+      cmake_path(RELATIVE_PATH file BASE_DIRECTORY "${PROJECT_SOURCE_DIR}")
+      string(MAKE_C_IDENTIFIER "${file}" name)
+      set_property(TARGET ${target} APPEND PROPERTY UNIT_INCLUDES ${includes})
+      set_property(TARGET ${target} APPEND PROPERTY UNIT_BODIES "namespace ${name} {\n#include \"${file}\"\n}")
     endif()
   endforeach()
-
-  if(NOT files)
-    return()
-  endif()
-  # As few units as that size allows, all of a size, give or take one.
-  list(LENGTH files all)
-  math(EXPR count "(${all} + ${SYNOD_TESTS_UNIT_SIZE} - 1) / ${SYNOD_TESTS_UNIT_SIZE}")
-  set(first 0)
-  foreach(number RANGE 1 ${count})
-    math(EXPR end "${all} * ${number} / ${count}")
-    math(EXPR size "${end} - ${first}")
-    list(SUBLIST files ${first} ${size} part)
-    set(first ${end})
-    set(includes "")
-    set(bodies "")
-    foreach(file IN LISTS part)
-      file(STRINGS "${file}" lines REGEX "^#include [<\"]")
-      list(APPEND includes ${lines})
-      cmake_path(GET file STEM stem)
-      string(APPEND bodies "namespace ${stem} {\n#include \"tests/${file}\"\n}\n")
-    endforeach()
-    list(REMOVE_DUPLICATES includes)
-    list(JOIN includes "\n" includes)
-    set(unit "${CMAKE_CURRENT_BINARY_DIR}/units/${name}_${number}.cpp")
-    file(CONFIGURE OUTPUT "${unit}" CONTENT "@includes@\n@bodies@" @ONLY)
-    list(APPEND units "${unit}")
-  endforeach()
-  set(${variable} ${units} PARENT_SCOPE)
 endfunction()

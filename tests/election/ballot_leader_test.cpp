@@ -218,7 +218,7 @@ TEST_CASE("answers to earlier rounds say nothing", "[B1][ble_hears_old_rounds]")
   CHECK(one.says()->taken == ballot{});  // it has no quorum
 }
 
-TEST_CASE("what no node can have said changes nothing") {
+TEST_CASE("what no node can have said changes no election") {
   node one;
   core const before = one.it;
   one.answer(2, {.round = one.asked, .taken = {9}, .followed = {9}});  // node 3's ballot

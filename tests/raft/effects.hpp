@@ -10,19 +10,9 @@
 
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
+#include "tests/consensus/confirming.hpp"
 
 namespace synod::test {
-
-/// Confirms writes as a storage does: only what derives from completes_writes can.
-struct confirming : completes_writes {
-  static completion confirm(write_id id) { return complete(id); }
-  /// The watermark of a life whose first writes, up to this one, are on disk.
-  static durable everything_upto(write_id id) {
-    write_ledger ledger{id.life};
-    while (ledger.latest().sequence < id.sequence) ledger.persisted(confirm(ledger.issue()));
-    return ledger.upto();
-  }
-};
 
 /// The order in which a step emits them.
 enum class emitted { write, answer, send, decided, stopped };

@@ -2,7 +2,10 @@
 // Questions are answered beside the log, and never with what was true before.
 #include "tests/replica/stage.hpp"
 
-namespace synod::test {
+using namespace synod;
+using namespace synod::test;
+
+namespace {
 
 /// Is asked how much it holds, or for something big.
 struct book : diary {
@@ -13,13 +16,6 @@ struct book : diary {
   friend bool operator==(book const&, book const&) = default;
 };
 static_assert(queryable<book>);
-
-}  // namespace synod::test
-
-using namespace synod;
-using namespace synod::test;
-
-namespace {
 
 using group = stage<book, client, forwarding_outbox>;
 

@@ -2,7 +2,10 @@
 // A question that the machine cannot answer yet is held, and answered when it can.
 #include "tests/replica/stage.hpp"
 
-namespace synod::test {
+using namespace synod;
+using namespace synod::test;
+
+namespace {
 
 /// Is asked for its nth entry, and has no answer before it is there.
 struct patient_book : diary {
@@ -13,13 +16,6 @@ struct patient_book : diary {
   }
   friend bool operator==(patient_book const&, patient_book const&) = default;
 };
-
-}  // namespace synod::test
-
-using namespace synod;
-using namespace synod::test;
-
-namespace {
 
 using group = stage<patient_book, client, forwarding_outbox>;
 

@@ -9,7 +9,9 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/violation.hpp"
 
-namespace synod::test {
+using namespace synod;
+using namespace synod::test;
+
 namespace {
 
 constexpr instant now{1'000'000'000};
@@ -52,4 +54,3 @@ TEST_CASE("in a deque policies stay where they are") {
 }
 
 }  // namespace
-}  // namespace synod::test

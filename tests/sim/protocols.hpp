@@ -23,17 +23,17 @@
 
 namespace synod::test {
 
-struct add {
+struct plain_add {
   std::int64_t amount = 0;
 };
 struct total {};
 
 /// The machine of the long searches: small, so that the steps of the protocol count.
 struct adder {
-  using calls = synod::calls<add, total>;
+  using calls = synod::calls<plain_add, total>;
   std::int64_t sum = 0;
 
-  std::int64_t apply(add const& more) { return sum += more.amount; }
+  std::int64_t apply(plain_add const& more) { return sum += more.amount; }
   std::int64_t query(total const&) const { return sum; }
 };
 
@@ -89,7 +89,7 @@ struct adder_model {
 
  private:
   static std::int64_t amount_in(input const& asked) {
-    auto const call = typed_machine<adder>::decode_call<add>(asked.bytes);
+    auto const call = typed_machine<adder>::decode_call<plain_add>(asked.bytes);
     return call ? call->amount : 0;
   }
   static bool tells_sum(input const& asked, std::optional<output> const& answered) {
@@ -102,9 +102,9 @@ struct adder_model {
 };
 
 struct drawn_calls {
-  std::variant<add, total> operator()(splitmix64& random) const {
+  std::variant<plain_add, total> operator()(splitmix64& random) const {
     if (random.below(3) == 0) return total{};
-    return add{1};
+    return plain_add{1};
   }
 };
 struct drawn_next_calls {

@@ -2,7 +2,28 @@
 // The main of every module's tests. Catch2 v2 wants to be told where its implementation goes; v3
 // has it in its library.
 #define CATCH_CONFIG_RUNNER
+#include <string_view>
+
 #include "tests/support/catch.hpp"
+
+namespace {
+
+/// Several modules share a program, so every case gets its folder as a tag: `[tests/raft]`.
+void tag_with_folders() {
+  for (auto const& test : Catch::getRegistryHub().getTestCaseRegistry().getAllTests()) {
+    auto& info = const_cast<Catch::TestCaseInfo&>(test.getTestCaseInfo());
+    std::string_view folder = info.lineInfo.file;
+    folder = folder.substr(0, folder.rfind('/'));
+    folder = folder.substr(folder.rfind("tests/"));
+#if CATCH_VERSION_MAJOR == 2
+    info.lcaseTags.emplace_back(folder);
+#else
+    info.tags.emplace_back(Catch::StringRef(folder.data(), folder.size()));
+#endif
+  }
+}
+
+}  // namespace
 
 #if defined(SYNOD_MUTANTS)
 
@@ -40,11 +61,11 @@ verdict run(std::string const& tag, std::uint64_t chosen) {
 
 /// The tests of a module once more under each known wrong rule that is named: those that bear its
 /// name as their tag pass without it and fail with it.
-int run_mutants(int count, char** names) {
+int run_mutants(std::string const& among, int count, char** names) {
   int wrong = 0;
   for (int i = 0; i < count; ++i) {
     char const* const id = names[i];
-    std::string const tag = "[" + std::string(id) + "]";
+    std::string const tag = among + "[" + std::string(id) + "]";
     bool const sound = run(tag, 0) == verdict::passed;
     verdict const under_mutant = run(tag, synod::mutant::id(id));
     bool const killed = under_mutant != verdict::passed;
@@ -60,12 +81,17 @@ int run_mutants(int count, char** names) {
 }  // namespace
 
 int main(int argc, char* argv[]) {
-  if (argc > 1 && std::string(argv[1]) == "--mutants") return run_mutants(argc - 2, argv + 2);
+  tag_with_folders();
+  if (argc > 2 && std::string(argv[2]) == "--mutants")
+    return run_mutants(argv[1], argc - 3, argv + 3);
   return Catch::Session().run(argc, argv);
 }
 
 #else
 
-int main(int argc, char* argv[]) { return Catch::Session().run(argc, argv); }
+int main(int argc, char* argv[]) {
+  tag_with_folders();
+  return Catch::Session().run(argc, argv);
+}
 
 #endif

@@ -24,13 +24,13 @@ std::string printed_by(Act&& act, int& status) {
     act();
     std::_Exit(0);
   }
-  close(ends[1]);
+  ::close(ends[1]);
   std::string said;
   char part[256];
   for (ssize_t n; (n = read(ends[0], part, sizeof part)) > 0;) {
     said.append(part, static_cast<std::size_t>(n));
   }
-  close(ends[0]);
+  ::close(ends[0]);
   waitpid(child, &status, 0);
   return said;
 }
