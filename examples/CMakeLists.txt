@@ -1,13 +1,21 @@
 # Every examples/<name>.cpp is a program of its own, synod-example-<name>. Every examples/docs/<name>.cpp is
 # what a page of docs/ shows, synod-docs-<name>; adapters_<component>.cpp needs that component. Each is
-# also a test: 0 from main is success.
+# also a test: 0 from main is success. together.cmake says how they are compiled beside the tests.
 function(synod_example name file)
   add_executable(${name} ${file})
   target_link_libraries(${name} PRIVATE synod::synod)
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}")
-  add_test(NAME examples.${name} COMMAND ${name})
+  if(TARGET synod-examples AND NOT name MATCHES "${by_themselves}")
+    synod_example_among_others(${name} ${file})
+  else()
+    add_test(NAME examples.${name} COMMAND ${name})
+  endif()
   set_tests_properties(examples.${name} PROPERTIES TIMEOUT 120)
 endfunction()
+
+if(SYNOD_BUILD_TESTS AND "modules" IN_LIST SYNOD_TESTS AND SYNOD_TESTS_IN_GROUPS)
+  include(together.cmake)
+endif()
 
 file(GLOB examples CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cpp")
 list(FILTER examples EXCLUDE REGEX "/bank.cpp$")

@@ -62,4 +62,5 @@ int main() {
   }
   // end totals
   if (sums.nodes().size() != 4) return 1;
+  return 0;
 }

@@ -173,4 +173,5 @@ int main() {
   }
   std::cout << "committed at " << at << '\n';  // index 3 of term 1
   // end outcome
+  return 0;
 }

@@ -116,4 +116,5 @@ int main() {
   });
   if (synod::machine_of(kept, kv{}).value().size() != 1) return 1;
   // end freeze
+  return 0;
 }

@@ -61,4 +61,5 @@ int main() {
   // end capacity
 
   std::cout << second_choice(caches, "user:42") << ' ' << second_choice(whole, "user:42") << '\n';
+  return 0;
 }

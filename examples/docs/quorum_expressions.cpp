@@ -111,4 +111,5 @@ int main() {
     }
   }
   // end apart
+  return 0;
 }

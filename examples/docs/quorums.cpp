@@ -246,4 +246,5 @@ int main() {
     std::cout << how_often << " of the reads ask " << who.size() << " nodes\n";
   }
   // end strategy
+  return 0;
 }

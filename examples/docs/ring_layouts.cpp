@@ -80,4 +80,5 @@ int main() {
       synod::envoy_maglev::make({{"10.0.0.1:80"}, {"10.0.0.2:80", 2}}, {.slots = 65537}).value();
   std::cout << table.owner_of(hash) << " owns slot " << hash % table.slot_count() << '\n';
   // end maglev
+  return 0;
 }

@@ -133,4 +133,5 @@ int main() {
   auto const other = salted_ring::make({{"a"}, {"b"}}).value();
   std::cout << other.owner("user:42") << '\n';
   // end own_policy
+  return 0;
 }

@@ -147,4 +147,5 @@ int main() {
   std::cout << laws << '\n';                                // all laws hold
   // end laws
   if (!laws) return 11;
+  return 0;
 }
