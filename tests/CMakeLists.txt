@@ -2,17 +2,15 @@
 # same templates share a program, `synod-test-<group>`; any other has its own, `synod-test-<module>`.
 # The tag `[tests/<module>]` chooses the cases in the files of one module.
 
-set(SYNOD_TESTS "plain;modules" CACHE STRING
-  "Which: plain (programs), modules (by Catch2), searches (by simulation, over all there is)")
+set(SYNOD_TESTS "plain;modules;heavy" CACHE STRING
+  "Which: plain (programs), modules (by Catch2), heavy (their longest cases), searches (by simulation)")
 option(SYNOD_TESTS_MUTANTS "Tests of some modules once more under known wrong rules" OFF)
 option(SYNOD_TESTS_IN_GROUPS "Modules share programs: much faster for all of them, slower for one" ON)
-set(cases "~[.]")
-if(CMAKE_CXX_FLAGS MATCHES "-fsanitize") # which slow down what looks at millions of cases by a hundred
-  string(APPEND cases "~[heavy]")
-endif()
 
 if("plain" IN_LIST SYNOD_TESTS)
   include(synod-plain-tests.cmake)
+  get_directory_property(plain_tests TESTS)
+  set_property(TEST ${plain_tests} APPEND PROPERTY LABELS extra) # what only ./dev test --all runs
 endif()
 if("searches" IN_LIST SYNOD_TESTS)
   include(synod-searches.cmake)
@@ -72,8 +70,18 @@ function(synod_test)
   endif()
   target_link_libraries(${target} PRIVATE ${arg_LIBS})
   synod_test_sources(${target} ${arg_SOURCES})
-  add_test(NAME ${arg_NAME} COMMAND ${target} "${cases_of_${arg_NAME}}${cases}" --warn NoTests)
+  add_test(NAME ${arg_NAME} COMMAND ${target} "${cases_of_${arg_NAME}}~[.]~[heavy]" --warn NoTests)
   set_tests_properties(${arg_NAME} PROPERTIES TIMEOUT 600 LABELS "module;${arg_LABELS}")
+
+  # Cases with the tag [heavy] look at millions of things, and are a test of their own.
+  foreach(file IN LISTS arg_SOURCES)
+    file(STRINGS "${file}" heavy LIMIT_COUNT 1 REGEX "\\[heavy\\]")
+    if(heavy AND "heavy" IN_LIST SYNOD_TESTS)
+      add_test(NAME ${arg_NAME}.heavy COMMAND ${target} "${cases_of_${arg_NAME}}~[.][heavy]")
+      set_tests_properties(${arg_NAME}.heavy PROPERTIES TIMEOUT 600 LABELS extra)
+      break()
+    endif()
+  endforeach()
 endfunction()
 
 # The node of all typed services, compiled once for the tests and the examples of docs/.
@@ -250,7 +258,7 @@ if(SYNOD_TESTS_MUTANTS)
 endif()
 
 # What takes longest begins first.
-foreach(long ring adapters_rocksdb adapters_asio service_tcp tls ring.mutants)
+foreach(long ring.heavy adapters_rocksdb adapters_asio service_tcp tls ring.mutants)
   if(TEST ${long})
     set_tests_properties(${long} PROPERTIES COST 20)
   endif()
