@@ -1,14 +1,16 @@
 # Every examples/<name>.cpp is a program of its own, synod-example-<name>. Every examples/docs/<name>.cpp is
 # what a page of docs/ shows, synod-docs-<name>; adapters_<component>.cpp needs that component. Each is
 # also a test: 0 from main is success. together.cmake says how they are compiled beside the tests.
-function(synod_example name file)
+function(synod_example name file) # and the components that it needs
   add_executable(${name} ${file})
-  target_link_libraries(${name} PRIVATE synod::synod)
+  target_link_libraries(${name} PRIVATE synod::synod ${ARGN})
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}")
-  if(TARGET synod-examples AND NOT name MATCHES "${by_themselves}")
-    synod_example_among_others(${name} ${file})
-  else()
+  if(NOT TARGET synod-examples OR name MATCHES "${by_themselves}")
     add_test(NAME examples.${name} COMMAND ${name})
+  elseif(ARGN STREQUAL "synod::asio")
+    synod_example_among_others(synod-network-examples ${name} ${file})
+  else()
+    synod_example_among_others(synod-examples ${name} ${file})
   endif()
   set_tests_properties(examples.${name} PROPERTIES TIMEOUT 120)
 endfunction()
@@ -24,7 +26,7 @@ foreach(example IN LISTS examples)
   synod_example(synod-example-${name} ${example})
 endforeach()
 
-# Beside the tests, services take the node that is compiled for those.
+# Beside the tests, services that stand by themselves take the node that is compiled for those.
 set(service synod::asio)
 if(TARGET synod-service-node)
   set(service synod-service-node)
@@ -46,15 +48,9 @@ if(SYNOD_BUILD_TESTS AND NOT "modules" IN_LIST SYNOD_TESTS) # a build for progra
 endif()
 foreach(snippet IN LISTS snippets)
   cmake_path(GET snippet STEM name)
-  if(name MATCHES "^(service|recipes)$")
+  if(name MATCHES "^(service|byte_service|recipes|protocols|async_call)$")
     if(TARGET synod::asio)
-      synod_example(synod-docs-${name} ${snippet})
-      target_link_libraries(synod-docs-${name} PRIVATE ${service})
-    endif()
-  elseif(name MATCHES "^(byte_service|protocols|async_call)$")
-    if(TARGET synod::asio)
-      synod_example(synod-docs-${name} ${snippet})
-      target_link_libraries(synod-docs-${name} PRIVATE synod::asio)
+      synod_example(synod-docs-${name} ${snippet} synod::asio)
     endif()
   elseif(name STREQUAL "tls") # with the certificates that its page makes
     if(TARGET synod::tls)
@@ -67,8 +63,7 @@ foreach(snippet IN LISTS snippets)
   elseif(NOT name MATCHES "^adapters_(.*)$") # what needs a component: where it is there
     synod_example(synod-docs-${name} ${snippet})
   elseif(TARGET synod::${CMAKE_MATCH_1})
-    synod_example(synod-docs-${name} ${snippet})
-    target_link_libraries(synod-docs-${name} PRIVATE synod::${CMAKE_MATCH_1})
+    synod_example(synod-docs-${name} ${snippet} synod::${CMAKE_MATCH_1})
   endif()
 endforeach()
 

@@ -1,34 +1,39 @@
-# Beside the tests, most examples are compiled as one unit, which takes half the time: `synod-examples NAME`
-# runs one. Its `main` is an ordinary function there, and must end with a `return`. The example's own
-# program is then built on demand only.
+# Beside the tests, most examples are compiled as two units, which takes half the time: `synod-examples NAME`
+# runs one, or `synod-network-examples NAME`. Its `main` is an ordinary function there, and must end with a
+# `return`. The example's own program is then built on demand only.
 
-# These need a component, arguments or the global namespace, or a page shows them whole, without a `return`.
-set(by_themselves
-  "-(adapters_.*|async_call|protocols|recipes|service|elect|file_log|reflection|counter|ring)$")
+# These need RocksDB, arguments or the global namespace, or a page shows them whole, without a `return`.
+set(by_themselves "-(adapters_rocksdb|elect|file_log|reflection|counter|ring)$")
 
-synod_test_program(synod-examples)
-target_link_libraries(synod-examples PRIVATE synod::synod)
-target_include_directories(synod-examples PRIVATE "${PROJECT_SOURCE_DIR}")
-
-set(main "${CMAKE_CURRENT_BINARY_DIR}/units/main.cpp")
-target_sources(synod-examples PRIVATE "${main}")
-file(GENERATE OUTPUT "${main}" CONTENT [[
+function(synod_program_of_examples program library)
+  synod_test_program(${program})
+  target_link_libraries(${program} PRIVATE ${library})
+  target_include_directories(${program} PRIVATE "${PROJECT_SOURCE_DIR}")
+  set(main "${CMAKE_CURRENT_BINARY_DIR}/units/${program}-main.cpp")
+  target_sources(${program} PRIVATE "${main}")
+  string(CONFIGURE [[
 #include <cstring>
-#define EXAMPLES $<JOIN:$<TARGET_PROPERTY:synod-examples,EXAMPLES>, >
+#define EXAMPLES $<JOIN:$<TARGET_PROPERTY:@program@,EXAMPLES>, >
 #define EXAMPLE(name, space) namespace space { int main(); }
 EXAMPLES
 #undef EXAMPLE
 #define EXAMPLE(name, space) if (count == 2 && std::strcmp(words[1], name) == 0) return space::main();
 int main(int count, char** words) { EXAMPLES return 2; }
-]])
+]] text @ONLY)
+  file(GENERATE OUTPUT "${main}" CONTENT "${text}")
+endfunction()
+synod_program_of_examples(synod-examples synod::synod)
+if(TARGET synod::asio)
+  synod_program_of_examples(synod-network-examples synod::asio)
+endif()
 
-function(synod_example_among_others name file)
-  synod_test_sources(synod-examples "${file}")
+function(synod_example_among_others program name file)
+  synod_test_sources(${program} "${file}")
   cmake_path(RELATIVE_PATH file BASE_DIRECTORY "${PROJECT_SOURCE_DIR}" OUTPUT_VARIABLE space)
   string(MAKE_C_IDENTIFIER "${space}" space)
-  set_property(TARGET synod-examples APPEND PROPERTY EXAMPLES "EXAMPLE(\"${name}\", ${space})")
+  set_property(TARGET ${program} APPEND PROPERTY EXAMPLES "EXAMPLE(\"${name}\", ${space})")
   set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
-  add_test(NAME examples.${name} COMMAND synod-examples ${name})
+  add_test(NAME examples.${name} COMMAND ${program} ${name})
 
   # Among the others it would not be noticed if the example lacked an include: ctest --preset examples-alone.
   add_test(NAME examples.${name}.alone COMMAND_EXPAND_LISTS

@@ -58,6 +58,7 @@ synod_group(network adapters_asio proxy)
 synod_group(parts balance check hash net plot reflect resilience support)
 synod_group(protocols caspaxos consensus election multi_paxos paxos raft zab)
 synod_group(replicas replica store)
+synod_group(services server service_tcp tls)
 
 # synod_test(NAME <module> SOURCES <a_test.cpp> ... [LIBS <target> ...] [LABELS <label> ...])
 function(synod_test)
@@ -84,7 +85,7 @@ function(synod_test)
   endforeach()
 endfunction()
 
-# The node of all typed services, compiled once for the tests and the examples of docs/.
+# The node of all typed services, compiled once for the tests and some examples.
 if(TARGET synod::asio)
   file(CONFIGURE OUTPUT service_node.cpp CONTENT "#include \"synod/service/implementation.hpp\"\n")
   add_library(synod-service-node STATIC "${CMAKE_CURRENT_BINARY_DIR}/service_node.cpp")
@@ -220,12 +221,12 @@ if(SYNOD_TESTS_MUTANTS)
       any_protocol mixes_protocols
       call_answers_at_once calls_outlive_their_group events_interrupt losers_are_not_stopped)
   endif()
-  if(TARGET synod-test-service_tcp)
+  if(TEST service_tcp)
     synod_mutants(NAME service_tcp MUTANTS
       OM07 appends_when_cut_off forgets_disks_of_newcomers old_programs_join saves_faster_than_the_disk
       the_removed_ask_to_join waits_for_absent_newcomers wrong_addresses_part_nodes)
   endif()
-  if(TARGET synod-test-tls)
+  if(TEST tls)
     synod_mutants(NAME tls MUTANTS tls_clients_are_nodes tls_reads_files_once)
   endif()
   if(TEST proxy)

@@ -76,4 +76,5 @@ int main() {
       std::cout << why.what() << '\n';
     }
   }
+  return 0;
 }

@@ -92,15 +92,8 @@ boost::asio::awaitable<void> count(synod::replicated<counter>& machine, bool& is
 }
 // end await
 
-int main(int arguments, char**) {
-  if (arguments > 1) ask_from_outside();
-  if (arguments > 2) serve({});
-  if (arguments > 3) start_the_fourth();
-  if (arguments > 4) {
-    synod::client<counter> machine{"10.0.0.1:8379"};
-    keep_three(machine);
-  }
-
+// Those that need other machines are compiled, and not called.
+int main() {
   // begin alone
   synod::service<counter> machine{{.id = 1, .peers = "1=127.0.0.1:0"}};  // one node, in memory
   // end alone
@@ -161,4 +154,5 @@ int main(int arguments, char**) {
   // end ordered
   if (*first.get() != 23 || *second.get() != 24 || *seen.get() != 24) return 5;
   std::jthread const counts{[&](std::stop_token const& stop) { count_until(stop, machine); }};
+  return 0;
 }

@@ -51,6 +51,11 @@ class any_typed_machine {
     return held_->restored(bytes);
   }
 
+  /// `Machine` is the one that it was made of.
+  template <class Machine>
+  Machine const& value() const noexcept {
+    return static_cast<holder<Machine> const&>(*held_).value.value();
+  }
   bool has_agreed() const noexcept { return !agreed().heard.empty(); }
   agreed_version const& agreed(std::size_t n = 0) const noexcept { return held_->agreed(n); }
   std::vector<machine_version> known_versions() const { return held_->known_versions(); }

@@ -17,12 +17,36 @@
 #include "synod/net/loopback.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/replica/replica.hpp"
+#include "synod/service/any_typed_machine.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/service/exactly_once_client.hpp"
 #include "synod/service/reply.hpp"
 #include "synod/store/memory_log.hpp"
 
 namespace synod::inline SYNOD_ABI {
+
+// These do not depend on the machine, so that a program compiles one replica for all its machines.
+namespace detail {
+
+struct raft_in_memory : raft::with<option::storage<memory_log>> {};
+
+/// The answer to the one request under way.
+struct awaited_answer {
+  ticket expected;
+  bool told = false;
+  answer said;
+  std::vector<std::byte> response;
+
+  void on_answer(ticket id, answer const& what) noexcept {
+    if (id != expected || told) return;
+    told = true;
+    response.assign(what.response.begin(), what.response.end());
+    said = what;
+    said.response = response;
+  }
+};
+
+}  // namespace detail
 
 /// Several nodes in one thread, in memory and in virtual time: it passes only while a call waits,
 /// or by `pass`, so that a minute takes no time. Every node has its own log and its own copy of the
@@ -136,7 +160,7 @@ class local_cluster {
                        std::source_location by = std::source_location::current()) const {
     expect_running(id, by);
     compare_states(by);
-    return nodes_[id - 1].running->machine().inner().value();
+    return nodes_[id - 1].running->machine().inner().template value<Machine>();
   }
 
   /// For each call, in virtual time.
@@ -149,28 +173,11 @@ class local_cluster {
   static constexpr duration longest_attempt = seconds(1);
   static constexpr duration pause = milliseconds(10);
 
-  struct configuration : raft::with<option::storage<memory_log>> {};
-  using core = raft::core<configuration>;
+  using core = raft::core<detail::raft_in_memory>;
   using network = loopback<typename core::message, true>;
   using typed = typed_machine<Machine>;
-  using sessions = machine::sessions<typed>;
-
-  /// The answer to the one request under way.
-  struct listener {
-    ticket expected;
-    bool told = false;
-    answer said;
-    std::vector<std::byte> response;
-
-    void on_answer(ticket id, answer const& what) noexcept {
-      if (id != expected || told) return;
-      told = true;
-      response.assign(what.response.begin(), what.response.end());
-      said = what;
-      said.response = response;
-    }
-  };
-  using node = replica<core, typename network::endpoint, sessions, listener>;
+  using sessions = machine::sessions<detail::any_typed_machine>;
+  using node = replica<core, typename network::endpoint, sessions, detail::awaited_answer>;
   struct place {
     memory_log log;
     std::optional<node> running;
@@ -179,7 +186,7 @@ class local_cluster {
   static sessions make_machine(Machine initial) {
     machine::session_limits limits;
     limits.max_reply_bytes = max_response_bytes;
-    return sessions::make(limits, typed{std::move(initial)}).value();
+    return sessions::make(limits, detail::any_typed_machine{typed{std::move(initial)}}).value();
   }
   static std::vector<node_id> names(std::size_t nodes) {
     std::vector<node_id> all;
@@ -314,7 +321,7 @@ class local_cluster {
 
   instant now_;
   sessions initial_;
-  listener heard_;
+  detail::awaited_answer heard_;
   exactly_once_client client_;
   std::vector<place> nodes_;
   network net_;
