@@ -44,3 +44,35 @@ TEST_CASE("ordered calls keep their order while leaders stop", "[service]") {
     CHECK(std::cmp_equal(seen[i].get().value(), 250 * (i + 1)));
   }
 }
+
+TEST_CASE("what is made of an order stays in it", "[service]") {
+  struct spy final : detail::call_target {
+    void call(detail::untyped_call const& call, detail::call_listener to,
+              std::source_location) override {
+      submit(call, to);
+    }
+    void submit(detail::untyped_call const& call, detail::call_listener to) override {
+      last = call.order;
+      to.tell(call_status::not_running);
+    }
+    void cancel(detail::cancel_scope&) override {}
+    std::uint64_t new_order() noexcept override { return ++orders; }
+    std::uint64_t last = 0, orders = 0;
+  } target;
+  struct face : replicated<first_program> {
+    explicit face(spy& of) : replicated(of) {}
+  } machine{target};
+  auto const order_of = [&](replicated<first_program>&& by) {
+    return (void)by.call(sum{}), target.last;
+  };
+
+  std::vector<ordered<first_program>> mine;
+  for (int i = 0; i < 3; ++i) mine.emplace_back(machine);
+  mine.erase(mine.begin());
+  replicated<first_program>& second = mine[0];
+  CHECK(order_of(ordered{second}) == 2);
+  CHECK(order_of(cancellable{second}) == 2);
+  CHECK(order_of(second.within(seconds(1))) == 2);
+  CHECK(order_of(ordered{mine[1]}) == 3);
+  CHECK(order_of(cancellable{machine}) == 0);
+}

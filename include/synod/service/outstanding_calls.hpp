@@ -553,7 +553,7 @@ class outstanding_calls {
     give_up_if(call_status::timed_out,
                [&](outstanding_call const& call) { return call.until <= now; });
     orders_.forget_empty();
-    if (in_use_ == 0 && places_.size() > 2 * batch_entries) {  // after a burst
+    if (in_use_ == 0 && places_.size() > std::size_t{2} * batch_entries) {  // after a burst
       places_ = std::vector<place>{};
       free_ = std::vector<std::size_t>{};
       orders_ = {};

@@ -196,8 +196,8 @@ class cancellable final : public replicated<Machine> {
 };
 
 /// The same machine, whose calls take effect in the order in which they were submitted, however
-/// many are under way, and whichever leader dies. It must not outlive what it is made of; its calls
-/// may outlive it.
+/// many are under way, and whichever leader dies. It must not outlive the service, client or
+/// `cancellable`; its calls may outlive it.
 ///
 ///     synod::ordered mine{bank};
 ///     auto paid_in = mine.submit(deposit{"ann", 100});
@@ -209,9 +209,19 @@ class cancellable final : public replicated<Machine> {
 template <class Machine>
 class ordered final : public replicated<Machine> {
  public:
+  /// Begins an order; made of what has one, as a copy is, it goes on in that.
   explicit ordered(replicated<Machine> const& machine) noexcept
       : replicated<Machine>(*machine.target_, machine.timeout_, machine.scope_,
-                            machine.target_->new_order()) {}
+                            machine.order_ != 0 ? machine.order_ : machine.target_->new_order()) {}
+  ordered(ordered const& other) noexcept
+      : ordered(static_cast<replicated<Machine> const&>(other)) {}
+  ordered& operator=(ordered const& other) noexcept {
+    this->target_ = other.target_;
+    this->timeout_ = other.timeout_;
+    this->scope_ = other.scope_;
+    this->order_ = other.order_;
+    return *this;
+  }
 };
 
 }  // namespace synod::inline SYNOD_ABI
