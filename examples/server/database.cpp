@@ -474,10 +474,7 @@ void translate(command_info const& info, argument_list arguments, translation& i
 
 void render(translation const& asked, std::span<std::byte const> answer, reply_writer& reply) {
   reply_form const form = asked.form;
-  if (asked.how != synod::delivery::entry_at_most_once &&
-      asked.how != synod::delivery::entry_at_least_once) {
-    return render_kv(form, answer, reply);
-  }
+  if (!synod::is_entry(asked.how)) return render_kv(form, answer, reply);
   auto const told = machine::read_response(answer);
   if (!told) return reply.error("ERR the answer of the machine cannot be read");
   if (form == reply_form::nodes_changed) return render_change(told->status, reply);

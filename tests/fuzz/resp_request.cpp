@@ -72,12 +72,11 @@ void is_answered(std::vector<std::string> const& request) {
   if (!told.error.empty()) return;
   synod::machine::sessions<synod::machine::kv> machine;
   static std::vector<std::byte> room(machine.max_response_bytes());
-  bool const is_entry = told.how == synod::delivery::entry_at_most_once ||
-                        told.how == synod::delivery::entry_at_least_once;
   if (told.how == synod::delivery::question)
     check(machine.query(told.command, room) <= room.size());
-  std::size_t const size = is_entry ? machine.apply({1}, told.command, room)
-                                    : synod::machine::kv{}.apply({1}, told.command, room);
+  std::size_t const size = synod::is_entry(told.how)
+                               ? machine.apply({1}, told.command, room)
+                               : synod::machine::kv{}.apply({1}, told.command, room);
   check(size <= room.size());
   std::string reply;
   reply_writer writer{reply, 2};

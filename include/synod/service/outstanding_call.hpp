@@ -28,6 +28,11 @@ enum class delivery : std::uint8_t {
   entry_at_least_once,  ///< the same, but sent again
 };
 
+/// Whether the bytes are a whole entry of the log, and the answer a `session_response`.
+constexpr bool is_entry(delivery how) noexcept {
+  return how == delivery::entry_at_most_once || how == delivery::entry_at_least_once;
+}
+
 struct outstanding_call;
 
 /// Is told what became of a call at once, in the middle of the work of a node: it may not call

@@ -16,7 +16,7 @@
 // it were. A command keeps its place by its number in a session. One that loses its session gets
 // another one only if nothing behind it may have been executed; otherwise it is `out_of_order`.
 //
-// long because calls, sessions and what was sent refer to each other, and none stands alone
+// long because sending, answering and giving up a call all change the same few fields of it
 #pragma once
 
 #include <algorithm>
@@ -34,22 +34,13 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/machine/session_client.hpp"
 #include "synod/machine/session_commands.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/service/call_orders.hpp"
 #include "synod/service/outstanding_call.hpp"
+#include "synod/service/session_pool.hpp"
 
 namespace synod::inline SYNOD_ABI {
-
-/// How the sessions of a machine are used.
-struct session_use {
-  /// Commands that one session has under way: at most the machine's `max_outstanding`.
-  std::uint32_t window = machine::session_client::max_window;
-  std::uint32_t max_sessions = 32;
-  /// False: a command of an order that finds no room in a session goes at once, `at_most_once`.
-  bool waits_for_session = true;
-};
 
 /// Somebody drives it: `add` what is called, `send` when something was added or answered,
 /// and when `next_deadline` is due; tell it every answer; take what is `finished`. No clock, no
@@ -66,7 +57,7 @@ class outstanding_calls {
   /// looked for calls whose time is up.
   explicit outstanding_calls(duration session_timeout = seconds(60),
                              duration resolution = milliseconds(100), session_use use = {}) noexcept
-      : session_timeout_(session_timeout), resolution_(resolution), use_(use) {}
+      : session_timeout_(session_timeout), resolution_(resolution), use_(use), sessions_(use) {}
 
   void add(outstanding_call const& call, std::span<std::byte const> bytes) {
     bool const is_question = call.how == delivery::question;
@@ -90,11 +81,11 @@ class outstanding_calls {
     bytes.resize(encoded_size(command) + 1);
     bytes.resize(machine::encode_command(command, bytes).value());
     ready_.push_back(added);
-    ++settling_;
+    ++firsts_;
   }
 
-  /// Whether all those were executed.
-  bool is_settled() const noexcept { return settling_ == 0; }
+  /// Whether all those were executed, and late copies of commands given up are shut out.
+  bool is_settled() const noexcept { return firsts_ == 0 && !sessions_.is_closing(); }
   /// What the machine has said to the last of them that was no `session_direct`.
   machine::session_status first_status() const noexcept { return first_status_; }
 
@@ -198,13 +189,6 @@ class outstanding_calls {
     std::size_t place = 0;
     bool answered = false;
   };
-  enum class stage : std::uint8_t { unused, opening, open, ending, closing, ended };
-  struct session {
-    stage now = stage::unused;
-    machine::session_client client;
-    std::uint32_t commands = 0;  // that wait in it
-    instant used;
-  };
   using order = detail::call_orders::order;
 
   static constexpr std::size_t none = detail::call_orders::none;
@@ -235,7 +219,7 @@ class outstanding_calls {
   }
   template <class To>
   void ask(To& to) {
-    while (!refused_ && (!asked_again_.empty() || (!questions_.empty() && settling_ == 0))) {
+    while (!refused_ && (!asked_again_.empty() || (!questions_.empty() && is_settled()))) {
       std::size_t which = 0;
       if (!asked_again_.empty()) {
         which = asked_again_.front();
@@ -287,7 +271,7 @@ class outstanding_calls {
     if (std::exchange(in.has_lost_session, false)) end_overtaken(in);
     if (in.first == none) return true;
     bool const asks = places_[in.first].what == kind::question;
-    if (settling_ != 0 && !places_[in.first].is_numbered) return false;
+    if (!is_settled() && !places_[in.first].is_numbered) return false;
     if (asks || !fits(places_[in.first].bytes.size() + request_head)) flush(to);
     round_.clear();
     for (std::size_t i = in.first; i != none && !refused_; i = orders_.next(i)) {
@@ -306,15 +290,14 @@ class outstanding_calls {
   }
   /// Gives a command of an order its form for the log. False: it has to wait.
   bool number(place& one) {
-    if (settling_ != 0) return false;
+    if (!is_settled()) return false;
     if (one.call.how == delivery::exactly_once && !give_session(one)) {
       lacks_session_ = true;
       if (use_.waits_for_session) return false;
       one.call.how = delivery::at_most_once;
     }
     if (!use_.waits_for_session && one.is_numbered) {  // one more is opened before it is needed
-      lacks_session_ |= std::none_of(sessions_.begin() + one.session + 1, sessions_.end(),
-                                     [](session const& each) { return each.now == stage::open; });
+      lacks_session_ |= !sessions_.has_reserve(one.session);
     }
     if (one.call.how == delivery::at_most_once) {
       scratch_.resize(one.command_size + request_head);
@@ -347,7 +330,7 @@ class outstanding_calls {
       ready_.drop_front(1);
       return next;
     }
-    if (settling_ != 0) return std::nullopt;
+    if (!is_settled()) return std::nullopt;
     if (!without_session_.empty()) {
       std::size_t const next = without_session_.front();
       place& one = places_[next];
@@ -376,20 +359,12 @@ class outstanding_calls {
   /// False: none has room. The command may be the end of `one.bytes`.
   bool give_session(place& one, std::span<std::byte const> command) {
     scratch_.resize(command.size() + request_head);
-    for (std::size_t i = 0; i < sessions_.size(); ++i) {
-      session& in = sessions_[i];
-      if (in.now != stage::open || in.commands == use_.window) continue;
-      auto const built = in.client.request(command, scratch_);
-      if (!built) continue;
-      scratch_.resize(built->size);
-      one.bytes.swap(scratch_);
-      one.command_size = command.size();
-      one.session = static_cast<std::uint32_t>(i);
-      ++in.commands;
-      in.used = now_;
-      return one.is_numbered = true;
-    }
-    return false;
+    auto const in = sessions_.enter(command, scratch_, now_);
+    if (!in) return false;
+    one.bytes.swap(scratch_);
+    one.command_size = command.size();
+    one.session = *in;
+    return one.is_numbered = true;
   }
   bool give_session(place& one) { return give_session(one, command_of(one)); }
   static bool has_session(place const& one) noexcept {
@@ -397,21 +372,15 @@ class outstanding_calls {
   }
   /// The entry that opens another one; nothing where one is being opened, or there are enough.
   std::optional<std::size_t> open_session() {
-    std::size_t which = sessions_.size();
-    for (std::size_t i = 0; i < sessions_.size(); ++i) {
-      if (sessions_[i].now == stage::opening) return std::nullopt;
-      if (sessions_[i].now == stage::unused) which = i;
-    }
-    if (which == use_.max_sessions) return std::nullopt;
-    if (which == sessions_.size()) sessions_.emplace_back();
-    sessions_[which] = {stage::opening, {}, 0, {}};
-    return step(kind::open_session, which, machine::session_open{session_timeout_});
+    auto const which = sessions_.begin_opening();
+    if (!which) return std::nullopt;
+    return step(kind::open_session, *which, machine::session_open{session_timeout_});
   }
   template <class Command>
-  std::size_t step(kind what, std::size_t which, Command const& command) {
+  std::size_t step(kind what, std::uint32_t session, Command const& command) {
     std::size_t const added = take_place(what);
     place& one = places_[added];
-    one.session = static_cast<std::uint32_t>(which);
+    one.session = session;
     one.bytes.resize(request_head);
     one.bytes.resize(machine::encode_command(command, one.bytes).value());
     return added;
@@ -467,18 +436,14 @@ class outstanding_calls {
         if (one.bytes[0] != static_cast<std::byte>(machine::session_verb::direct)) {
           first_status_ = said->status;
         }
-        --settling_;
+        --firsts_;
         return free_place(which);
       case kind::open_session: return opened(which, *said);
-      case kind::close_session:
-        sessions_[one.session].now = stage::unused;
-        --settling_;
-        return free_place(which);
+      case kind::close_session: sessions_.closed(one.session); return free_place(which);
       default: break;
     }
     if (has_session(one)) return executed(which, *said);
-    bool const is_entry = one.call.how != delivery::at_most_once;
-    finish(which, call_status::done, is_entry ? what.response : said->response);
+    finish(which, call_status::done, is_entry(one.call.how) ? what.response : said->response);
   }
   void again(std::size_t which) {
     if (orders_.of(which) != nullptr) return;  // with the next round
@@ -495,24 +460,22 @@ class outstanding_calls {
   }
 
   void opened(std::size_t which, machine::session_response const& said) {
-    session& in = sessions_[places_[which].session];
+    std::uint32_t const in = places_[which].session;
     if (said.status == machine::session_status::ok) {
-      in = {stage::open, machine::session_client{said.session, use_.window}, 0, now_};
+      sessions_.opened(in, said.session, now_);
     } else if (use_.waits_for_session) {  // as many are open as may be: later
       refused_ = true;
       return again(which);
     } else {
-      in.now = stage::unused;
+      sessions_.not_opened(in);
     }
     free_place(which);
   }
 
   void executed(std::size_t which, machine::session_response const& said) {
     place& one = places_[which];
-    session& in = sessions_[one.session];
     if (said.status == machine::session_status::no_session) {
-      if (in.now == stage::ending) --settling_;  // nothing late can be executed any more
-      in.now = stage::ended;
+      sessions_.expired(one.session);
       if (one.may_be_in_log) return finish(which, call_status::unknown);
       leave_session(one);
       order* const its_order = orders_.of(which);
@@ -520,7 +483,7 @@ class outstanding_calls {
       its_order->has_lost_session = true;
       return;
     }
-    if (!in.client.on_response(said)) return no_answer(which);  // of something else
+    if (!sessions_.on_response(one.session, said)) return no_answer(which);  // of something else
     // A response that is too long to be kept comes with the first answer alone.
     if (said.status == machine::session_status::ok || !said.response.empty()) {
       return finish(which, call_status::done, said.response);
@@ -531,14 +494,10 @@ class outstanding_calls {
   }
 
   void leave_session(place& one) {
-    session& in = sessions_[one.session];
     one.is_numbered = false;
-    if (--in.commands != 0) return;
-    if (in.now == stage::ended) in.now = stage::unused;
-    if (in.now != stage::ending) return;
-    in.now = stage::closing;
-    ready_.push_back(
-        step(kind::close_session, one.session, machine::session_close{in.client.session()}));
+    if (auto const id = sessions_.leave(one.session)) {
+      ready_.push_back(step(kind::close_session, one.session, machine::session_close{*id}));
+    }
   }
 
   // --- ends ---
@@ -558,12 +517,7 @@ class outstanding_calls {
       free_ = std::vector<std::size_t>{};
       orders_ = {};
     }
-    // What may have ended by now is not used again.
-    for (session& each : sessions_) {
-      bool const rests = each.now == stage::open && each.commands == 0 &&
-                         (now - each.used).ns > session_timeout_.ns / 2;
-      if (SYNOD_MUTANT(sessions_rest_for_ever, rests, false)) each.now = stage::unused;
-    }
+    sessions_.drop_idle({session_timeout_.ns / 2}, now);  // they may have ended by now
   }
   template <class Ends>
   void give_up_if(call_status reason, Ends ends) {
@@ -617,13 +571,8 @@ class outstanding_calls {
       forget(ready_, which);
       forget(without_session_, which);
     }
-    if (has_session(one) && sessions_[one.session].now == stage::open) {
-      // Its number will never be answered, and late copies must not come behind what is called
-      // next.
-      sessions_[one.session].now =
-          SYNOD_MUTANT(calls_leave_late_copies, stage::ending, stage::ended);
-      settling_ += SYNOD_MUTANT(calls_leave_late_copies, 1u, 0u);
-    }
+    // Late copies must not come behind what is called next.
+    if (has_session(one)) sessions_.abandon(one.session);
     finish(which, reason);
   }
   static void forget(array_queue<std::size_t>& queue, std::size_t which) {
@@ -700,9 +649,9 @@ class outstanding_calls {
   array_queue<std::size_t> asked_again_;      // questions that were refused
   detail::call_orders orders_;
   std::vector<std::size_t> round_;  // of questions
-  std::vector<session> sessions_;
+  detail::session_pool sessions_;
   bool lacks_session_ = false;  // the commands of orders want one more
-  std::uint32_t settling_ = 0;  // what must be answered before anything is called
+  std::uint32_t firsts_ = 0;    // of `add_first`, not yet answered
   array_queue<sent_entry> sent_;
   std::uint64_t front_ = 0;  // the number of the oldest; the others follow it without a gap
   std::vector<std::byte> batch_;

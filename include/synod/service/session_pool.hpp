@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: BSL-1.0
+// The sessions through which the commands of one program go (outstanding_calls.hpp).
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/ids.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/base/time.hpp"
+#include "synod/machine/session_client.hpp"
+#include "synod/machine/session_commands.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+/// How the sessions of a machine are used.
+struct session_use {
+  /// Commands that one session has under way: at most the machine's `max_outstanding`.
+  std::uint32_t window = machine::session_client::max_window;
+  std::uint32_t max_sessions = 32;
+  /// False: a command of an order that finds no room in a session goes at once, `at_most_once`.
+  bool waits_for_session = true;
+};
+
+namespace detail {
+
+/// Knows how each session stands, and sends nothing. Sessions are named by their index here.
+class session_pool {
+ public:
+  using index = std::uint32_t;
+
+  explicit session_pool(session_use use) noexcept : use_(use) {}
+
+  /// Whether late copies of a command that was given up may still be executed.
+  bool is_closing() const noexcept { return closing_ != 0; }
+
+  // --- opening ---
+
+  /// The one to be opened next; none where one is being opened, or there are enough.
+  std::optional<index> begin_opening() {
+    auto which = static_cast<index>(all_.size());
+    for (index i = 0; i < all_.size(); ++i) {
+      if (all_[i].now == stage::opening) return std::nullopt;
+      if (all_[i].now == stage::unused) which = i;
+    }
+    if (which == use_.max_sessions) return std::nullopt;
+    if (which == all_.size()) all_.emplace_back();
+    all_[which] = {stage::opening, {}, 0, {}};
+    return which;
+  }
+  void opened(index which, log_index id, instant now) noexcept {
+    all_[which] = {stage::open, machine::session_client{id, use_.window}, 0, now};
+  }
+  void not_opened(index which) noexcept { all_[which].now = stage::unused; }
+  /// Whether one is open that commands get only when this one is full.
+  bool has_reserve(index which) const noexcept {
+    return std::any_of(all_.begin() + which + 1, all_.end(),
+                       [](session const& each) { return each.now == stage::open; });
+  }
+
+  // --- commands ---
+
+  /// Numbers a command in the first session that has room; none: all are full. `entry` is long
+  /// enough, and is cut to what is written.
+  std::optional<index> enter(std::span<std::byte const> command, std::vector<std::byte>& entry,
+                             instant now) {
+    for (index i = 0; i < all_.size(); ++i) {
+      session& in = all_[i];
+      if (in.now != stage::open || in.commands == use_.window) continue;
+      auto const built = in.client.request(command, entry);
+      if (!built) continue;
+      entry.resize(built->size);
+      ++in.commands;
+      in.used = now;
+      return i;
+    }
+    return std::nullopt;
+  }
+  /// False: it answers nothing that is outstanding.
+  bool on_response(index which, machine::session_response const& said) noexcept {
+    return all_[which].client.on_response(said);
+  }
+  /// A command is done with its session. Gives the id of that, if it is to be closed now.
+  std::optional<log_index> leave(index which) noexcept {
+    session& in = all_[which];
+    if (--in.commands != 0) return std::nullopt;
+    if (in.now == stage::expired) in.now = stage::unused;
+    if (in.now != stage::draining) return std::nullopt;
+    in.now = stage::closing;
+    return in.client.session();
+  }
+
+  // --- ends ---
+
+  /// One of its commands will never be answered. It takes no more, and is closed after the last.
+  void abandon(index which) noexcept {
+    if (all_[which].now != stage::open) return;
+    all_[which].now = SYNOD_MUTANT(calls_leave_late_copies, stage::draining, stage::expired);
+    closing_ += SYNOD_MUTANT(calls_leave_late_copies, 1u, 0u);
+  }
+  void closed(index which) noexcept {
+    all_[which].now = stage::unused;
+    --closing_;
+  }
+  /// The machine does not know it any more, so nothing late can be executed in it.
+  void expired(index which) noexcept {
+    if (all_[which].now == stage::draining) --closing_;
+    all_[which].now = stage::expired;
+  }
+  /// Forgets those that have had no command for longer than this.
+  void drop_idle(duration longest, instant now) noexcept {
+    for (session& each : all_) {
+      bool const rests = each.now == stage::open && each.commands == 0 && now - each.used > longest;
+      if (SYNOD_MUTANT(sessions_rest_for_ever, rests, false)) each.now = stage::unused;
+    }
+  }
+
+ private:
+  enum class stage : std::uint8_t { unused, opening, open, draining, closing, expired };
+  struct session {
+    stage now = stage::unused;
+    machine::session_client client;
+    std::uint32_t commands = 0;  // that wait in it
+    instant used;
+  };
+
+  session_use use_;
+  std::vector<session> all_;
+  std::uint32_t closing_ = 0;  // those that drain, too
+};
+
+}  // namespace detail
+}  // namespace synod::inline SYNOD_ABI
