@@ -389,6 +389,7 @@ set(SYNOD_HEADERS
   synod/service/replicated.hpp
   synod/service/reply.hpp
   synod/service/service_options.hpp
+  synod/service/session_pool.hpp
   # check
   synod/check/detail/lookahead.hpp
   synod/check/detail/part_turns.hpp
@@ -502,10 +503,10 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/snapshot_saver.hpp
   synod/adapters/asio/status_pages.hpp
   synod/service/asio.hpp
-  synod/service/implementation.hpp
   synod/service/protocol_agreement.hpp
   synod/service/required_versions.hpp
   synod/service/version_announcer.hpp
+  synod/service_implementation.hpp
 )
 
 # synod::tls: what needs OpenSSL

@@ -31,7 +31,7 @@ using namespace synod_server;
 
 constexpr std::chrono::milliseconds time_to_drain{2000};
 // With what stands around it in a message, 1 MiB and 64 KiB.
-constexpr std::size_t longest_command = (1u << 20) + (64u << 10) - 320;
+constexpr std::size_t longest_command = (1u << 20) + (64u << 10) - synod::service_tuning::overhead;
 constexpr rlim_t files_beside_clients = 256;  // of the log, the other nodes and the loop
 
 // Files that may be open: as many as the system lets this process have.

@@ -117,7 +117,9 @@ void describe(CLI::App& line, server_options& o) {
       ->type_name("NAME")
       ->capture_default_str();
   tool::add_choice(line, "--protocol", o.by, "how the nodes agree: the same on every node",
-                   {{"raft", protocol::raft}, {"paxos", protocol::paxos}, {"zab", protocol::zab}});
+                   {{name_of(protocol::raft), protocol::raft},
+                    {name_of(protocol::paxos), protocol::paxos},
+                    {name_of(protocol::zab), protocol::zab}});
   tool::add_choice(line, "--log-level", o.least, "the least of what is logged",
                    {{"info", log_level::info},
                     {"debug", log_level::debug},

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // A machine as a running service. Brings a whole node with it, which costs a unit many seconds:
 // include it where the service is made, and service/replicated.hpp where it is only called.
-// service/implementation.hpp says how the node is compiled in a unit of its own.
+// service_implementation.hpp says how the node is compiled in a unit of its own.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -36,17 +36,6 @@ class basic_service : protected adapters::running_host {
   /// An orderly end: calls under way end as not done, or as unknown, before it returns; later ones
   /// are `not_running`. The log is on disk, and its directory free.
   void stop(std::source_location by = std::source_location::current()) { running_host::stop(by); }
-  /// Changes which nodes the service has, and their roles, while it runs: the new list, as `peers`.
-  /// Start those that are new with `joins`; they catch up before they vote, and those that are left
-  /// out serve until then. Returns once the list is
-  /// in the log; `metrics` and `events` tell how far the change is. From any thread but that of the
-  /// loop, at any node, as often as one likes: the last list counts. Throws `service_error` for a
-  /// list that cannot be, and where no leader takes it within `call_timeout`. The protocol
-  /// must be `reconfigurable`, as Raft, Paxos and Zab are.
-  void change_nodes(std::string const& list,
-                    std::source_location by = std::source_location::current()) {
-    host().change_nodes(list, by);
-  }
   /// Why the service ended by itself, such as a disk that failed; empty where it did not.
   std::string failure() const { return host().failure(); }
   /// How this node stands, and what it has done; from any thread, at any time, also after its end.
@@ -94,6 +83,19 @@ class service : public basic_service<detail::any_typed_machine>, public replicat
       : basic_service(loop, starts<Machine, Core>(options, {}, untyped(std::move(initial)))),
         replicated<Machine>(host()) {}
 
+  /// Changes which nodes the service has, and their roles, while it runs: the new list, as `peers`.
+  /// Start those that are new with `joins`; they catch up before they vote, and those that are left
+  /// out serve until then. Returns once the list is in the log; `metrics` and `events` tell how far
+  /// the change is. From any thread but that of the loop, at any node, as often as one likes: the
+  /// last list counts. Throws `service_error` for a list that cannot be, and where no leader takes
+  /// it within `call_timeout`. Raft, Paxos and Zab are `reconfigurable`.
+  void change_nodes(std::string const& list,
+                    std::source_location by = std::source_location::current())
+    requires reconfigurable<Core>
+  {
+    host().change_nodes(list, by);
+  }
+
  private:
   static detail::any_typed_machine untyped(Machine&& initial) {
     return detail::any_typed_machine{typed_machine<Machine>{std::move(initial)}};
@@ -115,6 +117,14 @@ class service<Machine, Core> : public basic_service<Machine>, public replicated<
           service_tuning const& tuning = {})
       : base(loop, base::template starts<byte_machine, Core>(options, tuning, std::move(initial))),
         replicated(this->host()) {}
+
+  /// As of a typed machine's service.
+  void change_nodes(std::string const& list,
+                    std::source_location by = std::source_location::current())
+    requires reconfigurable<Core>
+  {
+    this->host().change_nodes(list, by);
+  }
 };
 
 }  // namespace synod::inline SYNOD_ABI

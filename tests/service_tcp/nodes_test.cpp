@@ -51,7 +51,7 @@ class changing_service {
     service_options o;
     o.id = id;
     o.peers = list(all);
-    o.clients = address(doors_, id);
+    o.clients = address(client_addresses_, id);
     o.joins = joins;
     o.replaces = replaces;
     if (!data.empty()) o.data = directory(id);
@@ -66,11 +66,11 @@ class changing_service {
   void lose(std::uint64_t id) { nodes_.erase(id); }
   /// Another address from its next start on.
   void move(std::uint64_t id) { peers_.erase(id); }
-  /// The doors of all nodes, also of those that are not there.
+  /// The client addresses of all nodes, also of those that are not there.
   client_options clients() {
     client_options o;
     for (std::uint64_t id = 1; id <= 6; ++id) {
-      o.servers += (id == 1 ? "" : ",") + address(doors_, id);
+      o.servers += (id == 1 ? "" : ",") + address(client_addresses_, id);
     }
     o.events = {};
     return o;
@@ -112,7 +112,7 @@ class changing_service {
     return at;
   }
 
-  std::map<std::uint64_t, std::string> peers_, doors_;
+  std::map<std::uint64_t, std::string> peers_, client_addresses_;
   std::map<std::uint64_t, std::unique_ptr<service<counter>>> nodes_;
 };
 
@@ -471,7 +471,8 @@ TEST_CASE("who was removed stays out, also when it is started again to join",
   group.data = disks.log();
   group.roles[3] = GENERATE("", "/learner");
   group.start(3, {1, 2, 3}, true);
-  REQUIRE(group[3].call(add{1}).done());
+  std::string const joined = group.roles[3].empty() ? "voters 1 2 3" : "voters 1 2, learners 3";
+  REQUIRE(group.members(3, joined) == joined);  // before that, it would not learn of a removal
   group[1].change_nodes(group.list({1, 2}));
   REQUIRE(group.knows_of_removal(3));
   group.lose(3);

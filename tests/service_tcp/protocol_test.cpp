@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "synod/adapters/asio/service_host.hpp"
+#include "synod/machine/kv.hpp"
 #include "synod/service.hpp"
 #include "tests/machine/two_programs.hpp"
 #include "tests/primary/primary.hpp"
@@ -15,6 +16,12 @@ using namespace synod::test::upgrade;
 namespace {
 
 using node = service<first_program, test::primary::core<any_log>>;
+
+template <class Service>
+concept changes_nodes = requires(Service& one) { one.change_nodes(""); };
+static_assert(changes_nodes<service<first_program>> && changes_nodes<service<machine::kv>>);
+static_assert(!changes_nodes<node>, "the call would return as if it had worked");
+static_assert(!changes_nodes<service<machine::kv, test::primary::core<any_log>>>);
 
 }  // namespace
 

@@ -11,11 +11,13 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/use_future.hpp>
 #include <chrono>
+#include <csignal>
 #include <iterator>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <thread>
 #include <vector>
@@ -225,6 +227,9 @@ TEST_CASE("an option that is wrong is named") {
   begins(with([](auto& o) { o.peers = "1=192.0.2.1:1"; }), "peers: cannot listen");
   begins(with([](auto& o) { o.cluster = ""; }), "cluster: ");
   begins(with([](auto& o) { o.clients = "localhost"; }), "clients: ");
+  begins(with([](auto& o) { o.status = "localhost"; }), "status: ");
+  begins(with([](auto& o) { o.replaces = o.id; }), "replaces: ");
+  CHECK_THROWS_WITH(client<accounts>{"1=localhost:1"}, Catch::Matchers::StartsWith("servers: "));
   begins(with([](auto& o) { o.call_timeout = {}; }), "call_timeout: ");
   begins(with([](auto& o) { o.election_timeout = milliseconds(1); }), "election_timeout: ");
   begins(with([](auto& o) { o.max_calls = 0; }), "max_calls: ");
@@ -271,6 +276,29 @@ TEST_CASE("what cannot be done says so") {
   CHECK(first.get().status() == call_status::timed_out);
   CHECK(second.get().status() == call_status::timed_out);
   CHECK(without_majority.call(totals{}).status() == call_status::timed_out);
+}
+
+TEST_CASE("calls that wait take 64 MiB at most") {
+  service_options o = lonely();
+  o.call_timeout = minutes(1);
+  bank without_majority{o};
+  echo const large{std::string(1'000'000, 'x'), 1};
+  for (int i = 0; i < 68; ++i) without_majority.submit(large, [](reply<std::string> const&) {});
+  CHECK(without_majority.call(large).status() == call_status::overloaded);
+}
+
+TEST_CASE("an exception that leaves a callback in the thread of the service ends the program") {
+  int status = 0;
+  std::string const said = test::printed_by(
+      [] {
+        std::signal(SIGABRT, SIG_DFL);  // not for Catch2 to report
+        bank one{alone()};
+        one.submit(totals{}, [](reply<sums> const&) { throw std::domain_error("of a callback"); });
+        std::this_thread::sleep_for(std::chrono::seconds(10));
+      },
+      status);
+  CHECK(status != 0);
+  CHECK(said.find("of a callback") != std::string::npos);
 }
 
 TEST_CASE("a disk that fails ends the service, which says why") {
@@ -437,6 +465,21 @@ TEST_CASE("clients from outside: strangers are turned away, and nobody else noti
     CHECK(hears(who, frame_kind::forwarded));
   }
   CHECK(asks.call(totals{})->transfers == 1);
+  for (std::size_t const missing : {1u, 0u}) {  // a request is executed only when it is whole
+    std::uint64_t const before = one.metrics().counters.commands;
+    proposal.type = forwarded_type::propose;
+    adapters::byte_buffer out;
+    adapters::append_frame(out, frame_kind::forwarded,
+                           machine::framed_command(machine::session_open{seconds(1)}), proposal);
+    {
+      peers::stranger who{loop, port};
+      hello(who);
+      who.say(out.bytes().first(out.size() - missing));
+      if (missing == 0) CHECK(hears(who, frame_kind::forwarded));
+    }
+    for (int i = 0; i < 2; ++i) CHECK(asks.call(totals{}).done());  // `metrics` lag by a turn
+    CHECK(one.metrics().counters.commands == before + 1 - missing);
+  }
 
   one.stop();
   client_options quick{.servers = o.clients, .call_timeout = milliseconds(200)};

@@ -29,8 +29,8 @@ class three_nodes {
     for (int id = 1; id <= 3; ++id) {
       if (id != 1) peers_ += ",", clients += ",";
       peers_ += std::to_string(id) + "=127.0.0.1:" + std::to_string(peers::free_port());
-      doors_.push_back("127.0.0.1:" + std::to_string(peers::free_port()));
-      clients += doors_.back();
+      client_addresses_.push_back("127.0.0.1:" + std::to_string(peers::free_port()));
+      clients += client_addresses_.back();
       disks_.push_back(std::make_shared<memory_disk>(100 + id));
     }
   }
@@ -38,7 +38,7 @@ class three_nodes {
     service_options o;
     o.id = id;
     o.peers = peers_;
-    o.clients = doors_[id - 1];
+    o.clients = client_addresses_[id - 1];
     o.election_timeout = milliseconds(100);
     o.snapshot_entries = 500;
     o.events = {};
@@ -52,7 +52,7 @@ class three_nodes {
 
  private:
   std::string peers_;
-  std::vector<std::string> doors_;
+  std::vector<std::string> client_addresses_;
   std::vector<std::shared_ptr<memory_disk>> disks_;
 };
 

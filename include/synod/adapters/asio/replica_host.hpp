@@ -15,7 +15,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -75,7 +74,7 @@ class replica_host {
     }
     void on_forwarded(node_id from, forwarded_request const& what,
                       std::span<std::byte const> bytes) noexcept {
-      if (!is_between_hosts(what.type)) return host.received(from, what, bytes);
+      if (!is_between_hosts(what.type)) return host.forwarded(from, what, bytes);
       if constexpr (reconfigurable<Core>) {
         if (host.is_running()) host.changes_->receive(from, what, bytes, now());
         host.owner_.happened();
@@ -414,15 +413,20 @@ class replica_host {
     });
   }
 
-  void received(node_id from, auto const& what, auto const& beside) noexcept {
+  void received(node_id from, message const& what, payload beside) noexcept {
     if (!replica_) return;
     replica_->receive(from, what, beside, now());
     if constexpr (requires { what.commit; }) {
       bool const is_news = !catches_up_to_ && what.commit != log_index{};
       if (is_news && has_leader()) catches_up_to_ = what.commit;
-    } else if constexpr (std::is_same_v<decltype(what), forwarded_request const&>) {
-      if (what.type == forwarded_type::answer) return wake();  // they come in bursts: one turn
     }
+    owner_.happened();
+  }
+  void forwarded(node_id from, forwarded_request const& what,
+                 std::span<std::byte const> bytes) noexcept {
+    if (!replica_) return;
+    replica_->receive(from, what, bytes, now());
+    if (what.type == forwarded_type::answer) return wake();  // they come in bursts: one turn
     owner_.happened();
   }
   void disconnected(node_id peer, parting how, std::string_view why) noexcept {

@@ -144,8 +144,7 @@ class service_host final : public service_node<Machine> {
     if (tuning_.about.size() <= max_peer_text) chosen.about = tuning_.about;
     chosen.tls = tls_;
     chosen.replica.max_batch_bytes =
-        std::max(tuning_.max_call_bytes, outstanding_calls::batch_bytes) +
-        outstanding_calls::proposal_overhead + 64;  // and the time
+        std::max(tuning_.max_call_bytes, outstanding_calls::batch_bytes) + service_tuning::overhead;
     chosen.replica.answer_timeout = tuning_.answer_timeout;
     chosen.replica.keep_entries = tuning_.keep_entries;
     chosen.replica.snapshot_entries = options_.snapshot_entries;
@@ -220,8 +219,7 @@ class service_host final : public service_node<Machine> {
     this->fail("peers: another list of nodes: this node was given the nodes " + why.found +
                    "; the service has " + why.expected +
                    ". Remove the directory of this node, which holds nothing yet, and start it "
-                   "with the same "
-                   "list, or, where it is to join a service that runs, with `joins`",
+                   "with the same list, or, where it is to join a service that runs, with `joins`",
                failure_kind::option);
   }
 

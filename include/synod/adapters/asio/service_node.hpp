@@ -25,6 +25,9 @@ namespace synod::inline SYNOD_ABI {
 
 /// What a program may choose beside `service_options`, if its machine works on bytes.
 struct service_tuning {
+  /// Bytes that stand around a call in a message at most: its session, and the time.
+  static constexpr std::size_t overhead = outstanding_calls::proposal_overhead + 64;
+
   /// The same on all nodes, for all time: they decide what the machine refuses.
   machine::session_limits limits = {.max_sessions = 4096,
                                     .max_outstanding = machine::session_client::max_window,
