@@ -136,9 +136,19 @@ TEST_CASE("the example machines keep the laws") {
   CHECK(synod::check_laws<recipes>(any_recipe, 40));
 }
 
-TEST_CASE("the simulator finds nothing wrong with them", "[heavy]") {
-  CHECK(synod::simulate<audited_bank>(20, any_payment, the_sum_stands));
-  CHECK(synod::simulate<recipes>(100, any_recipe, what_is_wrong));
+TEST_CASE("the simulator finds nothing wrong with them, and says what it has not judged") {
+  auto const bank = synod::simulate<audited_bank>(10, any_payment, the_sum_stands);
+  auto const others = synod::simulate<recipes>(10, any_recipe, what_is_wrong);
+  CHECK(bank);
+  CHECK(others);
+  CHECK(synod::to_text(bank).find("may depend on time") == std::string::npos);
+  CHECK(synod::to_text(others).find(
+            "NOT JUDGED: the answers to clients, which may depend on time") != std::string::npos);
+}
+
+TEST_CASE("nor in more seeds", "[heavy]") {
+  CHECK(synod::simulate<audited_bank>(10, any_payment, the_sum_stands, 10));
+  CHECK(synod::simulate<recipes>(90, any_recipe, what_is_wrong, 10));
 }
 
 TEST_CASE("a mistake in the bank is found, and again by its seed alone", "[heavy]") {

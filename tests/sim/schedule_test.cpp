@@ -13,20 +13,22 @@ namespace {
 
 struct push {};
 struct pop {};
+struct draw {};
 
-enum class mistake { none, in_state, in_answer, in_hidden_state, exception };
+enum class mistake { none, in_state, in_answer, in_long_answer, in_hidden_state, exception };
 mistake made = mistake::none;
 std::uint64_t pushes = 0;  // of all nodes and runs: no part of any machine
 
 struct right_stack {
-  using calls = synod::calls<push, pop>;
+  using calls = synod::calls<push, pop, draw>;
   std::uint64_t height = 0;
 
   std::uint64_t apply(push const&) { return ++height; }
   std::uint64_t apply(pop const&) { return height == 0 ? 0 : --height; }
+  std::string query(draw const&) const { return std::string(2000, '#'); }
 };
 struct stack {
-  using calls = synod::calls<push, pop>;
+  using calls = synod::calls<push, pop, draw>;
   std::uint64_t height = 0;
 
   std::uint64_t apply(push const&) {
@@ -37,9 +39,13 @@ struct stack {
     return made == mistake::in_answer && height == 4 ? 3 : height;
   }
   std::uint64_t apply(pop const&) { return height == 0 ? 0 : --height; }
+  std::string query(draw const&) const {
+    return std::string(1999, '#') + (made == mistake::in_long_answer ? '?' : '#');
+  }
 };
 
-std::variant<push, pop> any(synod::splitmix64& random) {
+std::variant<push, pop, draw> any(synod::splitmix64& random) {
+  if (made == mistake::in_long_answer && random.below(2) == 0) return draw{};
   if (random.below(3) == 0) return pop{};
   return push{};
 }
@@ -84,6 +90,10 @@ TEST_CASE("a wrong answer is shown with all that led to it") {
   }
   CHECK(operations >= 4);
   CHECK(operations <= 8);
+}
+
+TEST_CASE("a long answer is judged to its last byte") {
+  CHECK(count(schedule_of(mistake::in_long_answer), "O-LIN") == 1);
 }
 
 TEST_CASE("what is no part of the machine is named as that") {

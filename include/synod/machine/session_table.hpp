@@ -84,9 +84,12 @@ class session {
   /// Calls f(reply) for all that are kept, in the order of their sequence.
   template <class F>
   void for_each_reply(F&& f) const {
+    if (replies_.empty()) return;
+    auto place = static_cast<std::size_t>(first_outstanding_ % replies_.size());
     for (std::uint64_t i = 0; i < replies_.size(); ++i) {
       std::uint64_t const sequence = first_outstanding_ + i;
-      stored_reply const& reply = replies_[static_cast<std::size_t>(sequence % replies_.size())];
+      stored_reply const& reply = replies_[place];
+      if (++place == replies_.size()) place = 0;
       if (sequence != 0 && reply.sequence == sequence) f(reply);
     }
   }

@@ -31,6 +31,7 @@ class sim_clock {
     if (shown <= shows_) return since_;
     if (rate_ == 0) return std::nullopt;
     std::uint64_t const span = std::min((shown - shows_).ns, furthest);
+    if (rate_ == true_rate) return since_ + duration{span};  // spares the division
     return since_ + duration{(span * true_rate + rate_ - 1) / rate_};
   }
 

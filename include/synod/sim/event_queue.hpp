@@ -2,7 +2,7 @@
 // What is due next, under virtual time.
 #pragma once
 
-#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <vector>
 
@@ -21,36 +21,33 @@ struct sim_event {
   std::size_t node() const noexcept { return static_cast<std::size_t>(order & 0xff); }
 };
 
-/// A binary heap, ordered by (time, sequence): a total order, so that every standard library pops
-/// the same event. Allocates nothing once it has been as large as it gets.
+/// Ordered by (time, sequence): a total order, so that the same event is popped everywhere. A
+/// sorted array, the next event last: a run has a few dozen events, and most are due soon.
+/// Allocates nothing once it has been as large as it gets.
 class event_queue {
  public:
-  bool empty() const noexcept { return heap_.empty(); }
-  sim_event const& top() const noexcept { return heap_.front(); }
+  bool empty() const noexcept { return events_.empty(); }
+  sim_event const& top() const noexcept { return events_.back(); }
 
+  /// O(events that are due before it).
   void push(instant at, std::uint8_t kind, std::size_t node, std::uint64_t what) {
-    heap_.push_back({at, sequence_++ << 16 | std::uint64_t{kind} << 8 | node, what});
-    std::push_heap(heap_.begin(), heap_.end(), is_later{});
+    std::size_t place = events_.size();
+    events_.emplace_back();
+    for (; place != 0 && events_[place - 1].at <= at; --place) events_[place] = events_[place - 1];
+    events_[place] = {at, sequence_++ << 16 | std::uint64_t{kind} << 8 | node, what};
   }
   sim_event pop() noexcept {
-    std::pop_heap(heap_.begin(), heap_.end(), is_later{});
-    sim_event const due = heap_.back();
-    heap_.pop_back();
+    sim_event const due = events_.back();
+    events_.pop_back();
     return due;
   }
   void clear() noexcept {
-    heap_.clear();
+    events_.clear();
     sequence_ = 0;
   }
 
  private:
-  struct is_later {
-    bool operator()(sim_event const& a, sim_event const& b) const noexcept {
-      return a.at != b.at ? a.at > b.at : a.order > b.order;
-    }
-  };
-
-  std::vector<sim_event> heap_;
+  std::vector<sim_event> events_;
   std::uint64_t sequence_ = 0;
 };
 

@@ -26,11 +26,12 @@ class machine_hosts {
   bool saves(std::size_t slot) const noexcept { return !of_[slot].bytes.empty(); }
   std::uint64_t saved_state(std::size_t slot) const noexcept { return of_[slot].state; }
 
-  template <class Replica, class Store, class Machine>
-  void serve(std::size_t slot, Replica& replica, Store const& disk, Machine const& like,
+  /// `initial()` gives a machine in its first state.
+  template <class Replica, class Store, class Initial>
+  void serve(std::size_t slot, Replica& replica, Store const& disk, Initial&& initial,
              splitmix64& draw, instant now) {
     if (auto const whole = replica.snapshot_to_restore()) {
-      (void)replica.install_machine(machine_in(disk, *whole, like), *whole, now);
+      (void)replica.install_machine(machine_in(disk, *whole, initial()), *whole, now);
     }
     saved& one = of_[slot];
     if (one.bytes.empty()) {

@@ -4,7 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
+#include <memory>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -33,7 +33,7 @@ class sim_mailbag {
  public:
   std::uint32_t add() {
     if (free_.empty()) {
-      letters_.emplace_back();
+      letters_.push_back(std::make_unique<sim_letter<Message>>());
       return static_cast<std::uint32_t>(letters_.size() - 1);
     }
     std::uint32_t const slot = free_.back();
@@ -42,9 +42,9 @@ class sim_mailbag {
   }
   void drop(std::uint32_t slot) { free_.push_back(slot); }
 
-  sim_letter<Message>& operator[](std::uint32_t slot) noexcept { return letters_[slot]; }
+  sim_letter<Message>& operator[](std::uint32_t slot) noexcept { return *letters_[slot]; }
   sim_letter<Message> const& operator[](std::uint32_t slot) const noexcept {
-    return letters_[slot];
+    return *letters_[slot];
   }
 
   void clear() noexcept {
@@ -55,7 +55,8 @@ class sim_mailbag {
   }
 
  private:
-  std::deque<sim_letter<Message>> letters_;  // they stay where they are while more come
+  // They stay where they are while more come.
+  std::vector<std::unique_ptr<sim_letter<Message>>> letters_;
   std::vector<std::uint32_t> free_;
 };
 

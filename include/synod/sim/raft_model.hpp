@@ -122,7 +122,7 @@ struct raft_observer {
     if (m.count != 0) {
       text += " +" + std::to_string(m.count) + " of ballot " + std::to_string(m.entry_term.value);
     }
-    return text + " upto " + std::to_string(m.commit.value);
+    return text + " commit " + std::to_string(m.commit.value);
   }
   static std::string describe(core const& c) {
     auto const& s = c.observe();

@@ -410,7 +410,8 @@ class replica_model {
     if constexpr (installs_snapshots<core>) {
       for (std::size_t slot = 0; slot < who_.members.size(); ++slot) {
         sim_->call(slot, [&](process& p, instant now) {
-          hosts_.serve(slot, p, sim_->nodes()[slot].store, initial(slot), tuning_, now);
+          hosts_.serve(
+              slot, p, sim_->nodes()[slot].store, [&] { return initial(slot); }, tuning_, now);
         });
       }
       sim_->wake_later(the_operator, {1 + tuning_.below(election_timeout.ns / 4)});

@@ -161,6 +161,9 @@ class [[nodiscard]] simulated {
               std::to_string(one.summary_.runs()) +
               " runs, which too many orders could explain (docs/simulation.md)\n";
     }
+    if (one && one.summary_.history().operations == 0) {
+      text += "NOT JUDGED: the answers to clients, which may depend on time or on `context`\n";
+    }
     if (one) text += "passed: no violation was found\n";
     return out << text.c_str(), out;
   }

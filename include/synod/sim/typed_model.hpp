@@ -2,7 +2,6 @@
 // A struct with typed commands, as one thread would run it: what histories are held against.
 #pragma once
 
-#include <array>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -62,14 +61,12 @@ struct typed_model {
   typed_machine<Machine> machine{};
 
   bool step(input const& asked, std::optional<output> const& answered) {
-    std::array<std::byte, 1024> response;
+    thread_local output response;
+    response.resize(answered ? answered->size() : 0);
     std::size_t const size = asked.is_question ? machine.query(asked.bytes, response)
                                                : machine.apply(log_index{}, asked.bytes, response);
     if (!detail::thrown.empty()) return detail::thrown.clear(), false;  // so it was not
-    if (!answered) return true;
-    if (size > response.size()) return answered->size() == size;
-    return std::equal(answered->begin(), answered->end(), response.begin(),
-                      response.begin() + static_cast<std::ptrdiff_t>(size));
+    return !answered || (size == response.size() && response == *answered);
   }
   std::uint64_t fingerprint() const { return machine.fingerprint(); }
   static bool only_looks(input const& asked, std::optional<output> const&) noexcept {
