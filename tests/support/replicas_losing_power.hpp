@@ -86,6 +86,9 @@ class cluster_losing_power {
     net_.set_connected({id}, true);
     start(id);
   }
+  void take_snapshot(std::uint64_t id) {
+    if (runs(id)) at(id).running->take_snapshot(now_);
+  }
   bool runs(std::uint64_t id) { return at(id).running.has_value(); }
 
   void turn() {
@@ -116,6 +119,9 @@ class cluster_losing_power {
 
   std::uint64_t counted() const { return counted_; }
   std::uint64_t lost_bytes() const { return lost_; }
+  std::uint64_t installed_at(std::uint64_t id) {
+    return at(id).running->counters().snapshots_installed;
+  }
   std::int64_t value_at(std::uint64_t id) { return machine_at(id).inner().inner().value(); }
 
  private:
@@ -165,7 +171,7 @@ class cluster_losing_power {
     std::uint64_t const id = 1 + random_.below(3);
     if (!runs(id)) return;
     c.asked = {++tickets_};
-    c.until = now_ + seconds(2);
+    c.until = now_ + milliseconds(200);
     at(id).running->propose(c.asked, c.session.next(), now_);
   }
 
@@ -184,20 +190,22 @@ class cluster_losing_power {
 
 /// Fails the power of one after another, again and again. Three seeds, the last with a large state.
 template <class Disk>
-void check_replicas_losing_power() {
+void check_replicas_losing_power(std::size_t large_bytes = 4 << 20) {
   std::uint64_t lost = 0;
   std::uint64_t counted = 0;
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
     INFO("seed " << seed);
     scratch_directory here;
     splitmix64 random{seed};
-    cluster_losing_power<Disk> c{here / "nodes", seed, seed == 3 ? 4u << 20 : 0};
+    cluster_losing_power<Disk> c{here / "nodes", seed, seed == 3 ? large_bytes : 0};
     std::array<int, 4> down{};
-    for (int i = 0; i < 8000; ++i) {
+    for (int i = 0; i < 6000; ++i) {
       c.turn();
       for (std::uint64_t id = 1; id <= 3; ++id) {
         if (!c.runs(id) && --down[id] <= 0) c.start_again(id);
       }
+      // By itself, a large machine is saved too seldom for a node to fall behind a snapshot.
+      if (random.below(200) == 0) c.take_snapshot(1 + random.below(3));
       if (random.below(250) != 0) continue;
       std::uint64_t const victim = 1 + random.below(3);
       if (!c.runs(victim)) continue;
@@ -207,10 +215,23 @@ void check_replicas_losing_power() {
     for (std::uint64_t id = 1; id <= 3; ++id) {
       if (!c.runs(id)) c.start_again(id);
     }
+    // Once for certain: a node falls behind the snapshots of the others, and saves while it
+    // installs.
+    c.fail_power(1);
+    for (int i = 0; i < 1500; ++i) {
+      c.turn();
+      if (i == 1200) c.take_snapshot(2), c.take_snapshot(3);
+    }
+    c.start_again(1);
+    for (int i = 0; i < 100; ++i) {
+      c.turn();
+      if (i % 20 == 0) c.take_snapshot(1);
+    }
     c.rest();
     for (std::uint64_t id = 1; id <= 3; ++id) {
       CHECK(c.value_at(id) == static_cast<std::int64_t>(c.counted()));
     }
+    CHECK(c.installed_at(1) > 0);
     lost += c.lost_bytes();
     counted += c.counted();
   }
