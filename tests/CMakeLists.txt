@@ -87,7 +87,7 @@ endfunction()
 
 # The node of all typed services, compiled once for the tests and some examples.
 if(TARGET synod::asio)
-  file(CONFIGURE OUTPUT service_node.cpp CONTENT "#include \"synod/service/implementation.hpp\"\n")
+  file(CONFIGURE OUTPUT service_node.cpp CONTENT "#include \"synod/service_implementation.hpp\"\n")
   add_library(synod-service-node STATIC "${CMAKE_CURRENT_BINARY_DIR}/service_node.cpp")
   target_link_libraries(synod-service-node PUBLIC synod::asio)
   target_compile_definitions(synod-service-node PUBLIC SYNOD_SEPARATE_COMPILATION ${mutants})
@@ -203,7 +203,7 @@ if(SYNOD_TESTS_MUTANTS)
   synod_mutants(NAME zab MUTANTS
     R06 R07 Z01 Z02 Z03 Z04 Z06 paxos_waits_for_losers zab_follows_the_stale zab_waits_in_vain)
   synod_mutants(NAME replica MUTANTS held_questions_sleep waits_for_old_leaders waits_for_the_impossible
-    snapshots_ignore_transfers transfers_pin_the_log)
+    reads_chase_the_time snapshots_ignore_transfers transfers_pin_the_log)
   synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies
     answers_overtake orders_leave_late_copies orders_let_pass rounds_overlap sessions_rest_for_ever
     OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent)

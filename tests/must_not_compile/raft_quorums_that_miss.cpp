@@ -1,4 +1,4 @@
-// expect: raft: quorum has two quorums, one that elects, without a common member
+// expect: raft: an election quorum is disjoint from another quorum
 // SPDX-License-Identifier: BSL-1.0
 // Two nodes decide, however many there are: of four, two could elect and two others commit.
 #include "synod/raft.hpp"

@@ -1,4 +1,4 @@
-// expect: raft: quorum is a pair, of which two that elect need not meet; Paxos takes one
+// expect: raft: a quorum_pair needs terms that belong to one node each: use Paxos
 // SPDX-License-Identifier: BSL-1.0
 // Two nodes could lead the same epoch of Zab. Ballots of Paxos have owners.
 #include "synod/paxos.hpp"

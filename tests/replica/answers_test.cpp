@@ -330,8 +330,9 @@ TEST_CASE("a store is told what is committed, and no more") {
   REQUIRE(log.bootstrap(who));
   std::vector<sent> out;
   client hears;
-  using follower = replica<raft::core<on_curious_log>, outbox, diary, client>;
-  auto node = follower::start({.self = {1}}, log, outbox{&out}, diary{}, hears, instant{});
+  using follower = replica<raft::core<on_curious_log>, recording_transport, diary, client>;
+  auto node =
+      follower::start({.self = {1}}, log, recording_transport{&out}, diary{}, hears, instant{});
   REQUIRE(node);
   auto const bytes = framed({"committed", "not yet"});
   node->receive({2}, appends(1, at{1, 0}, 1, 2, 2), {bytes, 2}, instant{});

@@ -113,6 +113,24 @@ TEST_CASE("those who were answered are waited for a quarter of the time that the
   CHECK(wait_after(seconds(3)) == milliseconds(5));
 }
 
+TEST_CASE("many clients are waited for longer, as long as that brings most of them back") {
+  batcher c(limits());
+  add(c, 1);
+  auto const wait_after = [&](std::size_t answered, duration took = milliseconds(6)) {
+    c.appended(answered, {7}, noon);
+    c.applied({7}, noon + took);
+    return *c.due() - (noon + took);
+  };
+  CHECK(wait_after(90) == microseconds(3600));
+  CHECK(wait_after(90, milliseconds(2)) == milliseconds(2));  // no longer than a batch takes
+  CHECK(wait_after(900) == milliseconds(5));                  // batch_delay
+  CHECK(wait_after(900, microseconds(300)) == milliseconds(1));
+  CHECK(wait_after(90) == microseconds(3600));
+  CHECK(wait_after(1 + 60) == microseconds(2440));  // the one that waited, and two thirds
+  for (int i = 0; i < 8; ++i) CHECK(wait_after(i == 0 ? 41 : 90) == microseconds(1500));
+  CHECK(wait_after(90) == microseconds(3600));
+}
+
 TEST_CASE("a batch of several proposals to the core took as long as from the first to the last") {
   batcher c(limits());
   c.appended(2, {7}, noon);

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "tests/replica/load.hpp"
+#include "tests/replica/stage.hpp"
 
 using namespace synod;
 using namespace synod::test;
@@ -90,4 +91,13 @@ TEST_CASE("without the wait for those who were just answered, the clients split 
   load_figures const f = figures(3, 50, microseconds(200), false, {});
   CHECK(f.commands_per_sync < 30);
   CHECK(f.mean_latency > 1.8);
+}
+
+TEST_CASE("more proposals than a core has room for writes: they wait, and none is refused") {
+  stage s(1, {}, {.max_batch_bytes = 8});
+  s.lead();
+  for (std::uint64_t id = 1; id <= 200; ++id) s.propose(id, {"abc"});
+  for (int i = 0; i < 10; ++i) s.sync();
+  REQUIRE(s.hears.answers.size() == 200);
+  for (heard const& each : s.hears.answers) REQUIRE(each.what == outcome::response);
 }

@@ -7,7 +7,7 @@ using namespace synod::test;
 
 namespace {
 
-using group = stage<diary, client, forwarding_outbox>;
+using group = stage<diary, client, forwarding_transport>;
 
 forwarded_request answer_to(sent_request const& asked, outcome what, std::uint32_t offset = 0) {
   forwarded_request e;
@@ -146,7 +146,7 @@ TEST_CASE("what a follower may hand on is bounded") {
 }
 
 TEST_CASE("what the transport could not take is refused at once") {
-  stage<diary, client, full_outbox> s(3);
+  stage<diary, client, full_transport> s(3);
   s.follow();
   s.propose(7, {"a"});
   s.propose(8, {"b"});

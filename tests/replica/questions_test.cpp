@@ -17,7 +17,7 @@ struct book : diary {
 };
 static_assert(queryable<book>);
 
-using group = stage<book, client, forwarding_outbox>;
+using group = stage<book, client, forwarding_transport>;
 
 /// Leads, and what it began its term with is committed.
 void lead(group& s) {

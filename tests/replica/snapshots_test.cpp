@@ -8,7 +8,7 @@ using namespace synod::test;
 
 namespace {
 
-using group = stage<notebook, client, forwarding_outbox>;
+using group = stage<notebook, client, forwarding_transport>;
 
 replica_options limits(std::uint64_t entries, std::uint64_t bytes = 1'000'000,
                        std::uint64_t keep = 2) {
@@ -274,7 +274,7 @@ TEST_CASE("a store that lacks its first entries, or has a wrong snapshot, does n
   fill(s, 0, 25);
   std::vector<sent> out;
   std::vector<sent_request> requests;
-  forwarding_outbox net;
+  forwarding_transport net;
   net.to = &out;
   net.requests = &requests;
   auto const started = [&](memory_log& log) {

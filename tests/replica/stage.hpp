@@ -31,24 +31,24 @@ struct sent_request {
 };
 
 /// A transport into a list.
-struct outbox {
+struct recording_transport {
   std::vector<sent>* to;
   void send(node_id who, raft::message const& m, payload p) noexcept {
     to->push_back({who, m, {p.bytes.begin(), p.bytes.end()}, p.entries});
   }
 };
 /// One that carries forwarded requests too.
-struct forwarding_outbox : outbox {
+struct forwarding_transport : recording_transport {
   std::vector<sent_request>* requests;
-  using outbox::send;
+  using recording_transport::send;
   void send(node_id who, forwarded_request const& what, std::span<std::byte const> bytes) noexcept {
     requests->push_back({who, what, text_of(bytes)});
   }
 };
 /// One that says so where it has no room for more than one forwarded request.
-struct full_outbox : outbox {
+struct full_transport : recording_transport {
   std::vector<sent_request>* requests;
-  using outbox::send;
+  using recording_transport::send;
   bool send(node_id who, forwarded_request const& what, std::span<std::byte const> bytes) noexcept {
     if (!requests->empty()) return false;
     requests->push_back({who, what, text_of(bytes)});
@@ -57,7 +57,7 @@ struct full_outbox : outbox {
 };
 
 /// Node 1 of `voters`.
-template <class Machine = diary, class Handler = client, class Net = outbox>
+template <class Machine = diary, class Handler = client, class Net = recording_transport>
 struct stage {
   using core = raft::core<plain_raft>;
   using replica_type = replica<core, Net, Machine, Handler>;

@@ -10,7 +10,7 @@ using namespace synod::test;
 
 namespace {
 
-using group = stage<notebook, client, forwarding_outbox>;
+using group = stage<notebook, client, forwarding_transport>;
 
 /// What node 2 was sent, as commands.
 std::vector<std::string> commands_to_2(group const& s) {
@@ -183,6 +183,24 @@ TEST_CASE("before a question, a machine that waits for a moment is brought up to
   s.poll();
   CHECK(s.hears.answers.back().id == 5);
   CHECK(std::stoull(s.hears.answers.back().response) == then + 100);
+}
+
+TEST_CASE("commits slower than the resolution of time: steady questions starve nobody",
+          "[reads_chase_the_time]") {
+  group s(1, milliseconds(150));
+  s.now = *s.node->core().next_deadline();
+  for (int i = 0; i < 100; ++i) s.poll(milliseconds(10));
+  s.propose(1, {"a!600000"});
+  for (int i = 0; i < 100; ++i) s.poll(milliseconds(10));
+  REQUIRE(s.node->machine().holds("a"));
+  s.hears.answers.clear();
+  for (std::uint64_t i = 0; i < 200; ++i) {
+    s.query(100 + i, "now");
+    if (i == 100) s.propose(2, {"b"});
+    s.poll(milliseconds(10));
+  }
+  CHECK(s.node->machine().holds("b"));
+  CHECK(s.hears.answers.size() > 160);  // all but those of the last two commits
 }
 
 TEST_CASE("time goes with the batch of the moment, in front of it") {

@@ -17,7 +17,7 @@ struct patient_book : diary {
   friend bool operator==(patient_book const&, patient_book const&) = default;
 };
 
-using group = stage<patient_book, client, forwarding_outbox>;
+using group = stage<patient_book, client, forwarding_transport>;
 
 heard pending(std::uint64_t id) { return {id, outcome::pending, 0, {}, refusal::stopped, {}}; }
 std::vector<heard> to(group const& s, std::uint64_t id) {

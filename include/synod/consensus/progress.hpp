@@ -88,8 +88,8 @@ struct progress {
     beats = 0;
   }
   /// A heartbeat has passed. True: the last chunk was not answered for so long that it counts as
-  /// lost. On a slow link it takes a while; each repetition makes it slower, and the next one wait
-  /// longer.
+  /// lost. Sending it again loads a slow link further, so the time-out doubles, up to 80
+  /// heartbeats.
   constexpr bool tick_chunk() noexcept {
     if (++beats < chunk_timeout) return false;
     beats = 0;

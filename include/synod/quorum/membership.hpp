@@ -161,10 +161,11 @@ struct basic_membership {
   }
 
   /// The first configuration on the way to what the changes ask for; `following` gives those after
-  /// it. Nobody votes who has not caught up: who is to become a voter learns first, and who is to
-  /// leave votes until then, and stays if all newcomers are taken back. Where nobody has to learn,
-  /// it is the joint one, or, where no voter changes, the last. Errors: those of `entered`;
-  /// `bad_input` where a voter is to learn or a witness to come, for which `entered` is the way.
+  /// it. Nobody votes who has not caught up: a new voter is a learner first. A voter that is to
+  /// leave votes until then, and stays if all newcomers are removed again before their promotion.
+  /// Where there are no newcomers, it is the joint one, or, where no voter changes, the last.
+  /// Errors: those of `entered`; `bad_input` where a voter is to become a learner, or a witness is
+  /// added, for which `entered` is the way.
   constexpr result<basic_membership> toward(
       std::span<membership_change const> changes) const noexcept {
     if (is_joint()) return error{errc::bad_input, "membership: joint already", 0};
@@ -383,7 +384,8 @@ struct basic_membership {
     one->retiring = change.role == role_change::removed;
     return {};
   }
-  // The newcomers are taken back: who was to leave for them stays, unless that is asked for anew.
+  // The newcomers are removed before their promotion: voters that were to leave for them stay,
+  // unless their removal is asked for anew.
   constexpr void keep_who_retired_for_them(std::span<membership_change const> changes) noexcept {
     for (group_member& one : members) {
       one.retiring = false;

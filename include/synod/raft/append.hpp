@@ -163,14 +163,14 @@ template <class System, class View>
   verification v;
   if (previous.index > s.commit && !log.holds(previous)) {
     v.reject_hint = log.last_at_most(previous);
-    // All up to the commit index agrees; the term of that entry is at most the one before these.
+    // Everything up to the commit index agrees. The term there is at most prevLogTerm: hint that.
     if (v.reject_hint.index < s.commit) v.reject_hint = {s.commit, previous.ballot};
     return v;
   }
-  // No leader sends this. In the log its term would fall, and the node could not start again.
   if (previous.index <= s.commit && s.commit < end) {
     ballot const committed = log.ballot_at(s.commit).value_or(ballot{});
     v.reject_hint = {s.commit, committed};
+    // No leader sends this. In the log its term would fall, and the node could not start again.
     if (request.entry_term < committed) return v;
   }
   v.matches = true;
@@ -181,8 +181,9 @@ template <class System, class View>
   log_index const last = s.log.last_index();
   if (same < end && same < last) {
     log_position const first_new{next(same), request.entry_term};
-    log_index const of_term = SYNOD_MUTANT(R07, log.last_of_ballot(first_new), last);
-    same = of_term < end ? of_term : end;
+    // The last entry from there on that has their term; `same` if the first one conflicts.
+    log_index const last_matching = SYNOD_MUTANT(R07, log.last_of_ballot(first_new), last);
+    same = last_matching < end ? last_matching : end;
     if (same < end && same < last) {
       v.truncate_after = {same, same == previous.index ? previous.ballot : request.entry_term};
     }
@@ -271,11 +272,11 @@ inline void reject_append(auto& node, node_id to, message const& request,
 template <class System>
 [[gnu::always_inline]] inline bool advance_commit(state<System>& s, log_index match) noexcept {
   if (match <= s.commit) return false;
-  log_index const held = reached_by_quorum(
+  log_index const quorum_match = reached_by_quorum(
       s, s.on_disk.last(), [&](std::size_t place) { return s.peers[place].match_index; });
-  bool const own_term = held >= s.term_start;
-  if (held <= s.commit || !SYNOD_MUTANT(R05, own_term, true)) return false;
-  s.commit = held;
+  bool const own_term = quorum_match >= s.term_start;
+  if (quorum_match <= s.commit || !SYNOD_MUTANT(R05, own_term, true)) return false;
+  s.commit = quorum_match;
   return true;
 }
 

@@ -3,7 +3,7 @@
 //
 // Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014; the section
 // numbers are those of the extended version), and Ongaro's dissertation. This file tells where each
-// event goes. The data stand in message.hpp, state.hpp, step_context.hpp and
+// event goes. The data stand in message.hpp, quorums.hpp, state.hpp, step_context.hpp and
 // consensus/progress.hpp; the rules, to be read in this order, in failover.hpp, role.hpp,
 // lease.hpp, removal.hpp, vote.hpp, append.hpp, snapshot.hpp, read_index.hpp, transfer.hpp,
 // members.hpp (after quorum/membership.hpp) and heartbeat.hpp. A start is in recovery.hpp. What
@@ -13,8 +13,9 @@
 // `SYNOD_MUTANT(name, a, b)` is `a`; `b` is a known wrong rule, which the tests must notice. A name
 // such as R01, Z04 or OM03 is only the label by which tests/CMakeLists.txt picks it.
 //
-// Short names in all these files: `s` is the state, `node` a `step_context`, `f` a message, `who` a
-// membership, and `System` the quorum system, pair or rule (by default the majority).
+// Short names in all these files: `s` is the state, `node` a `step_context` (or a `node_id`, where
+// declared so), `f` a message, `who` a membership, and `System` the quorum system, pair or rule (by
+// default the majority).
 #pragma once
 
 #include <concepts>
@@ -189,7 +190,9 @@ class core {
 
   /// A leader begins a membership change; it or a later leader completes it (members.hpp). If
   /// newcomers of an earlier change are still catching up, the two changes are merged. Refusals:
-  /// - `full`: the current configuration is uncommitted or joint;
+  /// - `full`: the current configuration is uncommitted or joint, no entry of this term is
+  /// committed
+  ///   yet, or 64 writes are outstanding;
   /// - `no_quorum`: the future voters are silent or have not caught up;
   /// - `impossible`: `first_configuration` fails, or the new quorums would not be safe.
   template <log_host<core> Host>
@@ -219,7 +222,7 @@ class core {
     if (s_.successor != node_id{}) heartbeat_at_once(s_, now);
   }
 
-  /// A leader tells from which index on a read is linearizable, once a quorum has confirmed that it
+  /// A leader returns the read index, once a quorum has confirmed that it
   /// led when the read came. At most 8 reads wait.
   template <log_host<core> Host>
     requires read_host<Host>
@@ -310,7 +313,7 @@ class core {
   }
 
   /// Whether handling it may write, even where it does not raise the term. A pre-vote does not, but
-  /// whoever could not vote should not promise it.
+  /// it counts: a node that could not write its vote should not promise it.
   bool needs_write(message_type type) const noexcept {
     if (type == message_type::confirm) return !s_.vote;  // `follow_leader` records one
     return type != message_type::append_reply && type != message_type::confirm_reply &&
@@ -331,7 +334,7 @@ class core {
   /// A reply of a later term only makes this node step down. A leader handles those of its own
   /// term, from members; late replies to requests for votes do not count for check-quorum.
   void handle_reply(auto& node, node_id from, raft::message const& f) noexcept {
-    if (node.hard_state_dirty) return node.write_hard_state();
+    if (node.hard_state_dirty) return node.write_hard_state();  // it had a later term
     if (s_.role != role::leader) [[unlikely]] {
       if (!tells_of_removal(node, f)) return elections_.on_reply(node, from, f);
       return node.stop(

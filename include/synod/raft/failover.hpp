@@ -36,7 +36,8 @@ void start_failover(state<System>& s, instant now) noexcept {
   s.quick_elections = max_quick_elections;
 }
 
-/// This node has granted a pre-vote: it puts off its own by at least a round, so the other can win.
+/// This node has granted a pre-vote: its own waits until at least a round from now, so the other
+/// can win.
 template <class System>
 void skip_failover_round(state<System>& s, instant now) noexcept {
   if (s.quick_elections == 0) return;

@@ -62,7 +62,8 @@ constexpr error check(recovered_log const& held, bool joins = false) noexcept {
 }
 
 /// A follower with the term, the vote and the log that it had written. `held` has passed its check.
-/// Where older runs were left out, the oldest one given only tells where the known ones begin.
+/// A store may return only its newest runs. Then the first of them serves only as the base of
+/// `s.log`.
 template <class System>
 state<System> restore(options const& chosen, recovered_log const& held) noexcept {
   state<System> s;

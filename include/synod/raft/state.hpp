@@ -147,7 +147,7 @@ bool is_heard(state<System> const& s, std::size_t place, instant now) noexcept {
 /// As `reached_by_quorum`, where some members do not vote, or the configuration is joint.
 template <class Value, class System, class Has>
 [[gnu::noinline]] Value reached_by_voters(state<System> const& s, Has has) noexcept {
-  // Room for 9, the most that commit_index judges one by one: g++ warns of reading beyond 7.
+  // 9, not 7, only to silence a false warning of g++ about bounds in `commit_index`.
   std::array<Value, 9> reached;
   static_assert(max_group_size <= 9);
   auto const voters = s.in_force.who.voters();

@@ -85,16 +85,16 @@ inline constexpr bool messages_have_read = requires(typename Messages::message c
 };
 
 /// Whether it is known at compile time that `quorums_meet` fails for some group size. Rules, and
-/// systems that are not constexpr, are checked when the core starts. `ElectOne`: any two election
-/// quorums must meet, too.
-template <class System, bool ElectOne>
+/// systems that are not constexpr, are checked when the core starts. `ElectionsMeet`: any two
+/// election quorums must meet, too.
+template <class System, bool ElectionsMeet>
 inline constexpr bool has_disjoint_quorums = false;
-template <class System, bool ElectOne>
+template <class System, bool ElectionsMeet>
   requires(!quorum_rule<System> && !std::same_as<System, majority> &&
            (quorum_system<System> || quorum_pair<System>) &&
-           requires { typename std::bool_constant<meets_in_all_groups<System>(ElectOne)>; })
-inline constexpr bool has_disjoint_quorums<System, ElectOne> =
-    !meets_in_all_groups<System>(ElectOne);
+           requires { typename std::bool_constant<meets_in_all_groups<System>(ElectionsMeet)>; })
+inline constexpr bool has_disjoint_quorums<System, ElectionsMeet> =
+    !meets_in_all_groups<System>(ElectionsMeet);
 
 /// Instantiated by the core: names the first thing that `Config` lacks.
 template <class Config>
@@ -113,13 +113,13 @@ struct checked {
   static constexpr bool has_quorum =
       quorum_system<quorum> || quorum_pair<quorum> || quorum_rule<quorum>;
   /// Two leaders may be elected by quorums that never meet: only where a term belongs to one node.
-  static constexpr bool elects_one = !quorum_pair<quorum> || Config::owned_terms;
+  static constexpr bool pair_has_owned_terms = !quorum_pair<quorum> || Config::owned_terms;
   /// Whether any two election quorums must intersect. With a rule they must, even with
   /// `owned_terms`: a term belongs to a place in the member list, and membership changes move
   /// these places.
   static constexpr bool elections_meet = quorum_rule<quorum> || !Config::owned_terms;
   static constexpr bool quorums_meet =
-      !has_quorum || !elects_one || !has_disjoint_quorums<quorum, elections_meet>;
+      !has_quorum || !pair_has_owned_terms || !has_disjoint_quorums<quorum, elections_meet>;
 
   static_assert(has_storage, "raft: no storage; give option::storage<a log reader>");
   static_assert(has_run_at,
@@ -135,10 +135,9 @@ struct checked {
   static_assert(has_read,
                 "raft: message lacks: static optional<raft::message> read(M const&) noexcept");
   static_assert(has_quorum, "raft: quorum is no quorum_system, and no quorum_rule");
-  static_assert(elects_one,
-                "raft: quorum is a pair, of which two that elect need not meet; Paxos takes one");
-  static_assert(quorums_meet,
-                "raft: quorum has two quorums, one that elects, without a common member");
+  static_assert(pair_has_owned_terms,
+                "raft: a quorum_pair needs terms that belong to one node each: use Paxos");
+  static_assert(quorums_meet, "raft: an election quorum is disjoint from another quorum");
 };
 
 }  // namespace synod::inline SYNOD_ABI::raft

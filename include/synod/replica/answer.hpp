@@ -16,10 +16,10 @@ namespace synod::inline SYNOD_ABI {
 enum class outcome : std::uint8_t {
   response,    ///< applied: `response` holds what the machine said
   refused,     ///< certainly in no log; `reason` says why, `leader` whom to ask
-  superseded,  ///< another entry was applied in its place
+  superseded,  ///< not applied, and never will be: another entry has taken its index
   unknown,     ///< applied or not: the node stopped, a snapshot went past it, or no leader answered
   too_large,   ///< applied, but what the machine said is longer than max_response_bytes
-  pending,     ///< a question that waits for its answer has none so far: ask again
+  pending,     ///< a held question has timed out without an answer: ask again
 };
 /// The highest valid value; decoding refuses any above it.
 constexpr outcome last_value(outcome) noexcept { return outcome::pending; }
@@ -30,7 +30,7 @@ constexpr char const* name_of(outcome what) noexcept {
 }
 
 /// One answer per entry; `offset` counts the entries of one proposal. A refusal, and the unknown,
-/// end the whole proposal (or what is left of it) with one answer.
+/// end the whole proposal (or what is left of it) with one answer, whose `offset` means nothing.
 ///
 /// A question gets one answer: a response, `too_large`, `pending`, or a refusal, also where the
 /// leader it was handed on to has gone: it was in no log, and may be asked again.

@@ -158,7 +158,7 @@ class applier {
     std::optional<snapshot_info> const newest = store.snapshot();
     if (!newest || newest->at.index < snapshots_.at()) return;
     snapshots_.ended();
-    if (log_index const upto = snapshots_.forget_up_to(store); upto > store.base().index) {
+    if (log_index const upto = snapshots_.compaction_index(store); upto > store.base().index) {
       store.compact(upto);
     }
   }

@@ -7,6 +7,11 @@
 // clients into two groups that wait for each other. So it waits until as many commands are there
 // as were just answered, besides those that waited already, but not for long: a quarter of the time
 // that the last batch took, so that a slow disk waits for clients that are further away.
+//
+// To answer hundreds of clients and to hear them again takes longer than that. They get a long
+// wait: `client_time` for each, at most the time of the last batch. It does not pay for clients
+// that send at a steady rate without waiting for answers. So if fewer than two thirds of the
+// answered come back during a long wait, the next eight waits are short.
 #pragma once
 
 #include <algorithm>
@@ -111,14 +116,13 @@ class batcher {
     if (!under_way_ || upto < last_) return;
     under_way_ = false;
     expected_ = count_under_way_ + proposals_.size();
-    duration const part{(now - began_).ns / fraction};
-    until_ = now + std::min(delay_, std::max(least_wait, part));
+    until_ = now + std::min(delay_, choose_wait(now - began_));
     count_under_way_ = 0;
   }
   /// Stops waiting for the batch under way: the leadership changed, or the node ends.
   void give_up() noexcept {
     under_way_ = false;
-    expected_ = count_under_way_ = 0;
+    expected_ = count_under_way_ = enough_ = 0;
   }
 
   /// Calls `each(who)` for every proposal; it may modify `who`.
@@ -132,10 +136,18 @@ class batcher {
   }
 
  private:
-  // The wait is a quarter of the time that the last batch took, but at least `least_wait`, which
-  // clients need on a loaded computer. `batch_delay` caps both.
-  static constexpr std::uint64_t fraction = 4;
-  static constexpr duration least_wait = milliseconds(1);
+  static constexpr duration least_wait = milliseconds(1);    // clients on a loaded computer need it
+  static constexpr duration client_time = microseconds(40);  // to answer one, and to hear it again
+
+  duration choose_wait(duration took) noexcept {
+    if (short_waits_ != 0) --short_waits_;
+    if (count_under_way_ < enough_) short_waits_ = 8;
+    duration const short_wait = std::max(least_wait, duration{took.ns / 4});
+    duration const long_wait = std::min(took, duration{client_time.ns * count_under_way_});
+    bool const is_long = short_waits_ == 0 && long_wait > short_wait;
+    enough_ = is_long ? expected_ - count_under_way_ / 3 : 0;
+    return is_long ? long_wait : short_wait;
+  }
 
   array_queue<std::byte> bytes_;
   array_queue<collected_proposal> proposals_;
@@ -144,6 +156,8 @@ class batcher {
   bool batching_;
   std::size_t count_under_way_ = 0;  // proposals under way
   std::size_t expected_ = 0;         // proposals that are waited for, until `until_`
+  std::size_t enough_ = 0;           // a long wait has paid if the batch after it has so many
+  std::uint32_t short_waits_ = 0;    // before a long one is tried again
   instant until_;
   instant began_;   // of the batch under way
   log_index last_;  // of what is under way

@@ -26,8 +26,8 @@ enum class forwarded_type : std::uint8_t {
   check_member,  ///< a learner without a leader asks whether it still belongs to the group
   not_member,    ///< it does not; number: the index of the committed configuration without it
   /// bytes: the versions of the machine that a newcomer's program must support
-  /// (service/required_versions.hpp). Answers a `join` whose `entries` is 1; programs too old to
-  /// know this type never set that.
+  /// (service/required_versions.hpp). In a `join`, `entries` is a flag: 1 says that the sender
+  /// understands this answer.
   required_versions,
 };
 /// Whether it is for the host of a replica. A replica ignores it.

@@ -87,8 +87,9 @@ class forwarding {
     gone_.pop_back();
   }
 
-  /// Notes the current leader. Requests sent to an earlier one get at most a fiftieth of the
-  /// time-out from now: a leader that handed over answers at once, and one that hangs never does.
+  /// Notes the current leader. The oldest requests, as far as they went to another node, get at
+  /// most a fiftieth of the time-out from now: a leader that handed over answers at once, and one
+  /// that hangs never does.
   void follows(node_id leader, instant now) noexcept {
     if (leader_ == leader) return;
     leader_ = leader;

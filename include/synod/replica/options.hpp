@@ -23,8 +23,8 @@ struct replica_options {
   /// False: each goes at once, which suits a store whose writes take no time.
   bool batching = true;
   /// When a batch is committed, a leader waits for the clients just answered to ask again: a
-  /// quarter of the time which that batch took, or 1 ms where that is longer, but at most so long.
-  /// At most a second; zero: not at all.
+  /// quarter of the time which that batch took, or 1 ms where that is longer; for hundreds of
+  /// clients up to that whole time; but at most so long. At most a second; zero: not at all.
   duration batch_delay = milliseconds(5);
   /// How long one waits for a leader's answer to what was handed on to it; a fiftieth of it once
   /// another node leads. Not zero.
@@ -47,7 +47,8 @@ struct replica_options {
   std::uint64_t keep_entries = 10'000;
   std::uint64_t keep_bytes = std::uint64_t{16} << 20;
   /// How far replicated time may lag when a machine is queried that has a deadline: something to do
-  /// at a set time, such as a key to expire. Not zero.
+  /// at a set time, such as a key to expire. While a time entry is on its way to the disks, it may
+  /// lag by more. Not zero.
   duration time_resolution = milliseconds(100);
 
   friend constexpr bool operator==(replica_options const&, replica_options const&) = default;

@@ -5,7 +5,7 @@
 // waiting_list, snapshots, applier, forwarded_request, forwarding, batcher, pending_queries,
 // replicated_time, parts. For hosts there are stall_watch and frozen_snapshot; for cores without a
 // log, record_host.
-// long because it puts all parts together
+// long because this file puts all parts together
 #pragma once
 
 #include <concepts>
@@ -102,15 +102,15 @@ class replica {
     settle(now);
   }
 
-  /// Proposes without asking for an answer. If the proposal is refused, nobody is told.
+  /// Proposes at the leader, without asking for an answer. Elsewhere, or if it is refused, the
+  /// proposal is dropped and nobody is told.
   void propose(payload entries, instant now) noexcept {
     detail::no_reentry const in(busy_);
     propose_for(requester::nobody(), entries, now);
     settle(now);
   }
 
-  /// Asks the machine a question; the answer shows everything that was answered before the call,
-  /// by any node.
+  /// Asks the machine a question; the answer is linearizable.
   void query(ticket id, std::span<std::byte const> question, instant now) noexcept
     requires answers_questions
   {
@@ -172,8 +172,9 @@ class replica {
   }
 
   /// Takes completed writes to the core, sends what waited for them, and fires the timers that are
-  /// due. `time_passes` is false, and no timer fires, where messages are still unread that arrived
-  /// while the loop stood still (`stall_watch`).
+  /// due. `time_passes` is false where messages are still unread that arrived while the loop stood
+  /// still (`stall_watch`): then the core's timer does not fire, and no forwarded request times
+  /// out.
   void poll(instant now, bool time_passes = true) noexcept {
     detail::no_reentry const in(busy_);
     if (is_running() && has_backlog_) apply();
@@ -206,7 +207,7 @@ class replica {
   }
 
   /// Takes a snapshot now, whatever the limits say. False: nothing was applied since the last one,
-  /// or one is on its way to disk.
+  /// one is on its way to disk or waits to be installed, or the node has stopped.
   bool take_snapshot(instant) noexcept
     requires takes_snapshots
   {
@@ -287,10 +288,10 @@ class replica {
     if (changes.size() > max_group_size) return refusal::impossible;
     synod::change_members asked{{}, {}, leave};
     for (membership_change const one : changes) asked.changes.push_back(one);
-    std::optional<refusal> why;
-    host_.step(asked, {}, now, admin_sink{*this, why});
+    std::optional<refusal> refused;
+    host_.step(asked, {}, now, admin_sink{*this, refused});
     settle(now);
-    return why;
+    return refused;
   }
   /// Another voter is to lead, `to` or, where that is 0, the one with the longest log; at the
   /// leader, elsewhere without effect.
@@ -344,6 +345,8 @@ class replica {
  private:
   // Used instead of an empty optional, which g++ copies slowly (a store-forwarding stall).
   static constexpr instant never{~std::uint64_t{0}};
+  // A core has room for 64 outstanding writes, and a proposal may need two.
+  static constexpr int max_writes_of_a_batch = 24;
 
   /// The entries of a step, who proposed them, and the time entry before them, if any.
   struct proposal_source {
@@ -374,11 +377,11 @@ class replica {
   /// The sink for `change_members`: it records a refusal.
   struct admin_sink {
     replica& self;
-    std::optional<refusal>& why;
+    std::optional<refusal>& refused_for;
 
     void stepped() noexcept { self.stepped(); }
     void appended(log_position) noexcept {}
-    void refused(refusal reason, std::optional<node_id>) noexcept { why = reason; }
+    void refused(refusal reason, std::optional<node_id>) noexcept { refused_for = reason; }
     void read_ready(ticket, log_index) noexcept {}
     void read_failed(ticket, refusal, std::optional<node_id>) noexcept {}
   };
@@ -423,7 +426,7 @@ class replica {
   }
   void apply() noexcept {
     log_index upto = core().commit();
-    if constexpr (collects) {  // a leader has no limit: what it proposes may depend on its machine
+    if constexpr (collects) {  // a leader has no limit: its time entries follow its machine's time
       if (upto > applied() && upto.value - applied().value > max_apply_entries_ &&
           !core().leadership().leads) {
         upto = {applied().value + max_apply_entries_};
@@ -432,6 +435,7 @@ class replica {
     error const bad = applier_.apply(upto, host_.store(), to_requester(), *handler_);
     has_backlog_ = upto <= applied() && applied() < core().commit();
     if (bad.code != errc::ok) host_.stop(bad);
+    // A store may remember this, so that a restart applies so much before it hears of a leader.
     if constexpr (requires { host_.store().committed(applied()); }) {
       host_.store().committed(applied());
     }
@@ -474,6 +478,7 @@ class replica {
     if (SYNOD_MUTANT(batch_of_an_old_term, true, false)) batcher_.give_up();
     if constexpr (moves_time) {
       if (leads_) time_.clock.begin(machine().now(), now);
+      time_.for_reads = {};
     }
     if constexpr (answers_questions) {
       if (!leads_) queries_.ask_again();
@@ -507,7 +512,7 @@ class replica {
   void flush(instant now) noexcept
     requires collects
   {
-    while (!batcher_.empty()) {
+    for (int writes = 0; writes < max_writes_of_a_batch && !batcher_.empty(); ++writes) {
       // Leaves room for one time entry.
       std::uint64_t const used =
           1 + (batcher_.under_way() ? batcher_.last().value - applied().value : 0);
@@ -654,16 +659,21 @@ class replica {
     instant const deadline = machine().next_deadline().value_or(never);
     return deadline == never ? never : time_.clock.due(deadline).value_or(never);
   }
-  /// Before a read: proposes a time entry if the machine has a deadline and its time lags by
-  /// `time_resolution` or more. Returns the index that the read must wait for, or 0.
+  /// Before a read: if the machine has a deadline and the latest proposed time lags by
+  /// `time_resolution` or more, proposes a time entry. Returns the index that the read must wait
+  /// for, or 0. While one such entry is not applied, reads share it: with a new one for each,
+  /// commits that are slower than the resolution would never catch up.
   log_index refresh_time(instant now) noexcept
     requires moves_time
   {
     if (!leads_ || !machine().next_deadline() || time_.clock.ahead(now) < time_resolution_) {
       return {};
     }
-    propose_time(now);
-    return batcher_.under_way() ? batcher_.last() : log_index{};
+    if (SYNOD_MUTANT(reads_chase_the_time, time_.for_reads <= applied(), true)) {
+      propose_time(now);
+      time_.for_reads = batcher_.under_way() ? batcher_.last() : log_index{};
+    }
+    return time_.for_reads;
   }
 
   // --- snapshots ---

@@ -14,6 +14,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 #include "synod/consensus/payload.hpp"
@@ -60,7 +61,7 @@ class replicated_clock {
  private:
   instant base_;      // the time that was replicated …
   instant since_;     // … at this moment of the own clock
-  instant proposed_;  // the last that was told, or is under way
+  instant proposed_;  // the latest time that was applied or proposed
   instant not_before_;
 };
 
@@ -69,6 +70,7 @@ class replicated_clock {
 class time_entries {
  public:
   replicated_clock clock;
+  log_index for_reads;  ///< of the last one that this leader has proposed because of a read
 
   /// Encodes a time entry for `now`, and returns its framed size.
   template <keeps_time Machine>

@@ -126,11 +126,12 @@ class snapshot_watch {
   void ended() noexcept { pending_ = awaits_bytes_ = false; }
   /// Up to where the log need not keep what the snapshot covers. O(log^2 n).
   template <snapshot_store Log>
-  log_index forget_up_to(Log const& log) const noexcept {
+  log_index compaction_index(Log const& log) const noexcept {
     std::uint64_t low = log.base().index.value;
     if (at_.value > keep_ && low < at_.value - keep_) low = at_.value - keep_;
     std::uint64_t high = at_.value;
-    while (low < high) {  // the first from which what stays is not too long, or a single entry
+    // The lowest index that leaves at most `keep_bytes`, or just one entry.
+    while (low < high) {
       std::uint64_t const middle = low + (high - low) / 2;
       if (middle + 1 == at_.value || log.bytes_of({middle + 1}, at_) <= keep_bytes_) {
         high = middle;
