@@ -17,6 +17,7 @@ struct draw {};
 
 enum class mistake { none, in_state, in_answer, in_long_answer, in_hidden_state, exception };
 mistake made = mistake::none;
+std::uint64_t wrong_height = 4;
 std::uint64_t pushes = 0;  // of all nodes and runs: no part of any machine
 
 struct right_stack {
@@ -33,7 +34,7 @@ struct stack {
 
   std::uint64_t apply(push const&) {
     ++height;
-    if (made == mistake::in_state && height == 4) height = 1000;
+    if (made == mistake::in_state && height == wrong_height) height = 1000;
     if (made == mistake::exception && height == 3) throw std::length_error("too high");
     if (made == mistake::in_hidden_state) return ++pushes;
     return made == mistake::in_answer && height == 4 ? 3 : height;
@@ -49,6 +50,7 @@ std::variant<push, pop, draw> any(synod::splitmix64& random) {
   if (random.below(3) == 0) return pop{};
   return push{};
 }
+std::variant<push, pop, draw> only_pushes(synod::splitmix64&) { return push{}; }
 bool is_low(stack const& s) { return s.height < 1000; }
 
 std::string schedule_of(mistake one) {
@@ -72,6 +74,22 @@ TEST_CASE("a schedule has the commands that matter, and no others") {
   CHECK(count(text, "push{}") - count(text, " is told") == 4);  // as often as they were asked for
   CHECK(count(text, "pop{}") == 0);
   CHECK(count(text, "the invariant does not hold of {1000}") == 1);
+}
+
+TEST_CASE("where a schedule is long, further seeds are tried; one that stays long says so",
+          "[heavy]") {
+  made = mistake::in_state;
+  auto const search = [](std::uint64_t height, std::uint64_t seeds) {
+    wrong_height = height;
+    auto found = synod::simulate<stack, right_stack>(seeds, only_pushes, is_low);
+    wrong_height = 4;
+    return found;
+  };
+  CHECK(search(4, 20).summary().runs() == 1);
+  auto const longer = search(20, 20);
+  CHECK(longer.summary().runs() > 1);
+  CHECK(count(longer.schedule(), "No shorter schedule") == 0);
+  CHECK(count(search(80, 3).schedule(), "No shorter schedule") == 1);
 }
 
 TEST_CASE("a wrong answer is shown with all that led to it") {

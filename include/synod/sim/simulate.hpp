@@ -177,11 +177,33 @@ namespace detail {
 
 struct crashable_raft : raft::with<option::storage<crashable<memory_log>>> {};
 
+/// Of the run that a shrunk setup describes.
+template <class Model>
+std::string schedule_of(sim<Model>& simulator, sim_report const& found, sim_setup setup) {
+  last_lines lines{5000};  // all, as good as always
+  setup.trace = lines.trace();
+  setup.trace.brief = true;
+  sim_report const again = simulator.run(setup);
+  if (again.verdict.broken()) return lines.text() + describe(again) + "\n";
+  return describe(found) +
+         "\nThe same run again went well. So something decides that is not in the machine: a "
+         "static "
+         "variable, a clock, an address, a random number?\n";
+}
+
+/// How far a run shrinks depends on its seed. So where a schedule is long, further seeds that fail
+/// by the same check are shrunk, with less and less demands, and the shortest is shown.
 template <class Model>
 simulated search_seeds(Model& cluster, std::uint64_t first_seed, std::uint64_t seeds) {
+  constexpr std::size_t longest = 25;  // faults and requests
+  constexpr std::size_t most_shrunk = 20;
   sim<Model> simulator{cluster};
   sim_summary summary;
   seed_on_abort aborted;
+  std::string schedule;
+  std::string oracle;
+  std::size_t shortest = ~std::size_t{0};
+  std::size_t shrunk = 0;
   for (std::uint64_t seed = first_seed; seed - first_seed < seeds; ++seed) {
     sim_setup setup;
     setup.seed = seed;
@@ -189,20 +211,23 @@ simulated search_seeds(Model& cluster, std::uint64_t first_seed, std::uint64_t s
     sim_report const report = simulator.run(setup);
     summary.add(report);
     if (!report.verdict.broken()) continue;
+    if (shrunk == 0) oracle = report.verdict.oracle();
+    if (oracle != report.verdict.oracle()) continue;
     setup = shrink(simulator, report, setup);
-    last_lines lines{5000};  // all, as good as always
-    setup.trace = lines.trace();
-    setup.trace.brief = true;
-    sim_report const again = simulator.run(setup);
-    if (again.verdict.broken()) {
-      return simulated{std::move(summary), lines.text() + describe(again) + "\n"};
+    std::size_t const length =
+        setup.requests->size() +
+        static_cast<std::size_t>(std::count(setup.only->begin(), setup.only->end(), true));
+    if (length < shortest) {
+      shortest = length;
+      schedule = schedule_of(simulator, report, setup);
     }
-    return simulated{std::move(summary),
-                     describe(report) +
-                         "\nThe same run again went well. So something decides that is not in the "
-                         "machine: a static variable, a clock, an address, a random number?\n"};
+    if (++shrunk == most_shrunk || shortest <= std::min(longest, 8 + 2 * shrunk)) break;
   }
-  return simulated{std::move(summary)};
+  if (shrunk != 0 && shortest > longest) {
+    schedule += "No shorter schedule was found than this, of " + std::to_string(shortest) +
+                " faults and requests. More seeds may give one.\n";
+  }
+  return simulated{std::move(summary), std::move(schedule)};
 }
 
 }  // namespace detail
@@ -219,10 +244,10 @@ simulated search_seeds(Model& cluster, std::uint64_t first_seed, std::uint64_t s
 /// machine itself. That is not judged where a call of the model looks at its `context`, or
 /// something in it expires.
 ///
-/// The first seed that fails ends it; of its run all that does not matter is left out. An exception
-/// that leaves the machine is such a failure, too. A machine that violates a contract ends the
-/// program, which says in which seed: `simulate(1, commands, invariants, seed)` runs that one
-/// alone.
+/// Of a run that fails, all that does not matter is left out. If more than ten faults and requests
+/// remain, up to 19 further seeds that fail are tried for a shorter one. An exception that leaves
+/// the machine is such a failure, too. A machine that violates a contract ends the program, which
+/// says in which seed: `simulate(1, commands, invariants, seed)` runs that one alone.
 template <class Machine, class Model = Machine, class Commands, class Invariants>
 simulated simulate(std::uint64_t seeds, Commands commands, Invariants invariants,
                    std::uint64_t first_seed = 0) {
