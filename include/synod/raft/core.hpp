@@ -191,8 +191,7 @@ class core {
   /// A leader begins a membership change; it or a later leader completes it (members.hpp). If
   /// newcomers of an earlier change are still catching up, the two changes are merged. Refusals:
   /// - `full`: the current configuration is uncommitted or joint, no entry of this term is
-  /// committed
-  ///   yet, or 64 writes are outstanding;
+  ///   committed yet, or 64 writes are outstanding;
   /// - `no_quorum`: the future voters are silent or have not caught up;
   /// - `impossible`: `first_configuration` fails, or the new quorums would not be safe.
   template <log_host<core> Host>
@@ -222,8 +221,8 @@ class core {
     if (s_.successor != node_id{}) heartbeat_at_once(s_, now);
   }
 
-  /// A leader returns the read index, once a quorum has confirmed that it
-  /// led when the read came. At most 8 reads wait.
+  /// A leader returns the read index, once a quorum has confirmed that it led when the read came.
+  /// At most 8 reads wait.
   template <log_host<core> Host>
     requires read_host<Host>
   void step(read_index const& read, instant now, Host& host) noexcept {

@@ -49,8 +49,8 @@ inline void send_heartbeats(step_context<Config, Host>& node) noexcept {
   }
   s.deadline = node.now + s.options.heartbeat;
   continue_change(node);
-  if (!s.reads.waiting.empty())
-    answer_reads(node);  // a new configuration may have shrunk the quorum
+  // A new configuration may have shrunk the quorum.
+  if (!s.reads.waiting.empty()) answer_reads(node);
   node.for_each_peer([&](std::size_t place) { send_heartbeat(node, place); });
   replicate_to_all(node);  // the configuration, if there is a new one
   if (!s.reads.waiting.empty()) request_confirmations(node);
