@@ -47,8 +47,8 @@ struct replica_options {
   std::uint64_t keep_entries = 10'000;
   std::uint64_t keep_bytes = std::uint64_t{16} << 20;
   /// How far replicated time may lag when a machine is queried that has a deadline: something to do
-  /// at a set time, such as a key to expire. While a time entry is on its way to the disks, it may
-  /// lag by more. Not zero.
+  /// at a set time, such as a key to expire. It may lag by more while a time entry is on its way to
+  /// the disks, or the leader hands over. Not zero.
   duration time_resolution = milliseconds(100);
 
   friend constexpr bool operator==(replica_options const&, replica_options const&) = default;

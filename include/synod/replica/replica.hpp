@@ -508,7 +508,8 @@ class replica {
     propose_batch({{&one, 1}, entries}, now);
   }
 
-  /// Proposes what is collected. What the core has no room for waits for the next batch.
+  /// Proposes what is collected; what would overrun the core's limits waits for the next batch. If
+  /// the core is full all the same, as when its own disk lags by 64 writes, commands are refused.
   void flush(instant now) noexcept
     requires collects
   {
