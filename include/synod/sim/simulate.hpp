@@ -221,7 +221,8 @@ simulated search_seeds(Model& cluster, std::uint64_t first_seed, std::uint64_t s
       shortest = length;
       schedule = schedule_of(simulator, report, setup);
     }
-    if (++shrunk == most_shrunk || shortest <= std::min(longest, 8 + 2 * shrunk)) break;
+    ++shrunk;
+    if (shrunk == most_shrunk || shortest <= std::min(longest, 8 + 2 * shrunk)) break;
   }
   if (shrunk != 0 && shortest > longest) {
     schedule += "No shorter schedule was found than this, of " + std::to_string(shortest) +
