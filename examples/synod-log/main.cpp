@@ -18,7 +18,7 @@
 #include "synod/adapters/random_bits.hpp"
 #include "synod/consensus/print.hpp"
 #include "synod/paxos.hpp"
-#include "synod/raft/hard_state.hpp"
+#include "synod/raft/print.hpp"
 #include "synod/service/go_on_alone.hpp"
 #include "synod/sim/raft_trace.hpp"
 #include "synod/store/file_log/recovery.hpp"
@@ -87,10 +87,9 @@ recovered read(std::string const& directory) {
 
 void show(recovered const& held, std::ostream& out) {
   auto const& state = held.state;
-  auto const hard = raft::term_and_vote::of(state.hard);
-  out << to_text(held.header.owner) << ", started " << state.life.value << " times\n"
-      << "term " << hard.term.value << ", voted for "
-      << (hard.vote ? "node " + std::to_string(hard.vote->value) : std::string("nobody")) << '\n';
+  out << to_text(held.header.owner) << ", started " << state.life.value << " times\n";
+  raft::print_hard_state(out, state.hard);
+  out << '\n';
   if (auto const members = held.log.configuration_before({max_index})) {
     out << to_text(*members) << '\n';
   }

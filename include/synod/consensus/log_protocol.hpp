@@ -163,6 +163,18 @@ concept reconfigurable =
       { core.keeps_up(node_id{}, now) } noexcept -> std::same_as<bool>;
     };
 
+/// A ballot, and the hard state of a node that is in it.
+struct entered_ballot {
+  synod::ballot ballot;
+  hard_state hard;
+};
+/// A log core whose log can be continued while it does not run (service/go_on_alone.hpp).
+/// `next_ballot(held)` is above all that a node with that hard state has seen.
+template <class Core>
+concept recoverable_by_force = log_protocol<Core> && requires(hard_state const& held) {
+  { Core::next_ballot(held) } noexcept -> std::same_as<entered_ballot>;
+};
+
 /// A log core that brings followers up to date by snapshots: `chunk_of(message)` names the part of
 /// a snapshot that travels with a message, if any. Its bytes are looked up when the message leaves.
 template <class Core>

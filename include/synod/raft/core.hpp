@@ -35,6 +35,7 @@
 #include "synod/consensus/protocol.hpp"
 #include "synod/quorum/system.hpp"
 #include "synod/raft/append.hpp"
+#include "synod/raft/hard_state.hpp"
 #include "synod/raft/heartbeat.hpp"
 #include "synod/raft/invariants.hpp"
 #include "synod/raft/members.hpp"
@@ -294,6 +295,12 @@ class core {
     auto const& read = messages::read(m);
     if (!read || read->type != message_type::snapshot) return std::nullopt;
     return chunk_in(*read);
+  }
+
+  /// The next term, without a vote in it.
+  static entered_ballot next_ballot(hard_state const& held) noexcept {
+    ballot const term = next(term_and_vote::of(held).term);
+    return {term, term_and_vote{term, std::nullopt}.to_hard_state()};
   }
 
   friend bool operator==(core const&, core const&) = default;

@@ -8,6 +8,7 @@
 #include "synod/base/ids.hpp"
 #include "synod/base/text_stream.hpp"
 #include "synod/consensus/print.hpp"
+#include "synod/raft/hard_state.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/options.hpp"
 #include "synod/raft/state.hpp"
@@ -22,6 +23,18 @@ Stream& operator<<(Stream& out, options const& o) {
       << std::uint64_t{o.max_in_flight} << " entries in flight, "
       << std::uint64_t{o.max_uncommitted} << " uncommitted";
   return out;
+}
+
+/// `term 5, voted for node 2`: what a store holds for a core of Raft, Paxos or Zab.
+template <text_stream Stream>
+void print_hard_state(Stream& out, hard_state const& held) {
+  auto const [term, vote] = term_and_vote::of(held);
+  out << "term " << term.value << ", voted for ";
+  if (vote) {
+    out << "node " << vote->value;
+  } else {
+    out << "nobody";
+  }
 }
 
 /// `id 2, follower of 1, term 5, log 3..17, commit 12`. The log begins with the oldest entry that

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Forced recovery: a group of Raft has lost the disks of a majority, and one node goes on alone.
+// Forced recovery: a group has lost the disks of a majority, and one node goes on alone.
 #pragma once
 
 #include <cstddef>
@@ -14,10 +14,12 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/consensus/log.hpp"
+#include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/quorum/membership.hpp"
-#include "synod/raft/hard_state.hpp"
+#include "synod/raft/core.hpp"
+#include "synod/raft/with.hpp"
 #include "synod/service/any_log.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -28,11 +30,12 @@ namespace synod::inline SYNOD_ABI {
 /// then on: the old nodes are refused should they come back, but a
 /// majority of them could still agree among themselves: never start them again.
 /// `entropy`: 64 random bits, so that each recovery of one backup is a cluster of its own.
+/// `Core` is the protocol of the log; the default also serves Paxos and Zab, which keep the same.
 ///
 /// Errors: `empty`, the log was never founded; `removed`, this node is not in its group; and
 /// those of the log.
-inline error go_on_alone(any_log& log, node_id self, std::string_view address,
-                         std::uint64_t entropy) {
+template <recoverable_by_force Core = raft::core<raft::with<option::storage<any_log>>>>
+error go_on_alone(any_log& log, node_id self, std::string_view address, std::uint64_t entropy) {
   auto const held = log.recover();
   if (!held) return held.error();
   if (held->configurations.empty()) return {errc::empty, "recovery: the log holds nothing", 0};
@@ -41,17 +44,16 @@ inline error go_on_alone(any_log& log, node_id self, std::string_view address,
     return {errc::removed, "recovery: this node is not in its group", last.at.index.value};
   }
 
-  // A new term: the others may have other entries where these stand.
-  raft::term_and_vote hard = raft::term_and_vote::of(held->hard);
-  hard = {next(hard.term), std::nullopt};
+  // A new ballot: the others may have other entries where these stand.
+  entered_ballot const fresh = Core::next_ballot(held->hard);
   log_index end = held->runs.empty() ? held->base.index : held->runs.back().last;
   write_id number{held->life, 0};
   auto const append = [&](entry_kind kind, std::optional<membership> const& who, payload bytes) {
     end = next(end);
     ++number.sequence;
     log_batch b;
-    b.hard = hard.to_hard_state();
-    b.entries = entry_run{{end, hard.term}, end, kind};
+    b.hard = fresh.hard;
+    b.entries = entry_run{{end, fresh.ballot}, end, kind};
     b.who = who;
     log.write(b, bytes, number);
   };
