@@ -203,7 +203,8 @@ if(SYNOD_TESTS_MUTANTS)
   synod_mutants(NAME zab MUTANTS
     R06 R07 Z01 Z02 Z03 Z04 Z06 paxos_waits_for_losers zab_follows_the_stale zab_waits_in_vain)
   synod_mutants(NAME replica MUTANTS held_questions_sleep waits_for_old_leaders waits_for_the_impossible
-    reads_chase_the_time snapshots_ignore_transfers transfers_pin_the_log)
+    batches_overrun_the_writes reads_chase_the_time snapshots_ignore_transfers time_splits_batches
+    transfers_pin_the_log)
   synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies
     answers_overtake orders_leave_late_copies orders_let_pass rounds_overlap sessions_rest_for_ever
     OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent)
@@ -223,8 +224,8 @@ if(SYNOD_TESTS_MUTANTS)
   endif()
   if(TEST service_tcp)
     synod_mutants(NAME service_tcp MUTANTS
-      OM07 appends_when_cut_off forgets_disks_of_newcomers old_programs_join saves_faster_than_the_disk
-      the_removed_ask_to_join waits_for_absent_newcomers wrong_addresses_part_nodes)
+      OM07 appends_when_cut_off forgets_disks_of_newcomers old_programs_join
+      saves_faster_than_the_disk the_removed_ask_to_join waits_for_absent_newcomers wrong_addresses_part_nodes)
   endif()
   if(TEST tls)
     synod_mutants(NAME tls MUTANTS tls_clients_are_nodes tls_reads_files_once)

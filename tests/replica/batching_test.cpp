@@ -93,7 +93,20 @@ TEST_CASE("without the wait for those who were just answered, the clients split 
   CHECK(f.mean_latency > 1.8);
 }
 
-TEST_CASE("more proposals than a core has room for writes: they wait, and none is refused") {
+TEST_CASE("where something expires all the time, the time goes with the clients' batches",
+          "[time_splits_batches]") {
+  load_setup how;
+  how.nodes = 3;
+  how.clients = 50;
+  how.think = microseconds(200);
+  how.expires = true;
+  load_figures const f = load(how).run();
+  CHECK(f.commands_per_sync >= 40);
+  CHECK(f.mean_latency <= 1.2);
+}
+
+TEST_CASE("more proposals than a core has room for writes: they wait, and none is refused",
+          "[batches_overrun_the_writes]") {
   stage s(1, {}, {.max_batch_bytes = 8});
   s.lead();
   for (std::uint64_t id = 1; id <= 200; ++id) s.propose(id, {"abc"});

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <deque>
 #include <map>
 #include <vector>
@@ -17,12 +18,24 @@
 
 namespace synod::test {
 
-/// Answers nothing, and remembers nothing but how much.
+/// Answers nothing, and remembers nothing but how much, and the time.
 struct tally_machine {
+  bool expires = false;  ///< something ends every millisecond
   std::uint64_t applied = 0;
-  std::size_t apply(log_index, std::span<std::byte const>, std::span<std::byte>) noexcept {
+  instant time;
+
+  std::size_t apply(log_index, std::span<std::byte const> command, std::span<std::byte>) noexcept {
+    if (command.size() == sizeof time.ns) std::memcpy(&time.ns, command.data(), sizeof time.ns);
     ++applied;
     return 0;
+  }
+  instant now() const noexcept { return time; }
+  std::optional<instant> next_deadline() const noexcept {
+    return expires ? std::optional{time + milliseconds(1)} : std::nullopt;
+  }
+  static std::size_t advance(instant to, std::span<std::byte> out) noexcept {
+    std::memcpy(out.data(), &to.ns, sizeof to.ns);
+    return sizeof to.ns;
   }
   std::uint64_t fingerprint() const noexcept { return applied; }
   friend bool operator==(tally_machine const&, tally_machine const&) = default;
@@ -33,6 +46,7 @@ struct load_setup {
   std::size_t clients = 1;
   duration think;              ///< drawn from [0, this)
   bool at_a_follower = false;  ///< else all clients are at the leader
+  bool expires = false;        ///< as of `tally_machine`
   duration sync = milliseconds(5);
   duration span = seconds(2);
   replica_options options;
@@ -73,8 +87,9 @@ class load {
     for (std::size_t i = 0; i < how.nodes; ++i) {
       logs_.emplace_back(how.sync);
       REQUIRE(logs_[i].bootstrap(who));
-      auto started = node::start({.self = names_[i], .seed = i}, logs_[i],
-                                 net_.endpoint_of(names_[i]), {}, hears_, now_, how.options);
+      auto started =
+          node::start({.self = names_[i], .seed = i}, logs_[i], net_.endpoint_of(names_[i]),
+                      {how.expires, 0, {}}, hears_, now_, how.options);
       REQUIRE(started);
       nodes_.push_back(std::move(started).value());
     }

@@ -54,10 +54,12 @@ class batcher {
   bool under_way() const noexcept { return under_way_; }
   log_index last() const noexcept { return last_; }
 
+  /// Until when clients that were answered are waited for; in the past where none are.
+  instant waits_until() const noexcept { return batching_ && expected_ > 1 ? until_ : instant{}; }
   /// Whether a proposal may go to the core at once: batching is off, or no batch is under way or
   /// being collected.
   bool may_bypass(instant now) const noexcept {
-    return !batching_ || (!under_way_ && proposals_.empty() && (expected_ <= 1 || now >= until_));
+    return !batching_ || (!under_way_ && proposals_.empty() && now >= waits_until());
   }
   /// Collects a proposal. False, and without effect, where that would be too much.
   bool add(requester const& who, payload entries) {

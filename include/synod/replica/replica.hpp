@@ -8,6 +8,7 @@
 // long because this file puts all parts together
 #pragma once
 
+#include <algorithm>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -513,7 +514,8 @@ class replica {
   void flush(instant now) noexcept
     requires collects
   {
-    for (int writes = 0; writes < max_writes_of_a_batch && !batcher_.empty(); ++writes) {
+    for (int writes = 0; !batcher_.empty(); ++writes) {
+      if (SYNOD_MUTANT(batches_overrun_the_writes, writes == max_writes_of_a_batch, false)) return;
       // Leaves room for one time entry.
       std::uint64_t const used =
           1 + (batcher_.under_way() ? batcher_.last().value - applied().value : 0);
@@ -653,12 +655,16 @@ class replica {
   // --- time ---
 
   /// When to propose a time entry, so that the machine reaches its next deadline; or `never`.
+  /// Not while the batcher waits for clients: alone, the entry would hold them up for a whole
+  /// write.
   instant time_due() const noexcept
     requires moves_time
   {
     if (!leads_ || batcher_.under_way()) return never;
     instant const deadline = machine().next_deadline().value_or(never);
-    return deadline == never ? never : time_.clock.due(deadline).value_or(never);
+    if (deadline == never) return never;
+    instant const due = time_.clock.due(deadline).value_or(never);
+    return SYNOD_MUTANT(time_splits_batches, std::max(due, batcher_.waits_until()), due);
   }
   /// Before a read: if the machine has a deadline and the latest proposed time lags by
   /// `time_resolution` or more, proposes a time entry. Returns the index that the read must wait
