@@ -39,5 +39,9 @@ class rocksdb_disk {
 
 TEST_CASE("replicas on disks that keep only what was synced lose nothing that was acknowledged",
           "[O-CDUR]") {
-  check_replicas_losing_power<rocksdb_disk>();
+  check_replicas_losing_power<rocksdb_disk>({0, 0, 1 << 20});
+}
+
+TEST_CASE("the same with snapshots of 16 MiB", "[O-CDUR][heavy]") {
+  check_replicas_losing_power<rocksdb_disk>({16 << 20});
 }

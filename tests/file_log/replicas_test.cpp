@@ -51,5 +51,6 @@ class torn_disk {
 
 TEST_CASE("replicas on disks that tear what was not synced lose nothing that was acknowledged",
           "[O-CDUR]") {
-  check_replicas_losing_power<torn_disk>(256 << 10);  // this log writes 4 KiB of it at a time
+  check_replicas_losing_power<torn_disk>(
+      {0, 0, 256 << 10});  // this log writes 4 KiB of it at a time
 }

@@ -105,12 +105,12 @@ class cluster_losing_power {
     for (client& c : clients_) serve(c);
     for (auto& p : places_) p->hears = {};
   }
-  /// Clients finish what they have asked, and ask no more.
+  /// Clients finish what they have asked, and ask no more; nodes catch up.
   void rest() {
     rests_ = true;
     for (int i = 0; i < 60'000; ++i) {
       turn();
-      bool waits = false;
+      bool waits = value_at(1) != value_at(2) || value_at(2) != value_at(3);
       for (client const& c : clients_) waits = waits || c.session.waits();
       if (!waits) break;
     }
@@ -188,18 +188,18 @@ class cluster_losing_power {
   bool rests_ = false;
 };
 
-/// Fails the power of one after another, again and again. Three seeds, the last with a large state.
+/// Fails the power of one after another, again and again. A seed for each size of the state.
 template <class Disk>
-void check_replicas_losing_power(std::size_t large_bytes = 4 << 20) {
+void check_replicas_losing_power(std::vector<std::size_t> const& state_bytes) {
   std::uint64_t lost = 0;
   std::uint64_t counted = 0;
-  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+  for (std::uint64_t seed = 1; seed <= state_bytes.size(); ++seed) {
     INFO("seed " << seed);
     scratch_directory here;
     splitmix64 random{seed};
-    cluster_losing_power<Disk> c{here / "nodes", seed, seed == 3 ? large_bytes : 0};
+    cluster_losing_power<Disk> c{here / "nodes", seed, state_bytes[seed - 1]};
     std::array<int, 4> down{};
-    for (int i = 0; i < 6000; ++i) {
+    for (int i = 0; i < 8000; ++i) {
       c.turn();
       for (std::uint64_t id = 1; id <= 3; ++id) {
         if (!c.runs(id) && --down[id] <= 0) c.start_again(id);
@@ -236,7 +236,7 @@ void check_replicas_losing_power(std::size_t large_bytes = 4 << 20) {
     counted += c.counted();
   }
   CHECK(lost > 0);
-  CHECK(counted > 300);
+  CHECK(counted > 100 * state_bytes.size());
 }
 
 }  // namespace synod::test

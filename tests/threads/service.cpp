@@ -11,6 +11,9 @@
 
 #include <array>
 #include <atomic>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -22,6 +25,7 @@
 #include <vector>
 
 #include "synod/client.hpp"
+#include "synod/service/asio.hpp"
 #include "synod/service/event_watch.hpp"
 #include "tests/support/free_port.hpp"
 
@@ -228,6 +232,36 @@ void cancelled_calls() {
   check(waits.get().status() == call_status::cancelled);
 }
 
+/// Coroutines in loops of their own, which still wait when the service stops.
+void awaited_calls() {
+#ifdef BOOST_ASIO_HAS_CO_AWAIT  // not by every compiler
+  bank one{alone()};
+  std::atomic<int> paid{0};
+  std::atomic<int> ended{0};
+  auto const pays = [&]() -> boost::asio::awaitable<void> {
+    transfer const some{0, 1, 1};
+    for (int i = 0; i < 50; ++i, ++paid) {
+      auto const said = co_await one.submit(some, boost::asio::use_awaitable);
+      check(said.done());
+    }
+    auto const said = co_await one.submit(never, boost::asio::use_awaitable);
+    ended += said.not_done() ? 1 : 0;
+  };
+  in_four_threads(
+      [&](std::uint32_t) {
+        boost::asio::io_context loop;
+        boost::asio::co_spawn(loop, pays, boost::asio::detached);
+        loop.run();
+      },
+      [&] {
+        while (paid < 200) sleep_ms(1);
+        check(one.call(balances{}).value()[1] == 200);
+        one.stop();
+      });
+  check(ended == 4);
+#endif
+}
+
 /// ID PEERS DIRECTORY CLIENTS, until it is killed.
 int serve(char** words) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -323,6 +357,7 @@ int main(int count, char** words) {
   callbacks_that_throw();
   ends_with_calls_under_way();
   cancelled_calls();
+  awaited_calls();
   killed_at_random(words[0], directory);
   std::filesystem::remove_all(directory);
   return failures == 0 ? 0 : 1;

@@ -186,9 +186,8 @@ std::string schedule_of(sim<Model>& simulator, sim_report const& found, sim_setu
   sim_report const again = simulator.run(setup);
   if (again.verdict.broken()) return lines.text() + describe(again) + "\n";
   return describe(found) +
-         "\nThe same run again went well. So something decides that is not in the machine: a "
-         "static "
-         "variable, a clock, an address, a random number?\n";
+         "\nThe same run again went well. So something decides that is not in the machine: "
+         "a static variable, a clock, an address, a random number?\n";
 }
 
 /// How far a run shrinks depends on its seed. So where a schedule is long, further seeds that fail
