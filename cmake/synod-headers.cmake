@@ -474,6 +474,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/call_group.hpp
   synod/adapters/asio/call_host.hpp
   synod/adapters/asio/checked_options.hpp
+  synod/adapters/asio/client_calls.hpp
   synod/adapters/asio/client_connections.hpp
   synod/adapters/asio/client_host.hpp
   synod/adapters/asio/detail/any_handler.hpp

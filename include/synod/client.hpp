@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "synod/adapters/asio/client_calls.hpp"
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/service/byte_calls.hpp"
@@ -31,7 +32,7 @@ class client_host;
 template <class Host>
 std::shared_ptr<call_host> start_client(boost::asio::io_context& loop,
                                         std::span<synod::detail::call_type const> types,
-                                        client_options const& options);
+                                        client_calls const& told, client_options const& options);
 }  // namespace adapters
 
 /// Asks a service that listens for clients (`service_options::clients`), with the same machine and
@@ -65,8 +66,12 @@ class client : private adapters::running_host, public replicated<Machine> {
  private:
   static auto make(client_options const& options) {
     return [&options](boost::asio::io_context& loop) {
+      adapters::client_calls told;
+      if constexpr (!std::same_as<Machine, byte_machine>) {
+        told = adapters::calls_in(typed_machine<Machine>::known_versions());
+      }
       return adapters::start_client<adapters::client_host>(
-          loop, detail::call_types<Machine, detail::all_calls<Machine>>, options);
+          loop, detail::call_types<Machine, detail::all_calls<Machine>>, told, options);
     };
   }
 };

@@ -14,6 +14,7 @@ start_node<synod::detail::any_typed_machine, raft::core<raft_on_any_log>>(
     boost::asio::io_context&, std::span<synod::detail::call_type const>, service_options const&,
     service_tuning const&, synod::detail::any_typed_machine);
 template std::shared_ptr<call_host> start_client<client_host>(
-    boost::asio::io_context&, std::span<synod::detail::call_type const>, client_options const&);
+    boost::asio::io_context&, std::span<synod::detail::call_type const>, client_calls const&,
+    client_options const&);
 
 }  // namespace synod::inline SYNOD_ABI::adapters

@@ -230,6 +230,7 @@ TEST_CASE("an option that is wrong is named") {
   begins(with([](auto& o) { o.status = "localhost"; }), "status: ");
   begins(with([](auto& o) { o.replaces = o.id; }), "replaces: ");
   CHECK_THROWS_WITH(client<accounts>{"1=localhost:1"}, Catch::Matchers::StartsWith("servers: "));
+  CHECK_THROWS_WITH(client<accounts>{"a:1, b:1"}, "servers: separate nodes by commas only");
   begins(with([](auto& o) { o.call_timeout = {}; }), "call_timeout: ");
   begins(with([](auto& o) { o.election_timeout = milliseconds(1); }), "election_timeout: ");
   begins(with([](auto& o) { o.max_calls = 0; }), "max_calls: ");
@@ -384,6 +385,58 @@ TEST_CASE("in a loop of the caller's: callbacks and futures") {
   for (int i = 0; i < 10; ++i) one->submit(totals{}, [&](reply<sums> const&) { ++told; });
   CHECK(peers::until(loop, [&] { return told == 11; }));
   CHECK(one == nullptr);
+}
+
+namespace {
+
+// As bytes, each `note` is a `transfer` that can be read.
+struct note {
+  std::vector<char> title, text;
+  double weight = 0;
+};
+struct notes {
+  using calls = synod::calls<note>;
+  bool apply(note const&) { return true; }
+};
+// A later program: a member more, and more calls than a hello has room for.
+struct explained_transfer {
+  std::string from, to;
+  std::int64_t amount = 0;
+  std::string reason;
+};
+template <int>
+struct wide_question {
+  std::int64_t a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p;
+};
+struct later_accounts {
+  using calls =
+      synod::calls<explained_transfer, retired, retired, wide_question<1>, wide_question<2>,
+                   wide_question<3>, wide_question<4>, wide_question<5>, wide_question<6>>;
+  bool apply(explained_transfer const&) { return true; }
+  template <int N>
+  int query(wide_question<N> const&) const {
+    return N;
+  }
+};
+
+}  // namespace
+
+TEST_CASE("a client of another machine is refused, one of a later program is not",
+          "[clients_of_any_machine]") {
+  three_banks const cluster;
+  service_options o = cluster.options(1);
+  o.peers = "1=127.0.0.1:0";
+  bank one{o};
+  CHECK(client<later_accounts>{o.clients}.call(explained_transfer{"a", "b", 5, {}}).done());
+
+  client_options other{.servers = o.clients, .call_timeout = milliseconds(500)};
+  std::atomic<bool> was_refused{false};
+  other.events = [&](std::string_view what) {
+    if (what.find("another machine: call 0 has other types") != what.npos) was_refused = true;
+  };
+  CHECK(client<notes>{other}.call(note{{'a'}, {'b'}, 1.5}).status() == call_status::timed_out);
+  CHECK(was_refused);
+  CHECK(one.call(totals{})->transfers == 1);
 }
 
 TEST_CASE("clients from outside: strangers are turned away, and nobody else notices") {

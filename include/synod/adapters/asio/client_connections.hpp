@@ -5,7 +5,8 @@
 //
 // | client sends                                       | service sends                            |
 // |----------------------------------------------------|------------------------------------------|
-// | hello, from node 0 to node 0, with the cluster     | ready; or refusal, and closes            |
+// | hello, from node 0 to node 0, with the cluster;    | ready; or refusal, and closes            |
+// | behind it `client_calls`, where they are typed     |                                          |
 // | forwarded: propose, with entries for `sessions`    | forwarded: one answer an entry           |
 // | forwarded: query, with a question                  | forwarded: an answer                     |
 // | alive                                              | alive                                    |
@@ -25,6 +26,7 @@
 #include <vector>
 
 #include "synod/adapters/asio/call_host.hpp"
+#include "synod/adapters/asio/client_calls.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
 #include "synod/adapters/asio/detail/peer_connection.hpp"
 #include "synod/adapters/asio/encryption.hpp"
@@ -60,10 +62,11 @@ class client_connections : public std::enable_shared_from_this<client_connection
 
   /// `refused(who, why)` hears of those who do not speak as clients do, each minute once.
   client_connections(boost::asio::io_context& loop, call_host& node, std::string cluster,
-                     encryption* tls,
+                     client_calls known, encryption* tls,
                      std::function<void(std::string const&, std::string const&)> refused)
       : node_(node),
         cluster_(std::move(cluster)),
+        known_(std::move(known)),
         tls_(tls),
         refused_(std::move(refused)),
         acceptor_(loop) {}
@@ -144,6 +147,13 @@ class client_connections : public std::enable_shared_from_this<client_connection
     if (hello->from.node != node_id{} || hello->to != node_id{}) {
       return refuse(c, refused_for(hello_refusal::not_addressed, hello->to.value, 0));
     }
+    if (auto const behind = body.subspan(encoded_size(*hello)); !behind.empty()) {
+      auto const theirs = decode_prefix<client_calls>(behind);
+      if (!theirs) return theirs.error();
+      if (auto const call = first_difference(theirs->first, known_)) {
+        return refuse(c, refused_for(hello_refusal::another_machine, *call, 0));
+      }
+    }
     c.send(2, frame_kind::ready, {});
     c.open();
     return std::nullopt;
@@ -196,6 +206,7 @@ class client_connections : public std::enable_shared_from_this<client_connection
 
   call_host& node_;
   std::string cluster_;
+  client_calls known_;
   encryption* tls_;
   std::function<void(std::string const&, std::string const&)> refused_;
   report_once reports_;

@@ -15,6 +15,7 @@
 
 #include "synod/adapters/asio/call_host.hpp"
 #include "synod/adapters/asio/checked_options.hpp"
+#include "synod/adapters/asio/client_calls.hpp"
 #include "synod/adapters/asio/client_connections.hpp"
 #include "synod/adapters/asio/detail/peer_connection.hpp"
 #include "synod/adapters/asio/detail/peer_dialer.hpp"
@@ -24,6 +25,7 @@
 #include "synod/adapters/asio/report_once.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/machine/detail/append.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/service/service_options.hpp"
@@ -36,9 +38,8 @@ namespace synod::inline SYNOD_ABI::adapters {
 class client_host final : public call_host {
  public:
   client_host(boost::asio::io_context& loop, std::span<synod::detail::call_type const> types,
-              client_options const& chosen)
+              client_calls const& told, client_options const& chosen)
       : call_host(loop, types, {chosen.call_timeout, chosen.max_calls}, chosen.events),
-        cluster_(chosen.cluster),
         tls_(detail::open(chosen.tls, false, [this](std::string_view event) { say(event); })) {
     options_.seed = random_bits();
     std::uint64_t number = 0;
@@ -47,6 +48,9 @@ class client_host final : public call_host {
       names_.push_back(to_text(at));
     }
     current_ = random_bits() % servers_.size();
+    hello_.from.cluster = chosen.cluster;
+    client_calls const some = shortened(told, max_hello_bytes - peer_frame_bytes(0, hello_));
+    machine::detail::append(behind_hello_, some);
   }
 
   void start() { servers_[current_]->dial(shared()); }
@@ -71,9 +75,7 @@ class client_host final : public call_host {
     link_ = std::make_shared<connection>(*this, std::move(socket), options_,
                                          detail::link_stage::hello_sent,
                                          begin_stream(tls_.get(), link_side::to_node));
-    peer_hello hello;
-    hello.from.cluster = cluster_;
-    link_->send(2, frame_kind::hello, {}, hello);
+    link_->send(2, frame_kind::hello, behind_hello_, hello_);
     link_->begin();
   }
   void on_dial_failed(node_id, std::string const& reason) { next_server(reason); }
@@ -170,7 +172,8 @@ class client_host final : public call_host {
     link_.reset();
   }
 
-  std::string cluster_;
+  peer_hello hello_;
+  std::vector<std::byte> behind_hello_;
   std::shared_ptr<encryption> tls_;
   peer_options options_ = client_link_options();
   std::vector<std::unique_ptr<dialer>> servers_;
@@ -187,8 +190,8 @@ class client_host final : public call_host {
 template <class Host>
 std::shared_ptr<call_host> start_client(boost::asio::io_context& loop,
                                         std::span<synod::detail::call_type const> types,
-                                        client_options const& options) {
-  auto host = std::make_shared<Host>(loop, types, options);
+                                        client_calls const& told, client_options const& options) {
+  auto host = std::make_shared<Host>(loop, types, told, options);
   host->start();
   return host;
 }

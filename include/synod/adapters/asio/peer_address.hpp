@@ -109,6 +109,7 @@ namespace detail {
 /// Gives that, with the place: "entry 2: '10.0.0.2': address: no ':PORT'".
 template <class Each>
 std::optional<std::string> read_entries(std::string_view list, Each&& each) {
+  if (list.find_first_of("; ") != std::string_view::npos) return "separate nodes by commas only";
   for (std::size_t place = 1;; ++place) {
     std::size_t const comma = list.find(',');
     std::string_view const text = list.substr(0, comma);
@@ -158,7 +159,6 @@ inline std::optional<std::string> read_peer(std::string_view entry, peer_locatio
 [[nodiscard]] inline std::optional<std::string> parse_peers(std::string_view text,
                                                             std::vector<peer_location>& nodes) {
   nodes.clear();
-  if (text.find_first_of("; ") != std::string_view::npos) return "separate nodes by commas only";
   auto wrong =
       detail::read_entries(text, [&](std::string_view entry) -> std::optional<std::string> {
         peer_location one;

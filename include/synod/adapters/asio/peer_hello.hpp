@@ -71,8 +71,9 @@ enum class hello_refusal : std::uint8_t {
   other_members,        ///< it was given other nodes than a cluster that runs
   other_founders,       ///< the same, and neither of the two has a leader yet
   another_agreement,    ///< `peer_identity::agrees_by`
+  another_machine,      ///< of a client; `found`: the number of a call that differs
 };
-constexpr hello_refusal last_value(hello_refusal) { return hello_refusal::another_agreement; }
+constexpr hello_refusal last_value(hello_refusal) { return hello_refusal::another_machine; }
 
 /// A refusal as it travels. `found` is what the hello said, `expected` what it had to say; of what,
 /// depends on `why`.
@@ -135,6 +136,8 @@ inline std::string to_text(peer_refusal const& r) {
       if (expected.empty()) return "only clients ask here: nodes talk at their address in `peers`";
       if (r.why == hello_refusal::another_agreement) return "another consensus protocol" + instead;
       return "another list of nodes" + instead;
+    case hello_refusal::another_machine:
+      return "another machine: call " + found + " has other types there than in the client";
   }
   return "a reason unknown here";
 }

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "synod/adapters/asio/checked_options.hpp"
+#include "synod/adapters/asio/client_calls.hpp"
 #include "synod/adapters/asio/client_connections.hpp"
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/encryption.hpp"
@@ -235,8 +236,10 @@ class service_host final : public service_node<Machine> {
     return true;
   }
   void listen_for_clients() {
+    client_calls known;
+    if constexpr (is_versioned) known = calls_in(state().inner().known_versions());
     clients_ = std::make_shared<client_connections>(
-        loop_, *this, options_.cluster, tls_.get(),
+        loop_, *this, options_.cluster, std::move(known), tls_.get(),
         [this](std::string const& who, std::string const& why) {
           warn("no connection with " + who + ": " + why);
         });
