@@ -1,9 +1,38 @@
 // SPDX-License-Identifier: BSL-1.0
 // Crashes at every moment: a prefix of the writes is there, with all that were completed.
+#include <set>
+
 #include "tests/file_log/memory_disk.hpp"
 
 using namespace synod;
 using namespace synod::test;
+
+namespace {
+
+/// Opens the log with each beginning and each end of that write on the disk. Gives how often all
+/// deeds were there.
+int tear_at_every_byte(recorded_run const& run, disk_content const& before,
+                       disk_operation const& write) {
+  std::span<std::byte const> const bytes{write.bytes};
+  std::size_t length = bytes.size();
+  while (length != 0 && bytes[length - 1] == std::byte{}) --length;
+  int whole = 0;
+  for (std::size_t cut = 0; cut <= length; ++cut) {
+    for (bool const first : {true, false}) {
+      INFO("cut at byte " << cut << " of " << bytes.size() << ", first " << first);
+      memory_disk after;
+      after.files = before;
+      disk_after_crash::put(after.files, write.name, write.offset + (first ? 0 : cut),
+                            first ? bytes.first(cut) : bytes.subspan(cut));
+      int const found = run.deeds_in(open_log(after), write.completed);
+      REQUIRE(found >= write.completed);
+      whole += found + 1 == static_cast<int>(run.images.size()) ? 1 : 0;
+    }
+  }
+  return whole;
+}
+
+}  // namespace
 
 TEST_CASE("a crash at any write leaves a prefix of the deeds, at least what was completed",
           "[O-REC][O-CDUR][file_log_needs_only_itself][S03][Z23][ZP5][ZP8]") {
@@ -121,28 +150,29 @@ TEST_CASE("a write that is torn at any byte is there as a whole or not at all",
   disk_after_crash crashed;
   std::size_t const last = last_write(disk.history);
   for (std::size_t k = 0; k < last; ++k) crashed.follow(disk.history[k]);
-  disk_content const before = crashed.content(fate::none, draw);
-  disk_operation const& write = disk.history[last];
-  std::string const least = difference(run.images.back(), *run.log);
-  REQUIRE(least == "");
-  std::size_t length = write.bytes.size();
-  while (write.bytes[length - 1] == std::byte{}) --length;
-  int whole = 0;
-  for (std::size_t cut = 0; cut <= length; ++cut) {
-    for (bool const first : {true, false}) {
-      memory_disk after;
-      after.files = before;
-      std::span<std::byte const> const bytes{write.bytes};
-      disk_after_crash::put(after.files, write.name, write.offset + (first ? 0 : cut),
-                            first ? bytes.first(cut) : bytes.subspan(cut));
-      stepped_log const log = open_log(after);
-      int const found = run.deeds_in(log, write.completed);
-      INFO("cut at byte " << cut << " of " << write.bytes.size());
-      REQUIRE(found >= write.completed);
-      whole += found + 1 == static_cast<int>(run.images.size()) ? 1 : 0;
+  REQUIRE(difference(run.images.back(), *run.log) == "");
+  CHECK(tear_at_every_byte(run, crashed.content(fate::none, draw), disk.history[last]) == 2);
+}
+
+TEST_CASE("every write of a run, torn at every byte", "[O-REC][heavy]") {
+  memory_disk disk;
+  recorded_run run(disk, 1);
+  run.go(20);
+  splitmix64 draw(1);
+  disk_after_crash crashed;
+  std::set<std::string> segments;
+  std::set<std::string> snapshots;
+  for (std::size_t k = 0; k < disk.history.size(); ++k) {
+    disk_operation const& o = disk.history[k];
+    if (k >= run.begins && o.does == disk_operation::what::write) {
+      INFO("operation " << k << ", in " << o.name);
+      (o.name.starts_with("snapshot-") ? snapshots : segments).insert(o.name);
+      tear_at_every_byte(run, crashed.content(fate::all, draw), o);
     }
+    crashed.follow(o);
   }
-  CHECK(whole == 2);
+  CHECK(segments.size() > 1);
+  CHECK(!snapshots.empty());
 }
 
 TEST_CASE("a log that goes on after a crash, and crashes again, keeps what it should", "[O-REC]") {

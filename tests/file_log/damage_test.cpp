@@ -126,7 +126,9 @@ TEST_CASE("a file that is missing, cut short or another's is noticed", "[O-REC]"
   (void)judge(whole, changed);
 }
 
-TEST_CASE("a write that went to another place, and was said to be on disk, is noticed", "[O-REC]") {
+TEST_CASE("a write that was said to be on disk, and went to another place or nowhere, is noticed",
+          "[O-REC]") {
+  bool const is_lost = GENERATE(false, true);
   int refused = 0;
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
     memory_disk disk;
@@ -140,12 +142,12 @@ TEST_CASE("a write that went to another place, and was said to be on disk, is no
       if (disk.history[k].does != disk_operation::what::write || disk.history[k].offset < 8192) {
         continue;
       }
-      INFO("seed " << seed << ", operation " << k);
+      INFO("seed " << seed << ", operation " << k << ", lost " << is_lost);
       disk_after_crash all;
       for (std::size_t i = 0; i < disk.history.size(); ++i) {
         disk_operation o = disk.history[i];
         if (i == k) o.offset -= 4096;
-        all.follow(o);
+        if (i != k || !is_lost) all.follow(o);
       }
       splitmix64 draw(1);
       refused += judge(whole, all.content(fate::none, draw)) ? 1 : 0;
