@@ -115,9 +115,9 @@ std::optional<reply> connection::take() {
 }
 
 std::optional<reply> ask(std::uint16_t port, std::vector<std::string_view> const& words,
-                         int patience_ms) {
+                         int timeout_ms) {
   using clock = std::chrono::steady_clock;
-  auto const end = clock::now() + std::chrono::milliseconds(patience_ms);
+  auto const end = clock::now() + std::chrono::milliseconds(timeout_ms);
   connection to;
   to.dial(port);
   to.send(words);

@@ -50,7 +50,7 @@ class connection {
 
 /// Asks one question and waits for the answer, for so many milliseconds at most.
 std::optional<reply> ask(std::uint16_t port, std::vector<std::string_view> const& words,
-                         int patience_ms);
+                         int timeout_ms);
 
 /// Ports on loopback that were free a moment ago.
 std::vector<std::uint16_t> free_ports(std::size_t count);

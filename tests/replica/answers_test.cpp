@@ -157,22 +157,22 @@ TEST_CASE("entries travel with their payload, at once") {
   CHECK(last.payload == framed({"a", "b"}));
 }
 
-TEST_CASE("what stands in several pieces is shipped and applied piece by piece", "[T2-21]") {
+TEST_CASE("what stands in several pieces is replicated and applied piece by piece", "[T2-21]") {
   stage<> s(3, {}, {}, 64);
   s.lead();
   s.hear(2, acknowledges(1, 2));
   std::vector<std::string> const texts{"1234567890", "1234567891", "1234567892", "1234567893",
                                        "1234567894"};  // 14 bytes framed, and 4: three a chunk
   s.propose(7, texts);
-  std::vector<std::string> shipped;
+  std::vector<std::string> replicated;
   for (sent const& m : s.out) {
     if (m.to != node_id{2}) continue;
     CHECK(m.entries == m.what.count);
     CHECK(m.entries <= 3);
     payload_reader reader({m.payload, m.entries});
-    while (!reader.done()) shipped.push_back(text_of(reader.next()));
+    while (!reader.done()) replicated.push_back(text_of(reader.next()));
   }
-  CHECK(shipped == texts);
+  CHECK(replicated == texts);
   s.hear(2, acknowledges(1, 7));
   s.poll();
   REQUIRE(s.node->machine().entries.size() == 5);

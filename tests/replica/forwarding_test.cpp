@@ -19,9 +19,9 @@ replica_options limits() {
 constexpr instant noon = instant{} + seconds(100);
 constexpr node_id leader{2};
 
-struct desk : forwarding {
+struct forwarder : forwarding {
   client hears;
-  desk() : forwarding({3}, limits()) {}
+  forwarder() : forwarding({3}, limits()) {}
   auto each() {
     return [this](ticket id, answer const& what) { hears.on_answer(id, what); };
   }
@@ -46,7 +46,7 @@ struct desk : forwarding {
 }  // namespace
 
 TEST_CASE("requests: an answer finds its ticket, whatever the order") {
-  desk d;
+  forwarder d;
   forwarded_request const a = d.propose(7);
   forwarded_request const b = d.query(8);
   CHECK(a.type == forwarded_type::propose);
@@ -59,7 +59,7 @@ TEST_CASE("requests: an answer finds its ticket, whatever the order") {
 }
 
 TEST_CASE("requests: each entry of a proposal is answered, the last ends it") {
-  desk d;
+  forwarder d;
   forwarded_request const e = d.propose(7, 3);
   d.back(e, outcome::response, 0, "x");
   d.back(e, outcome::superseded, 1);
@@ -70,7 +70,7 @@ TEST_CASE("requests: each entry of a proposal is answered, the last ends it") {
 }
 
 TEST_CASE("requests: what answers twice, late or for somebody else changes nothing") {
-  desk d;
+  forwarder d;
   forwarded_request const e = d.propose(7, 2);
   forwarded_request const other = d.propose(8);
   d.back(e, outcome::response, 0, "x", {3});  // it went to node 2
@@ -91,7 +91,7 @@ TEST_CASE("requests: what answers twice, late or for somebody else changes nothi
 }
 
 TEST_CASE("requests: an answer that was lost on the way makes the rest unknown") {
-  desk d;
+  forwarder d;
   forwarded_request const e = d.propose(7, 3);
   d.back(e, outcome::response, 0, "x");
   d.back(e, outcome::response, 2, "z");
@@ -101,7 +101,7 @@ TEST_CASE("requests: an answer that was lost on the way makes the rest unknown")
 }
 
 TEST_CASE("requests: a refusal ends the whole proposal, but none that has been answered") {
-  desk d;
+  forwarder d;
   d.back(d.propose(7, 3), outcome::refused);
   CHECK(d.hears.answers == std::vector{refused(7, refusal::full)});
   forwarded_request const e = d.propose(8, 3);
@@ -112,7 +112,7 @@ TEST_CASE("requests: a refusal ends the whole proposal, but none that has been a
 }
 
 TEST_CASE("requests: values that no node sends change nothing") {
-  desk d;
+  forwarder d;
   forwarded_request const e = d.propose(7, 2);
   d.back(e, static_cast<outcome>(17));
   CHECK(d.hears.answers.empty());
@@ -124,7 +124,7 @@ TEST_CASE("requests: values that no node sends change nothing") {
 TEST_CASE("requests: without an answer a command is unknown, a question refused") {
   for (bool const by_time : {true, false}) {
     CAPTURE(by_time);
-    desk d;
+    forwarder d;
     d.propose(7, 2);
     d.query(8);
     if (by_time) {
@@ -143,7 +143,7 @@ TEST_CASE("requests: without an answer a command is unknown, a question refused"
 }
 
 TEST_CASE("requests: they end in the order of their time, though one in the middle has ended") {
-  desk d;
+  forwarder d;
   d.propose(1, 1, noon);
   forwarded_request const second = d.propose(2, 1, noon + seconds(1));
   d.propose(3, 1, noon + seconds(2));
@@ -155,7 +155,7 @@ TEST_CASE("requests: they end in the order of their time, though one in the midd
 }
 
 TEST_CASE("requests: a node that has gone gets nothing until it is heard") {
-  desk d;
+  forwarder d;
   d.lost(leader, d.each());
   CHECK(d.has_gone(leader));
   CHECK_FALSE(d.has_gone({3}));
@@ -166,7 +166,7 @@ TEST_CASE("requests: a node that has gone gets nothing until it is heard") {
 }
 
 TEST_CASE("requests: what is with leaders is bounded") {
-  desk d;
+  forwarder d;
   int open = 0;
   forwarded_request first;
   while (d.has_room(10)) {
@@ -181,7 +181,7 @@ TEST_CASE("requests: what is with leaders is bounded") {
 }
 
 TEST_CASE("requests: one that is taken back gives its room back") {
-  desk d;
+  forwarder d;
   for (int i = 0; i < 100; ++i) {
     REQUIRE(d.has_room(10));
     d.propose(7);

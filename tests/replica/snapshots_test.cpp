@@ -81,7 +81,7 @@ TEST_CASE("a snapshot is taken after so many entries, and the log forgets what i
 TEST_CASE("or after so many bytes") {
   group s(1, {}, limits(1'000, 200));
   s.lead();
-  fill(s, 0, 30);  // 10 or 11 bytes each, framed, and a stamp
+  fill(s, 0, 30);  // 10 or 11 bytes each, framed, and a time entry
   CHECK(s.node->counters().snapshots_taken == 1);
 }
 

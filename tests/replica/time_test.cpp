@@ -25,7 +25,7 @@ std::vector<std::string> commands_to_2(group const& s) {
 
 }  // namespace
 
-TEST_CASE("a batch is stamped where time has gone on by a millisecond", "[D2]") {
+TEST_CASE("a batch gets a time entry where time has gone on by a millisecond", "[D2]") {
   group s(1);
   s.lead();
   instant const elected = s.node->machine().now();
@@ -75,7 +75,7 @@ TEST_CASE("what waits for a moment happens without anybody asking", "[D3]") {
   CHECK(wakes < 10);  // it does not spin
 }
 
-TEST_CASE("the stamp and the batch fit into one proposal, or go one after the other") {
+TEST_CASE("the time entry and the batch fit into one proposal, or go one after the other") {
   replica_options o;
   o.max_batch_bytes = 100;
   group s(1, {}, o);
@@ -86,7 +86,7 @@ TEST_CASE("the stamp and the batch fit into one proposal, or go one after the ot
   REQUIRE(s.hears.answers.size() == 1);
   CHECK(s.hears.answers[0].what == outcome::response);
   CHECK(s.node->machine().times().size() == 1);
-  CHECK(s.hears.answers[0].response.starts_with("4:"));  // the stamp is 3
+  CHECK(s.hears.answers[0].response.starts_with("4:"));  // the time entry is 3
 }
 
 TEST_CASE("a follower moves no time on") {
@@ -115,12 +115,12 @@ TEST_CASE("a leader without a quorum ends nothing", "[V9]") {
   std::uint64_t const last = s.log.last().value;
   for (int i = 0; i < 200; ++i) s.poll(milliseconds(10));
   CHECK(s.node->machine().holds("a"));
-  CHECK(s.log.last().value == last + 1);  // one stamp waits, and no other is made meanwhile
+  CHECK(s.log.last().value == last + 1);  // one time entry waits, and no other is made meanwhile
   s.hear(2, acknowledges(s.term(), s.log.last().value));
   CHECK_FALSE(s.node->machine().holds("a"));
 }
 
-TEST_CASE("a leader whose stamp was refused pauses before it tries another") {
+TEST_CASE("a leader whose time entry was refused pauses before it tries another") {
   group s(3);
   s.lead();
   s.hear(2, acknowledges(s.term(), 2));
@@ -130,7 +130,7 @@ TEST_CASE("a leader whose stamp was refused pauses before it tries another") {
   log_index const last = s.log.last();
   s.node->transfer_leadership({3}, s.now);  // from now on its core refuses
   s.poll(milliseconds(200));
-  s.query(2, "now");  // asks for a stamp, 5 ms before "a" ends
+  s.query(2, "now");  // asks for a time entry, 5 ms before "a" ends
   for (int i = 0; i < 3; ++i) {
     REQUIRE(s.node->next_deadline() == s.now + milliseconds(10));
     s.poll(milliseconds(10));
@@ -144,7 +144,7 @@ TEST_CASE("a new leader goes on from the time in the log, and adds only its own"
   s.hear(2, appends(1, at{1, 0}, 1, 3, 2), {"@5000000000", "a!60000", "@9000000000"});
   s.poll();
   CHECK(s.node->machine().now().ns == 5'000'000'000);
-  s.lead();  // the last stamp is not yet committed
+  s.lead();  // the last time entry is not yet committed
   s.propose(1, {"b"});
   s.hear(2, acknowledges(s.term(), s.log.last().value));
   instant const told = s.node->machine().now();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// The simulator over logs in tiny chunks: what is shipped, applied and compared stands in several
-// pieces of memory, and every oracle holds.
+// The simulator over logs in tiny chunks: what is replicated, applied and compared stands in
+// several pieces of memory, and every oracle holds.
 #include <cstdint>
 
 #include "tests/sim/protocols.hpp"

@@ -47,7 +47,7 @@ constexpr char const* name_of(kv_verb what) noexcept {
 }
 using synod::operator<<;
 
-/// The only way in which time reaches the machine. Stamped by the leader; a stamp before the last
+/// The only way in which time reaches the machine. Told by the leader; a time before the last
 /// one counts as that one. Whoever serves clients passes none of theirs on. Answer: ok; number: how
 /// many keys have expired by it.
 struct kv_advance {

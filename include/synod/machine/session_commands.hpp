@@ -56,8 +56,8 @@ struct session_close {
   log_index session;
 };
 
-/// The only way in which time reaches the machine, and the one inside. Stamped by the leader; a
-/// stamp before the last one counts as that one.
+/// The only way in which time reaches the machine, and the one inside. Told by the leader; a
+/// time before the last one counts as that one.
 struct session_advance {
   static constexpr session_verb verb = session_verb::advance;
   instant now;
