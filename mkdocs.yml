@@ -92,6 +92,7 @@ nav:
               - 0021 A frozen view shares segments: decisions/0021-a-frozen-view-shares-segments.md
               - 0022 A register has epochs: decisions/0022-a-register-has-epochs.md
               - 0023 Three protocols share phase 2: decisions/0023-three-protocols-share-phase-two.md
+              - 0024 The layers, and who hosts a core: decisions/0024-the-layers-and-who-hosts-a-core.md
 
 theme:
   name: material

@@ -42,6 +42,7 @@ set(SYNOD_HEADERS
   synod/base/mutant.hpp
   synod/base/protocol_version.hpp
   synod/base/random.hpp
+  synod/base/reply.hpp
   synod/base/result.hpp
   synod/base/text_stream.hpp
   synod/base/time.hpp
@@ -387,7 +388,6 @@ set(SYNOD_HEADERS
   synod/service/outstanding_call.hpp
   synod/service/outstanding_calls.hpp
   synod/service/replicated.hpp
-  synod/service/reply.hpp
   synod/service/service_options.hpp
   synod/service/session_pool.hpp
   # check

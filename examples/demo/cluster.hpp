@@ -49,12 +49,12 @@ class cluster {
   std::optional<std::size_t> leader() const noexcept {
     std::optional<std::size_t> found;
     for (std::size_t i = 0; i < size; ++i) {
-      if (!up_[i] || up_[i]->core().observe().role != synod::raft::role::leader) continue;
+      if (!up_[i] || !up_[i]->core().leadership().leads) continue;
       if (!found || term_of(i) > term_of(*found)) found = i;
     }
     return found;
   }
-  synod::ballot term_of(std::size_t i) const noexcept { return up_[i]->core().observe().term; }
+  synod::ballot term_of(std::size_t i) const noexcept { return up_[i]->core().leadership().ballot; }
 
   /// False where the node is down: nobody answers there.
   bool propose(synod::node_id to, synod::ticket id, synod::payload entries, synod::instant now) {

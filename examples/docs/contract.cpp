@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "synod/raft.hpp"
+#include "synod/replica/core_host.hpp"
 #include "synod/store/memory_log.hpp"
 
 // begin policies
@@ -118,7 +119,36 @@ struct node {
   // end payload
 };
 
+// begin core_host
+struct no_network {
+  void send(synod::node_id, core::message const&, synod::payload) noexcept {}
+};
+struct listener {  // the effects that are neither writes nor messages
+  synod::log_index committed;
+  void decided(synod::log_index upto) noexcept { committed = upto; }
+  void appended(synod::log_position) noexcept {}
+  void refused(synod::refusal, std::optional<synod::node_id>) noexcept {}
+  void read_ready(synod::ticket, synod::log_index) noexcept {}
+  void read_failed(synod::ticket, synod::refusal, std::optional<synod::node_id>) noexcept {}
+};
+
+// A group of one elects itself, and commits its first entry.
+synod::log_index lead_alone(core const& started, synod::memory_log& log, synod::instant now) {
+  synod::core_host<core, synod::memory_log, no_network> host{started, log, {}};
+  listener told;
+  host.step(synod::timer_expired{}, {}, now, told);
+  host.complete_writes(now, told);
+  return told.committed;
+}
+// end core_host
+
 int main() {
+  node alone;
+  synod::membership one;
+  one.add_voter(alone.self = {1});
+  if (!alone.found(one) || !alone.start({})) return 1;
+  if (lead_alone(alone.raft, alone.log, {}) != synod::log_index{2}) return 5;
+
   synod::membership founders;
   std::array<node, 3> nodes;
   for (std::size_t i = 0; i < 3; ++i) founders.add_voter(nodes[i].self = {i + 1});
@@ -142,9 +172,7 @@ int main() {
     }
   };
   // end loop
-  auto const leads = [](node const& n) {
-    return n.raft.observe().role == synod::raft::role::leader;
-  };
+  auto const leads = [](node const& n) { return n.raft.leadership().leads; };
   for (int i = 0; i < 20'000 && !leads(nodes[0]) && !leads(nodes[1]) && !leads(nodes[2]); ++i)
     turn();
   node& first = leads(nodes[0]) ? nodes[0] : leads(nodes[1]) ? nodes[1] : nodes[2];

@@ -16,7 +16,7 @@
 #include "examples/server/resp_reader.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/base/array_queue.hpp"
-#include "synod/service/reply.hpp"
+#include "synod/base/reply.hpp"
 
 namespace synod_server {
 

@@ -2,6 +2,6 @@
 // Machines of typed commands, and a cluster of them in one process.
 #pragma once
 
+#include "synod/base/reply.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/service/local_cluster.hpp"
-#include "synod/service/reply.hpp"

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "synod/election/ballot_leader.hpp"
+#include "synod/replica/core_host.hpp"
 #include "synod/store/memory_record.hpp"
 #include "tests/support/catch.hpp"
 
@@ -25,11 +26,13 @@ class group {
     nodes_.resize(size);
     for (std::size_t i = 0; i < size; ++i) start(i + 1);
   }
+  group(group const&) = delete;
 
   void start(std::uint64_t id) {
     node& one = nodes_[id - 1];
     typename Core::options o{.self = {id}, .who = who_, .lease = lease_};
-    one.core = Core::start(o, *one.disk.recover(), now_).value();
+    one.host.emplace(Core::start(o, *one.disk.recover(), now_).value(), one.disk,
+                     wire{this, id - 1});
     one.is_up = true;
   }
   /// Starts again, and finds this ballot on its disk.
@@ -81,12 +84,12 @@ class group {
     }
   }
 
-  leadership const& at(std::uint64_t id) const { return nodes_[id - 1].core.current(); }
+  leadership const& at(std::uint64_t id) const { return nodes_[id - 1].host->core().current(); }
   /// Those who lead.
   std::vector<std::uint64_t> leaders() const {
     std::vector<std::uint64_t> all;
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-      if (nodes_[i].is_up && nodes_[i].core.current().leads) all.push_back(i + 1);
+      if (nodes_[i].is_up && nodes_[i].host->core().current().leads) all.push_back(i + 1);
     }
     return all;
   }
@@ -103,7 +106,7 @@ class group {
   }
   /// Whether it leads, and knows that it is the only one.
   bool holds_lease(std::uint64_t id) const {
-    auto const until = nodes_[id - 1].core.leads_until();
+    auto const until = nodes_[id - 1].host->core().leads_until();
     return until && *until > now_;
   }
   /// How often somebody began to lead.
@@ -111,39 +114,35 @@ class group {
 
  private:
   using message = typename Core::message;
-  struct node {
-    Core core;
-    memory_record<ballot> disk;
-    bool is_up = false;
-    instant leased_until;  // the latest that it was ever told, in any life
-  };
   struct packet {
     std::size_t from, to;
     message what;
   };
-  struct host {
-    group& all;
+  struct wire {
+    group* all;
     std::size_t self;
 
-    void write(ballot const& b, write_id id) noexcept { all.nodes_[self].disk.write(b, {}, id); }
-    void send(node_id to, sealed<message> const& m) noexcept { held.push_back({to, m}); }
-    void decided(leadership const& now) noexcept { all.terms_ += now.leads; }
-    void stopped(error) noexcept {}
-
-    std::vector<std::pair<node_id, sealed<message>>> held{};
+    void send(node_id to, message const& m, payload) noexcept {
+      if (!all->cut_[self][to.value - 1]) all->sent_.push_back({self, to.value - 1, m});
+    }
+  };
+  struct node {
+    memory_record<ballot> disk;
+    std::optional<core_host<Core, memory_record<ballot>, wire>> host;
+    bool is_up = false;
+    instant leased_until;  // the latest that it was ever told, in any life
+  };
+  struct counts_terms {
+    std::size_t& terms;
+    void decided(leadership const& now) noexcept { terms += now.leads; }
   };
 
   void step(std::size_t i, auto const& event) {
     node& one = nodes_[i];
-    host effects{*this, i};
-    one.core.step(event, now_, effects);
-    while (auto const done = one.disk.poll(now_)) one.core.step(persisted{*done}, now_, effects);
-    one.leased_until = std::max(one.leased_until, one.core.leads_until().value_or(instant{}));
-    for (auto const& [to, what] : effects.held) {
-      message const* const open = what.open(one.core.durable_upto());
-      if (open == nullptr) FAIL("the disk is never behind");
-      if (!cut_[i][to.value - 1]) sent_.push_back({i, to.value - 1, *open});
-    }
+    one.host->step(event, {}, now_, counts_terms{terms_});
+    one.host->complete_writes(now_, counts_terms{terms_});
+    one.leased_until =
+        std::max(one.leased_until, one.host->core().leads_until().value_or(instant{}));
   }
 
   membership who_;

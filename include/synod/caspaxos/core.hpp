@@ -23,6 +23,7 @@
 #include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/base/reply.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
 #include "synod/caspaxos/configuration.hpp"
@@ -35,7 +36,6 @@
 #include "synod/quorum/majority.hpp"
 #include "synod/quorum/tally.hpp"
 #include "synod/reflect/fingerprint.hpp"
-#include "synod/service/reply.hpp"
 
 namespace synod::inline SYNOD_ABI::caspaxos {
 

@@ -16,12 +16,12 @@
 
 #include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/base/reply.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
 #include "synod/caspaxos/core.hpp"
 #include "synod/consensus/record_store.hpp"
 #include "synod/replica/record_host.hpp"
-#include "synod/service/reply.hpp"
 
 namespace synod::inline SYNOD_ABI::caspaxos {
 

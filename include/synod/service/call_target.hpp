@@ -7,8 +7,8 @@
 #include <source_location>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/reply.hpp"
 #include "synod/base/time.hpp"
-#include "synod/service/reply.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 

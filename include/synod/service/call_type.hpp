@@ -10,10 +10,10 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/reply.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/reflect/encode.hpp"
 #include "synod/service/call_target.hpp"
-#include "synod/service/reply.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

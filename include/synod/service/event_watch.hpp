@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/reply.hpp"
 #include "synod/machine/event_history.hpp"
-#include "synod/service/reply.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

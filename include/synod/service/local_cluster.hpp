@@ -12,6 +12,7 @@
 
 #include "synod/base/any_duration.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/base/reply.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/net/loopback.hpp"
@@ -20,7 +21,6 @@
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/service/exactly_once_client.hpp"
-#include "synod/service/reply.hpp"
 #include "synod/store/memory_log.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -205,7 +205,7 @@ class local_cluster {
     return runs(id) && nodes_[id - 1].running->core().leads();
   }
   ballot term_of(std::size_t id) const noexcept {
-    return nodes_[id - 1].running->core().observe().term;
+    return nodes_[id - 1].running->core().leadership().ballot;
   }
 
   /// All nodes hold the same where they have applied the same, or the machine is none.

@@ -13,10 +13,10 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/base/reply.hpp"
 #include "synod/base/time.hpp"
 #include "synod/machine/calls.hpp"
 #include "synod/service/call_target.hpp"
-#include "synod/service/reply.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
