@@ -206,8 +206,8 @@ if(SYNOD_TESTS_MUTANTS)
     batches_overrun_the_writes reads_chase_the_time snapshots_ignore_transfers time_splits_batches
     transfers_pin_the_log)
   synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies
-    answers_overtake orders_leave_late_copies orders_let_pass rounds_overlap sessions_rest_for_ever
-    OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent)
+    answers_overtake orders_leave_late_copies orders_let_pass rounds_overlap sessions_begin_alike
+    sessions_rest_for_ever OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent)
   synod_mutants(NAME resilience MUTANTS
     all_hosts_are_ejected attempts_outlive_the_call backoff_never_resets backoff_overflows
     bucket_forgets_parts bucket_overflows copies_are_free credits_never_expire

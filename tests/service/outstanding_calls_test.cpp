@@ -147,6 +147,23 @@ class bad_network {
   bool is_late_ = false;  // the answers to one proposal stay in order
 };
 
+/// Executes everything at once, for whoever asks.
+struct one_log {
+  void propose(ticket id, payload entries) {
+    std::uint32_t offset = 0;
+    for (payload_reader each{entries}; !each.done(); ++offset) {
+      std::array<std::byte, 256> response;
+      std::size_t const size = machine.apply(last = next(last), each.next(), response);
+      asks->on_answer(id, {outcome::response, offset, std::span{response}.first(size), {}, {}});
+    }
+  }
+  void query(ticket, std::span<std::byte const>) {}
+
+  outstanding_calls* asks = nullptr;
+  synod::machine::sessions<typed_machine<notebook>> machine;
+  log_index last;
+};
+
 /// A program that calls, and remembers what became of it.
 struct caller {
   template <class Call>
@@ -466,4 +483,27 @@ TEST_CASE("an order goes on after a rest, in which some of its sessions have end
   }
   CHECK(log.in_turn().size() == 40);
   CHECK(std::is_sorted(log.in_turn().begin(), log.in_turn().end()));
+}
+
+TEST_CASE("a caller whose log is founded anew shares no numbers with who gets its session",
+          "[sessions_begin_alike]") {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {  // either may have the higher numbers
+    caller before;
+    caller after;
+    before.calls = outstanding_calls{seconds(3), milliseconds(100), {.seed = seed}};
+    after.calls = outstanding_calls{seconds(3), milliseconds(100), {.seed = seed + 8}};
+    one_log log;
+    std::uint64_t number = 0;
+    auto const notes = [&](caller& who) {
+      who.add(note{++number}, instant{} + seconds(1));
+      log.asks = &who.calls;
+      who.calls.send(log, {});
+      who.take([](std::size_t, call_status status) { CHECK(status == call_status::done); });
+      CHECK(who.waiting == 0);
+    };
+    notes(before);
+    log = {};
+    for (caller* const who : {&after, &after, &before, &after, &before}) notes(*who);
+    CHECK(log.machine.inner().value().in_turn == std::vector<std::uint64_t>{2, 3, 4, 5, 6});
+  }
 }

@@ -28,6 +28,9 @@ class session_client {
     SYNOD_EXPECTS_OF(by, window > 0 && window <= max_window, "session_client: a window of 1 to 64");
   }
 
+  /// The first request gets this number, not 1. Before any is built; above 0.
+  void begin_at(std::uint64_t sequence) noexcept { next_ = first_outstanding_ = sequence; }
+
   struct built {
     std::uint64_t sequence = 0;
     std::size_t size = 0;

@@ -41,7 +41,7 @@ struct session_open {
 struct session_request {
   static constexpr session_verb verb = session_verb::request;
   log_index session;
-  std::uint64_t sequence = 0;           ///< 1, 2, 3 … in this session
+  std::uint64_t sequence = 0;           ///< rises by one in this session, from any number above 0
   std::uint64_t first_outstanding = 0;  ///< the client has the responses of all before it
   std::span<std::byte const> command;
 };

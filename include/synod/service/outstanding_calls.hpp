@@ -474,7 +474,9 @@ class outstanding_calls {
 
   void executed(std::size_t which, machine::session_response const& said) {
     place& one = places_[which];
-    if (said.status == machine::session_status::no_session) {
+    // Stale, though it is waited for: the session is somebody else's (`session_use::seed`).
+    if (said.status == machine::session_status::no_session ||
+        said.status == machine::session_status::stale) {
       sessions_.expired(one.session);
       if (one.may_be_in_log) return finish(which, call_status::unknown);
       leave_session(one);

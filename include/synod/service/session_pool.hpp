@@ -12,6 +12,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/base/random.hpp"
 #include "synod/base/time.hpp"
 #include "synod/machine/session_client.hpp"
 #include "synod/machine/session_commands.hpp"
@@ -25,6 +26,11 @@ struct session_use {
   std::uint32_t max_sessions = 32;
   /// False: a command of an order that finds no room in a session goes at once, `at_most_once`.
   bool waits_for_session = true;
+  /// Random bits, for a caller that may outlive the log. The id of a session is an index, which a
+  /// log that is restored or founded anew gives to somebody else. So each session numbers its
+  /// commands from a random number on, and never gets the response that is kept for another.
+  /// 0: from 1 on.
+  std::uint64_t seed = 0;
 };
 
 namespace detail {
@@ -34,7 +40,7 @@ class session_pool {
  public:
   using index = std::uint32_t;
 
-  explicit session_pool(session_use use) noexcept : use_(use) {}
+  explicit session_pool(session_use use) noexcept : use_(use), random_(use.seed) {}
 
   /// Whether late copies of a command that was given up may still be executed.
   bool is_closing() const noexcept { return closing_ != 0; }
@@ -55,6 +61,9 @@ class session_pool {
   }
   void opened(index which, log_index id, instant now) noexcept {
     all_[which] = {stage::open, machine::session_client{id, use_.window}, 0, now};
+    if (SYNOD_MUTANT(sessions_begin_alike, use_.seed != 0, false)) {
+      all_[which].client.begin_at(1 + random_() / 4);
+    }
   }
   void not_opened(index which) noexcept { all_[which].now = stage::unused; }
   /// Whether one is open that commands get only when this one is full.
@@ -107,7 +116,8 @@ class session_pool {
     all_[which].now = stage::unused;
     --closing_;
   }
-  /// The machine does not know it any more, so nothing late can be executed in it.
+  /// The machine does not know it any more, or as another caller's, so nothing late can be executed
+  /// in it.
   void expired(index which) noexcept {
     if (all_[which].now == stage::draining) --closing_;
     all_[which].now = stage::expired;
@@ -130,6 +140,7 @@ class session_pool {
   };
 
   session_use use_;
+  splitmix64 random_;
   std::vector<session> all_;
   std::uint32_t closing_ = 0;  // those that drain, too
 };

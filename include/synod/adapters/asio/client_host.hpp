@@ -39,7 +39,11 @@ class client_host final : public call_host {
  public:
   client_host(boost::asio::io_context& loop, std::span<synod::detail::call_type const> types,
               client_calls const& told, client_options const& chosen)
-      : call_host(loop, types, {chosen.call_timeout, chosen.max_calls}, chosen.events),
+      : call_host(loop, types,
+                  {.timeout = chosen.call_timeout,
+                   .max_calls = chosen.max_calls,
+                   .sessions = {.seed = random_bits()}},
+                  chosen.events),
         tls_(detail::open(chosen.tls, false, [this](std::string_view event) { say(event); })) {
     options_.seed = random_bits();
     std::uint64_t number = 0;

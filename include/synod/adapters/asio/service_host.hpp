@@ -218,7 +218,7 @@ class service_host final : public service_node<Machine> {
                         failure_kind::data);
     }
     this->fail("peers: another list of nodes: this node was given the nodes " + why.found +
-                   "; the service has " + why.expected +
+                   "; the service was founded by " + why.expected +
                    ". Remove the directory of this node, which holds nothing yet, and start it "
                    "with the same list, or, where it is to join a service that runs, with `joins`",
                failure_kind::option);
