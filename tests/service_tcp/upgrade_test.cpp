@@ -3,14 +3,30 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "synod/service.hpp"
 #include "tests/machine/two_programs.hpp"
 #include "tests/service_tcp/three_nodes.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/log_script.hpp"
 
 using namespace synod;
 using namespace synod::test::upgrade;
+
+namespace {
+
+/// Node 1 alone, and node 2, which joins it.
+std::pair<service_options, service_options> founder_and_newcomer(test::three_nodes const& net) {
+  service_options founds = net.options(1);
+  service_options joins = net.options(2);
+  founds.peers.erase(founds.peers.find(','));
+  joins.peers.erase(joins.peers.rfind(','));
+  joins.joins = true;
+  return {founds, joins};
+}
+
+}  // namespace
 
 TEST_CASE("a protocol is agreed on once every node is there", "[service]") {
   test::three_nodes const net;
@@ -60,11 +76,7 @@ TEST_CASE("a service goes on while its nodes are upgraded", "[service]") {
 TEST_CASE("an upgrade waits for a node that has joined, until it has left (OP31)",
           "[service][OP31]") {
   test::three_nodes const net;
-  service_options founds = net.options(1);
-  service_options joins = net.options(2);
-  founds.peers.erase(founds.peers.find(','));
-  joins.peers.erase(joins.peers.rfind(','));
-  joins.joins = true;
+  auto const [founds, joins] = founder_and_newcomer(net);
   auto founder = std::make_unique<service<first_program>>(founds);
   service<first_program> newcomer{joins};
   REQUIRE(test::eventually([&] { return to_text(newcomer.metrics().members) == "voters 1 2"; }));
@@ -105,11 +117,7 @@ TEST_CASE("an upgrade waits for the nodes of the log, whatever `peers` says", "[
 TEST_CASE("a newcomer with an older program is refused, and joins with the newer one",
           "[service][OP31][old_programs_join]") {
   test::three_nodes const net;
-  service_options founds = net.options(1);
-  service_options joins = net.options(2);
-  founds.peers.erase(founds.peers.find(','));
-  joins.peers.erase(joins.peers.rfind(','));
-  joins.joins = true;
+  auto const [founds, joins] = founder_and_newcomer(net);
   service<second_program> founder{founds};
   REQUIRE(founder.call(add{1}).done());
   bool const is_listed = GENERATE(false, true);
@@ -125,4 +133,52 @@ TEST_CASE("a newcomer with an older program is refused, and joins with the newer
   service<second_program> upgraded{joins};
   CHECK(test::eventually([&] { return to_text(upgraded.metrics().members) == "voters 1 2"; }));
   CHECK(upgraded.call(sum{}).value() == 200);
+}
+
+namespace {
+
+struct adds {
+  using calls = synod::calls<add, sum>;
+  std::int64_t total = 0;
+  void apply(add const&) { ++total; }
+  std::int64_t query(sum const&) const { return total; }
+};
+struct adds_no_more {
+  using calls = synod::calls<retired, sum>;
+  std::int64_t total = 0;
+  std::int64_t query(sum const&) const { return total; }
+};
+
+}  // namespace
+
+TEST_CASE("a newcomer joins after a call was retired", "[service][newcomers_get_retired_calls]") {
+  test::three_nodes const net;
+  test::scratch_directory here;
+  auto [founds, joins] = founder_and_newcomer(net);
+  founds.open_log = {};
+  founds.data = here / "1";
+  REQUIRE(service<adds>{founds}.call(add{1}).done());
+
+  service<adds_no_more> founder{founds};
+  service<adds_no_more> newcomer{joins};
+  auto const found = newcomer.call(sum{});
+  REQUIRE(newcomer.failure() == "");
+  CHECK(found.value() == 1);
+}
+
+TEST_CASE("a newcomer that was stopped while it caught up goes on",
+          "[service][newcomers_start_once]") {
+  test::three_nodes const net;
+  auto const [founds, joins] = founder_and_newcomer(net);
+  membership founders;
+  founders.add_voter({1});
+  std::string why;
+  REQUIRE(joins.open_log({}, why).bootstrap(founders));  // the first entry, and no more
+
+  service<first_program> founder{founds};
+  REQUIRE(founder.call(add{1}).done());
+  founder.change_nodes(joins.peers);
+  service<first_program> newcomer{joins};
+  CHECK(test::eventually([&] { return to_text(newcomer.metrics().members) == "voters 1 2"; }));
+  CHECK(newcomer.call(sum{}).value() == 1);
 }

@@ -236,6 +236,11 @@ class replica_host {
     return replica_->take_snapshot(now());
   }
 
+  /// Drops all entries that the snapshot covers, so that no other node is sent them.
+  void compact() noexcept {
+    if (auto const held = log_.snapshot()) log_.compact(held->at.index);
+  }
+
   /// Where this node leads, another one is to lead: that one, or any. `hands_over` until it does,
   /// or cannot.
   void hand_over([[maybe_unused]] node_id to = {}) noexcept {

@@ -27,6 +27,7 @@
 #include "synod/adapters/files/data_log.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/service/memory_disk.hpp"
 #include "synod/service/metrics.hpp"
@@ -80,6 +81,8 @@ class service_host final : public service_node<Machine> {
     if (error const wrong = node_.start(std::move(made).value()); wrong.code != errc::ok) {
       detail::refuse(log_option(), node_.in_words(wrong), failure_kind::data);
     }
+    // A newcomer that has this program could not execute the old commands.
+    if (SYNOD_MUTANT(newcomers_get_retired_calls, has_retired_calls(), false)) node_.compact();
     announce_version(call_host::now());
     if (auto const wrong = node_.listen()) detail::refuse("peers", *wrong, failure_kind::address);
     if (!options_.clients.empty()) listen_for_clients();
@@ -197,11 +200,17 @@ class service_host final : public service_node<Machine> {
     }
     std::string const held = members_in(node_.log());
     if (tells_nodes(node_.log()) || held == list_of(nodes_)) return;
+    if (SYNOD_MUTANT(newcomers_start_once, is_catching_up(), false)) return;
     detail::refuse(
         "peers",
         "they name nodes " + list_of(nodes_) + "; the log of this node is of nodes " + held +
             (is_unused(node_.log()) ? ". It holds nothing yet: remove its directory"
                                     : ". To change them, call `change_nodes` while it runs"));
+  }
+  /// Whether this node joins, and has not come to the entry that names it.
+  bool is_catching_up() const {
+    auto const last = node_.log().configuration_before({max_index});
+    return (options_.joins || options_.replaces != 0) && last && last->who.find(self()) == nullptr;
   }
   /// The path from the root on: what it is may depend on where the program was started.
   static std::string full(std::string const& path) {
@@ -235,11 +244,20 @@ class service_host final : public service_node<Machine> {
     if constexpr (is_versioned) return state().inner().has_agreed();
     return true;
   }
+  client_calls known_calls() const {
+    if constexpr (is_versioned) return calls_in(state().inner().known_versions());
+    return {};
+  }
+  bool has_retired_calls() const {
+    for (auto const& list : known_calls()) {
+      if (std::any_of(list.begin(), list.end(), [](auto const& call) { return call.is_retired; }))
+        return true;
+    }
+    return false;
+  }
   void listen_for_clients() {
-    client_calls known;
-    if constexpr (is_versioned) known = calls_in(state().inner().known_versions());
     clients_ = std::make_shared<client_connections>(
-        loop_, *this, options_.cluster, std::move(known), tls_.get(),
+        loop_, *this, options_.cluster, known_calls(), tls_.get(),
         [this](std::string const& who, std::string const& why) {
           warn("no connection with " + who + ": " + why);
         });
