@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: BSL-1.0
 // Machines that are saved by another process or thread, and restored by another thread.
+#include <sys/resource.h>
+
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <map>
@@ -50,6 +53,26 @@ struct many_zeros {
   result<many_zeros> restored(std::span<std::byte const>) const { return *this; }
   bool operator==(many_zeros const&) const = default;
 };
+
+/// Its snapshot is the nice value of who saves it.
+struct tells_priority : many_zeros {
+  void freeze() const = delete;
+  void save(std::vector<std::byte>& out) const {
+    out.push_back(static_cast<std::byte>(::getpriority(PRIO_PROCESS, 0)));
+  }
+  result<tells_priority> restored(std::span<std::byte const>) const { return *this; }
+};
+struct view_tells_priority : tells_priority {
+  view_tells_priority freeze() const { return {}; }
+  using tells_priority::save;
+  void save(auto&& sink) const {
+    std::vector<std::byte> part;
+    tells_priority::save(part);
+    sink(std::span<std::byte const>{part});
+  }
+  result<view_tells_priority> restored(std::span<std::byte const>) const { return *this; }
+};
+static_assert(!freezable<tells_priority> && freezable<view_tells_priority>);
 
 /// Replica and log in one.
 struct slow_node {
@@ -124,4 +147,21 @@ TEST_CASE("a frozen view is read no faster than the disk takes it",
     loop.run();
   }
   CHECK(node.written.finish().code == errc::ok);
+}
+
+TEMPLATE_TEST_CASE("a machine is saved at a lower priority, and the loop keeps its own",
+                   "[service]", tells_priority, view_tells_priority) {
+  int const of_loop = ::getpriority(PRIO_PROCESS, 0);
+  std::optional<int> of_saver;
+  auto const part = [&](std::span<std::byte const> bytes, std::uint64_t) {
+    return of_saver = static_cast<std::int8_t>(bytes.back()), true;
+  };
+  boost::asio::io_context loop;
+  auto const saver = std::make_shared<adapters::snapshot_saver>(
+      loop, adapters::snapshot_saver::listener{part, [](bool) {}});
+  saver->begin(TestType{});
+  saver->read();
+  loop.run();
+  CHECK(of_saver == std::min(of_loop + 10, 19));
+  CHECK(::getpriority(PRIO_PROCESS, 0) == of_loop);
 }

@@ -32,7 +32,8 @@
 
 namespace synod::inline SYNOD_ABI::adapters {
 
-/// The bytes come through a socket, a part for each `read`; who saves waits meanwhile.
+/// The bytes come through a socket, a part for each `read`; who saves waits meanwhile. It runs
+/// at a lower priority, so that it does not keep the loop waiting where cores are few.
 ///
 /// A child process takes the memory of the snapshot, and of each page that either of the two
 /// changes. To begin one takes 10 to 70 ms for each GiB that this process has; whatever that holds
@@ -103,6 +104,8 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
     }
     return true;
   }
+  /// Of the calling thread alone, on Linux. Beside a busy thread it still gets a tenth of a core.
+  static void lower_priority() noexcept { [[maybe_unused]] int const now = ::nice(10); }
   /// False: it threw. The reader sees that by bytes that end too early.
   static bool succeeds(auto&& act) noexcept {
     try {
@@ -114,6 +117,7 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
   template <class View>
   bool begin_thread(View view, int to) noexcept {
     auto save = [this, to, view = std::move(view)]() mutable {
+      lower_priority();
       succeeds([&] {
         View last = std::move(view);  // whose end may take long
         stream_snapshot(last, [&](auto bytes, std::uint64_t) { return send(to, bytes); });
@@ -126,6 +130,7 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
   template <class Machine>
   [[noreturn]] static void save_in_child(Machine const& machine, int to) noexcept {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    lower_priority();
     ::close_range(3, static_cast<unsigned>(to) - 1, 0);
     ::close_range(static_cast<unsigned>(to) + 1, std::numeric_limits<unsigned>::max(), 0);
     ::_exit(succeeds([&] { send(to, snapshot_of(machine)); }) ? 0 : 1);
