@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "examples/tool/command_line.hpp"
+#include "synod/adapters/asio/node_notes.hpp"
 #include "synod/adapters/asio/peer_address.hpp"
 #include "synod/adapters/files/data_log.hpp"
 #include "synod/adapters/files/posix_files.hpp"
@@ -85,10 +86,22 @@ recovered read(std::string const& directory) {
   return std::move(held).value();
 }
 
+// Whether the hard state is a term and a vote. Only its protocol knows what the numbers mean.
+bool is_of_known_protocol(recovered const& held) {
+  auto const noted = held.state.notes.find(adapters::protocol_note);
+  if (noted == held.state.notes.end()) return true;  // no node has started on it
+  return noted->second == "raft" || noted->second == "paxos" || noted->second == "zab";
+}
+
 void show(recovered const& held, std::ostream& out) {
   auto const& state = held.state;
   out << to_text(held.header.owner) << ", started " << state.life.value << " times\n";
-  raft::print_hard_state(out, state.hard);
+  if (is_of_known_protocol(held)) {
+    raft::print_hard_state(out, state.hard);
+  } else {
+    out << "hard state of another protocol:";
+    for (std::uint64_t const word : state.hard.words) out << ' ' << word;
+  }
   out << '\n';
   if (auto const members = held.log.configuration_before({max_index})) {
     out << to_text(*members) << '\n';
@@ -135,11 +148,20 @@ void list(recovered const& held, wishes const& wanted, std::ostream& out) {
   }
 }
 
+log_identity owner_of_known_protocol(std::string const& directory) {
+  recovered const held = read(directory);
+  if (!is_of_known_protocol(held)) {
+    throw bad_input{directory + ": its nodes agree by none of Raft, Paxos and Zab; " +
+                    "call `go_on_alone` with their core"};
+  }
+  return held.header.owner;
+}
+
 void leave_alone(wishes const& wanted) {
   if (auto const at = adapters::parse_peer_address(wanted.address); !at) {
     throw bad_input{"'" + wanted.address + "': " + at.error().what};
   }
-  log_identity const owner = read(wanted.directory).header.owner;
+  log_identity const owner = owner_of_known_protocol(wanted.directory);
   std::string why;
   any_log log = adapters::open_data(wanted.directory,
                                     {owner.cluster, owner.node, adapters::random_bits(), {}}, why);

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // The node of synod-server-quorums: Raft under the rule that the cluster's name (--cluster) says.
-// Under each, nodes 1 and 2 of five commit, and the other three elect nobody.
+// Under each, nodes 1 and 2 of five commit, and the other three elect nobody. Or, as "primary",
+// a protocol that the library does not know.
 #include "examples/server/make_service.hpp"
 #include "synod/adapters/asio/service_host.hpp"
 #include "synod/quorum/by_expression.hpp"
 #include "synod/quorum/by_node.hpp"
 #include "synod/quorum/flexible.hpp"
+#include "tests/primary/primary.hpp"
 
 namespace synod_server {
 
@@ -57,6 +59,11 @@ std::unique_ptr<kv_service> make_service(boost::asio::io_context& loop, server_o
                                          synod::service_options const& chosen,
                                          synod::machine::kv keys,
                                          synod::service_tuning const& tuning) {
+  if (chosen.cluster == "primary") {
+    using core = synod::test::primary::core<synod::any_log>;
+    return std::make_unique<synod::service<synod::machine::kv, core>>(loop, chosen, std::move(keys),
+                                                                      tuning);
+  }
   chosen_rule::name = chosen.cluster;
   return std::make_unique<synod::service<synod::machine::kv, synod::raft::core<by_chosen_rule>>>(
       loop, chosen, std::move(keys), tuning);

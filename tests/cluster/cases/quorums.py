@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSL-1.0
-"""Other quorums than a majority, on the server of quorum_node.cpp."""
+"""Other quorums than a majority, and another protocol, on the server of quorum_node.cpp."""
 
 import time
 
@@ -8,15 +8,15 @@ from harness.cluster import Cluster, check_ended
 from harness.outcome import Skipped, expect, say, wait_until
 
 
-def five_nodes(context, rule):
+def cluster_of(context, rule, numbers=(1, 2, 3, 4, 5)):
     if context.quorums is None:
         raise Skipped("no server with other quorums was given (--quorums)")
-    return Cluster(context.quorums, context.folder, (1, 2, 3, 4, 5), name=rule)
+    return Cluster(context.quorums, context.folder, numbers, name=rule)
 
 
 def two_decide_and_three_do_not(context, rule):
     """What only two nodes have is acknowledged, so the three others must not go on without them."""
-    with five_nodes(context, rule) as cluster:
+    with cluster_of(context, rule) as cluster:
         cluster.start()
         with context.load(cluster, pause=0.01) as load:
             for _ in range(context.rounds(1, 3)):
@@ -72,7 +72,7 @@ def quorum_flexible(context):
 @case(seconds=60)
 def quorum_forgotten(context):
     """a program that counts majorities is started among nodes with a rule: it stops and says why"""
-    with five_nodes(context, "weighted") as cluster:
+    with cluster_of(context, "weighted") as cluster:
         *others, wrong = cluster.nodes
         for node in others:
             node.start()
@@ -81,3 +81,21 @@ def quorum_forgotten(context):
         wrong.start()
         check_ended(wrong, 1, ["the leader has another quorum rule than this node"], 20)
         cluster.wait_ready(among=others)
+
+
+@case(seconds=90)
+def fixed_leader(context):
+    """the protocol of tests/primary in the server: a follower is killed, then the leader, then all"""
+    with cluster_of(context, "primary", (1, 2, 3)) as cluster:
+        leader = cluster.start()
+        expect(leader is cluster.nodes[0], "another node than the first one leads")
+        with context.load(cluster, pause=0.01) as load:
+            for victims in ([cluster.nodes[2]], [leader], cluster.nodes):
+                load.wait_progress(100, 30, "with all nodes")
+                strike(load, lambda: [node.kill() for node in victims])
+                if leader not in victims:
+                    load.wait_progress(100, 30, "without a follower")
+                for node in victims:
+                    node.start()
+            load.wait_progress(100, 30, "after all were started again")
+        context.judge_all(cluster)
