@@ -387,6 +387,7 @@ set(SYNOD_HEADERS
   synod/service/metrics.hpp
   synod/service/outstanding_call.hpp
   synod/service/outstanding_calls.hpp
+  synod/service/raft_on_any_log.hpp
   synod/service/replicated.hpp
   synod/service/service_options.hpp
   synod/service/session_pool.hpp
@@ -493,7 +494,6 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/peer_handler.hpp
   synod/adapters/asio/peer_hello.hpp
   synod/adapters/asio/peer_options.hpp
-  synod/adapters/asio/raft_on_any_log.hpp
   synod/adapters/asio/reconfiguration.hpp
   synod/adapters/asio/redial_pause.hpp
   synod/adapters/asio/replica_host.hpp

@@ -55,7 +55,7 @@ std::unique_ptr<kv_service> make_service(boost::asio::io_context& loop,
   switch (options.by) {
     case protocol::paxos: return make(paxos_on_any_log{});
     case protocol::zab: return make(zab_on_any_log{});
-    default: return make(synod::adapters::raft_on_any_log{});
+    default: return make(synod::raft_on_any_log{});
   }
 }
 

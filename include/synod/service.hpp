@@ -9,7 +9,6 @@
 #include <string>
 #include <utility>
 
-#include "synod/adapters/asio/raft_on_any_log.hpp"
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/adapters/asio/service_node.hpp"
 #include "synod/base/abi.hpp"
@@ -17,6 +16,7 @@
 #include "synod/service/byte_calls.hpp"
 #include "synod/service/future.hpp"
 #include "synod/service/metrics.hpp"
+#include "synod/service/raft_on_any_log.hpp"
 #include "synod/service/replicated.hpp"
 #include "synod/service/service_options.hpp"
 #include "synod/text.hpp"
@@ -70,7 +70,7 @@ class basic_service : protected adapters::running_host {
 ///
 /// The nodes agree by `Core`, the same one on all of them: any log protocol on `any_log`, such as
 /// `paxos::core`.
-template <class Machine, class Core = raft::core<adapters::raft_on_any_log>>
+template <class Machine, class Core = raft::core<raft_on_any_log>>
 class service : public basic_service<detail::any_typed_machine>, public replicated<Machine> {
  public:
   /// Runs in a thread of its own. `initial` is the same on all nodes. Throws `service_error`.

@@ -166,6 +166,24 @@ TEST_CASE("a newcomer joins after a call was retired", "[service][newcomers_get_
   CHECK(found.value() == 1);
 }
 
+TEST_CASE("the log is cut only at the first start after a call was retired",
+          "[service][compacts_at_every_start]") {
+  test::three_nodes const net;
+  test::scratch_directory here;
+  service_options alone = founder_and_newcomer(net).first;
+  alone.open_log = {};
+  alone.data = here / "1";
+  auto const base_at_start = [&] {
+    service<adds_no_more> node{alone};
+    REQUIRE(node.call(sum{}).done());
+    return node.metrics().compacted;
+  };
+  REQUIRE(service<adds>{alone}.call(add{1}).done());
+  log_index const first = base_at_start();
+  CHECK(first > log_index{});
+  CHECK(base_at_start() == first);
+}
+
 TEST_CASE("a newcomer that was stopped while it caught up goes on",
           "[service][newcomers_start_once]") {
   test::three_nodes const net;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -30,6 +31,15 @@ struct struct_layout {
   }
 };
 
+/// The place of the first call that both lists have, and with other types.
+inline std::optional<std::size_t> first_difference(std::vector<struct_layout> const& a,
+                                                   std::vector<struct_layout> const& b) noexcept {
+  for (std::size_t i = 0; i < std::min(a.size(), b.size()); ++i) {
+    if (!a[i].agrees_with(b[i])) return i;
+  }
+  return std::nullopt;
+}
+
 /// What a program knows of a machine.
 struct machine_version {
   std::uint32_t rules = 0;  ///< the machine's own `version`, if it has one
@@ -45,12 +55,7 @@ struct machine_version {
   }
   /// Whether each can read what the other writes, as far as it knows it.
   bool agrees_with(machine_version const& other) const noexcept {
-    std::size_t const both = std::min(calls.size(), other.calls.size());
-    return state.agrees_with(other.state) &&
-           std::equal(calls.begin(), calls.begin() + static_cast<std::ptrdiff_t>(both),
-                      other.calls.begin(), [](auto const& mine, auto const& theirs) {
-                        return mine.agrees_with(theirs);
-                      });
+    return state.agrees_with(other.state) && !first_difference(calls, other.calls);
   }
   /// What both know.
   void lower_to(machine_version const& other) {

@@ -19,8 +19,8 @@
 #include "synod/machine/session_nodes.hpp"
 #include "synod/quorum/membership.hpp"
 #include "synod/raft/core.hpp"
-#include "synod/raft/with.hpp"
 #include "synod/service/any_log.hpp"
+#include "synod/service/raft_on_any_log.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -34,7 +34,7 @@ namespace synod::inline SYNOD_ABI {
 ///
 /// Errors: `empty`, the log was never founded; `removed`, this node is not in its group; and
 /// those of the log.
-template <recoverable_by_force Core = raft::core<raft::with<option::storage<any_log>>>>
+template <recoverable_by_force Core = raft::core<raft_on_any_log>>
 error go_on_alone(any_log& log, node_id self, std::string_view address, std::uint64_t entropy) {
   auto const held = log.recover();
   if (!held) return held.error();

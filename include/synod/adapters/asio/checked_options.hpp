@@ -39,6 +39,9 @@ inline void check_calls(std::string const& cluster, duration call_timeout, std::
   if (max_calls == 0) refuse("max_calls", "is zero");
 }
 
+/// Whether the node comes to a service that runs.
+inline bool joins(service_options const& o) noexcept { return o.joins || o.replaces != 0; }
+
 /// Gives the nodes. Throws `service_error`.
 inline std::vector<peer_location> check(service_options const& o) {
   std::vector<peer_location> nodes;
@@ -47,7 +50,7 @@ inline std::vector<peer_location> check(service_options const& o) {
   for (auto const& node : nodes) is_named = is_named || node.node.value == o.id;
   if (!is_named) refuse("id", "node " + std::to_string(o.id) + " is not among the peers");
   if (o.replaces == o.id) refuse("replaces", "a node that replaces another one needs a new number");
-  if ((o.joins || o.replaces != 0) && nodes.size() == 1)
+  if (joins(o) && nodes.size() == 1)
     refuse("peers", "a node that joins must know one of the others");
   check_calls(o.cluster, o.call_timeout, o.max_calls);
   if (o.election_timeout < milliseconds(10) || o.election_timeout > minutes(1)) {

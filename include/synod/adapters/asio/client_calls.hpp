@@ -35,10 +35,9 @@ inline client_calls shortened(client_calls all, std::size_t bytes) {
 /// one has are no difference: its program is newer.
 inline std::optional<std::size_t> first_difference(client_calls const& a, client_calls const& b) {
   for (std::size_t list = 0; list < std::min(a.size(), b.size()); ++list) {
-    for (std::size_t i = 0; i < std::min(a[list].size(), b[list].size()); ++i) {
-      if (SYNOD_MUTANT(clients_of_any_machine, a[list][i].agrees_with(b[list][i]), true)) continue;
-      return list * synod::detail::numbers_per_list + i;
-    }
+    auto const place = synod::first_difference(a[list], b[list]);
+    if (SYNOD_MUTANT(clients_of_any_machine, !place, true)) continue;
+    return list * synod::detail::numbers_per_list + *place;
   }
   return std::nullopt;
 }

@@ -18,6 +18,8 @@
 namespace synod::inline SYNOD_ABI::adapters {
 
 inline constexpr std::string_view protocol_note = "protocol";
+/// How many calls the program had retired that last started on this log.
+inline constexpr std::string_view retired_calls_note = "retired calls";
 /// It was founded beside a cluster that runs.
 inline constexpr std::string_view second_cluster_note = "second cluster";
 

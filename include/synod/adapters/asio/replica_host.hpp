@@ -24,7 +24,6 @@
 #include "synod/adapters/asio/large_machine.hpp"
 #include "synod/adapters/asio/node_notes.hpp"
 #include "synod/adapters/asio/node_reports.hpp"
-#include "synod/adapters/asio/raft_on_any_log.hpp"
 #include "synod/adapters/asio/reconfiguration.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
@@ -37,6 +36,7 @@
 #include "synod/service/any_log.hpp"
 #include "synod/service/metrics.hpp"
 #include "synod/service/protocol_agreement.hpp"
+#include "synod/service/raft_on_any_log.hpp"
 #include "synod/text.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
@@ -236,9 +236,14 @@ class replica_host {
     return replica_->take_snapshot(now());
   }
 
-  /// Drops all entries that the snapshot covers, so that no other node is sent them.
-  void compact() noexcept {
+  /// Drops all entries that the snapshot covers, so that no other node is sent them, unless this
+  /// log was last started with as many retired calls.
+  void compact_for(std::size_t retired_calls) {
+    std::string const count = std::to_string(retired_calls);
+    bool const is_new = log_.note(retired_calls_note).value_or("0") != count;
+    if (SYNOD_MUTANT(compacts_at_every_start, !is_new, retired_calls == 0)) return;
     if (auto const held = log_.snapshot()) log_.compact(held->at.index);
+    log_.put_note(retired_calls_note, count);
   }
 
   /// Where this node leads, another one is to lead: that one, or any. `hands_over` until it does,

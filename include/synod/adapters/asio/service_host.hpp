@@ -81,8 +81,7 @@ class service_host final : public service_node<Machine> {
     if (error const wrong = node_.start(std::move(made).value()); wrong.code != errc::ok) {
       detail::refuse(log_option(), node_.in_words(wrong), failure_kind::data);
     }
-    // A newcomer that has this program could not execute the old commands.
-    if (SYNOD_MUTANT(newcomers_get_retired_calls, has_retired_calls(), false)) node_.compact();
+    drop_retired_commands();
     announce_version(call_host::now());
     if (auto const wrong = node_.listen()) detail::refuse("peers", *wrong, failure_kind::address);
     if (!options_.clients.empty()) listen_for_clients();
@@ -140,7 +139,7 @@ class service_host final : public service_node<Machine> {
     chosen.cluster = options_.cluster;
     chosen.self = self();
     chosen.nodes = nodes_;
-    chosen.joins = options_.joins || options_.replaces != 0;
+    chosen.joins = detail::joins(options_);
     chosen.replaces = {options_.replaces};
     chosen.election_timeout = options_.election_timeout;
     chosen.heartbeat = tuning_.heartbeat;
@@ -210,7 +209,7 @@ class service_host final : public service_node<Machine> {
   /// Whether this node joins, and has not come to the entry that names it.
   bool is_catching_up() const {
     auto const last = node_.log().configuration_before({max_index});
-    return (options_.joins || options_.replaces != 0) && last && last->who.find(self()) == nullptr;
+    return detail::joins(options_) && last && last->who.find(self()) == nullptr;
   }
   /// The path from the root on: what it is may depend on where the program was started.
   static std::string full(std::string const& path) {
@@ -248,12 +247,14 @@ class service_host final : public service_node<Machine> {
     if constexpr (is_versioned) return calls_in(state().inner().known_versions());
     return {};
   }
-  bool has_retired_calls() const {
+  /// A newcomer that has this program could not execute them. Only at the first start after a call
+  /// was retired: followers that are behind get a snapshot then.
+  void drop_retired_commands() {
+    std::size_t retired = 0;
     for (auto const& list : known_calls()) {
-      if (std::any_of(list.begin(), list.end(), [](auto const& call) { return call.is_retired; }))
-        return true;
+      for (struct_layout const& call : list) retired += call.is_retired;
     }
-    return false;
+    if (SYNOD_MUTANT(newcomers_get_retired_calls, true, false)) node_.compact_for(retired);
   }
   void listen_for_clients() {
     clients_ = std::make_shared<client_connections>(

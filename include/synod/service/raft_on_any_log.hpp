@@ -6,9 +6,9 @@
 #include "synod/raft/core.hpp"
 #include "synod/service/any_log.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters {
+namespace synod::inline SYNOD_ABI {
 
 /// Raft on a log that is chosen while the program runs.
 struct raft_on_any_log : raft::with<option::storage<any_log>> {};
 
-}  // namespace synod::inline SYNOD_ABI::adapters
+}  // namespace synod::inline SYNOD_ABI
