@@ -48,7 +48,7 @@ additions = [
 dear = {"chrono", "iostream", "memory", "ranges", "immintrin.h"}
 foreign = ("/boost/asio/", "/rocksdb/", "/openssl/", "/range/v3/view/", "/range/v3/algorithm/")
 # Headers that are shown, not judged.
-shown = ["reflect.hpp", "sim.hpp"]
+shown = ["reflect.hpp"]
 
 
 def compile_command(source):
