@@ -57,6 +57,19 @@ TEST_CASE("a proposal that leaves no room for a time entry is too large, not ful
   CHECK(s.hears.answers == std::vector{refused(1, refusal::too_large)});
 }
 
+TEST_CASE("a limit that leaves no command any room beside a time entry is refused at the start") {
+  group s(1);
+  s.node.reset();
+  auto const start = [&](std::uint32_t most) {
+    return group::replica_type::start({.self = {1}, .max_uncommitted = most}, s.log, {}, {},
+                                      s.hears, s.now);
+  };
+  auto const one = start(1);
+  REQUIRE_FALSE(one);
+  CHECK(one.error().code == errc::bad_option);
+  CHECK(start(2));
+}
+
 TEST_CASE("what waits for a moment happens without anybody asking", "[D3]") {
   group s(1);
   s.lead();

@@ -78,6 +78,11 @@ class replica {
                                Transport net, Machine initial, Handler& handler, instant now,
                                replica_options const& chosen = {}) {
     if (error const bad = check(chosen); bad.code != errc::ok) return bad;
+    if constexpr (moves_time && requires { options.max_uncommitted; }) {
+      if (options.max_uncommitted == 1) {
+        return error{errc::bad_option, "max_uncommitted: 1 leaves no room beside a time entry"};
+      }
+    }
     result<recovered_log> const held = store.recover();
     if (!held) return held.error();
     result<Core> core = Core::start(options, *held, now);
