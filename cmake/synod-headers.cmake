@@ -410,7 +410,6 @@ set(SYNOD_HEADERS
   synod/sim/connections.hpp
   synod/sim/contact_oracle.hpp
   synod/sim/cuts.hpp
-  synod/sim/disks.hpp
   synod/sim/event_queue.hpp
   synod/sim/faults.hpp
   synod/sim/full_check.hpp
@@ -420,10 +419,10 @@ set(SYNOD_HEADERS
   synod/sim/log_oracles.hpp
   synod/sim/machine_hosts.hpp
   synod/sim/machine_laws.hpp
-  synod/sim/mailbag.hpp
   synod/sim/nemesis.hpp
   synod/sim/network.hpp
   synod/sim/phases.hpp
+  synod/sim/pool.hpp
   synod/sim/process.hpp
   synod/sim/processes.hpp
   synod/sim/quiet_model.hpp

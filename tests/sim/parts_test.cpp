@@ -6,7 +6,7 @@
 #include "synod/sim/event_queue.hpp"
 #include "synod/sim/faults.hpp"
 #include "synod/sim/links.hpp"
-#include "synod/sim/mailbag.hpp"
+#include "synod/sim/pool.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;
@@ -42,7 +42,7 @@ TEST_CASE("a split cuts both ways and only between the sides") {
 }
 
 TEST_CASE("a pool gives back what was dropped") {
-  sim_mailbag<int> mail;
+  sim_pool<int> mail;
   auto const first = mail.add();
   auto const second = mail.add();
   CHECK(first != second);

@@ -13,6 +13,7 @@
 #include "synod/base/time.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/replica/forwarded_request.hpp"
+#include "synod/sim/pool.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -31,20 +32,13 @@ class sim_connections {
   void begin() noexcept {
     number_.fill(0);
     last_.fill({});
-    free_.clear();
-    for (std::size_t n = pool_.size(); n != 0; --n)
-      free_.push_back(static_cast<std::uint32_t>(n - 1));
+    pool_.clear();
   }
 
   /// Takes a request over; gives its place.
   std::uint32_t add(std::size_t from, std::size_t to, forwarded_request const& what,
                     std::span<std::byte const> bytes) {
-    if (free_.empty()) {
-      free_.push_back(static_cast<std::uint32_t>(pool_.size()));
-      pool_.emplace_back();
-    }
-    std::uint32_t const at = free_.back();
-    free_.pop_back();
+    std::uint32_t const at = pool_.add();
     parcel& p = pool_[at];
     p.what = what;
     p.bytes.assign(bytes.begin(), bytes.end());
@@ -61,7 +55,7 @@ class sim_connections {
   }
 
   parcel const& operator[](std::uint32_t at) const noexcept { return pool_[at]; }
-  void drop(std::uint32_t at) { free_.push_back(at); }
+  void drop(std::uint32_t at) { pool_.drop(at); }
   /// Whether the connection by which it went still stands.
   bool stands(parcel const& p) const noexcept {
     return p.connection == number_[link(p.from, p.to)];
@@ -78,8 +72,7 @@ class sim_connections {
 
   std::array<std::uint32_t, max_group_size * max_group_size> number_{};
   std::array<instant, max_group_size * max_group_size> last_{};
-  std::vector<parcel> pool_;
-  std::vector<std::uint32_t> free_;
+  sim_pool<parcel> pool_;
 };
 
 }  // namespace synod::inline SYNOD_ABI

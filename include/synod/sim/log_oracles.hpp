@@ -37,7 +37,6 @@ struct log_observation {
 /// What a message testifies to, if anything, beyond its ballot.
 struct log_testimony {
   synod::ballot ballot;
-  bool ballot_only = true;
   std::optional<node_id> vote;     ///< its sender's vote in that ballot
   std::optional<log_index> holds;  ///< its sender's log is the leader's up to there
   log_position shown;              ///< an entry of its sender's log; index 0: none

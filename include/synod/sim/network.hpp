@@ -6,6 +6,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/random.hpp"
@@ -14,9 +15,23 @@
 #include "synod/consensus/payload.hpp"
 #include "synod/sim/faults.hpp"
 #include "synod/sim/links.hpp"
-#include "synod/sim/mailbag.hpp"
+#include "synod/sim/pool.hpp"
 
 namespace synod::inline SYNOD_ABI {
+
+/// A message by value, with a copy of its payload: never a reference into a store.
+template <class Message>
+struct sim_letter {
+  Message message{};
+  std::vector<std::byte> bytes;
+  std::uint32_t entries = 0;
+  std::uint8_t from = 0;
+  std::uint8_t to = 0;
+  std::uint32_t life = 0;    ///< of the receiver, when it was sent
+  std::uint64_t number = 0;  ///< on its link, in the order sent
+
+  payload content() const noexcept { return {bytes, entries}; }
+};
 
 /// `Trim` keeps the first entries of a message: `entries_in(message)`, `trim(message&, count)`; a
 /// type without them does not.
@@ -127,7 +142,7 @@ class sim_network {
   splitmix64 random_;
   fault_mix const* mix_ = nullptr;
   Sim* sim_ = nullptr;
-  sim_mailbag<Message> mail_;
+  sim_pool<sim_letter<Message>> mail_;
   std::array<std::uint64_t, max_group_size * max_group_size> sent_{};     // by link
   std::array<std::uint64_t, max_group_size * max_group_size> arrived_{};  // the newest, by link
 };

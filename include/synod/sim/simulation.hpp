@@ -27,12 +27,12 @@
 #include "synod/replica/answer.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/sim/connections.hpp"
-#include "synod/sim/disks.hpp"
 #include "synod/sim/event_queue.hpp"
 #include "synod/sim/faults.hpp"
 #include "synod/sim/nemesis.hpp"
 #include "synod/sim/network.hpp"
 #include "synod/sim/phases.hpp"
+#include "synod/sim/pool.hpp"
 #include "synod/sim/process.hpp"
 #include "synod/sim/processes.hpp"
 #include "synod/sim/setup.hpp"
@@ -287,7 +287,8 @@ class sim {
     mix_ = setup.faults ? *setup.faults : draw_faults(of_faults, election_timeout);
     network_.begin(random(), mix_, *this);
     connections_.begin();
-    disks_.begin(random());
+    completions_.clear();
+    of_disks_ = splitmix64{random()};
     chance_ = splitmix64{random()};
     std::uint64_t const of_clients = random();
     core_seed_ = random();
@@ -481,13 +482,22 @@ class sim {
 
   // --- disks ---
 
+  // Every write has a duration of its own, so that reports overtake each other; the writes
+  // themselves do not.
   void sync(std::size_t slot, completion const& done) {
     node& n = nodes_[slot];
     if (n.disk_failed) return;
-    duration const span = disks_.span(mix_, n.disk_slow);
-    n.disk_failed = disks_.fails(mix_) && happens();
-    queue_.push(now_ + span, code(n.disk_failed ? act::fail : act::complete), slot,
-                disks_.add(done));
+    std::uint64_t const usual = mix_.sync_least.ns + of_disks_.below(mix_.sync_spread.ns + 1);
+    n.disk_failed =
+        mix_.failing != 0 && of_disks_.below(fault_mix::certain) < mix_.failing && happens();
+    std::uint32_t const at = completions_.add();
+    completions_[at] = done;
+    queue_.push(now_ + duration{n.disk_slow ? 8 * usual : usual},
+                code(n.disk_failed ? act::fail : act::complete), slot, at);
+  }
+  completion take_completion(std::uint32_t at) {
+    completions_.drop(at);
+    return *completions_[at];
   }
   // A disk that hangs reports nothing meanwhile.
   bool hangs(act what, std::size_t slot, std::uint32_t at) {
@@ -498,7 +508,7 @@ class sim {
   }
   void complete(std::size_t slot, std::uint32_t at) {
     if (hangs(act::complete, slot, at)) return;
-    completion const done = disks_.take(at);
+    completion const done = take_completion(at);
     node& n = nodes_[slot];
     n.store.complete(done);
     model_.settled(slot, done.id());
@@ -511,7 +521,7 @@ class sim {
   }
   void fail(std::size_t slot, std::uint32_t at) {
     if (hangs(act::fail, slot, at)) return;
-    write_id const which = disks_.take(at).id();
+    write_id const which = take_completion(at).id();
     if (!nodes_[slot].up() || nodes_[slot].known_durable.life != which.life) return;
     count(sim_fault::failed_write);
     note([&] { return name(slot) + ": its disk fails"; });
@@ -540,7 +550,8 @@ class sim {
   fault_mix mix_;
   sim_network<message, Model, sim> network_;
   sim_connections connections_;
-  sim_disks disks_;
+  sim_pool<std::optional<completion>> completions_;
+  splitmix64 of_disks_;
   splitmix64 chance_;
   std::uint64_t core_seed_ = 0;
   std::vector<watcher> watchers_;  // by slot
