@@ -20,7 +20,7 @@ enum class call_status : std::uint8_t {
   not_running,         ///< not done: the node, service or client that was asked does not run
   too_large,           ///< not done: the command is longer than one may be
   overloaded,          ///< not done: as many calls wait as may
-  not_understood,      ///< not done: some node does not know this call, or a member of it
+  not_understood,      ///< not done: a node lacks this call or a member of it, or has retired it
   response_too_large,  ///< done, but what the machine said is longer than it may be
   answer_unreadable,   ///< done, but the answer holds an enum beyond its last_value, or is too deep
   unknown,             ///< executed once, or not at all
@@ -37,7 +37,7 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::too_large: return "not done: the command is too long";
     case call_status::overloaded: return "not done: as many calls wait as may";
     case call_status::not_understood:
-      return "not done: not all nodes know this call, or a member of it, yet";
+      return "not done: some node does not know this call or a member of it, or has retired it";
     case call_status::response_too_large: return "done, but the response is too long";
     case call_status::answer_unreadable:
       return "done, but the answer cannot be read: an enumeration beyond its last_value?";

@@ -368,8 +368,9 @@ class typed_machine {
         if (members != detail::all_members) {
           self.halted_ = {
               errc::unknown,
-              "machine: the log holds a command that this program has retired: start the one "
-              "before it, and stop it in good order"};
+              "machine: the log holds a command that this program has retired: stop whoever makes "
+              "that call, start the program before this one, let it catch up, and stop it in good "
+              "order"};
         }
       }
       return not_understood(out);

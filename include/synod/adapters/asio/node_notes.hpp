@@ -84,9 +84,10 @@ inline result<bool> found_if_empty(any_log& log, node_list const& nodes, bool jo
   auto const refused = [](char const* why) { return error{errc::bad_option, why, 0}; };
   if (log.note(second_cluster_note)) {
     return refused(
-        "it is of a cluster that was founded beside one that runs. Remove it. Then start this node "
-        "with the list that the others have, if it is one of their founders and has never run with "
-        "them; otherwise as one that joins, under a new number");
+        "it is of a cluster that was founded beside one that runs. Remove it. If this node has "
+        "another directory, start it there. If not: with the list that the others have, if it is "
+        "one of their founders and has never run with them; otherwise as one that joins, under a "
+        "new number");
   }
   if (log.note(protocol_note).value_or(agrees_by) != agrees_by) {
     return refused(
