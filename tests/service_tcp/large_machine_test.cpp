@@ -9,7 +9,9 @@
 #include <memory>
 #include <string>
 
+#include "synod/adapters/asio/large_machine.hpp"
 #include "synod/service.hpp"
+#include "synod/store/snapshot_stream.hpp"
 #include "tests/service_tcp/three_nodes.hpp"
 #include "tests/support/catch.hpp"
 

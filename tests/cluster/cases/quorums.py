@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSL-1.0
 """Other quorums than a majority, and another protocol, on the server of quorum_node.cpp."""
 
+import subprocess
 import time
 
 from harness.case import case, strike
@@ -99,3 +100,10 @@ def fixed_leader(context):
                     node.start()
             load.wait_progress(100, 30, "after all were started again")
         context.judge_all(cluster)
+
+        leader.terminate()
+        tool, log = context.server.with_name("synod-log"), leader.data / "log"
+        shown = subprocess.run([tool, "show", log], capture_output=True, text=True, check=False)
+        expect("hard state of another protocol" in shown.stdout, f"synod-log shows {shown}")
+        alone = subprocess.run([tool, "alone", log, "127.0.0.1:1"], capture_output=True, text=True, check=False)
+        expect("none of Raft, Paxos and Zab" in alone.stderr, f"synod-log alone: {alone}")
