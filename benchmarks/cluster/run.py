@@ -9,6 +9,8 @@ memory    what an idle server holds
 failover  a leader killed, stopped, frozen again and again: until a client writes again
 protocols Raft, Multi-Paxos and Zab side by side: writes a second, a leader killed
 large     ten million keys, 1 GiB (needs 12 GiB of memory): pauses by snapshots, a lost disk replaced
+
+With --beside FILE each section runs --turns times with either server, and every figure is compared.
 """
 
 import argparse
@@ -26,6 +28,7 @@ here = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(here), str(here.parents[1] / "tests" / "cluster")]
 
 # pylint: disable=wrong-import-position
+import beside  # noqa: E402
 import failover  # noqa: E402
 import large  # noqa: E402
 import memory  # noqa: E402
@@ -44,6 +47,8 @@ def options_of(arguments):
     parser.add_argument("sections", nargs="*", metavar="SECTION",
                         help=f"of {', '.join(SECTIONS)}; without one, all but large")
     parser.add_argument("--server", type=pathlib.Path, required=True, help="the program synod-server")
+    parser.add_argument("--beside", type=pathlib.Path, help="another synod-server, to compare with")
+    parser.add_argument("--turns", type=int, default=5, help="runs of each server, with --beside")
     parser.add_argument("--load", type=pathlib.Path, help="the program built of load/")
     parser.add_argument("--json", type=pathlib.Path, help="where the results go")
     parser.add_argument("--work", type=pathlib.Path, default=pathlib.Path("build/bench/cluster"),
@@ -58,7 +63,6 @@ def options_of(arguments):
         if name not in SECTIONS:
             parser.error(f"no section '{name}'; there are {', '.join(SECTIONS)}")
     chosen.sections = chosen.sections or [name for name in SECTIONS if name != "large"]
-    chosen.server = chosen.server.resolve()
     return chosen
 
 
@@ -83,6 +87,19 @@ def sync_ms(folder):
     return sorted(taken)[100] * 1000
 
 
+def measure(name, options, folder):
+    def run(server):
+        shutil.rmtree(folder, ignore_errors=True)
+        folder.mkdir(parents=True)
+        chosen = argparse.Namespace(**vars(options) | {"server": server.resolve()})
+        return SECTIONS[name](chosen, folder, chance)
+
+    chance = random.Random(options.seed)
+    if not options.beside:
+        return run(options.server)
+    return beside.measure(run, (options.server, options.beside), options.turns, chance)
+
+
 def main():
     options = options_of(sys.argv[1:])
     options.work.mkdir(parents=True, exist_ok=True)
@@ -93,10 +110,8 @@ def main():
     status = 0
     for name in options.sections:
         folder = options.work.resolve() / name
-        shutil.rmtree(folder, ignore_errors=True)
-        folder.mkdir(parents=True)
         try:
-            found[name] = SECTIONS[name](options, folder, random.Random(options.seed))
+            found[name] = measure(name, options, folder)
         except Failure as failure:
             print(f"FAIL {name}: {failure} (logs in {folder})", file=sys.stderr)
             status = 1

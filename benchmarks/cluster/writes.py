@@ -69,6 +69,8 @@ def once(side):
 def measure(options, folder, chance):
     with Cluster(options.server, folder) as synod:
         synod.start()
+        if options.beside:  # etcd would only take time between the two
+            return run_all(options, rows_of(options, synod, None), chance)
         missing = [] if options.load else ["the Go load program"]
         missing += [] if shutil.which("etcd") else ["etcd"]
         if missing:
