@@ -166,8 +166,11 @@ class kv {
 
   template <class Command, class Self>
   static std::size_t on(Self& self, bytes_view body, std::span<std::byte> out) noexcept {
-    auto const command = decode<Command>(body);
-    return command ? self.run(*command, out) : say(out, kv_status::bad_command);
+    // In place: to copy what was just read stalls the processor until the last command is done.
+    Command command;
+    synod::detail::byte_reader in{body};
+    if (!in.get(command) || !in.at_end()) return say(out, kv_status::bad_command);
+    return self.run(command, out);
   }
 
   std::size_t run(kv_advance const& command, std::span<std::byte> out) noexcept {
@@ -197,19 +200,21 @@ class kv {
     }
     std::size_t const which = find(command.key);
     bool const there = which != table_.none;
-    std::optional<bytes_view> old;
-    if (there && command.want_old) old = table_[which].value();
+    auto const answer = [&](kv_status status) {
+      return there && command.want_old ? say(out, status, 0, table_[which].value())
+                                       : say(out, status);
+    };
     if (command.condition != kv_condition::none &&
         there != (command.condition == kv_condition::if_present)) {
-      return say(out, kv_status::unmet, 0, old);
+      return answer(kv_status::unmet);
     }
     if (!has_room(command.key, which, command.value.size())) return say(out, kv_status::full);
-    std::size_t const size = say(out, kv_status::ok, 0, old);
-    std::size_t const set = table_.write(command.key, which, command.value);
+    std::size_t const size = answer(kv_status::ok);
+    detail::kv_record& set = table_.write(command.key, which, command.value);
     if (limited) {
-      end_after(set, command.limit);
+      table_.set_deadline(set, now_ + command.limit);
     } else if (SYNOD_MUTANT(kv_keepttl_forgotten, command.lifetime == kv_lifetime::none, true)) {
-      table_.set_deadline(set, std::nullopt);
+      table_.set_deadline(set, detail::never);
     }
     return size;
   }
@@ -309,8 +314,7 @@ class kv {
       return say(out, kv_status::full);
     }
     entries.for_each([&](detail::kv_record const& each) {
-      std::size_t const set = table_.write(each.key(), find(each.key()), each.value());
-      table_.set_deadline(set, std::nullopt);
+      table_.set_deadline(table_.write(each.key(), find(each.key()), each.value()), detail::never);
     });
     return say(out, kv_status::ok);
   }
@@ -372,7 +376,8 @@ class kv {
     table_.for_each([&](detail::kv_record const& each) {
       auto const deadline = each.deadline();
       if (deadline && *deadline <= now_) return;
-      if (matches_glob(text(question->key), text(each.key()))) found.emplace_back(each);
+      if (!matches_glob(text(question->key), text(each.key()))) return;
+      found.push_back({hash_key<xxh3>(each.key()), each.head()});
     });
     detail::sort(found);
     return say_all(out, [&](auto const& put) {
@@ -474,10 +479,7 @@ class kv {
 
   void set_lifetime(std::size_t which, std::int64_t ns) noexcept {
     if (SYNOD_MUTANT(kv_keeps_what_has_no_life, ns <= 0, ns < 0)) return table_.remove(which);
-    end_after(which, {static_cast<std::uint64_t>(ns)});
-  }
-  void end_after(std::size_t which, duration limit) noexcept {
-    table_.set_deadline(which, now_ + limit);
+    table_.set_deadline(which, now_ + duration{static_cast<std::uint64_t>(ns)});
   }
 
   kv_limits limits_;

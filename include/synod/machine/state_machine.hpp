@@ -73,7 +73,8 @@ concept saveable = state_machine<M> && requires(M const same, std::vector<std::b
 /// A machine that can be saved while it goes on. `freeze()` takes next to no time and gives a view
 /// of the state as it is then, which another thread may use and end, whatever becomes of the
 /// machine. `view.save(sink)` passes the bytes of `save` to `sink`, part by part, until that
-/// returns false; it may be called several times.
+/// returns false; it may be called several times. A view may tell how many bytes that are, by
+/// `saved_size()`, which spares one of these calls.
 template <class M>
 concept freezable =
     saveable<M> &&

@@ -16,12 +16,16 @@ namespace synod::inline SYNOD_ABI {
 
 /// Passes what `snapshot_of` would have given when the view was made (`freezable`) to `sink(bytes,
 /// total)`, part by part, until that returns false. For any thread. The view is read three times,
-/// since length and checksum stand in front.
+/// since length and checksum stand in front; twice where it has `saved_size()`.
 template <class View, class Sink>
 void stream_snapshot(View& view, Sink&& sink) {
   using bytes = std::span<std::byte const>;
   std::uint64_t length = 0;
-  view.save([&](bytes part) { return length += part.size(), true; });
+  if constexpr (requires { view.saved_size(); }) {
+    length = view.saved_size();
+  } else {
+    view.save([&](bytes part) { return length += part.size(), true; });
+  }
 
   std::array<std::byte, frame_overhead> head{};
   detail::put_frame_head(head.data(), snapshot_version, length);

@@ -17,11 +17,13 @@ namespace synod::inline SYNOD_ABI::machine::detail {
 /// A snapshot is this and `count` records, the order of which is that of `snapshot_order`.
 struct kv_snapshot_head {
   static constexpr std::uint8_t this_format = 1;
+  static constexpr std::size_t size = 13;
   std::uint8_t format = this_format;
   instant now;
   std::uint32_t count = 0;
 };
 struct kv_snapshot_record {
+  static constexpr std::size_t least_size = 9;  // two lengths, and whether there is a deadline
   std::span<std::byte const> key;
   std::span<std::byte const> value;
   std::optional<instant> deadline;
@@ -52,11 +54,9 @@ struct snapshot_order {
 
 /// The same of records.
 struct ordered_record {
-  std::uint64_t hash;
-  kv_head const* record;
+  std::uint64_t hash = 0;
+  kv_head const* record = nullptr;
 
-  explicit ordered_record(kv_record const& of) noexcept
-      : hash(hash_key<xxh3>(of.key())), record(of.head()) {}
   friend bool operator<(ordered_record const& a, ordered_record const& b) noexcept {
     return a.hash < b.hash || (a.hash == b.hash && comes_before(a.record->key(), b.record->key()));
   }
@@ -64,12 +64,13 @@ struct ordered_record {
 using record_order = std::vector<ordered_record>;
 inline void sort(record_order& order) { std::sort(order.data(), order.data() + order.size()); }
 
-/// The frozen view of a `kv`: see `freezable`. The first `save` sorts the keys, with 16 bytes for
+/// The frozen view of a `kv`: see `freezable`. Its first use sorts the keys, with 16 bytes for
 /// each.
 class frozen_kv {
  public:
   frozen_kv(instant now, kv_table const& table) noexcept : now_(now), records_(table.records()) {}
 
+  std::uint64_t saved_size() { return sort_once(), size_; }
   template <class Sink>
   void save(Sink&& sink) {
     std::vector<std::byte> part;
@@ -82,18 +83,17 @@ class frozen_kv {
   /// Appends the snapshot from a record on, until `out` has `enough` bytes. Gives the next record.
   std::size_t append_from(std::size_t next, std::vector<std::byte>& out, std::size_t enough) {
     std::size_t const count = records_.size();
-    if (order_.empty()) {
-      order_.reserve(count);
-      records_.for_each([&](kv_record const& each) { order_.emplace_back(each); });
-      sort(order_);
-    }
+    sort_once();
     if (next == 0)
       append(out, kv_snapshot_head{.now = now_, .count = static_cast<std::uint32_t>(count)});
     for (; next < count && out.size() < enough; ++next) {
-      if (next + 16 < count) __builtin_prefetch(order_[next + 16].record);
-      if (next + 8 < count)
-        __builtin_prefetch(order_[next + 8].record->value().data() +
-                           order_[next + 8].record->value_size);
+      if (next + 24 < count) __builtin_prefetch(order_[next + 24].record);
+      if (next + 12 < count) {
+        kv_head const& soon = *order_[next + 12].record;
+        std::size_t const bytes = soon.key_size + soon.value_size;
+        __builtin_prefetch(soon.bytes() + bytes / 2);
+        __builtin_prefetch(soon.bytes() + bytes);
+      }
       kv_head const& each = *order_[next].record;
       append(out, kv_snapshot_record{each.key(), each.value(), unless_never(each.deadline)});
     }
@@ -101,9 +101,31 @@ class frozen_kv {
   }
 
  private:
+  void sort_once() {
+    if (size_ != 0) return;
+    std::size_t const count = records_.size();
+    order_.clear();
+    order_.reserve(count);
+    records_.for_each([&](kv_record const& each) { order_.push_back({0, each.head()}); });
+    std::uint64_t size = kv_snapshot_head::size;
+    for (std::size_t i = 0; i < count; ++i) {
+      if (i + 16 < count) {
+        __builtin_prefetch(order_[i + 16].record);
+        __builtin_prefetch(order_[i + 16].record->bytes() + 16);
+      }
+      kv_head const& each = *order_[i].record;
+      order_[i].hash = hash_key<xxh3>(each.key());
+      size += kv_snapshot_record::least_size + each.key_size + each.value_size +
+              (each.deadline == never ? 0 : sizeof each.deadline.ns);
+    }
+    sort(order_);
+    size_ = size;
+  }
+
   instant now_;
   kv_records records_;
   record_order order_;
+  std::uint64_t size_ = 0;  // of the snapshot; 0: not sorted yet
 };
 
 /// Reads what `save` wrote; what is accepted saves to the same bytes. Memory is taken for at most
@@ -122,7 +144,7 @@ class kv_snapshot_reader {
       return error{errc::bad_input, "kv: a snapshot of another format", 0};
     }
     if (count > limits_.max_keys) return error{errc::too_large, "kv: more keys than may be", 9};
-    if (count > (size_ - in_.at()) / least_record) {
+    if (count > (size_ - in_.at()) / kv_snapshot_record::least_size) {
       return error{errc::bad_input, "kv: more keys than bytes", 9};
     }
     kv_table table{seed};
@@ -135,8 +157,6 @@ class kv_snapshot_reader {
   }
 
  private:
-  static constexpr std::size_t least_record = 9;
-
   error read_record([[maybe_unused]] instant now, kv_table& table) {
     std::size_t const place = in_.at();
     std::span<std::byte const> key;

@@ -59,21 +59,19 @@ class kv_table {
     bytes_ += key.size() + value.size();
     return records_.add(hash(key), kv_record{key, value});
   }
-  void set_value(std::size_t which, std::span<std::byte const> value) {
+  /// Gives a key a value; `which` is where it is, or `none`. The record is for `set_deadline`.
+  kv_record& write(std::span<std::byte const> key, std::size_t which,
+                   std::span<std::byte const> value) {
+    if (which == none) return records_.writable(add(key, value));
     kv_record& record = records_.writable(which);
     bytes_ = bytes_ - record.value().size() + value.size();
     if (record.set_value(value)) move_deadline(record);
-  }
-  /// Gives a key a value; `which` is where it is, or `none`. Gives where it is then.
-  std::size_t write(std::span<std::byte const> key, std::size_t which,
-                    std::span<std::byte const> value) {
-    if (which == none) return add(key, value);
-    set_value(which, value);
-    return which;
+    return record;
   }
   void remove(std::size_t which) noexcept {
-    if (deadline(which)) deadlines_.remove(records_[which].head()->place, by);
-    bytes_ -= records_[which].key().size() + records_[which].value().size();
+    kv_record const& record = (*this)[which];
+    if (record.deadline()) deadlines_.remove(record.head()->place, by);
+    bytes_ -= record.key().size() + record.value().size();
     records_.remove(which);
   }
 
@@ -82,11 +80,13 @@ class kv_table {
   }
   /// Logarithmic in the keys that have one.
   void set_deadline(std::size_t which, std::optional<instant> at) {
-    instant const before = records_[which].head()->deadline;
-    instant const after = at ? *at : never;
+    if (deadline(which) != at) set_deadline(records_.writable(which), at.value_or(never));
+  }
+  /// `never` takes the deadline away.
+  void set_deadline(kv_record& record, instant after) {
+    instant const before = record.head()->deadline;
     if (before == after) return;
-    if (after == never) deadlines_.remove(records_[which].head()->place, by);
-    kv_record& record = records_.writable(which);
+    if (after == never) deadlines_.remove(record.head()->place, by);
     bool const has_moved = record.set_deadline(after);
     if (before == never) return deadlines_.add({after, record.head()}, by);
     if (has_moved) move_deadline(record);

@@ -61,7 +61,8 @@ class segmented_table {
   static std::size_t slot(std::size_t at) noexcept { return at & 0xffff'ffff; }
   std::size_t segment_of(std::uint64_t hash) const noexcept {
     std::size_t const once_split = hash >> 32 & (2 * round_ - 1);
-    return once_split < segments_.size() ? once_split : once_split - round_;
+    // Without a branch, which no processor could predict.
+    return once_split - (round_ & -std::size_t{once_split >= segments_.size()});
   }
 
   paged_vector<segment, 64> segments_;

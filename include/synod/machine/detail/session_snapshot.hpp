@@ -85,6 +85,11 @@ struct frozen_sessions {
   std::vector<std::byte> own;
   View inner;
 
+  std::uint64_t saved_size()
+    requires requires { inner.saved_size(); }
+  {
+    return own.size() + inner.saved_size();
+  }
   void save(auto&& sink) {
     if (sink(std::span<std::byte const>{own})) inner.save(sink);
   }
