@@ -147,7 +147,8 @@ class sim {
     node& n = nodes_[slot];
     if (!n.up()) return false;
     n.effects_left = 0;
-    if (dies(mix_.dying)) n.effects_left = static_cast<std::uint32_t>(1 + chance_.below(6));
+    if (draws(mix_.dying, chance_))
+      n.effects_left = static_cast<std::uint32_t>(1 + chance_.below(6));
     ask(*n.process, n.clock.at(now_));
     finish(slot);
     return true;
@@ -219,7 +220,7 @@ class sim {
     detail(
         [&] { return "      " + name(slot) + " decides " + model_.describe_decision(decision); });
     model_.decided(slot, decision);
-    if (dies(mix_.dying_decided)) nodes_[slot].dead = true;
+    if (draws(mix_.dying_decided, chance_)) nodes_[slot].dead = true;
   }
   void stepped(std::size_t slot, core const& c) noexcept {
     ++report_.steps;
@@ -401,8 +402,8 @@ class sim {
     if (deadlines_[slot] <= now_) tick(slot);
   }
 
-  bool dies(std::uint32_t chance) noexcept {
-    return chance != 0 && chance_.below(fault_mix::certain) < chance && happens();
+  bool draws(std::uint32_t chance, splitmix64& from) noexcept {
+    return chance != 0 && from.below(fault_mix::certain) < chance && happens();
   }
   // Whether an effect still leaves this node: it may die before any of them.
   bool leaves(std::size_t slot) noexcept {
@@ -414,7 +415,7 @@ class sim {
     return !n.dead;
   }
   bool strikes(sim_fault f, std::uint32_t chance) noexcept {
-    if (chance == 0 || chance_.below(fault_mix::certain) >= chance || !happens()) return false;
+    if (!draws(chance, chance_)) return false;
     count(f);
     return true;
   }
@@ -488,8 +489,7 @@ class sim {
     node& n = nodes_[slot];
     if (n.disk_failed) return;
     std::uint64_t const usual = mix_.sync_least.ns + of_disks_.below(mix_.sync_spread.ns + 1);
-    n.disk_failed =
-        mix_.failing != 0 && of_disks_.below(fault_mix::certain) < mix_.failing && happens();
+    n.disk_failed = draws(mix_.failing, of_disks_);
     std::uint32_t const at = completions_.add();
     completions_[at] = done;
     queue_.push(now_ + duration{n.disk_slow ? 8 * usual : usual},
