@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "examples/tool/command_line.hpp"
-#include "synod/adapters/asio/node_notes.hpp"
 #include "synod/adapters/asio/peer_address.hpp"
 #include "synod/adapters/files/data_log.hpp"
 #include "synod/adapters/files/posix_files.hpp"
@@ -88,9 +87,9 @@ recovered read(std::string const& directory) {
 
 // Whether the hard state is a term and a vote. Only its protocol knows what the numbers mean.
 bool is_of_known_protocol(recovered const& held) {
-  auto const noted = held.state.notes.find(adapters::protocol_note);
+  auto const noted = held.state.notes.find(protocol_note);
   if (noted == held.state.notes.end()) return true;  // no node has started on it
-  return noted->second == "raft" || noted->second == "paxos" || noted->second == "zab";
+  return keeps_term_and_vote(noted->second);
 }
 
 void show(recovered const& held, std::ostream& out) {
@@ -148,20 +147,11 @@ void list(recovered const& held, wishes const& wanted, std::ostream& out) {
   }
 }
 
-log_identity owner_of_known_protocol(std::string const& directory) {
-  recovered const held = read(directory);
-  if (!is_of_known_protocol(held)) {
-    throw bad_input{directory + ": its nodes agree by none of Raft, Paxos and Zab; " +
-                    "call `go_on_alone` with their core"};
-  }
-  return held.header.owner;
-}
-
 void leave_alone(wishes const& wanted) {
   if (auto const at = adapters::parse_peer_address(wanted.address); !at) {
     throw bad_input{"'" + wanted.address + "': " + at.error().what};
   }
-  log_identity const owner = owner_of_known_protocol(wanted.directory);
+  log_identity const owner = read(wanted.directory).header.owner;
   std::string why;
   any_log log = adapters::open_data(wanted.directory,
                                     {owner.cluster, owner.node, adapters::random_bits(), {}}, why);

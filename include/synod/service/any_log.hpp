@@ -194,6 +194,14 @@ class any_log : public completes_writes {
 
 static_assert(snapshot_store<any_log> && fallible_store<any_log>);
 
+/// The note that names the protocol of a log, once a node has started on it.
+inline constexpr std::string_view protocol_note = "protocol";
+/// What that note says of a core: its `name`, or nothing.
+template <class Core>
+std::string name_of_protocol() {
+  if constexpr (requires { Core::name; }) return Core::name;
+  return {};
+}
 /// The note by which nodes know that they are of one cluster.
 inline constexpr std::string_view founders_note = "founders";
 /// The note by which a node knows the disk of another one again.

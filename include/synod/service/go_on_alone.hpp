@@ -24,6 +24,11 @@
 
 namespace synod::inline SYNOD_ABI {
 
+/// Whether the protocol of this name keeps a `raft::term_and_vote` as its hard state.
+inline bool keeps_term_and_vote(std::string_view protocol) noexcept {
+  return protocol == "raft" || protocol == "paxos" || protocol == "zab";
+}
+
 /// Writes into the log of a node that does not run that the group is this node alone from now on,
 /// at `address` (HOST:PORT). All that is in the log counts as committed; what only the others had
 /// is lost, also where it was acknowledged. It is another cluster from
@@ -32,10 +37,16 @@ namespace synod::inline SYNOD_ABI {
 /// `entropy`: 64 random bits, so that each recovery of one backup is a cluster of its own.
 /// `Core` is the protocol of the log; the default also serves Paxos and Zab, which keep the same.
 ///
-/// Errors: `empty`, the log was never founded; `removed`, this node is not in its group; and
-/// those of the log.
+/// Errors: `bad_option`, the log is of another protocol; `empty`, the log was never founded;
+/// `removed`, this node is not in its group; and those of the log.
 template <recoverable_by_force Core = raft::core<raft_on_any_log>>
 error go_on_alone(any_log& log, node_id self, std::string_view address, std::uint64_t entropy) {
+  std::string const own = name_of_protocol<Core>();
+  std::string const noted = log.note(protocol_note).value_or(own);
+  if (noted != own && !(keeps_term_and_vote(noted) && keeps_term_and_vote(own))) {
+    return {errc::bad_option,
+            "recovery: the log is of another protocol; call `go_on_alone` with its core", 0};
+  }
   auto const held = log.recover();
   if (!held) return held.error();
   if (held->configurations.empty()) return {errc::empty, "recovery: the log holds nothing", 0};

@@ -17,7 +17,6 @@
 
 namespace synod::inline SYNOD_ABI::adapters {
 
-inline constexpr std::string_view protocol_note = "protocol";
 /// How many calls the program had retired that last started on this log.
 inline constexpr std::string_view retired_calls_note = "retired calls";
 /// It was founded beside a cluster that runs.

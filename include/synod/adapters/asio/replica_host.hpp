@@ -145,7 +145,7 @@ class replica_host {
   /// which `last_error` tells in full.
   result<bool> open(any_log log) {
     log_ = std::move(log);
-    return found_if_empty(log_, options_.nodes, options_.joins, agrees_by());
+    return found_if_empty(log_, options_.nodes, options_.joins, name_of_protocol<Core>());
   }
 
   /// Recovers, and takes part as soon as it listens.
@@ -170,7 +170,7 @@ class replica_host {
                                   now(), chosen);
     if (!started) return started.error();
     replica_.emplace(std::move(started).value());
-    if (!log_.note(protocol_note)) log_.put_note(protocol_note, agrees_by());
+    if (!log_.note(protocol_note)) log_.put_note(protocol_note, name_of_protocol<Core>());
     return {};
   }
   /// Listens at its own address among the nodes. Gives what is wrong, in words, and otherwise
@@ -183,7 +183,7 @@ class replica_host {
     who.incarnation = log_.incarnation();
     who.process = random_bits();
     who.about = options_.about;
-    who.agrees_by = agrees_by();
+    who.agrees_by = name_of_protocol<Core>();
     who.founders = log_.note(founders_note).value_or(std::string(any_founders));
     peer_options chosen;
     chosen.seed = random_bits();
@@ -369,10 +369,6 @@ class replica_host {
   running const* operator->() const noexcept { return &*replica_; }
 
  private:
-  static std::string agrees_by() {
-    if constexpr (requires { Core::name; }) return Core::name;
-    return {};
-  }
   /// Whether this node, by what another one has answered, founded a cluster beside one that runs:
   /// with another list, or in place of a disk that it had. With others of its kind it might become
   /// a second one: it must end, and its log opens no more.
