@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: BSL-1.0
 // A Raft group in the hands of a test, so that a scenario reads like the log of one: messages
-// arrive, writes complete, nodes crash and time passes only when the scenario says so. The oracles
-// (ghost.hpp) watch every step, and every step is made twice, which must be the same (O-DET).
+// arrive, writes complete, nodes crash and time passes only when the scenario says so. Its nodes
+// run in `core_host`. The oracles (ghost.hpp) watch every step. Copies of the core make it as well,
+// to record its effects, and all must do the same (O-DET).
 #pragma once
 
 #include <algorithm>
@@ -10,6 +11,7 @@
 #include <deque>
 #include <initializer_list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,6 +19,7 @@
 #include <vector>
 
 #include "synod/raft.hpp"
+#include "synod/replica/core_host.hpp"
 #include "synod/store/memory_log.hpp"
 #include "tests/raft/effects.hpp"
 #include "tests/raft/ghost.hpp"
@@ -74,17 +77,26 @@ class basic_group {
     bool reported = false;
   };
 
+  struct wire {
+    node_id from;
+    std::vector<parcel> leaving;
+    void send(node_id to, message const& m, payload with) noexcept {
+      leaving.push_back({from, to, m, framed{with}});
+    }
+  };
+  using host = core_host<core, store, wire>;
+
   struct node {
     node_id id;
     raft::options options;
     store live;   ///< with every write issued
     store image;  ///< what is on its disk
-    core raft;
+    std::optional<host> hosted;
+    core raft;    ///< a copy of the one that is hosted
     core before;  ///< before its last step
     bool up = true;
     std::vector<issued> writes;  ///< of this life, by sequence
-    std::deque<std::pair<node_id, sealed<message>>> held;
-    effects last;  ///< of its last step
+    effects last;                ///< of its last step
   };
 
   instant now;
@@ -250,7 +262,7 @@ class basic_group {
     reaches_disk(at, std::min(done + kept, at.writes.size()));
     at.up = false;
     at.raft = {};
-    at.held.clear();
+    at.hosted.reset();
   }
   void restart(name n) {
     node& at = of(n);
@@ -448,6 +460,7 @@ class basic_group {
     INFO(started.error().what);
     REQUIRE(started);
     n.raft = n.before = *started;
+    n.hosted.emplace(*started, *stepping_, wire{n.id, {}});
     n.up = true;
     n.writes.clear();
   }
@@ -460,21 +473,36 @@ class basic_group {
     }
   }
 
+  /// Scenarios read the answers in the recorded effects.
+  struct deaf_sink {
+    void appended(log_position) noexcept {}
+    void refused(refusal, std::optional<node_id>) noexcept {}
+    void read_ready(ticket, log_index) noexcept {}
+    void read_failed(ticket, refusal, std::optional<node_id>) noexcept {}
+  };
+
+  template <class Event>
+  effects record(core& copy, store log, Event const& event, payload entries) const {
+    effects did;
+    recorder<message, store> records{log, entries, did};
+    copy.step(event, now, records);
+    return did;
+  }
+
   template <class Event>
   void step(node& n, Event const& event, payload entries = {}) {
-    n.before = n.raft;
-    n.last.clear();
-    core twin = n.raft;
-    store twin_log = n.live;
-    effects twin_did;
-    recorder<message, store> twins_host{twin_log, entries, twin_did};
-    twin.step(event, now, twins_host);
-    recorder<message, store> host{n.live, entries, n.last};
-    n.raft.step(event, now, host);
+    REQUIRE(n.up);
+    core twin = n.before = n.raft;
+    effects const twin_did = record(twin, n.live, event, entries);
+    n.last = record(n.raft, n.live, event, entries);
+    std::swap(*stepping_, n.live);
+    n.hosted->step(event, entries, now, deaf_sink{});
+    n.hosted->release();
+    std::swap(*stepping_, n.live);
     {
       INFO("O-DET");
-      CHECK(twin == n.raft);
-      CHECK(twin.fingerprint() == n.raft.fingerprint());
+      CHECK(n.hosted->core() == n.raft);
+      CHECK(n.hosted->core().fingerprint() == n.raft.fingerprint());
       CHECK(twin_did == n.last);
     }
     take_note(n);
@@ -493,7 +521,6 @@ class basic_group {
         n.writes.push_back({e});
         oracles.wrote(n, e.batch);
       }
-      if (e.what == emitted::send) n.held.push_back({e.to, e.message});
       if (auto const asked = asked_at_.find(e.request.value);
           e.what == emitted::answer && asked != asked_at_.end()) {
         INFO("a read is answered once");
@@ -502,36 +529,15 @@ class basic_group {
         CHECK((!e.ready || *e.ready >= asked->second));
       }
     }
-    post(n);
+    for (parcel& p : std::exchange(n.hosted->net().leaving, {})) {
+      oracles.left(n, p.to, *Config::messages::read(p.what));
+      if (is_open(p.from, p.to)) net_.push_back(std::move(p));
+    }
     oracles.stepped(*this, n);
   }
 
-  /// What may leave does, oldest first; its payload is looked up now.
-  void post(node& n) {
-    std::deque<std::pair<node_id, sealed<message>>> still;
-    for (auto const& [to, what] : n.held) {
-      message const* const open = what.open(n.raft.durable_upto());
-      if (open == nullptr) {
-        still.push_back({to, what});
-        continue;
-      }
-      framed with;
-      if (auto const which = core::payload_of(*open)) {
-        auto const bytes = n.live.read(*which);
-        if (!bytes) continue;
-        with = framed(*bytes);
-      }
-      if (auto const part = core::chunk_of(*open)) {
-        auto const bytes = n.live.read_snapshot(*part);
-        if (!bytes) continue;
-        with.bytes.assign(bytes->begin(), bytes->end());
-      }
-      oracles.left(n, to, *Config::messages::read(*open));
-      if (is_open(n.id, to)) net_.push_back({n.id, to, *open, std::move(with)});
-    }
-    n.held = std::move(still);
-  }
-
+  // Hosts refer to their store, and a group may be copied: so a store is here during its step.
+  std::shared_ptr<store> stepping_ = std::make_shared<store>();
   std::deque<node> nodes_;
   std::deque<parcel> net_;
   std::set<name> cut_;

@@ -69,6 +69,17 @@ class core_host {
     return completed;
   }
 
+  /// Sends what waited for writes that the core now knows to be on disk. For an owner that steps
+  /// `persisted` itself.
+  void release() noexcept {
+    while (!held_.empty()) {
+      message const* const open = held_.front().what.open(core_.durable_upto());
+      if (open == nullptr) return;
+      transmit(held_.front().to, *open);
+      held_.drop_front(1);
+    }
+  }
+
   /// Nothing that waits is sent any more.
   void drop_messages() noexcept { held_.clear(); }
 
@@ -128,15 +139,6 @@ class core_host {
     effects<Sink> host{*this, sink, {}};
     core_.step(write_failed{failure.which}, now, host);
     stopped_ = failure.why;
-  }
-
-  void release() noexcept {
-    while (!held_.empty()) {
-      message const* const open = held_.front().what.open(core_.durable_upto());
-      if (open == nullptr) return;
-      transmit(held_.front().to, *open);
-      held_.drop_front(1);
-    }
   }
 
   /// The bytes that go with a message are looked up when it leaves. Where the store no longer has
