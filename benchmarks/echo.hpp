@@ -95,7 +95,7 @@ class core {
   template <synod::log_host<core> Host>
   void step(synod::persisted const& event, synod::instant, Host& host) noexcept {
     if (!writes_.persisted(event.done)) return;
-    if (on_disk_.reached(writes_.upto(), writes_.latest().life) && leads()) advance_commit(host);
+    if (on_disk_.advance_to(writes_.upto(), writes_.latest().life) && leads()) advance_commit(host);
   }
 
   template <synod::log_host<core> Host>

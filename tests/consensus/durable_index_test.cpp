@@ -21,11 +21,11 @@ TEST_CASE("entries count with the write that brought them") {
   log.wrote({{1}, 1}, {3});
   log.wrote({{1}, 2}, {5});
   CHECK(log.last() == log_index{0});
-  CHECK_FALSE(log.reached(first_writes({1}, 0), {1}));
-  CHECK(log.reached(first_writes({1}, 1), {1}));
+  CHECK_FALSE(log.advance_to(first_writes({1}, 0), {1}));
+  CHECK(log.advance_to(first_writes({1}, 1), {1}));
   CHECK(log.last() == log_index{3});
-  CHECK_FALSE(log.reached(first_writes({1}, 1), {1}));
-  CHECK(log.reached(first_writes({1}, 4), {1}));
+  CHECK_FALSE(log.advance_to(first_writes({1}, 1), {1}));
+  CHECK(log.advance_to(first_writes({1}, 4), {1}));
   CHECK(log.last() == log_index{5});
 }
 
@@ -34,9 +34,9 @@ TEST_CASE("a completed write makes nothing durable that was truncated since", "[
   log.wrote({{1}, 1}, {7});
   log.truncated_after({4});
   log.wrote({{1}, 2}, {7});
-  CHECK_FALSE(log.reached(first_writes({1}, 1), {1}));
+  CHECK_FALSE(log.advance_to(first_writes({1}, 1), {1}));
   CHECK(log.last() == log_index{4});
-  CHECK(log.reached(first_writes({1}, 2), {1}));
+  CHECK(log.advance_to(first_writes({1}, 2), {1}));
   CHECK(log.last() == log_index{7});
 }
 
@@ -69,7 +69,7 @@ TEST_CASE("never more is claimed than is on disk, and in the end all of it", "[O
       if (draw.below(3) == 0 && done < issued) {
         done += 1 + draw.below(issued - done);
         log_index const before = log.last();
-        bool const rose = log.reached(first_writes({1}, done), {1});
+        bool const rose = log.advance_to(first_writes({1}, done), {1});
         CHECK(rose == (log.last() > before));
       } else if (issued - done < 10) {
         if (draw.below(3) == 0 && !entries.empty()) {
@@ -83,7 +83,7 @@ TEST_CASE("never more is claimed than is on disk, and in the end all of it", "[O
       claims_no_more();
     }
     done = after.size() - 1;
-    log.reached(first_writes({1}, done), {1});
+    log.advance_to(first_writes({1}, done), {1});
     CHECK(log.last().value == entries.size());
   }
 }

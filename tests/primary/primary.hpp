@@ -106,7 +106,7 @@ class core {
   void step(persisted const& event, instant, Host& host) noexcept {
     if (!deadline_ || !writes_.persisted(event.done)) return;
     if (leads() && !began_ && writes_.upto().covers(ballot_write_)) return begin(host);
-    if (on_disk_.reached(writes_.upto(), writes_.latest().life) && leads()) advance_commit(host);
+    if (on_disk_.advance_to(writes_.upto(), writes_.latest().life) && leads()) advance_commit(host);
   }
 
   template <log_host<core> Host>

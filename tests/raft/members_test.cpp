@@ -101,6 +101,37 @@ TEST_CASE("a leader that is to leave hands over, and its successor completes the
   CHECK(g.term(2) == 2);
 }
 
+TEST_CASE("a leader that must leave, and has nobody to hand over to, keeps its pace",
+          "[raft][members][O-QUIET][hastens_in_vain]") {
+  group g(3);  // without check-quorum, by which it would step down
+  g.elect(1);
+  g.join(4);
+  REQUIRE(g.change(1, {voter(4), removed(1), removed(2), removed(3)}).accepted);
+  g.settle();
+  for (int beats = 0; g.see(1).successor == node_id{}; ++beats) {
+    REQUIRE(beats < 10);
+    g.tick(1);
+    if (g.see(1).successor == node_id{}) g.settle();
+  }
+  g.crash(4);
+  int heartbeats = 0;
+  for (instant const end = g.now + seconds(5); g.now < end && heartbeats < 100; ++heartbeats) {
+    beat(g, 1, 1);
+  }
+  REQUIRE(g.role(1) == role::leader);
+  CHECK(heartbeats < 60);  // ten a second
+}
+
+TEST_CASE("a node without a configuration promises no vote that it would not give",
+          "[raft][members][pre_votes_without_members]") {
+  usual_group g(std::vector<name>{});
+  g.found(1, members_of({1, 2, 3}));
+  g.join(2);
+  g.cut(3);
+  g.pass(seconds(10));
+  CHECK(g.term(1) == 0);
+}
+
 TEST_CASE("a change goes on whoever leads", "[raft][members][S31]") {
   // Its leader is gone after so many heartbeats: while the newcomer learns, while the group is
   // joint, after all of it.

@@ -225,7 +225,8 @@ TEST_CASE("a snapshot goes on where it was, with a connection that breaks after 
   CHECK(g.commit(3) == 6);
 }
 
-TEST_CASE("an installation may take longer than every time-out", "[OP28][OM12][O-LIVE]") {
+TEST_CASE("an installation may take longer than every time-out",
+          "[OP28][OM12][O-LIVE][chunk_timeouts_stay_long]") {
   usual_group g = with_3_behind();
   begin_snapshot(g);
   while (!chunk_in(g.saying(1, 3)).is_last()) take_parts(g, 1);
@@ -242,6 +243,7 @@ TEST_CASE("an installation may take longer than every time-out", "[OP28][OM12][O
   g.settle();
   CHECK(g.peer(1, 3).state == replication_state::replicate);
   CHECK(g.peer(1, 3).match_index == log_index{6});
+  CHECK(g.peer(1, 3).chunk_timeout == progress{}.chunk_timeout);  // for its next snapshot
 }
 
 TEST_CASE("only a higher offset moves on, a lower one back; the same again is no news",

@@ -44,7 +44,7 @@ class durable_index {
   }
 
   /// Takes notice of the watermark; true where `last()` rose.
-  constexpr bool reached(durable const& upto, life of) noexcept {
+  constexpr bool advance_to(durable const& upto, life of) noexcept {
     std::size_t done = 0;
     while (done < outstanding_.size() && upto.covers({of, outstanding_[done].sequence})) ++done;
     if (done == 0) return false;

@@ -101,6 +101,7 @@ struct progress {
   constexpr void become_probe(log_index upto) noexcept {
     state = replication_state::probe;
     next_index = next(upto < match_index ? match_index : upto);
+    chunk_timeout = SYNOD_MUTANT(chunk_timeouts_stay_long, progress{}.chunk_timeout, chunk_timeout);
   }
 
   friend constexpr bool operator==(progress const&, progress const&) = default;

@@ -162,6 +162,7 @@ template <class System, class View>
   log_index const end{previous.index.value + request.count};
   verification v;
   if (previous.index > s.commit && !log.holds(previous)) {
+    // The last entry whose index and term are both at most these (etcd's findConflictByTerm).
     v.reject_hint = log.last_at_most(previous);
     // Everything up to the commit index agrees. The term there is at most prevLogTerm: hint that.
     if (v.reject_hint.index < s.commit) v.reject_hint = {s.commit, previous.ballot};

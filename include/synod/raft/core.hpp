@@ -3,19 +3,20 @@
 //
 // Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014; the section
 // numbers are those of the extended version), and Ongaro's dissertation. This file tells where each
-// event goes. The data stand in message.hpp, quorums.hpp, state.hpp, step_context.hpp and
-// consensus/progress.hpp; the rules, to be read in this order, in failover.hpp, role.hpp,
-// lease.hpp, removal.hpp, vote.hpp, append.hpp, snapshot.hpp, read_index.hpp, transfer.hpp,
-// members.hpp (after quorum/membership.hpp) and heartbeat.hpp. A start is in recovery.hpp. What
-// follows from an event is emitted in the order of docs/contract.md: a write, answers to requests,
-// messages, decisions (a new commit index). Words are explained in docs/glossary.md.
+// event goes. The data stand in with.hpp (`Config`), options.hpp, hard_state.hpp, message.hpp,
+// quorums.hpp, state.hpp, step_context.hpp and consensus/progress.hpp; the rules, to be read in
+// this order, in failover.hpp, role.hpp, lease.hpp, removal.hpp, snapshot.hpp, append.hpp,
+// vote.hpp, read_index.hpp, transfer.hpp, members.hpp (after quorum/membership.hpp) and
+// heartbeat.hpp. A start is in recovery.hpp. What follows from an event is emitted in the order of
+// docs/contract.md: a write, answers to requests, messages, decisions (a new commit index). Words
+// are explained in docs/glossary.md.
 //
 // `SYNOD_MUTANT(name, a, b)` is `a`; `b` is a known wrong rule, which the tests must notice. A name
 // such as R01, Z04 or OM03 is only the label by which tests/CMakeLists.txt picks it.
 //
 // Short names in all these files: `s` is the state, `node` a `step_context` (or a `node_id`, where
-// declared so), `f` a message, `who` a membership, and `System` the quorum system, pair or rule (by
-// default the majority).
+// declared so), `f` a message, `who` a membership or a set of voters, and `System` the quorum
+// system, pair or rule (by default the majority).
 #pragma once
 
 #include <concepts>
@@ -144,7 +145,8 @@ class core {
   template <log_host<core> Host>
   void step(persisted const& event, instant now, Host& host) noexcept {
     if (!is_running() || !s_.writes.persisted(event.done)) return;
-    bool const rose = s_.on_disk.reached(s_.writes.upto(), s_.writes.latest().life);
+    // The last durable entry follows the writes that are complete.
+    bool const rose = s_.on_disk.advance_to(s_.writes.upto(), s_.writes.latest().life);
     if (s_.role == role::leader) {
       s_.last_contact[s_.own_place()] = now;
       if (rose && advance_commit(s_, s_.on_disk.last())) host.decided(s_.commit);
@@ -297,7 +299,8 @@ class core {
     return chunk_in(*read);
   }
 
-  /// The next term, without a vote in it.
+  /// For a forced recovery (service/go_on_alone.hpp): the next term of a node that does not run,
+  /// and its hard state, without a vote.
   static entered_ballot next_ballot(hard_state const& held) noexcept {
     ballot const term = next(term_and_vote::of(held).term);
     return {term, term_and_vote{term, std::nullopt}.to_hard_state()};
@@ -380,7 +383,7 @@ class core {
     if (!may_configure(s_)) return refusal::full;
     bool const is_safe = all_steps_are_safe<system>(next, checked<Config>::elections_meet);
     if (SYNOD_MUTANT(changes_to_unsafe_quorums, !is_safe, false)) return refusal::impossible;
-    if (next.is_joint() && !(has_live_quorum(s_, next, now) && have_caught_up(s_, next))) {
+    if (next.is_joint() && !(has_live_quorum(s_, next, now) && new_voters_caught_up(s_, next))) {
       return refusal::no_quorum;
     }
     return std::nullopt;

@@ -2,7 +2,8 @@
 // Fail-over without an election time-out: the connection to the leader broke, so it may be gone.
 // The followers start pre-votes in turn, so that they do not split the vote. A node that still
 // hears the leader refuses, and nothing changes. Each follower retries after pauses of 1, 2, 4, 8
-// and 16 rounds. With five members the last pause is about a third of an election time-out.
+// and 16 rounds, in each of which every member has one turn. With five members the last pause is
+// about a third of an election time-out.
 #pragma once
 
 #include <cstddef>

@@ -108,7 +108,7 @@ bool has_caught_up(state<System> const& s, std::size_t place) noexcept {
 }
 /// Whether all `joining` members have caught up.
 template <class System>
-bool have_caught_up(state<System> const& s) noexcept {
+bool joiners_caught_up(state<System> const& s) noexcept {
   for (std::size_t place = 0; place < s.member_count(); ++place) {
     bool const has = has_caught_up(s, place);
     if (s.in_force.who.members[place].joining && !SYNOD_MUTANT(promotes_the_empty, has, true)) {
@@ -120,7 +120,7 @@ bool have_caught_up(state<System> const& s) noexcept {
 
 /// Whether all members that gain a vote in `joint` have caught up.
 template <class System>
-bool have_caught_up(state<System> const& s, membership const& joint) noexcept {
+bool new_voters_caught_up(state<System> const& s, membership const& joint) noexcept {
   for (group_member const& one : joint.members) {
     if (!one.incoming || votes_in(s.in_force.who, one.node)) continue;
     std::size_t const place = s.in_force.who.place_of(one.node);
@@ -133,7 +133,7 @@ bool have_caught_up(state<System> const& s, membership const& joint) noexcept {
 template <class System>
 [[gnu::noinline]] std::optional<membership> next_configuration(state<System> const& s,
                                                                instant now) noexcept {
-  if (s.successor != node_id{} || !may_configure(s) || !have_caught_up(s)) return std::nullopt;
+  if (s.successor != node_id{} || !may_configure(s) || !joiners_caught_up(s)) return std::nullopt;
   std::optional<membership> const next = s.in_force.who.following();
   return next && (s.in_force.who.is_joint() || has_live_quorum(s, *next, now)) ? next
                                                                                : std::nullopt;
@@ -155,7 +155,13 @@ inline void continue_change(auto& node) noexcept {
 /// cannot: it may have sent messages already, and a step must write before it sends.
 inline void hasten_change(auto& node) noexcept {
   auto& s = node.state;
-  if (!s.all_vote && next_configuration(s, node.now)) heartbeat_at_once(s, node.now);
+  if (s.all_vote) return;
+  std::optional<membership> const next = next_configuration(s, node.now);
+  if (!next) return;
+  // With nobody to hand over to, every reply would bring a heartbeat, and that one more replies.
+  bool const can_go_on = votes_in(*next, s.options.self) ||
+                         best_successor(s, node.now, s.options.election_timeout) != node_id{};
+  if (SYNOD_MUTANT(hastens_in_vain, can_go_on, true)) heartbeat_at_once(s, node.now);
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft

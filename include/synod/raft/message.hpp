@@ -55,9 +55,9 @@ static_assert(!is_reply(message_type::vote) && is_reply(message_type::vote_reply
 /// |                | commit: the leader's                                                        |
 /// |                | entry_term, kind, count: the new ones; who: the members, if a configuration |
 /// |                | number, total: with a quorum_rule, hashes of the members and of the quorums |
-/// | append_reply   | yes, position: the log matches up to this index                             |
-/// |                | no, position: the logs agree at most up to here; number: the index of the   |
-/// |                | position that is rejected                                                   |
+/// | append_reply   | if yes, position: the log matches up to this index                          |
+/// |                | if not, position: the logs agree at most up to here; number: the index of   |
+/// |                | the position that is rejected                                               |
 /// | snapshot       | position: its last entry (lastIncludedIndex, lastIncludedTerm); who: its    |
 /// |                | members                                                                     |
 /// |                | number, count: offset and bytes of this chunk; total: bytes of the whole    |

@@ -178,7 +178,8 @@ constexpr bool meets_in_all_groups(bool elections_must_meet) noexcept {
 template <class System>
 struct quorums_in_force {
   static void adopt(membership const&) noexcept {}
-  static auto of_all(std::size_t voters) noexcept { return commit_quorum<System>(voters); }
+  /// Of a group that is not joint, and has no learners: the usual case, and a shorter way.
+  static auto when_all_vote(std::size_t voters) noexcept { return commit_quorum<System>(voters); }
   static auto of(membership const& who) noexcept { return commit_quorum<System>(who); }
 
   static void add_hashes(message&) noexcept {}
@@ -198,32 +199,32 @@ class quorums_in_force<Rule> {
     auto const elect = election_quorum<Rule>(who);
     fingerprint_visitor group;
     group("in force", who);
-    group_ = group.value() | 1;
-    fingerprint_visitor answers;
+    members_hash_ = group.value() | 1;
+    fingerprint_visitor tables;
     auto const add = [&](quorum_table const& half) {
-      for (std::size_t w = 0; w < half.words(); ++w) answers("answers", half.word(w));
+      for (std::size_t w = 0; w < half.words(); ++w) tables("answers", half.word(w));
     };
     for (auto const& both : {elect, commit_}) add(both.old_half()), add(both.new_half());
-    quorums_hash_ = answers.value();
+    quorums_hash_ = tables.value();
   }
   /// Where all members vote, their number does not matter.
-  quorum_table const& of_all(std::size_t) const noexcept { return commit_.new_half(); }
+  quorum_table const& when_all_vote(std::size_t) const noexcept { return commit_.new_half(); }
   auto const& of(membership const&) const noexcept { return commit_; }
 
   void add_hashes(message& append) const noexcept {
-    append.number = group_;
+    append.number = members_hash_;
     append.total = quorums_hash_;
   }
   /// Whether its sender, in the same configuration, has other quorums, or no rule at all.
   bool contradicts(message const& append) const noexcept {
-    return append.number == 0 || (append.number == group_ && append.total != quorums_hash_);
+    return append.number == 0 || (append.number == members_hash_ && append.total != quorums_hash_);
   }
 
   friend bool operator==(quorums_in_force const&, quorums_in_force const&) = default;
 
  private:
   joint<quorum_table, quorum_table> commit_;
-  std::uint64_t group_ = 0;  // never 0 once there is a configuration
+  std::uint64_t members_hash_ = 0;  // never 0 once there is a configuration
   std::uint64_t quorums_hash_ = 0;
 };
 

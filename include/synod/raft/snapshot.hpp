@@ -44,7 +44,7 @@ constexpr snapshot_chunk chunk_at(std::uint64_t offset, snapshot_info const& who
 }
 
 /// Sends the next chunk of the newest snapshot. Where that is a new one, the follower answers with
-/// offset 0, and the transfer begins anew.
+/// offset 0, and the snapshot is sent anew.
 inline void send_snapshot(auto& node, std::size_t place) noexcept {
   std::optional<snapshot_info> const whole = newest_snapshot(node);
   if (!whole) return;

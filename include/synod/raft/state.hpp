@@ -129,7 +129,8 @@ struct state {
     all_vote = next.who.all_vote() && own_place() < member_count();
   }
 
-  /// Whether the current term and vote are on disk.
+  /// Whether the current term is on disk, and a candidate's vote for itself. A vote for another
+  /// node may be in a later write.
   bool term_is_durable() const noexcept {
     return writes.upto().covers({writes.latest().life, term_write});
   }
@@ -166,11 +167,11 @@ inline Value reached_by_quorum(state<System> const& s, Value own, Of of) noexcep
   };
   if (!s.all_vote) return reached_by_voters<Value>(s, has);
   if (s.member_count() == 3) {  // in registers
-    return commit_index(s.quorums.of_all(3), std::array<Value, 3>{has(0), has(1), has(2)});
+    return commit_index(s.quorums.when_all_vote(3), std::array<Value, 3>{has(0), has(1), has(2)});
   }
   std::array<Value, 9> reached;
   for (std::size_t slot = 0; slot < s.member_count(); ++slot) reached[slot] = has(slot);
-  return commit_index(s.quorums.of_all(s.member_count()),
+  return commit_index(s.quorums.when_all_vote(s.member_count()),
                       std::span<Value const>{reached.data(), s.member_count()});
 }
 

@@ -125,7 +125,10 @@ inline void answer_pre_vote(auto& node, node_id from, message const& request,
 }
 
 inline void handle_pre_vote(auto& node, node_id from, message const& request) noexcept {
-  answer_pre_vote(node, from, request, up_to_date(request.position, node.state.log.last()));
+  bool const can_vote =
+      SYNOD_MUTANT(pre_votes_without_members, node.state.member_count() != 0, true);
+  answer_pre_vote(node, from, request,
+                  can_vote && up_to_date(request.position, node.state.log.last()));
 }
 
 /// Refuses a vote or pre-vote. The reply carries this node's term, not the candidate's.
