@@ -205,7 +205,7 @@ if(SYNOD_TESTS_MUTANTS)
     R06 R07 Z01 Z02 Z03 Z04 Z06 paxos_waits_for_losers zab_follows_the_stale zab_waits_in_vain)
   synod_mutants(NAME replica MUTANTS held_questions_sleep waits_for_old_leaders waits_for_the_impossible
     batches_overrun_the_writes reads_chase_the_time snapshots_ignore_transfers time_splits_batches
-    transfers_pin_the_log)
+    every_step_applies_the_backlog transfers_pin_the_log)
   synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies
     answers_overtake orders_leave_late_copies orders_let_pass rounds_overlap sessions_begin_alike
     sessions_rest_for_ever OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent)

@@ -53,9 +53,17 @@ TEST_CASE("requests: an answer finds its ticket, whatever the order") {
   CHECK(a.entries == 1);
   CHECK(b.number == a.number + 1);
   d.back(b, outcome::response, 0, "b");
-  d.back(a, outcome::too_large);
+  d.back(a, outcome::response_too_large);
   CHECK(d.hears.answers == std::vector{response(8, "b"), too_large(7)});
   CHECK_FALSE(d.next_deadline());
+}
+
+TEST_CASE("requests: the longest proposal has room while nothing else waits") {
+  forwarder d;
+  CHECK_FALSE(d.has_room(1'001));
+  REQUIRE(d.has_room(1'000));
+  d.open(forwarded_type::propose, {1}, leader, 1, 1'000, noon);
+  CHECK_FALSE(d.has_room(0));
 }
 
 TEST_CASE("requests: each entry of a proposal is answered, the last ends it") {

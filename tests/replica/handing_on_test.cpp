@@ -60,7 +60,7 @@ TEST_CASE("a follower hands on to the leader, and passes on what that answers") 
   CHECK(s.requests[0].what.entries == 3);
   CHECK(s.requests[0].bytes == framed_text({"a", "b", "c"}));
   s.hear(2, answer_to(s.requests[0], outcome::response), "3:a");
-  s.hear(2, answer_to(s.requests[0], outcome::too_large, 1), "");
+  s.hear(2, answer_to(s.requests[0], outcome::response_too_large, 1), "");
   s.hear(2, answer_to(s.requests[0], outcome::superseded, 2), "");
   s.hear(2, answer_to(s.requests[1], outcome::unknown), "");
   forwarded_request no = answer_to(s.requests[2], outcome::refused);

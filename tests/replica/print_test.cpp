@@ -30,7 +30,7 @@ TEST_CASE("an answer says what became of a proposal, and whom to ask", "[print]"
   CHECK(shown(answer{outcome::superseded, 0, {}, {}, {}}) ==
         "superseded: another entry stands in its place");
   CHECK(shown(answer{}) == "unknown: applied or not");
-  CHECK(shown(outcome::too_large) == "too_large");
+  CHECK(shown(outcome::response_too_large) == "response_too_large");
   CHECK(shown(refusal::stopped) == "stopped");
 }
 

@@ -165,7 +165,7 @@ TEST_CASE("a follower never asks its own machine", "[Z20][O-READ]") {
     return e;
   };
   s.hear(2, back(1, outcome::response), "n=77");
-  s.hear(2, back(0, outcome::too_large), "");
+  s.hear(2, back(0, outcome::response_too_large), "");
   forwarded_request no = back(2, outcome::refused);
   no.reason = refusal::not_leader;
   no.leader = node_id{3};
@@ -234,6 +234,16 @@ TEST_CASE("an answer that is too long is not to be had") {
   s.lead();
   s.query(7, "big");
   CHECK(s.hears.answers == std::vector{too_large(7)});
+}
+
+TEST_CASE("a question that can never have room is too large, not one to ask again") {
+  replica_options o;
+  o.max_batch_bytes = o.max_waiting_bytes = 1'000;
+  group s(3, {}, o);
+  lead(s);
+  s.query(1, std::string(1'001, '?'));
+  s.query(2, std::string(1'000, '?'));
+  CHECK(s.hears.answers == std::vector{refused(1, refusal::too_large)});
 }
 
 TEST_CASE("questions that wait are bounded, and end with the node") {

@@ -248,7 +248,8 @@ TEST_CASE("a large machine is restored by its host, and what has come meanwhile 
   }
 }
 
-TEST_CASE("what has come while a machine was restored is applied in bounded steps", "[OP28]") {
+TEST_CASE("what has come while a machine was restored is applied in bounded steps",
+          "[OP28][every_step_applies_the_backlog]") {
   replica_options o = limits(1'000);
   o.snapshot_in_place_bytes = 0;
   o.max_apply_entries = 2;
@@ -259,12 +260,15 @@ TEST_CASE("what has come while a machine was restored is applied in bounded step
   CHECK(s.node->next_deadline() > s.now);  // to poll would not bring the machine
   snapshot_info const info = s.node->snapshot_to_restore().value();
   REQUIRE(s.node->install_machine(machine_in(s.log, info, notebook{}), info, s.now));
-  for (std::uint64_t const upto : {52u, 54u}) {
+  for (int i = 0; i < 3; ++i) s.hear(2, appends(9, at{55, 9}, 9, 0, 55), {});
+  CHECK(s.node->applied() == log_index{52});
+  s.hear(2, appends(9, at{55, 9}, 9, 1, 56), {"f"});
+  for (std::uint64_t const upto : {53u, 55u}) {
     CHECK(s.node->applied() == log_index{upto});
     CHECK(s.node->next_deadline().value() <= s.now);
     s.node->poll(s.now);
   }
-  CHECK(s.node->machine().texts() == std::vector<std::string>{"x", "a", "b", "c", "d", "e"});
+  CHECK(s.node->machine().texts() == std::vector<std::string>{"x", "a", "b", "c", "d", "e", "f"});
   CHECK(s.node->next_deadline() > s.now);
 }
 

@@ -140,7 +140,7 @@ inline heard unknown(std::uint64_t id, std::uint32_t offset = 0) {
   return {id, outcome::unknown, offset, {}, refusal::stopped, {}};
 }
 inline heard too_large(std::uint64_t id, std::uint32_t offset = 0) {
-  return {id, outcome::too_large, offset, {}, refusal::stopped, {}};
+  return {id, outcome::response_too_large, offset, {}, refusal::stopped, {}};
 }
 inline heard refused(std::uint64_t id, refusal reason, std::optional<node_id> leader = {}) {
   return {id, outcome::refused, 0, {}, reason, leader};

@@ -18,22 +18,23 @@ enum class outcome : std::uint8_t {
   refused,     ///< certainly in no log; `reason` says why, `leader` whom to ask
   superseded,  ///< not applied, and never will be: another entry has taken its index
   unknown,     ///< applied or not: the node stopped, a snapshot went past it, or no leader answered
-  too_large,   ///< applied, but what the machine said is longer than max_response_bytes
-  pending,     ///< a held question has timed out without an answer: ask again
+  /// applied, but what the machine said is longer than max_response_bytes
+  response_too_large,
+  pending,  ///< a held question has timed out without an answer: ask again
 };
 /// The highest valid value; decoding refuses any above it.
 constexpr outcome last_value(outcome) noexcept { return outcome::pending; }
 constexpr char const* name_of(outcome what) noexcept {
-  constexpr char const* names[] = {"response", "refused",   "superseded",
-                                   "unknown",  "too_large", "pending"};
+  constexpr char const* names[] = {"response",           "refused", "superseded", "unknown",
+                                   "response_too_large", "pending"};
   return names[static_cast<int>(what)];
 }
 
 /// One answer per entry; `offset` counts the entries of one proposal. A refusal, and the unknown,
 /// end the whole proposal (or what is left of it) with one answer, whose `offset` means nothing.
 ///
-/// A question gets one answer: a response, `too_large`, `pending`, or a refusal, also where the
-/// leader it was handed on to has gone: it was in no log, and may be asked again.
+/// A question gets one answer: a response, `response_too_large`, `pending`, or a refusal, also
+/// where the leader it was handed on to has gone: it was in no log, and may be asked again.
 struct answer {
   outcome what = outcome::unknown;
   std::uint32_t offset = 0;

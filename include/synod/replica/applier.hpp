@@ -239,7 +239,7 @@ class applier {
   /// The machine has written its response, if there was room.
   answer response(std::uint32_t offset, std::size_t bytes) const noexcept {
     answer what;
-    what.what = bytes <= response_.size() ? outcome::response : outcome::too_large;
+    what.what = bytes <= response_.size() ? outcome::response : outcome::response_too_large;
     what.offset = offset;
     if (bytes <= response_.size()) what.response = {response_.data(), bytes};
     return what;

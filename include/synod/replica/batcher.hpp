@@ -124,7 +124,7 @@ class batcher {
   /// Stops waiting for the batch under way: the leadership changed, or the node ends.
   void give_up() noexcept {
     under_way_ = false;
-    expected_ = count_under_way_ = enough_ = 0;
+    expected_ = count_under_way_ = long_wait_pays_from_ = 0;
   }
 
   /// Calls `each(who)` for every proposal; it may modify `who`.
@@ -143,11 +143,11 @@ class batcher {
 
   duration choose_wait(duration took) noexcept {
     if (short_waits_ != 0) --short_waits_;
-    if (count_under_way_ < enough_) short_waits_ = 8;
+    if (count_under_way_ < long_wait_pays_from_) short_waits_ = 8;
     duration const short_wait = std::max(least_wait, duration{took.ns / 4});
     duration const long_wait = std::min(took, duration{client_time.ns * count_under_way_});
     bool const is_long = short_waits_ == 0 && long_wait > short_wait;
-    enough_ = is_long ? expected_ - count_under_way_ / 3 : 0;
+    long_wait_pays_from_ = is_long ? expected_ - count_under_way_ / 3 : 0;
     return is_long ? long_wait : short_wait;
   }
 
@@ -156,10 +156,10 @@ class batcher {
   std::size_t max_bytes_;
   duration delay_;
   bool batching_;
-  std::size_t count_under_way_ = 0;  // proposals under way
-  std::size_t expected_ = 0;         // proposals that are waited for, until `until_`
-  std::size_t enough_ = 0;           // a long wait has paid if the batch after it has so many
-  std::uint32_t short_waits_ = 0;    // before a long one is tried again
+  std::size_t count_under_way_ = 0;      // proposals under way
+  std::size_t expected_ = 0;             // proposals that are waited for, until `until_`
+  std::size_t long_wait_pays_from_ = 0;  // proposals: those that waited, and 2/3 of the answered
+  std::uint32_t short_waits_ = 0;        // before a long one is tried again
   instant until_;
   instant began_;   // of the batch under way
   log_index last_;  // of what is under way

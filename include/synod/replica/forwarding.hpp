@@ -31,9 +31,9 @@ class forwarding {
   forwarding(life of, replica_options const& o) noexcept
       : timeout_(o.answer_timeout), max_bytes_(o.max_waiting_bytes), front_(of.value << 40) {}
 
-  /// Whether so many bytes more may be handed on.
+  /// Whether so many bytes more may be handed on. A request that is alone may take all.
   bool has_room(std::size_t bytes) const noexcept {
-    return max_bytes_ - bytes_ >= footprint(bytes) && max_bytes_ >= footprint(bytes);
+    return (bytes_ == 0 ? bytes : bytes_ + footprint(bytes)) <= max_bytes_;
   }
   /// Notes what is handed on to `leader`, and gives its forwarded request.
   forwarded_request open(forwarded_type type, ticket id, node_id leader, std::uint32_t entries,

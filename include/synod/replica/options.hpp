@@ -17,14 +17,13 @@ struct replica_options {
   std::size_t max_batch_bytes = std::size_t{1} << 20;
   /// Bytes of commands and questions that wait in this replica, and of those forwarded to a
   /// leader. Commands, questions and forwarded requests may each take this much. Beyond, they are
-  /// refused as full. At least max_batch_bytes.
+  /// refused as full; a question that is longer by itself, as too large. At least max_batch_bytes.
   std::size_t max_waiting_bytes = std::size_t{16} << 20;
   /// Whether commands that come while a batch is on its way to the disks wait, to go together.
   /// False: each goes at once, which suits a store whose writes take no time.
   bool batching = true;
-  /// When a batch is committed, a leader waits for the clients just answered to ask again: a
-  /// quarter of the time which that batch took, or 1 ms where that is longer; for hundreds of
-  /// clients up to that whole time; but at most so long. At most a second; zero: not at all.
+  /// The longest that a leader waits for the clients it has just answered, before it proposes the
+  /// next batch; batcher.hpp tells when it waits less. At most a second; zero: not at all.
   duration batch_delay = milliseconds(5);
   /// How long one waits for a leader's answer to what was handed on to it; a fiftieth of it once
   /// another node leads. Not zero.
@@ -39,8 +38,8 @@ struct replica_options {
   /// the machine, so that the replica does not block: `replica::snapshot_due`,
   /// `snapshot_to_restore`.
   std::uint64_t snapshot_in_place_bytes = ~std::uint64_t{0};
-  /// A node that does not lead applies so many entries in one step at most; for the rest a `poll`
-  /// is due at once. Not zero.
+  /// A node that does not lead applies so many entries in one step at most. The committed entries
+  /// that are left are its backlog: `poll` is due at once, and works it off. Not zero.
   std::uint64_t max_apply_entries = ~std::uint64_t{0};
   /// At most this many entries, and bytes, stay in the log although a snapshot covers them. They
   /// serve followers that lag a little.

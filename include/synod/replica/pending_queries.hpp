@@ -35,16 +35,18 @@ class pending_queries {
   /// False, and without effect, where that would be too much.
   bool add(requester const& who, std::span<std::byte const> question) {
     std::size_t const bytes = footprint(question.size());
-    if (max_bytes_ - bytes_ < bytes || max_bytes_ < bytes) return false;
+    if ((bytes_ == 0 ? question.size() : bytes_ + bytes) > max_bytes_) return false;
     waiting_.push(question, who);
     bytes_ += bytes;
     return true;
   }
 
-  bool wants_round() const noexcept { return asked_.empty() && !waiting_.empty(); }
+  std::size_t max_bytes() const noexcept { return max_bytes_; }
+
+  bool wants_round() const noexcept { return in_round_.empty() && !waiting_.empty(); }
   /// All that wait are now in a round of the core, under this ticket. No answer before `at_least`.
   ticket begin_round(log_index at_least) noexcept {
-    std::swap(asked_, waiting_);
+    std::swap(in_round_, waiting_);
     at_least_ = at_least;
     failure_.reset();
     return {++round_};
@@ -52,20 +54,20 @@ class pending_queries {
 
   /// The core has confirmed a round: answers are due once the machine has applied `index`.
   void ready(ticket round, log_index index) {
-    if (round.value != round_ || asked_.empty()) return;
+    if (round.value != round_ || in_round_.empty()) return;
     if (index < at_least_) index = at_least_;
     if (confirmed_.empty()) {
-      std::swap(confirmed_, asked_);
+      std::swap(confirmed_, in_round_);
       index_ = index;
     } else {
-      append(confirmed_, asked_);
+      append(confirmed_, in_round_);
       if (index_ < index) index_ = index;
     }
   }
   /// The core could not confirm the round.
   void failed(ticket round, refusal reason, std::optional<node_id> leader) noexcept {
     if (SYNOD_MUTANT(reads_forget_a_failed_round, round.value == round_, false) &&
-        !asked_.empty()) {
+        !in_round_.empty()) {
       failure_ = {reason, leader};
     }
   }
@@ -109,7 +111,7 @@ class pending_queries {
   void take_failed(Each&& each) {
     failure const f = *failure_;
     failure_.reset();
-    take(asked_, [&](requester const& who, std::span<std::byte const> question) {
+    take(in_round_, [&](requester const& who, std::span<std::byte const> question) {
       each(who, question, f.reason, f.leader);
     });
   }
@@ -123,7 +125,7 @@ class pending_queries {
 
   /// Forgets a node that has gone: its questions are answered to nobody.
   void forget(node_id gone) noexcept {
-    for (queue* const q : {&waiting_, &asked_, &confirmed_, &held_}) {
+    for (queue* const q : {&waiting_, &in_round_, &confirmed_, &held_}) {
       q->for_each_head([&](requester& who) { who.forget(gone); });
     }
   }
@@ -134,7 +136,7 @@ class pending_queries {
     auto const only_who = [&](requester const& who, std::span<std::byte const>) { each(who); };
     take(held_, only_who);
     take(confirmed_, only_who);
-    take(asked_, only_who);
+    take(in_round_, only_who);
     take(waiting_, only_who);
     failure_.reset();
   }
@@ -164,10 +166,10 @@ class pending_queries {
     }
   }
 
-  queue waiting_;
-  queue asked_;
-  queue confirmed_;
-  queue held_;
+  queue waiting_;     // for the next round
+  queue in_round_;    // which the core confirms with a quorum
+  queue confirmed_;   // until the machine has applied `index_`
+  queue held_;        // the machine has no answer yet
   queue asked_anew_;  // empty, but while those that were held are asked
   std::size_t max_bytes_;
   duration longest_hold_;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
 // A running node: a core, its store, a transport and a machine.
 //
-// Each part stands in a file of its own, to be read in this order: options, answer, core_host,
-// waiting_list, snapshots, applier, forwarded_request, forwarding, batcher, pending_queries,
-// replicated_time, parts. For hosts there are stall_watch and frozen_snapshot; for cores without a
-// log, record_host.
+// Each part stands in a file of its own, to be read in this order: options, answer, transport,
+// parts, core_host, waiting_list, snapshots, applier, forwarded_request, forwarding, batcher,
+// pending_queries, replicated_time. For the program around a replica there are stall_watch and
+// frozen_snapshot; for cores without a log, record_host.
+//
 // long because this file puts all parts together
 #pragma once
 
@@ -44,9 +45,6 @@ namespace synod::inline SYNOD_ABI {
 /// handler, which gets the answers, must outlive the replica. Steady work allocates nothing once
 /// its queues have grown to what they need.
 ///
-/// "The host" below is the program that calls the replica. `host_` is something else: the
-/// `core_host` inside it.
-///
 /// What it does beyond that depends on its types: it collects commands into batches where the core
 /// tells who leads, answers questions where core and machine do, takes and installs snapshots where
 /// store and machine do, moves the machine's time on where the machine keeps one, and forwards to
@@ -78,10 +76,10 @@ class replica {
                                Transport net, Machine initial, Handler& handler, instant now,
                                replica_options const& chosen = {}) {
     if (error const bad = check(chosen); bad.code != errc::ok) return bad;
-    if constexpr (moves_time && requires { options.max_uncommitted; }) {
-      if (options.max_uncommitted == 1) {
-        return error{errc::bad_option, "max_uncommitted: 1 leaves no room beside a time entry"};
-      }
+    std::uint64_t max_uncommitted = ~std::uint64_t{0};
+    if constexpr (requires { options.max_uncommitted; }) max_uncommitted = options.max_uncommitted;
+    if (moves_time && max_uncommitted == 1) {
+      return error{errc::bad_option, "max_uncommitted: 1 leaves no room beside a time entry"};
     }
     result<recovered_log> const held = store.recover();
     if (!held) return held.error();
@@ -94,9 +92,7 @@ class replica {
         started.max_batch_bytes_ = static_cast<std::size_t>(options.max_message_bytes);
       }
     }
-    if constexpr (requires { options.max_uncommitted; }) {
-      started.max_uncommitted_ = options.max_uncommitted;
-    }
+    started.max_uncommitted_ = max_uncommitted;
     if (error const bad = started.restore(held->base.index); bad.code != errc::ok) return bad;
     return started;
   }
@@ -183,7 +179,7 @@ class replica {
   /// out.
   void poll(instant now, bool time_passes = true) noexcept {
     detail::no_reentry const in(busy_);
-    if (is_running() && has_backlog_) apply();
+    if (is_running() && backlog_ != 0) apply();
     if (!is_running()) return settle(now);
     proposal_source const nothing;
     counters_.syncs += host_.complete_writes(now, sink{*this, nothing, now}) ? 1 : 0;
@@ -205,7 +201,7 @@ class replica {
     settle(now);
   }
 
-  /// The host knows that the node cannot go on.
+  /// The program knows that the node cannot go on.
   void stop(error why, instant now) noexcept {
     detail::no_reentry const in(busy_);
     if (is_running()) host_.stop(why);
@@ -222,11 +218,11 @@ class replica {
   }
 
   // A machine that is larger than `replica_options::snapshot_in_place_bytes` is saved and restored
-  // by the host, in another process or thread, while everything else goes on.
+  // by the program, in another process or thread, while everything else goes on.
 
-  /// Whether a snapshot is due that the host is to take, one at a time. It calls `begin_snapshot`,
-  /// and, before anything else of the replica, begins to save `machine()` as `snapshot_of` does.
-  /// The bytes come with `add_to_snapshot`, in parts of any length.
+  /// Whether a snapshot is due that the program is to take, one at a time. It calls
+  /// `begin_snapshot`, and, before anything else of the replica, begins to save `machine()` as
+  /// `snapshot_of` does. The bytes come with `add_to_snapshot`, in parts of any length.
   bool snapshot_due() const noexcept
     requires takes_snapshots
   {
@@ -257,7 +253,7 @@ class replica {
     applier_.give_up_snapshot();
   }
 
-  /// The snapshot in the store that the machine waits for: the host makes a machine of its bytes
+  /// The snapshot in the store that the machine waits for: the program makes a machine of its bytes
   /// (`machine_of`), and calls `install_machine`. Empty: none.
   std::optional<snapshot_info> snapshot_to_restore() const noexcept
     requires takes_snapshots
@@ -312,6 +308,7 @@ class replica {
 
   /// An orderly end: what waits is answered, with `unknown` where it is in the log, refused where
   /// it is not. A replica that is destroyed without it answers nobody, as a process that is killed.
+  /// Afterwards it is only looked at, or told to `take_snapshot`.
   void abandon() noexcept {
     detail::no_reentry const in(busy_);
     end_all();
@@ -320,7 +317,7 @@ class replica {
   /// When to poll next at the latest, where nothing else happens; empty: never.
   std::optional<instant> next_deadline() const noexcept {
     if (!is_running()) return std::nullopt;
-    if (has_backlog_) return instant{};
+    if (backlog_ != 0) return instant{};
     instant due = never;
     if constexpr (moves_time) due = time_due();
     auto const or_at = [&](std::optional<instant> const& other) {
@@ -351,8 +348,8 @@ class replica {
  private:
   // Used instead of an empty optional, which g++ copies slowly (a store-forwarding stall).
   static constexpr instant never{~std::uint64_t{0}};
-  // A core has room for 64 outstanding writes, and a proposal may need two.
-  static constexpr int max_writes_of_a_batch = 24;
+  // A core has room for 64 outstanding writes, and a batch with its time entry may need two.
+  static constexpr int max_batches_per_flush = 24;
 
   /// The entries of a step, who proposed them, and the time entry before them, if any.
   struct proposal_source {
@@ -415,7 +412,7 @@ class replica {
               compacted.value};
     }
     do apply();
-    while (has_backlog_);
+    while (backlog_ != 0);
     return stopped();
   }
 
@@ -428,18 +425,25 @@ class replica {
 
   void stepped() noexcept {
     if constexpr (requires { handler_->stepped(core()); }) handler_->stepped(core());
-    if (is_running() && applied() < core().commit()) apply();
+    // A step applies as many entries as it has committed. The backlog is left to `poll`: otherwise
+    // a burst of messages would apply all of it.
+    if (is_running() && applied() < core().commit()) {
+      apply(SYNOD_MUTANT(every_step_applies_the_backlog, backlog_, 0));
+    }
   }
-  void apply() noexcept {
+  /// Leaves at least `keep_backlog` committed entries for later, unless this node leads: its time
+  /// entries follow its machine's time.
+  void apply(std::uint64_t keep_backlog = 0) noexcept {
     log_index upto = core().commit();
-    if constexpr (collects) {  // a leader has no limit: its time entries follow its machine's time
-      if (upto > applied() && upto.value - applied().value > max_apply_entries_ &&
-          !core().leadership().leads) {
-        upto = {applied().value + max_apply_entries_};
+    if constexpr (collects) {
+      std::uint64_t const due = upto > applied() ? upto.value - applied().value : 0;
+      if ((due > max_apply_entries_ || keep_backlog != 0) && !core().leadership().leads) {
+        upto = {applied().value + std::min(due - keep_backlog, max_apply_entries_)};
       }
     }
     error const bad = applier_.apply(upto, host_.store(), to_requester(), *handler_);
-    has_backlog_ = upto <= applied() && applied() < core().commit();
+    bool const has_more = upto <= applied() && applied() < core().commit();
+    backlog_ = has_more ? core().commit().value - applied().value : 0;
     if (bad.code != errc::ok) host_.stop(bad);
     // A store may remember this, so that a restart applies so much before it hears of a leader.
     if constexpr (requires { host_.store().committed(applied()); }) {
@@ -519,8 +523,8 @@ class replica {
   void flush(instant now) noexcept
     requires collects
   {
-    for (int writes = 0; !batcher_.empty(); ++writes) {
-      if (SYNOD_MUTANT(batches_overrun_the_writes, writes == max_writes_of_a_batch, false)) return;
+    for (int batches = 0; !batcher_.empty(); ++batches) {
+      if (SYNOD_MUTANT(batches_overrun_the_writes, batches == max_batches_per_flush, false)) return;
       // Leaves room for one time entry.
       std::uint64_t const used =
           1 + (batcher_.under_way() ? batcher_.last().value - applied().value : 0);
@@ -627,6 +631,7 @@ class replica {
     requires answers_questions
   {
     if (!is_running()) return refuse(who, refusal::stopped);
+    if (question.size() > queries_.max_bytes()) return refuse(who, refusal::too_large);
     if (forward_unless_leader(forwarded_type::query, who, 0, question, now)) return;
     if (!queries_.add(who, question)) refuse(who, refusal::full);
   }
@@ -750,10 +755,10 @@ class replica {
   Handler* handler_;
   bool busy_ = false;
   bool leads_ = false;
-  bool has_backlog_ = false;  // of entries that could be applied
+  std::uint64_t backlog_ = 0;  // committed entries that `max_apply_entries` has put off
   replica_counters counters_;
   std::size_t max_batch_bytes_;
-  std::uint64_t max_uncommitted_ = ~std::uint64_t{0};
+  std::uint64_t max_uncommitted_ = 0;
   std::uint64_t max_apply_entries_;
   duration time_resolution_;
   [[no_unique_address]] detail::part_if<collects, batcher> batcher_;

@@ -81,8 +81,8 @@ class snapshot_watch {
   void applied(std::size_t bytes) noexcept { since_ += bytes; }
 
   /// Whether a snapshot is due: a limit is reached, and the bytes applied since the last one are at
-  /// least half its size. A new snapshot would restart a transfer to a follower, so while `sending`
-  /// it takes four times a limit, and twice the size.
+  /// least half its size. A new snapshot would have to be sent to a follower anew, so while
+  /// `sending` it takes four times a limit, and twice the size.
   bool due(log_index applied, bool sending) const noexcept {
     std::uint64_t const entries = applied.value - at_.value;
     if ((entries < entries_ && since_ < bytes_) || pending_ || since_ < size_ / 2) return false;

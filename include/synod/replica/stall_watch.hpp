@@ -13,33 +13,34 @@ namespace synod::inline SYNOD_ABI {
 /// Messages wait in its sockets meanwhile. If timers fire before these are read, the core takes its
 /// peers for silent: a leader steps down, a follower campaigns against a live leader. So the host
 /// marks each turn of its loop, and fires timers (`replica::poll`, or `timer_expired`) only if
-/// `lets_pass`. Has no clock of its own.
+/// `may_fire_timers`. Has no clock of its own.
 class stall_watch {
  public:
   /// A gap of more than `longest` between two turns is a stall; timers are then held back for
-  /// `reading`. A quarter of an election time-out suits `longest`: shorter stalls do no harm.
-  constexpr stall_watch(instant now, duration longest, duration reading) noexcept
-      : longest_(longest), reading_(reading), last_(now) {}
+  /// `drain_time`, in which the loop empties its sockets. A quarter of an election time-out suits
+  /// `longest`: shorter stalls do no harm.
+  constexpr stall_watch(instant now, duration longest, duration drain_time) noexcept
+      : longest_(longest), drain_time_(drain_time), last_(now) {}
 
   /// A turn of the loop.
   constexpr void turn(instant now) noexcept {
-    if (!until_ && now - last_ > longest_) until_ = now + reading_;
+    if (!until_ && now - last_ > longest_) until_ = now + drain_time_;
     last_ = now;
   }
-  /// Whether the core may be told the time. After a stall it may at `reads_until`, however long
-  /// the turns take: a loop that is always slow goes on.
-  constexpr bool lets_pass(instant now) noexcept {
+  /// Whether the core may be told the time. After a stall it may at `timers_held_until`, however
+  /// long the turns take: a loop that is always slow goes on.
+  constexpr bool may_fire_timers(instant now) noexcept {
     turn(now);
     if (until_ && now < *until_) return false;
     until_.reset();
     return true;
   }
   /// When to poll again, while time does not pass.
-  constexpr std::optional<instant> reads_until() const noexcept { return until_; }
+  constexpr std::optional<instant> timers_held_until() const noexcept { return until_; }
 
  private:
   duration longest_;
-  duration reading_;
+  duration drain_time_;
   instant last_;
   std::optional<instant> until_;
 };

@@ -57,7 +57,7 @@ class exactly_once_client {
       case outcome::superseded:
       case outcome::pending: return;  // in no log: the same again
       case outcome::unknown: return no_answer();
-      case outcome::too_large:
+      case outcome::response_too_large:
         return step_ == step::request ? end(state::response_too_large) : void();
       case outcome::response: break;
     }

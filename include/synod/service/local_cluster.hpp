@@ -258,7 +258,7 @@ class local_cluster {
           attempt(at, until, [&](node& to, ticket id) { to.query(id, question, now_); });
       if (!answered) continue;
       if (heard_.said.what == outcome::response) return read_reply<Machine, Call>(heard_.response);
-      if (heard_.said.what == outcome::too_large) return call_status::response_too_large;
+      if (heard_.said.what == outcome::response_too_large) return call_status::response_too_large;
     }
     return call_status::timed_out;
   }

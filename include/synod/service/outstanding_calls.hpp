@@ -417,7 +417,7 @@ class outstanding_calls {
       case outcome::pending: ++responses_; return again(which);
       case outcome::superseded: return again(which);
       case outcome::unknown: return no_answer(which);
-      case outcome::too_large:
+      case outcome::response_too_large:
         if (one.what != kind::command && one.what != kind::question) return again(which);
         return finish(which, call_status::response_too_large);
       case outcome::response: break;

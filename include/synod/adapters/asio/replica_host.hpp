@@ -403,12 +403,12 @@ class replica_host {
     if (!transport_) return;
     if (options_.tls) options_.tls->look();
     instant const at = now();
-    replica_->poll(at, stalls_.lets_pass(at));
+    replica_->poll(at, stalls_.may_fire_timers(at));
     owner_.happened();
   }
   void arm() {
     auto due = replica_->next_deadline();
-    if (due && stalls_.reads_until()) due = std::max(*due, *stalls_.reads_until());
+    if (due && stalls_.timers_held_until()) due = std::max(*due, *stalls_.timers_held_until());
     if (!due || (armed_ && *armed_ <= *due)) return;
     armed_ = due;
     timer_.expires_at(to_chrono(*due));
