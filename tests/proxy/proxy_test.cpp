@@ -290,8 +290,10 @@ TEST_CASE("second copies spare clients a silent server, which is found out all t
   running_proxy one{options};
   for (int i = 0; i < 20; ++i) CHECK(ask(one.all.port(), get).ends_with("\r\n\r\nok"));
   CHECK(one.ask([](proxy& all) { return all.behind.is_ejected(0); }));
-  // Not `asked`: it also gets the copy whenever the other one is slow.
-  CHECK(one.ask([](proxy& all) { return all.behind.all[0].failures; }) == 5);
+  // Five eject it; it also gets the copy whenever the other one is slow. Its turn came ten times.
+  auto const failures = one.ask([](proxy& all) { return all.behind.all[0].failures; });
+  CHECK(failures >= 5);
+  CHECK(failures < 10);
 }
 
 TEST_CASE("what never reached a server is sent to the next one, whatever it is") {
