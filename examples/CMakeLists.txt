@@ -1,6 +1,7 @@
 # Every examples/<name>.cpp is a program of its own, synod-example-<name>. Every examples/docs/<name>.cpp is
 # what a page of docs/ shows, synod-docs-<name>; adapters_<component>.cpp needs that component. Each is
-# also a test: 0 from main is success. together.cmake says how they are compiled beside the tests.
+# also a test: 0 from main is success. Those of the pages are among the "heavy" tests, and together.cmake
+# says how they are compiled there.
 function(synod_example name file) # and the components that it needs
   add_executable(${name} ${file})
   target_link_libraries(${name} PRIVATE synod::synod ${ARGN})
@@ -14,10 +15,6 @@ function(synod_example name file) # and the components that it needs
   endif()
   set_tests_properties(examples.${name} PROPERTIES TIMEOUT 120)
 endfunction()
-
-if(SYNOD_BUILD_TESTS AND "modules" IN_LIST SYNOD_TESTS AND SYNOD_TESTS_IN_GROUPS)
-  include(together.cmake)
-endif()
 
 file(GLOB examples CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cpp")
 list(FILTER examples EXCLUDE REGEX "/bank.cpp$")
@@ -43,9 +40,14 @@ if(TARGET synod::asio)
 endif()
 
 file(GLOB snippets CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/docs/*.cpp")
-if(SYNOD_BUILD_TESTS AND NOT "modules" IN_LIST SYNOD_TESTS) # a build for programs and searches
+if(SYNOD_BUILD_TESTS AND "searches" IN_LIST SYNOD_TESTS AND NOT "modules" IN_LIST SYNOD_TESTS)
   list(FILTER snippets INCLUDE REGEX "/file_log.cpp$") # it writes the log that synod-log is tried on
+elseif(SYNOD_BUILD_TESTS AND NOT "heavy" IN_LIST SYNOD_TESTS)
+  set(snippets)
+elseif(SYNOD_BUILD_TESTS AND SYNOD_TESTS_IN_GROUPS)
+  include(together.cmake)
 endif()
+get_directory_property(tests_before TESTS)
 foreach(snippet IN LISTS snippets)
   cmake_path(GET snippet STEM name)
   if(name MATCHES "^(service|byte_service|recipes|protocols|async_call)$")
@@ -66,6 +68,10 @@ foreach(snippet IN LISTS snippets)
     synod_example(synod-docs-${name} ${snippet} synod::${CMAKE_MATCH_1})
   endif()
 endforeach()
+get_directory_property(of_pages TESTS)
+list(REMOVE_ITEM of_pages ${tests_before})
+list(FILTER of_pages EXCLUDE REGEX "\\.alone$")
+set_property(TEST ${of_pages} APPEND PROPERTY LABELS extra) # what only ./dev test --all runs
 
 if(NOT SYNOD_BUILD_PROGRAMS)
   return()

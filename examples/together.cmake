@@ -1,9 +1,9 @@
-# Beside the tests, most examples are compiled as two units, which takes half the time: `synod-examples NAME`
+# Beside the tests, most examples of the pages are compiled as two units, which takes half the time: `synod-examples NAME`
 # runs one, or `synod-network-examples NAME`. Its `main` is an ordinary function there, and must end with a
 # `return`. The example's own program is then built on demand only.
 
-# These need RocksDB, arguments or the global namespace, or a page shows them whole, without a `return`.
-set(by_themselves "-(adapters_rocksdb|elect|file_log|reflection|counter|ring)$")
+# These need RocksDB, arguments or the global namespace.
+set(by_themselves "-(adapters_rocksdb|file_log|reflection)$")
 
 function(synod_program_of_examples program library)
   synod_test_program(${program})

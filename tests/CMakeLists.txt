@@ -3,7 +3,7 @@
 # The tag `[tests/<module>]` chooses the cases in the files of one module.
 
 set(SYNOD_TESTS "plain;modules;heavy" CACHE STRING
-  "Which: plain (programs), modules (by Catch2), heavy (their longest cases), searches (by simulation)")
+  "Which: plain (programs), modules (by Catch2), heavy (their longest cases, and the pages' code), searches (by simulation)")
 option(SYNOD_TESTS_MUTANTS "Tests of some modules once more under known wrong rules" OFF)
 option(SYNOD_TESTS_IN_GROUPS "Modules share programs: much faster for all of them, slower for one" ON)
 
