@@ -82,6 +82,7 @@ class changing_service {
     eventually([&] { return (last = to_text(nodes_.at(at)->metrics().members)) == expected; });
     return last;
   }
+  std::string address_of(std::uint64_t id) { return address(peers_, id); }
   any_log open_log(std::uint64_t id) const {
     std::string why;
     any_log log = adapters::open_data(directory(id), {"synod", {id}, 0, {}}, why);
@@ -90,7 +91,7 @@ class changing_service {
   }
   void leave_alone(std::uint64_t id) {
     any_log log = open_log(id);
-    CHECK(go_on_alone(log, {id}, address(peers_, id), adapters::random_bits()).code == errc::ok);
+    CHECK(go_on_alone(log, {id}, address_of(id), adapters::random_bits()).code == errc::ok);
   }
   bool knows_of_removal(std::uint64_t id) {
     return eventually(
@@ -560,5 +561,18 @@ TEST_CASE("wrong addresses in the log do not keep nodes apart",
   for (std::uint64_t const id : {1u, 2u}) group.lose(id);
   group.start(1, {1});
   group.start(2, {1, 2}, true);
+  CHECK(group[2].call(add{1}).done());
+}
+
+TEST_CASE("nodes whose addresses were mixed up in the log meet again by their own lists",
+          "[service][nodes][refusals_keep_the_address]") {
+  test::scratch_directory disks;
+  changing_service group;
+  group.data = disks.log();
+  for (std::uint64_t const id : {1u, 2u}) group.start(id, {1, 2});
+  group[1].change_nodes("1=" + group.address_of(2) + ",2=" + group.address_of(1));
+  for (std::uint64_t const id : {1u, 2u}) REQUIRE(group[id].call(add{1}).done());
+  for (std::uint64_t const id : {1u, 2u}) group.lose(id);
+  for (std::uint64_t const id : {1u, 2u}) group.start(id, {1, 2});
   CHECK(group[2].call(add{1}).done());
 }

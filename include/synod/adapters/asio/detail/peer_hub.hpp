@@ -158,10 +158,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     p.is_dialling = false;
     if (p.link) return;  // it has come meanwhile
     if (!is_greeting(p)) unreachable(p, reason);
-    if (p.other_address) {
-      std::swap(p.location.at, *p.other_address);
-      p.dialer->redirect(p.location.at);
-    }
+    turn_to_other_address(p);
     dial_again(p);
   }
 
@@ -243,6 +240,11 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     p.location = to;
     p.dialer = make_dialer(to);
     p.is_dialling = false;
+  }
+  void turn_to_other_address(peer& p) {
+    if (!p.other_address) return;
+    std::swap(p.location.at, *p.other_address);
+    p.dialer->redirect(p.location.at);
   }
   peer& add(peer_location const& each) {
     peer& p = peers_.emplace_back();
@@ -458,19 +460,21 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     if (c.dialled) {
       peer& p = *find(*c.dialled);
       if (p.link) return;  // it has come meanwhile
+      // Where this node only greets, the other one dials, and gets to know the same.
+      if (!is_greeting(p) && !(is_wrong_way && p.is_refused)) report(c, text);
+      // It may be somebody else who listens there.
+      if (SYNOD_MUTANT(refusals_keep_the_address, !is_wrong_way, false)) turn_to_other_address(p);
       p.dialer->pause().lengthen();
-      dial_again(p);
-      if (is_greeting(p)) return;  // the other one dials, and gets to know the same
-      if (is_wrong_way && p.is_refused) return;
-    } else if (is_wrong_way) {
+      return dial_again(p);
+    }
+    if (is_wrong_way) {
       peer& p = *find(c.hello->from.node);
       if (p.link) return;
       ++p.wrong_way_dials;
       p.dialer->hurry(this->shared_from_this());
       return;
-    } else if (peer* const p = c.hello ? find(c.hello->from.node) : nullptr) {
-      p->is_refused = true;
     }
+    if (peer* const p = c.hello ? find(c.hello->from.node) : nullptr) p->is_refused = true;
     report(c, text);
   }
 
