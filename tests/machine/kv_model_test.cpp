@@ -80,17 +80,17 @@ TEST_CASE("keys whose hashes collide are kept apart, through removals", "[machin
       // Few hashes, many of them at the end of the table, from where they are pushed to its front.
       auto const hash =
           random() % 2 == 0 ? random() % 4 - std::uint64_t{2} : std::uint64_t{random() % 8};
-      differences += table[table.add(hash, next)] != next;
+      differences += table.add(hash, next) != next;
       model[next++] = hash;
     } else if (!model.empty()) {
       auto which = model.begin();
       std::advance(which, static_cast<std::ptrdiff_t>(random() % model.size()));
-      table.remove(table.find(which->second, [&](auto n) { return n == which->first; }));
+      table.remove(which->second, [&](auto n) { return n == which->first; });
       model.erase(which);
     }
     for (auto const& [number, hash] : model) {
-      auto const at = table.find(hash, [&, is = number](auto n) { return n == is; });
-      differences += at == table.none || table[at] != number;
+      auto const* const found = table.find(hash, [&, is = number](auto n) { return n == is; });
+      differences += found == nullptr || *found != number;
     }
     std::set<std::uint32_t> met;
     for (std::uint64_t hash = 0; hash < 10; ++hash) {
@@ -113,32 +113,31 @@ TEST_CASE("keys end in the order of their deadlines, then of their names (D3)",
     std::map<std::string, std::uint64_t> deadlines;
     for (int i = 0; i < 300; ++i) {
       auto const key = "k" + std::to_string(random() % 80);
-      auto const which = table.find(view(key));
-      if (which == table.none) {
+      auto* const found = table.find_writable(view(key));
+      if (found == nullptr) {
         table.add(view(key), {});
       } else if (random() % 4 == 0) {
-        table.remove(which);
+        table.remove(*found->head());
         deadlines.erase(key);
       } else if (random() % 4 == 0) {
-        table.set_deadline(which, std::nullopt);
+        table.set_deadline(*found, detail::never);
         deadlines.erase(key);
       } else {
         deadlines[key] = 1 + random() % 12;
-        table.set_deadline(which, synod::instant{deadlines[key]});
+        table.set_deadline(*found, synod::instant{deadlines[key]});
       }
     }
     std::set<std::pair<std::uint64_t, std::string>> order;
     for (auto const& [key, at] : deadlines) order.emplace(at, key);
     std::size_t differences = 0;
     for (auto const& [at, key] : order) {
-      auto const first = table.first_to_end();
-      REQUIRE(first != table.none);
-      differences += table.deadline(first) != synod::instant{at};
-      differences += !detail::same_bytes(table[first].key(), view(key));
+      REQUIRE(table.first_deadline() == synod::instant{at});
+      auto const& first = table.first_to_end();
+      differences += !detail::same_bytes(first.key(), view(key));
       table.remove(first);
     }
     CHECK(differences == 0);
-    CHECK(table.first_to_end() == table.none);
+    CHECK(!table.first_deadline());
   }
 }
 
@@ -178,8 +177,8 @@ TEST_CASE("no step of a table's growth, and no write after a copy, touches more 
   std::size_t differences = 0;
   for (std::uint64_t n = 1; n <= 30'000; ++n) {
     auto const is = [&](counted const& each) { return each.number == n; };
-    differences += table.find(hash(n), is) == table.none;
-    differences += (copy.find(hash(n), is) == copy.none) != (n > 20'000);
+    differences += table.find(hash(n), is) == nullptr;
+    differences += (copy.find(hash(n), is) == nullptr) != (n > 20'000);
   }
   CHECK(differences == 0);
 }

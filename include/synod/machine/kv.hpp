@@ -56,7 +56,7 @@ class kv {
     auto const body = command.subspan(1);
     switch (static_cast<kv_verb>(command.front())) {
       case kv_verb::advance: return on<kv_advance>(*this, body, out);
-      case kv_verb::set: return on<kv_set>(*this, body, out);
+      case kv_verb::set: return set(body, out);
       case kv_verb::remove: return on<kv_remove>(*this, body, out);
       case kv_verb::remove_if: return on<kv_remove_if>(*this, body, out);
       case kv_verb::add: return on<kv_add>(*this, body, out);
@@ -76,7 +76,7 @@ class kv {
     if (question.empty()) return say(out, kv_status::bad_command);
     auto const body = question.subspan(1);
     switch (static_cast<kv_verb>(question.front())) {
-      case kv_verb::get: return on<kv_get>(*this, body, out);
+      case kv_verb::get: return get(body, out);
       case kv_verb::exists: return on<kv_exists>(*this, body, out);
       case kv_verb::remaining: return on<kv_remaining>(*this, body, out);
       case kv_verb::count: return on<kv_count>(*this, body, out);
@@ -97,7 +97,7 @@ class kv {
   /// Linear in all that is held; the order of the keys does not count.
   std::uint64_t fingerprint() const noexcept {
     std::uint64_t sum = 0;
-    table_.for_each([&](detail::kv_record const& each) {
+    table_.for_each([&](record const& each) {
       synod::detail::fingerprint_fold fold;
       fold.add(each.key());
       fold.add(each.value());
@@ -113,7 +113,8 @@ class kv {
 
   /// Appends the state. n log n in the keys, of which 16 bytes each are taken meanwhile.
   void save(std::vector<std::byte>& out) const {
-    out.reserve(out.size() + 13 + bytes() + std::uint64_t{17} * size());
+    out.reserve(out.size() + detail::kv_snapshot_head::size + bytes() +
+                (detail::kv_snapshot_record::least_size + sizeof(instant)) * size());
     freeze().append_from(0, out, ~std::size_t{0});
   }
   /// O(1). While the view lives, what is changed is copied first: the key, and 4 KB of the table.
@@ -145,16 +146,17 @@ class kv {
   friend bool operator==(kv const& a, kv const& b) noexcept {
     if (a.now_ != b.now_ || !(a.limits_ == b.limits_) || a.size() != b.size()) return false;
     bool equal = true;
-    a.table_.for_each([&](detail::kv_record const& each) {
-      std::size_t const other = equal ? b.table_.find(each.key()) : b.table_.none;
-      equal = other != b.table_.none && each.deadline() == b.table_.deadline(other) &&
-              detail::same_bytes(each.value(), b.table_[other].value());
+    a.table_.for_each([&](record const& each) {
+      record const* const other = equal ? b.table_.find(each.key()) : nullptr;
+      equal = other != nullptr && each.deadline() == other->deadline() &&
+              detail::same_bytes(each.value(), other->value());
     });
     return equal;
   }
 
  private:
   using bytes_view = std::span<std::byte const>;
+  using record = detail::kv_record;
   static constexpr std::int64_t longest = std::numeric_limits<std::int64_t>::max();
 
   kv(kv_limits limits, std::uint64_t seed) noexcept : limits_(limits), table_(seed) {}
@@ -166,11 +168,16 @@ class kv {
 
   template <class Command, class Self>
   static std::size_t on(Self& self, bytes_view body, std::span<std::byte> out) noexcept {
-    // In place: to copy what was just read stalls the processor until the last command is done.
-    Command command;
-    synod::detail::byte_reader in{body};
-    if (!in.get(command) || !in.at_end()) return say(out, kv_status::bad_command);
-    return self.run(command, out);
+    auto const command = decode<Command>(body);
+    return command ? self.run(*command, out) : say(out, kv_status::bad_command);
+  }
+  // Without calls the commonest two are short enough for the processor to begin the next one while
+  // this one waits for memory.
+  [[gnu::flatten]] std::size_t get(bytes_view body, std::span<std::byte> out) const noexcept {
+    return on<kv_get>(*this, body, out);
+  }
+  [[gnu::flatten]] std::size_t set(bytes_view body, std::span<std::byte> out) noexcept {
+    return on<kv_set>(*this, body, out);
   }
 
   std::size_t run(kv_advance const& command, std::span<std::byte> out) noexcept {
@@ -198,23 +205,22 @@ class kv {
     if (limited && (command.limit.ns == 0 || command.limit.ns > std::uint64_t{longest})) {
       return say(out, kv_status::bad_lifetime);
     }
-    std::size_t const which = find(command.key);
-    bool const there = which != table_.none;
+    auto* const found = find(command.key);
+    bool const there = found != nullptr;
     auto const answer = [&](kv_status status) {
-      return there && command.want_old ? say(out, status, 0, table_[which].value())
-                                       : say(out, status);
+      return there && command.want_old ? say(out, status, 0, found->value()) : say(out, status);
     };
     if (command.condition != kv_condition::none &&
         there != (command.condition == kv_condition::if_present)) {
       return answer(kv_status::unmet);
     }
-    if (!has_room(command.key, which, command.value.size())) return say(out, kv_status::full);
+    if (!has_room(command.key, found, command.value.size())) return say(out, kv_status::full);
     std::size_t const size = answer(kv_status::ok);
-    detail::kv_record& set = table_.write(command.key, which, command.value);
+    record& written = table_.write(command.key, found, command.value);
     if (limited) {
-      table_.set_deadline(set, now_ + command.limit);
+      table_.set_deadline(written, now_ + command.limit);
     } else if (SYNOD_MUTANT(kv_keepttl_forgotten, command.lifetime == kv_lifetime::none, true)) {
-      table_.set_deadline(set, detail::never);
+      table_.set_deadline(written, detail::never);
     }
     return size;
   }
@@ -226,27 +232,27 @@ class kv {
     }
     std::int64_t removed = 0;
     for (auto key = keys.next(); key; key = keys.next()) {
-      std::size_t const which = find(*key);
-      if (which == table_.none) continue;
-      table_.remove(which);
+      auto* const found = find(*key);
+      if (found == nullptr) continue;
+      remove(*found);
       ++removed;
     }
     return say(out, kv_status::ok, removed);
   }
 
   std::size_t run(kv_remove_if const& command, std::span<std::byte> out) noexcept {
-    std::size_t const which = find(command.key);
-    kv_status const status = compare(which, command.expected);
-    if (status == kv_status::ok) table_.remove(which);
+    auto* const found = find(command.key);
+    kv_status const status = compare(found, command.expected);
+    if (status == kv_status::ok) remove(*found);
     return say(out, status);
   }
 
   std::size_t run(kv_add const& command, std::span<std::byte> out) noexcept {
     if (auto const status = check_sizes(command.key, 0); refused(status)) return say(out, status);
-    std::size_t const which = find(command.key);
+    auto* const found = find(command.key);
     std::int64_t number = 0;
-    if (which != table_.none) {
-      auto const read = detail::read_decimal(table_[which].value());
+    if (found != nullptr) {
+      auto const read = detail::read_decimal(found->value());
       if (!read) return say(out, kv_status::not_a_number);
       number = *read;
     }
@@ -254,30 +260,30 @@ class kv {
     if (SYNOD_MUTANT(kv_overflow_wraps, overflow, false)) return say(out, kv_status::overflow);
     detail::decimal const sum{number};
     if (sum.text().size() > limits_.max_value_bytes) return say(out, kv_status::value_too_large);
-    if (!has_room(command.key, which, sum.text().size())) return say(out, kv_status::full);
-    table_.write(command.key, which, sum.text());
+    if (!has_room(command.key, found, sum.text().size())) return say(out, kv_status::full);
+    table_.write(command.key, found, sum.text());
     return say(out, kv_status::ok, number);
   }
 
   std::size_t run(kv_expire const& command, std::span<std::byte> out) noexcept {
-    std::size_t const which = find(command.key);
-    if (which == table_.none) return say(out, kv_status::absent);
-    set_lifetime(which, command.lifetime_ns);
+    auto* const found = find(command.key);
+    if (found == nullptr) return say(out, kv_status::absent);
+    set_lifetime(*found, command.lifetime_ns);
     return say(out, kv_status::ok);
   }
 
   std::size_t run(kv_expire_if const& command, std::span<std::byte> out) noexcept {
-    std::size_t const which = find(command.key);
-    kv_status const status = compare(which, command.expected);
-    if (status == kv_status::ok) set_lifetime(which, command.lifetime_ns);
+    auto* const found = find(command.key);
+    kv_status const status = compare(found, command.expected);
+    if (status == kv_status::ok) set_lifetime(*found, command.lifetime_ns);
     return say(out, status);
   }
 
   std::size_t run(kv_persist const& command, std::span<std::byte> out) noexcept {
-    std::size_t const which = find(command.key);
-    if (which == table_.none) return say(out, kv_status::absent);
-    bool const had_one = table_.deadline(which).has_value();
-    table_.set_deadline(which, std::nullopt);
+    auto* const found = find(command.key);
+    if (found == nullptr) return say(out, kv_status::absent);
+    bool const had_one = found->deadline().has_value();
+    table_.set_deadline(*found, detail::never);
     return say(out, kv_status::ok, had_one ? 1 : 0);
   }
 
@@ -296,15 +302,15 @@ class kv {
       if (auto const status = check_sizes(*key, value->size()); refused(status)) {
         return say(out, status);
       }
-      entries.write(*key, entries.find(*key), *value);
+      entries.write(*key, entries.find_writable(*key), *value);
     }
     std::uint64_t keys = entries.size();  // that are new
     std::uint64_t replaced = 0;
-    entries.for_each([&](detail::kv_record const& each) {
-      std::size_t const which = find(each.key());
-      if (which == table_.none) return;
+    entries.for_each([&](record const& each) {
+      auto* const found = find(each.key());
+      if (found == nullptr) return;
       --keys;
-      replaced += each.key().size() + table_[which].value().size();
+      replaced += each.key().size() + found->value().size();
     });
     if (SYNOD_MUTANT(kv_sets_what_is_there, if_absent, false) && keys != entries.size()) {
       return say(out, kv_status::unmet);
@@ -313,7 +319,7 @@ class kv {
         table_.bytes() + entries.bytes() - replaced > limits_.max_bytes) {
       return say(out, kv_status::full);
     }
-    entries.for_each([&](detail::kv_record const& each) {
+    entries.for_each([&](record const& each) {
       table_.set_deadline(table_.write(each.key(), find(each.key()), each.value()), detail::never);
     });
     return say(out, kv_status::ok);
@@ -322,8 +328,8 @@ class kv {
   std::size_t take(bytes_view body, std::span<std::byte> out) noexcept {
     auto const command = decode<kv_get>(body);
     std::size_t const size = command ? run(*command, out) : say(out, kv_status::bad_command);
-    std::size_t const which = command ? find(command->key) : table_.none;
-    if (which != table_.none) table_.remove(which);
+    auto* const found = command ? find(command->key) : nullptr;
+    if (found != nullptr) remove(*found);
     return size;
   }
 
@@ -331,17 +337,17 @@ class kv {
     auto const command = decode<kv_remove_if>(body);
     if (!command) return say(out, kv_status::bad_command);
     bytes_view const added = command->expected;
-    std::size_t const which = find(command->key);
-    bytes_view const held = which == table_.none ? bytes_view{} : table_[which].value();
+    auto* const found = find(command->key);
+    bytes_view const held = found == nullptr ? bytes_view{} : found->value();
     std::size_t const size = held.size() + added.size();
     if (auto const status = check_sizes(command->key, size); refused(status)) {
       return say(out, status);
     }
-    if (!has_room(command->key, which, size)) return say(out, kv_status::full);
+    if (!has_room(command->key, found, size)) return say(out, kv_status::full);
     std::vector<std::byte> whole(size);
     if (!held.empty()) std::memcpy(whole.data(), held.data(), held.size());
     if (!added.empty()) std::memcpy(whole.data() + held.size(), added.data(), added.size());
-    table_.write(command->key, which, whole);
+    table_.write(command->key, found, whole);
     return say(out, kv_status::ok, static_cast<std::int64_t>(size));
   }
 
@@ -358,9 +364,9 @@ class kv {
     return say_all(out, [&](auto const& put) {
       key_list keys{question->key};
       for (auto key = keys.next(); key; key = keys.next()) {
-        std::size_t const which = find(*key);
+        auto* const found = find(*key);
         std::optional<bytes_view> value;
-        if (which != table_.none) value = table_[which].value();
+        if (found != nullptr) value = found->value();
         put(value);
       }
     });
@@ -373,7 +379,7 @@ class kv {
       return std::string_view{reinterpret_cast<char const*>(bytes.data()), bytes.size()};
     };
     detail::record_order found;
-    table_.for_each([&](detail::kv_record const& each) {
+    table_.for_each([&](record const& each) {
       auto const deadline = each.deadline();
       if (deadline && *deadline <= now_) return;
       if (!matches_glob(text(question->key), text(each.key()))) return;
@@ -411,9 +417,9 @@ class kv {
   }
 
   std::size_t run(kv_get const& question, std::span<std::byte> out) const noexcept {
-    std::size_t const which = find(question.key);
-    if (which == table_.none) return say(out, kv_status::absent);
-    return say(out, kv_status::ok, 0, table_[which].value());
+    auto* const found = find(question.key);
+    if (found == nullptr) return say(out, kv_status::absent);
+    return say(out, kv_status::ok, 0, found->value());
   }
 
   std::size_t run(kv_exists const& question, std::span<std::byte> out) const noexcept {
@@ -421,15 +427,15 @@ class kv {
     if (!keys.valid()) return say(out, kv_status::bad_command);
     std::int64_t there = 0;
     for (auto key = keys.next(); key; key = keys.next()) {
-      there += find(*key) != table_.none ? 1 : 0;
+      there += find(*key) != nullptr ? 1 : 0;
     }
     return say(out, kv_status::ok, there);
   }
 
   std::size_t run(kv_remaining const& question, std::span<std::byte> out) const noexcept {
-    std::size_t const which = find(question.key);
-    if (which == table_.none) return say(out, kv_status::absent);
-    auto const deadline = table_.deadline(which);
+    auto* const found = find(question.key);
+    if (found == nullptr) return say(out, kv_status::absent);
+    auto const deadline = found->deadline();
     return say(out, kv_status::ok,
                deadline ? static_cast<std::int64_t>((*deadline - now_).ns) : -1);
   }
@@ -438,21 +444,23 @@ class kv {
     return say(out, kv_status::ok, table_.size());
   }
 
-  // Where a key is that has not come to its end.
-  std::size_t find(bytes_view key) const noexcept {
-    std::size_t const which = table_.find(key);
-    return which != table_.none && has_ended(which) ? table_.none : which;
+  // The record of a key that has not come to its end, or null.
+  record const* find(bytes_view key) const noexcept {
+    record const* const found = table_.find(key);
+    return found != nullptr && has_ended(*found) ? nullptr : found;
   }
-  std::size_t find(bytes_view key) noexcept {
-    std::size_t const which = table_.find(key);
-    if (which == table_.none || !has_ended(which)) return which;
-    table_.remove(which);
-    return table_.none;
+  record* find(bytes_view key) noexcept {
+    record* const found = table_.find_writable(key);
+    if (found == nullptr || !has_ended(*found)) return found;
+    remove(*found);
+    return nullptr;
   }
-  bool has_ended(std::size_t which) const noexcept {
-    auto const deadline = table_.deadline(which);
-    return deadline && SYNOD_MUTANT(kv_shows_what_has_ended, *deadline <= now_, false);
+  bool has_ended(record const& of) const noexcept {
+    instant const deadline = of.head()->deadline;
+    return SYNOD_MUTANT(kv_shows_what_has_ended, deadline <= now_, false) &&
+           deadline != detail::never;
   }
+  void remove(record const& gone) noexcept { table_.remove(*gone.head()); }
 
   static bool refused(kv_status status) noexcept { return status != kv_status::ok; }
 
@@ -462,24 +470,24 @@ class kv {
     return kv_status::ok;
   }
 
-  // Whether the key may have a value of so many bytes; `which` is where it is now.
-  bool has_room(bytes_view key, std::size_t which, std::size_t value_bytes) const noexcept {
-    if (which == table_.none) {
+  // Whether the key may have a value of so many bytes; `found` is its record now.
+  bool has_room(bytes_view key, record const* found, std::size_t value_bytes) const noexcept {
+    if (found == nullptr) {
       return table_.size() < limits_.max_keys &&
              table_.bytes() + key.size() + value_bytes <= limits_.max_bytes;
     }
-    return table_.bytes() - table_[which].value().size() + value_bytes <= limits_.max_bytes;
+    return table_.bytes() - found->value().size() + value_bytes <= limits_.max_bytes;
   }
 
-  kv_status compare(std::size_t which, bytes_view expected) const noexcept {
-    if (which == table_.none) return kv_status::absent;
-    bool const equal = detail::same_bytes(table_[which].value(), expected);
+  kv_status compare(record const* found, bytes_view expected) const noexcept {
+    if (found == nullptr) return kv_status::absent;
+    bool const equal = detail::same_bytes(found->value(), expected);
     return SYNOD_MUTANT(kv_compares_nothing, equal, true) ? kv_status::ok : kv_status::unmet;
   }
 
-  void set_lifetime(std::size_t which, std::int64_t ns) noexcept {
-    if (SYNOD_MUTANT(kv_keeps_what_has_no_life, ns <= 0, ns < 0)) return table_.remove(which);
-    table_.set_deadline(which, now_ + duration{static_cast<std::uint64_t>(ns)});
+  void set_lifetime(record& found, std::int64_t ns) noexcept {
+    if (SYNOD_MUTANT(kv_keeps_what_has_no_life, ns <= 0, ns < 0)) return remove(found);
+    table_.set_deadline(found, now_ + duration{static_cast<std::uint64_t>(ns)});
   }
 
   kv_limits limits_;

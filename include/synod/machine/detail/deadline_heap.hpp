@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Which record ends first: a binary heap that knows where each record stands in it.
+// Which record ends first: a 4-ary heap that knows where each record stands in it.
 #pragma once
 
 #include <cstdint>
@@ -51,6 +51,10 @@ class deadline_heap {
   void rename(std::uint32_t place, Record to) noexcept { entries_[place].record = to; }
 
  private:
+  // Half the levels of a binary heap, at each of which a record far away is told its place.
+  static constexpr std::size_t arity = 4;
+  static std::size_t parent(std::size_t place) noexcept { return (place - 1) / arity; }
+
   template <class Owner>
   static bool before(entry const& a, entry const& b, Owner& owner) noexcept {
     return a.at < b.at || (a.at == b.at &&
@@ -64,7 +68,7 @@ class deadline_heap {
 
   template <class Owner>
   void settle(std::size_t place, Owner& owner) noexcept {
-    if (place > 0 && before(entries_[place], entries_[(place - 1) / 2], owner)) {
+    if (place > 0 && before(entries_[place], entries_[parent(place)], owner)) {
       rise(place, owner);
     } else {
       sink(place, owner);
@@ -73,18 +77,20 @@ class deadline_heap {
   template <class Owner>
   void rise(std::size_t place, Owner& owner) noexcept {
     entry const rising = entries_[place];
-    while (place > 0 && before(rising, entries_[(place - 1) / 2], owner)) {
-      put(place, entries_[(place - 1) / 2], owner);
-      place = (place - 1) / 2;
+    while (place > 0 && before(rising, entries_[parent(place)], owner)) {
+      put(place, entries_[parent(place)], owner);
+      place = parent(place);
     }
     put(place, rising, owner);
   }
   template <class Owner>
   void sink(std::size_t place, Owner& owner) noexcept {
     entry const sinking = entries_[place];
-    for (std::size_t child = 2 * place + 1; child < entries_.size(); child = 2 * place + 1) {
-      if (child + 1 < entries_.size() && before(entries_[child + 1], entries_[child], owner)) {
-        ++child;
+    while (arity * place + 1 < entries_.size()) {
+      std::size_t child = arity * place + 1;
+      std::size_t const end = child + arity < entries_.size() ? child + arity : entries_.size();
+      for (std::size_t other = child + 1; other < end; ++other) {
+        if (before(entries_[other], entries_[child], owner)) child = other;
       }
       if (!before(entries_[child], sinking, owner)) break;
       put(place, entries_[child], owner);

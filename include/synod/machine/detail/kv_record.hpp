@@ -38,10 +38,11 @@ inline std::optional<instant> unless_never(instant at) noexcept {
 struct kv_head {
   instant deadline = never;
   owner_count owners;
-  std::uint32_t key_size = 0;
-  std::uint32_t value_size = 0;
   std::uint32_t capacity = 0;  // of key and value
-  std::uint32_t place = 0;     // of its deadline in the heap; frozen views never look at it
+  std::uint32_t value_size = 0;
+  // What the heap of deadlines touches stands next to the key.
+  std::uint32_t key_size = 0;
+  std::uint32_t place = 0;  // of its deadline in the heap; frozen views never look at it
 
   std::byte* bytes() noexcept { return reinterpret_cast<std::byte*>(this + 1); }
   std::byte const* bytes() const noexcept { return reinterpret_cast<std::byte const*>(this + 1); }

@@ -179,10 +179,10 @@ class kv_snapshot_reader {
       return {errc::bad_input, "kv: a deadline that never comes", place};
     }
     last_ = here;
-    std::size_t const which = table.add(key, value);
+    kv_record& added = table.add(key, value);
     if (deadline) {
       instant const at{*deadline};
-      table.set_deadline(which,
+      table.set_deadline(added,
                          SYNOD_MUTANT(kv_restores_longer_lifetimes, at, now + (at - instant{})));
     }
     return {};

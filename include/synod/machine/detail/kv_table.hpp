@@ -18,15 +18,13 @@ using kv_records = segmented_table<kv_record>;
 /// that nor the seed of the hash ever shows in what the machine does.
 class kv_table {
  public:
-  static constexpr std::size_t none = kv_records::none;
-
   kv_table() = default;
   explicit kv_table(std::uint64_t seed) noexcept : seed_(seed) {}
   /// With blocks of its own: a block knows its place in one heap.
   kv_table(kv_table const& other) : seed_(other.seed_) {
     reserve(other.size());
     other.for_each([&](kv_record const& each) {
-      set_deadline(add(each.key(), each.value()), each.deadline());
+      set_deadline(add(each.key(), each.value()), each.head()->deadline);
     });
   }
   kv_table(kv_table&&) noexcept = default;
@@ -38,51 +36,55 @@ class kv_table {
   /// Of all keys and values.
   std::uint64_t bytes() const noexcept { return bytes_; }
   std::uint64_t seed() const noexcept { return seed_; }
-  kv_record const& operator[](std::size_t which) const noexcept { return records_[which]; }
   /// A copy of these is O(1), and stays as it is.
   kv_records const& records() const noexcept { return records_; }
   /// Calls f(record) for each, in an order without meaning.
   template <class F>
   void for_each(F&& f) const {
-    records_.for_each(f);
+    // Blocks lie anywhere: each is fetched while those before it are visited.
+    constexpr std::size_t ahead = 16;
+    kv_record const* fetched[ahead];
+    std::size_t count = 0;
+    records_.for_each([&](kv_record const& each) {
+      __builtin_prefetch(each.head());
+      __builtin_prefetch(each.head()->bytes() + 16);
+      if (count >= ahead) f(*fetched[count % ahead]);
+      fetched[count++ % ahead] = &each;
+    });
+    for (std::size_t i = count < ahead ? 0 : count - ahead; i < count; ++i) f(*fetched[i % ahead]);
   }
 
-  /// `none` where the key is not there. Expected O(1) and its length.
-  std::size_t find(std::span<std::byte const> key) const noexcept {
-    return records_.find(hash(key),
-                         [&](kv_record const& each) { return same_bytes(each.key(), key); });
+  /// Null where the key is not there. Expected O(1) and its length.
+  kv_record const* find(std::span<std::byte const> key) const noexcept {
+    return records_.find(hash(key), has_key{key});
+  }
+  /// The same, for `write` and `set_deadline`.
+  kv_record* find_writable(std::span<std::byte const> key) {
+    return records_.find_writable(hash(key), has_key{key});
   }
 
   void reserve(std::size_t count) { records_.reserve(count); }
   /// The key is not there yet. Expected O(1).
-  std::size_t add(std::span<std::byte const> key, std::span<std::byte const> value) {
+  kv_record& add(std::span<std::byte const> key, std::span<std::byte const> value) {
     bytes_ += key.size() + value.size();
     return records_.add(hash(key), kv_record{key, value});
   }
-  /// Gives a key a value; `which` is where it is, or `none`. The record is for `set_deadline`.
-  kv_record& write(std::span<std::byte const> key, std::size_t which,
+  /// Gives a key a value; `found` is its record, or null.
+  kv_record& write(std::span<std::byte const> key, kv_record* found,
                    std::span<std::byte const> value) {
-    if (which == none) return records_.writable(add(key, value));
-    kv_record& record = records_.writable(which);
-    bytes_ = bytes_ - record.value().size() + value.size();
-    if (record.set_value(value)) move_deadline(record);
-    return record;
+    if (found == nullptr) return add(key, value);
+    bytes_ = bytes_ - found->value().size() + value.size();
+    if (found->set_value(value)) move_deadline(*found);
+    return *found;
   }
-  void remove(std::size_t which) noexcept {
-    kv_record const& record = (*this)[which];
-    if (record.deadline()) deadlines_.remove(record.head()->place, by);
+  void remove(kv_head const& record) noexcept {
+    if (record.deadline != never) deadlines_.remove(record.place, by);
     bytes_ -= record.key().size() + record.value().size();
-    records_.remove(which);
+    records_.remove(hash(record.key()),
+                    [&](kv_record const& each) { return each.head() == &record; });
   }
 
-  std::optional<instant> deadline(std::size_t which) const noexcept {
-    return records_[which].deadline();
-  }
-  /// Logarithmic in the keys that have one.
-  void set_deadline(std::size_t which, std::optional<instant> at) {
-    if (deadline(which) != at) set_deadline(records_.writable(which), at.value_or(never));
-  }
-  /// `never` takes the deadline away.
+  /// `never` takes the deadline away. Logarithmic in the keys that have one.
   void set_deadline(kv_record& record, instant after) {
     instant const before = record.head()->deadline;
     if (before == after) return;
@@ -96,15 +98,14 @@ class kv_table {
     if (deadlines_.empty()) return std::nullopt;
     return deadlines_.front().at;
   }
-  /// The record that ends first, by (deadline, key); `none` where no one ends.
-  std::size_t first_to_end() const noexcept {
-    if (deadlines_.empty()) return none;
-    kv_head const* const first = deadlines_.front().record;
-    return records_.find(hash(first->key()),
-                         [&](kv_record const& each) { return each.head() == first; });
-  }
+  /// The record that ends first, by (deadline, key). There is a `first_deadline`.
+  kv_head const& first_to_end() const noexcept { return *deadlines_.front().record; }
 
  private:
+  struct has_key {
+    std::span<std::byte const> key;
+    bool operator()(kv_record const& each) const noexcept { return same_bytes(each.key(), key); }
+  };
   struct order {
     static std::uint32_t& place(kv_head* of) noexcept { return of->place; }
     static bool before(kv_head const* a, kv_head const* b) noexcept {

@@ -19,11 +19,7 @@ namespace synod::inline SYNOD_ABI::machine::detail {
 template <class Value>
 class probed_table {
  public:
-  static constexpr std::size_t none = ~std::size_t{0};
-
   std::size_t size() const noexcept { return count_; }
-  Value& writable(std::size_t slot) { return slots_.writable()[slot].value; }
-  Value const& operator[](std::size_t slot) const noexcept { return slots_[slot].value; }
   template <class F>
   void for_each(F&& f) const {
     for (std::size_t i = 0; i < slots_.size(); ++i) {
@@ -31,24 +27,29 @@ class probed_table {
     }
   }
 
-  /// The slot of the value under this hash for which is(value), or `none`.
+  /// The value under this hash for which is(value), or null. Good until the table changes.
   template <class Is>
-  std::size_t find(std::uint64_t hash, Is&& is) const {
-    if (count_ == 0) return none;
-    for (std::size_t i = home(hash);; i = after(i)) {
-      entry const& each = slots_[i];
-      if (!each.value) return none;
-      if (each.hash == hash && is(each.value)) return i;
-    }
+  Value const* find(std::uint64_t hash, Is&& is) const {
+    entry const* const found = entry_of(hash, is);
+    return found == nullptr ? nullptr : &found->value;
+  }
+  /// The same, in slots that no copy of the table shares.
+  template <class Is>
+  Value* find_writable(std::uint64_t hash, Is&& is) {
+    slots_.writable();
+    return const_cast<Value*>(find(hash, is));
   }
 
-  std::size_t add(std::uint64_t hash, Value value) {
+  Value& add(std::uint64_t hash, Value value) {
     reserve(count_ + 1);
     return place({hash, std::move(value)});
   }
 
-  void remove(std::size_t hole) {
+  /// The value is there.
+  template <class Is>
+  void remove(std::uint64_t hash, Is&& is) {
     entry* const slots = slots_.writable();
+    auto hole = static_cast<std::size_t>(entry_of(hash, is) - slots);
     for (std::size_t i = after(hole); slots_[i].value; i = after(i)) {
       std::size_t const pushed_by = (i - home(slots_[i].hash)) & mask();
       std::size_t const back_by = (i - hole) & mask();
@@ -58,6 +59,16 @@ class probed_table {
     }
     slots[hole] = {};
     --count_;
+  }
+
+  void reserve(std::size_t count) {
+    if (4 * count <= 3 * slots_.size()) return;
+    std::size_t size = 16;
+    while (4 * count > 3 * size) size *= 2;
+    probed_table larger;
+    larger.slots_ = cow_array<entry>{size};
+    deal(0, larger, larger);
+    *this = std::move(larger);
   }
 
   /// Gives away the values whose hash has this bit.
@@ -85,14 +96,14 @@ class probed_table {
   }
   std::size_t after(std::size_t i) const noexcept { return (i + 1) & mask(); }
 
-  void reserve(std::size_t count) {
-    if (4 * count <= 3 * slots_.size()) return;
-    std::size_t size = 16;
-    while (4 * count > 3 * size) size *= 2;
-    probed_table larger;
-    larger.slots_ = cow_array<entry>{size};
-    deal(0, larger, larger);
-    *this = std::move(larger);
+  template <class Is>
+  entry const* entry_of(std::uint64_t hash, Is&& is) const {
+    if (slots_.size() == 0) return nullptr;
+    for (std::size_t i = home(hash);; i = after(i)) {
+      entry const& each = slots_[i];
+      if (!each.value) return nullptr;
+      if (each.hash == hash && is(each.value)) return &each;
+    }
   }
   // Each value goes to one of two tables that have room, by a bit of its hash.
   void deal(std::uint64_t bit, probed_table& without, probed_table& with) {
@@ -101,12 +112,11 @@ class probed_table {
       if (slots[i].value) ((slots[i].hash & bit) != 0 ? with : without).place(std::move(slots[i]));
     }
   }
-  std::size_t place(entry&& next) {
+  Value& place(entry&& next) {
     std::size_t i = home(next.hash);
     while (slots_[i].value) i = after(i);
-    slots_.writable()[i] = std::move(next);
     ++count_;
-    return i;
+    return (slots_.writable()[i] = std::move(next)).value;
   }
 
   cow_array<entry> slots_;

@@ -18,47 +18,50 @@ namespace synod::inline SYNOD_ABI::machine::detail {
 template <class Value>
 class segmented_table {
   using segment = probed_table<Value>;
-  static_assert(sizeof(std::size_t) == 8, "a position is a segment and a slot, of 32 bits each");
 
  public:
-  static constexpr std::size_t none = segment::none;
-
   std::size_t size() const noexcept { return count_; }
-  Value const& operator[](std::size_t at) const noexcept { return segments_[at >> 32][slot(at)]; }
-  Value& writable(std::size_t at) { return segments_[at >> 32].writable(slot(at)); }
   template <class F>
   void for_each(F&& f) const {
     for (std::size_t i = 0; i < segments_.size(); ++i) segments_[i].for_each(f);
   }
 
   template <class Is>
-  std::size_t find(std::uint64_t hash, Is&& is) const {
-    if (count_ == 0) return none;
-    std::size_t const in = segment_of(hash);
-    return in << 32 | segments_[in].find(hash, is);  // `none` has all bits
+  Value const* find(std::uint64_t hash, Is&& is) const {
+    return count_ == 0 ? nullptr : segments_[segment_of(hash)].find(hash, is);
   }
-  std::size_t add(std::uint64_t hash, Value value) {
-    reserve(++count_);
-    std::size_t const in = segment_of(hash);
-    return in << 32 | segments_[in].add(hash, std::move(value));
+  template <class Is>
+  Value* find_writable(std::uint64_t hash, Is&& is) {
+    return count_ == 0 ? nullptr : segments_[segment_of(hash)].find_writable(hash, is);
   }
-  void remove(std::size_t at) {
-    segments_[at >> 32].remove(slot(at));
+  Value& add(std::uint64_t hash, Value value) {
+    split_for(++count_);
+    return segments_[segment_of(hash)].add(hash, std::move(value));
+  }
+  template <class Is>
+  void remove(std::uint64_t hash, Is&& is) {
+    segments_[segment_of(hash)].remove(hash, is);
     --count_;
   }
-  /// Segments for so many.
+  /// Room for so many, if their hashes are spread evenly.
   void reserve(std::size_t count) {
-    if (segments_.size() == 0) segments_.push_back({});
-    while (count > mean_values * segments_.size()) {
-      segments_.push_back(segments_[segments_.size() - round_].split_off(round_ << 32));
-      if (segments_.size() == 2 * round_) round_ *= 2;
+    split_for(count);
+    for (std::size_t i = 0; i < segments_.size(); ++i) {
+      bool const is_split = i >= round_ || i + round_ < segments_.size();
+      segments_[i].reserve(count / (is_split ? 2 * round_ : round_));
     }
   }
 
  private:
   static constexpr std::size_t mean_values = 128;  // of a segment
 
-  static std::size_t slot(std::size_t at) noexcept { return at & 0xffff'ffff; }
+  void split_for(std::size_t count) {
+    if (segments_.size() == 0) segments_.push_back({});
+    while (count > mean_values * segments_.size()) {
+      segments_.push_back(segments_[segments_.size() - round_].split_off(round_ << 32));
+      if (segments_.size() == 2 * round_) round_ *= 2;
+    }
+  }
   std::size_t segment_of(std::uint64_t hash) const noexcept {
     std::size_t const once_split = hash >> 32 & (2 * round_ - 1);
     // Without a branch, which no processor could predict.
