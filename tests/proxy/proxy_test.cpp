@@ -283,17 +283,15 @@ TEST_CASE("what is late may have been executed, too", "[proxy_repeats_what_is_la
 TEST_CASE("second copies spare clients a silent server, which is found out all the same",
           "[proxy_copies_hide_stalls]") {
   blunt_server silent{"", true};
-  blunt_server there{"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"};
+  // It says that it closes: an attempt that fails on a kept connection is the silent one's turn.
+  blunt_server there{"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nok"};
   proxy_options options = before({silent.port, there.port});
   options.by = policy::round_robin;
   options.hedge_after_ms = 20;
   running_proxy one{options};
   for (int i = 0; i < 20; ++i) CHECK(ask(one.all.port(), get).ends_with("\r\n\r\nok"));
   CHECK(one.ask([](proxy& all) { return all.behind.is_ejected(0); }));
-  // Five eject it; it also gets the copy whenever the other one is slow. Its turn came ten times.
-  auto const failures = one.ask([](proxy& all) { return all.behind.all[0].failures; });
-  CHECK(failures >= 5);
-  CHECK(failures < 10);
+  CHECK(one.ask([](proxy& all) { return all.behind.all[0].failures; }) == 5);
 }
 
 TEST_CASE("what never reached a server is sent to the next one, whatever it is") {
