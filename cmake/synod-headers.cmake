@@ -29,6 +29,7 @@ set(SYNOD_HEADERS
   synod/base/abi.hpp
   synod/base/any_duration.hpp
   synod/base/array_queue.hpp
+  synod/base/byte_budget.hpp
   synod/base/byte_queue.hpp
   synod/base/call_outcome.hpp
   synod/base/call_permit.hpp

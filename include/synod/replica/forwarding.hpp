@@ -11,6 +11,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/array_queue.hpp"
+#include "synod/base/byte_budget.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
@@ -29,12 +30,10 @@ class forwarding {
  public:
   /// Request numbers include the node's `life`, so that they are not reused after a restart.
   forwarding(life of, replica_options const& o) noexcept
-      : timeout_(o.answer_timeout), max_bytes_(o.max_waiting_bytes), front_(of.value << 40) {}
+      : timeout_(o.answer_timeout), budget_(o.max_waiting_bytes), front_(of.value << 40) {}
 
-  /// Whether so many bytes more may be handed on. A request that is alone may take all.
-  bool has_room(std::size_t bytes) const noexcept {
-    return (bytes_ == 0 ? bytes : bytes_ + footprint(bytes)) <= max_bytes_;
-  }
+  /// Whether so many bytes more may be handed on.
+  bool has_room(std::size_t bytes) const noexcept { return budget_.has_room(bytes); }
   /// Notes what is handed on to `leader`, and gives its forwarded request.
   forwarded_request open(forwarded_type type, ticket id, node_id leader, std::uint32_t entries,
                          std::size_t bytes, instant now) {
@@ -44,13 +43,13 @@ class forwarding {
     e.entries = entries;
     open_request& added = open_.extend();
     added = {id, leader, now + timeout_, bytes, entries, 0, type == forwarded_type::query, false};
-    bytes_ += footprint(bytes);
+    budget_.take(bytes);
     return e;
   }
 
   /// The forwarded request opened last was not sent.
   void take_back() noexcept {
-    bytes_ -= footprint(open_.back().bytes);
+    budget_.give_back(open_.back().bytes);
     open_.truncate(open_.size() - 1);
   }
 
@@ -134,10 +133,6 @@ class forwarding {
     bool done = false;
   };
 
-  static constexpr std::size_t footprint(std::size_t bytes) noexcept {
-    return bytes + sizeof(open_request);
-  }
-
   template <class Each>
   void answer_question(open_request& waits, forwarded_request const& e,
                        std::span<std::byte const> response, Each&& each) {
@@ -193,7 +188,7 @@ class forwarding {
   }
   void close(open_request& waits) noexcept {
     waits.done = true;
-    bytes_ -= footprint(waits.bytes);
+    budget_.give_back(waits.bytes);
   }
   void drop_done() noexcept {
     while (!open_.empty() && open_.front().done) {
@@ -203,10 +198,9 @@ class forwarding {
   }
 
   duration timeout_;
-  std::size_t max_bytes_;
+  detail::byte_budget<open_request> budget_;
   std::uint64_t front_;  // the number of the oldest; the others follow it without a gap
   array_queue<open_request> open_;
-  std::size_t bytes_ = 0;
   std::vector<node_id> gone_;
   node_id leader_;  // the last one that was known
 };

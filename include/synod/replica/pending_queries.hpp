@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/byte_budget.hpp"
 #include "synod/base/byte_queue.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
@@ -30,18 +31,17 @@ namespace synod::inline SYNOD_ABI {
 class pending_queries {
  public:
   explicit pending_queries(replica_options const& o) noexcept
-      : max_bytes_(o.max_waiting_bytes), longest_hold_{o.answer_timeout.ns / 2} {}
+      : budget_(o.max_waiting_bytes), longest_hold_{o.answer_timeout.ns / 2} {}
 
   /// False, and without effect, where that would be too much.
   bool add(requester const& who, std::span<std::byte const> question) {
-    std::size_t const bytes = footprint(question.size());
-    if ((bytes_ == 0 ? question.size() : bytes_ + bytes) > max_bytes_) return false;
+    if (!budget_.has_room(question.size())) return false;
     waiting_.push(question, who);
-    bytes_ += bytes;
+    budget_.take(question.size());
     return true;
   }
 
-  std::size_t max_bytes() const noexcept { return max_bytes_; }
+  std::size_t max_bytes() const noexcept { return budget_.limit(); }
 
   bool wants_round() const noexcept { return in_round_.empty() && !waiting_.empty(); }
   /// All that wait are now in a round of the core, under this ticket. No answer before `at_least`.
@@ -79,7 +79,7 @@ class pending_queries {
     auto const answer_or_hold = [&](requester const& who, std::span<std::byte const> question) {
       if (each(who, question)) return;
       held_.push(question, who);
-      bytes_ += footprint(question.size());
+      budget_.take(question.size());
     };
     if (!held_.empty() && SYNOD_MUTANT(held_questions_sleep, held_at_ < applied, false)) {
       std::swap(held_, asked_anew_);
@@ -148,9 +148,6 @@ class pending_queries {
     std::optional<node_id> leader;
   };
 
-  static constexpr std::size_t footprint(std::size_t question) noexcept {
-    return question + sizeof(requester);
-  }
   static void append(queue& to, queue& from) {
     while (!from.empty()) {
       to.push(from.front_bytes(), from.front());
@@ -160,7 +157,7 @@ class pending_queries {
   template <class Each>
   void take(queue& from, Each&& each) {
     while (!from.empty()) {
-      bytes_ -= footprint(from.front_bytes().size());
+      budget_.give_back(from.front_bytes().size());
       each(from.front(), from.front_bytes());
       from.pop();
     }
@@ -171,9 +168,8 @@ class pending_queries {
   queue confirmed_;   // until the machine has applied `index_`
   queue held_;        // the machine has no answer yet
   queue asked_anew_;  // empty, but while those that were held are asked
-  std::size_t max_bytes_;
+  detail::byte_budget<requester> budget_;
   duration longest_hold_;
-  std::size_t bytes_ = 0;
   std::uint64_t round_ = 0;
   log_index at_least_;
   log_index index_;    // of confirmed_
