@@ -124,6 +124,9 @@ TEST_CASE("a large machine is saved and restored while commands go on", "[servic
   CHECK(test::eventually([&] { return write(1), taken() > before; }));
   CHECK(nodes[0]->call(sum{}).value() == expected);
 
+  // On a busy machine snapshots lag, and with them the cutting of the logs.
+  auto const is_cut = [&](std::size_t i) { return nodes[i]->metrics().compacted > log_index{1}; };
+  REQUIRE(test::eventually([&] { return write(1), is_cut(0) && is_cut(1); }));
   start(2);  // it gets a snapshot, and what came after it
   write(300);
   CHECK(nodes[2]->call(sum{}).value() == expected);
