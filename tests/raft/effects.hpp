@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -58,12 +59,20 @@ bool operator==(effect<Message> const& a, effect<Message> const& b) {
          a.why_stopped == b.why_stopped;
 }
 
-/// A log host that records everything and writes through to a store.
+/// A log host that records everything, and writes through to a store or passes on to another host.
 template <class Message, class Store>
 class recorder {
  public:
   recorder(Store& log, payload at_hand, std::vector<effect<Message>>& to)
       : log_(log), at_hand_(at_hand), to_(to) {}
+
+  /// From now on that host writes, to the same store, and sends. The type of a host does not show
+  /// here, so that a core is compiled for one only.
+  template <class Host>
+  void pass_on_to(Host& host) {
+    write_ = [&host](log_batch const& batch, write_id id) { host.write(batch, id); };
+    send_ = [&host](node_id to, sealed<Message> const& m) { host.send(to, m); };
+  }
 
   void write(log_batch const& batch, write_id id) noexcept {
     effect<Message>& e = record(emitted::write);
@@ -71,12 +80,14 @@ class recorder {
     e.id = id;
     e.bytes.assign(at_hand_.bytes.begin(), at_hand_.bytes.end());
     e.entries = at_hand_.entries;
+    if (write_) return write_(batch, id);
     log_.write(batch, at_hand_, id);
   }
   void send(node_id to, sealed<Message> const& m) noexcept {
     effect<Message>& e = record(emitted::send);
     e.to = to;
     e.message = m;
+    if (send_) send_(to, m);
   }
   void decided(log_index upto) noexcept { record(emitted::decided).upto = upto; }
   void stopped(error why) noexcept { record(emitted::stopped).why_stopped = why; }
@@ -111,6 +122,30 @@ class recorder {
   Store& log_;
   payload at_hand_;
   std::vector<effect<Message>>& to_;
+  std::function<void(log_batch const&, write_id)> write_;
+  std::function<void(node_id, sealed<Message> const&)> send_;
+};
+
+template <class Event, class Recorder>
+struct recorded_event {
+  Event const& event;
+  Recorder& records;
+};
+/// A core whose steps in a `core_host` can be recorded.
+template <class Core>
+struct recorded_core : Core {
+  static result<recorded_core> start(typename Core::options const& options,
+                                     typename Core::recovered const& held, instant now) noexcept {
+    auto const started = Core::start(options, held, now);
+    if (!started) return started.error();
+    return recorded_core{*started};
+  }
+  using Core::step;
+  template <class Event, class Recorder, class Host>
+  void step(recorded_event<Event, Recorder> const& what, instant now, Host& host) noexcept {
+    what.records.pass_on_to(host);
+    Core::step(what.event, now, what.records);
+  }
 };
 
 /// Framed entries, owned.

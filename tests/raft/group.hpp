@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSL-1.0
 // A Raft group in the hands of a test, so that a scenario reads like the log of one: messages
 // arrive, writes complete, nodes crash and time passes only when the scenario says so. Its nodes
-// run in `core_host`. The oracles (ghost.hpp) watch every step. Copies of the core make it as well,
-// to record its effects, and all must do the same (O-DET).
+// run in `core_host`. The oracles (ghost.hpp) watch every step. A copy of the core makes it as
+// well, and must do the same (O-DET).
 #pragma once
 
 #include <algorithm>
@@ -84,7 +84,7 @@ class basic_group {
       leaving.push_back({from, to, m, framed{with}});
     }
   };
-  using host = core_host<core, store, wire>;
+  using host = core_host<recorded_core<core>, store, wire>;
 
   struct node {
     node_id id;
@@ -456,7 +456,7 @@ class basic_group {
     auto const held = n.live.recover();
     REQUIRE(held);
     REQUIRE(n.image.recover());
-    auto started = core::start(n.options, *held, now);
+    auto started = recorded_core<core>::start(n.options, *held, now);
     INFO(started.error().what);
     REQUIRE(started);
     n.raft = n.before = *started;
@@ -482,27 +482,27 @@ class basic_group {
   };
 
   template <class Event>
-  effects record(core& copy, store log, Event const& event, payload entries) const {
-    effects did;
-    recorder<message, store> records{log, entries, did};
-    copy.step(event, now, records);
-    return did;
-  }
-
-  template <class Event>
   void step(node& n, Event const& event, payload entries = {}) {
     REQUIRE(n.up);
     core twin = n.before = n.raft;
-    effects const twin_did = record(twin, n.live, event, entries);
-    n.last = record(n.raft, n.live, event, entries);
+    store twin_log = n.live;
+    effects twin_did;
+    recorder<message, store> twin_records{twin_log, entries, twin_did};
+    twin.step(event, now, twin_records);
+
+    effects did;
+    recorder<message, store> records{*stepping_, entries, did};
     std::swap(*stepping_, n.live);
-    n.hosted->step(event, entries, now, deaf_sink{});
+    n.hosted->step(recorded_event<Event, decltype(records)>{event, records}, entries, now,
+                   deaf_sink{});
     n.hosted->release();
     std::swap(*stepping_, n.live);
+    n.raft = n.hosted->core();
+    n.last = std::move(did);
     {
       INFO("O-DET");
-      CHECK(n.hosted->core() == n.raft);
-      CHECK(n.hosted->core().fingerprint() == n.raft.fingerprint());
+      CHECK(twin == n.raft);
+      CHECK(twin.fingerprint() == n.raft.fingerprint());
       CHECK(twin_did == n.last);
     }
     take_note(n);
