@@ -50,10 +50,12 @@ struct listener {
 };
 // end answers
 
+// begin types
 struct my_raft : raft::with<option::storage<memory_log>> {};
 using core = raft::core<my_raft>;
-using network = loopback<core::message, true>;
+using network = loopback<core::message, true>;  // true: it carries forwarded requests
 using node = replica<core, network::endpoint, replicated, listener>;
+// end types
 
 // begin large
 void save_elsewhere(node& one) {
@@ -64,6 +66,7 @@ void save_elsewhere(node& one) {
 // end large
 
 int main() {
+  // begin start
   std::array<node_id, 3> const names{{{1}, {2}, {3}}};
   network net{names};
   listener hears;
@@ -73,7 +76,6 @@ int main() {
   membership who;
   for (node_id const n : names) who.add_voter(n);
 
-  // begin start
   replica_options options;
   options.batch_delay = microseconds(200);
   options.snapshot_entries = 1'000;
