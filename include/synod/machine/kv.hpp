@@ -171,8 +171,7 @@ class kv {
     auto const command = decode<Command>(body);
     return command ? self.run(*command, out) : say(out, kv_status::bad_command);
   }
-  // Without calls the commonest two are short enough for the processor to begin the next one while
-  // this one waits for memory.
+  // Without calls these two are so short that the next begins while this one waits for memory.
   [[gnu::flatten]] std::size_t get(bytes_view body, std::span<std::byte> out) const noexcept {
     return on<kv_get>(*this, body, out);
   }
@@ -365,9 +364,7 @@ class kv {
       key_list keys{question->key};
       for (auto key = keys.next(); key; key = keys.next()) {
         auto* const found = find(*key);
-        std::optional<bytes_view> value;
-        if (found != nullptr) value = found->value();
-        put(value);
+        put(found != nullptr ? std::optional{found->value()} : std::nullopt);
       }
     });
   }
