@@ -78,6 +78,9 @@ std::string ask(std::uint16_t port, std::string const& text) {
   return one.all();
 }
 
+/// It says that the connection ends. Otherwise the next request races with that end, and may fail.
+constexpr char last_ok[] = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nok";
+
 /// A server that says the same to everybody who has said something, and ends the connection. With
 /// nothing to say it may also let them wait.
 class blunt_server {
@@ -211,7 +214,7 @@ TEST_CASE("one living server of three is enough, also where it is an ejected one
 }
 
 TEST_CASE("refused connections use up no attempts", "[proxy_refusals_are_attempts]") {
-  blunt_server there{"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"};
+  blunt_server there{last_ok};
   for (bool const tcp : {false, true}) {
     proxy_options options =
         before({free_port(), free_port(), free_port(), free_port(), there.port});
@@ -227,7 +230,7 @@ TEST_CASE("a restarted server is back before its time, a sick one is not",
   server_process restarted{free_port()};
   restarted.end();
   blunt_server sick{"HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n"};
-  blunt_server there{"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"};
+  blunt_server there{last_ok};
   proxy_options options = before({restarted.port, sick.port, there.port});
   options.by = policy::round_robin;
   running_proxy one{options};
@@ -283,8 +286,7 @@ TEST_CASE("what is late may have been executed, too", "[proxy_repeats_what_is_la
 TEST_CASE("second copies spare clients a silent server, which is found out all the same",
           "[proxy_copies_hide_stalls]") {
   blunt_server silent{"", true};
-  // It says that it closes: an attempt that fails on a kept connection is the silent one's turn.
-  blunt_server there{"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nok"};
+  blunt_server there{last_ok};
   proxy_options options = before({silent.port, there.port});
   options.by = policy::round_robin;
   options.hedge_after_ms = 20;
@@ -295,7 +297,7 @@ TEST_CASE("second copies spare clients a silent server, which is found out all t
 }
 
 TEST_CASE("what never reached a server is sent to the next one, whatever it is") {
-  blunt_server there{"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"};
+  blunt_server there{last_ok};
   proxy_options options = before({free_port(), there.port});
   options.by = policy::round_robin;
   running_proxy one{options};
@@ -324,7 +326,7 @@ TEST_CASE("who does not take connections has executed nothing") {
   for (int i = 0; i < 4; ++i) {
     waiting.emplace_back(loop).async_connect(full.local_endpoint(), [](error_code) {});
   }
-  blunt_server there{"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"};
+  blunt_server there{last_ok};
   proxy_options options = before({full.local_endpoint().port(), there.port});
   options.by = policy::round_robin;
   options.attempt_timeout_ms = 50;
@@ -367,7 +369,7 @@ TEST_CASE("a broken response of moderate size is replaced by that of another ser
 }
 
 TEST_CASE("clients may send several requests at once, and too large ones are refused") {
-  blunt_server there{"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"};
+  blunt_server there{last_ok};
   proxy_options options = before({there.port});
   options.max_body_kib = 1;
   running_proxy one{options};
@@ -405,7 +407,7 @@ TEST_CASE("retries that the budget denies are counted") {
 }
 
 TEST_CASE("what the proxy does is told on a port of its own") {
-  blunt_server there{"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"};
+  blunt_server there{last_ok};
   running_proxy one{before({there.port})};
   auto status = one.ask([](proxy& all) { return serve_status(all, {"127.0.0.1", 0}); });
   ask(one.all.port(), get);
