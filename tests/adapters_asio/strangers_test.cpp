@@ -215,7 +215,8 @@ TEST_CASE("Forwarded requests leave room for messages; frames are counted too") 
   options.silence = seconds(300);
   node one(io, identity(1), where, ears[0], options);
   node two(io, identity(2), where, ears[1], options);
-  REQUIRE(until(io, [&] { return one.net.is_connected({2}); }));
+  // Once the other side has heard it, the last frame of the greeting has left the queue.
+  REQUIRE(until(io, [&] { return one.net.is_connected({2}) && two.net.is_connected({1}); }));
   forwarded_request question;
   question.type = forwarded_type::query;
   int requests = 0;

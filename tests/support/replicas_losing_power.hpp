@@ -119,6 +119,12 @@ class cluster_losing_power {
 
   std::uint64_t counted() const { return counted_; }
   std::uint64_t lost_bytes() const { return lost_; }
+  log_index base_at(std::uint64_t id) { return at(id).log->base().index; }
+  log_index last_at(std::uint64_t id) {
+    log_index last = base_at(id);
+    while (auto const run = at(id).log->run_at(next(last))) last = run->last;
+    return last;
+  }
   std::uint64_t installed_at(std::uint64_t id) {
     return at(id).running->counters().snapshots_installed;
   }
@@ -217,10 +223,13 @@ void check_replicas_losing_power(std::vector<std::size_t> const& state_bytes) {
     }
     // Once for certain: a node falls behind the snapshots of the others, and saves while it
     // installs.
+    log_index const held = c.last_at(1);
     c.fail_power(1);
-    for (int i = 0; i < 1500; ++i) {
+    // How many turns that takes depends on the disk, where it is a real one.
+    for (int i = 1; c.base_at(2) <= held || c.base_at(3) <= held; ++i) {
+      if (i == 500'000) FAIL("the others never cut their logs");
       c.turn();
-      if (i == 1200) c.take_snapshot(2), c.take_snapshot(3);
+      if (i % 1200 == 0) c.take_snapshot(2), c.take_snapshot(3);
     }
     c.start_again(1);
     for (int i = 0; i < 100; ++i) {
