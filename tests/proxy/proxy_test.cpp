@@ -79,7 +79,11 @@ std::string ask(std::uint16_t port, std::string const& text) {
 }
 
 /// It says that the connection ends. Otherwise the next request races with that end, and may fail.
-constexpr char last_ok[] = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nok";
+std::string last_response(std::string const& status, std::size_t length, std::string const& body) {
+  return "HTTP/1.1 " + status +
+         "\r\nConnection: close\r\nContent-Length: " + std::to_string(length) + "\r\n\r\n" + body;
+}
+std::string const last_ok = last_response("200 OK", 2, "ok");
 
 /// A server that says the same to everybody who has said something, and ends the connection. With
 /// nothing to say it may also let them wait.
@@ -229,7 +233,7 @@ TEST_CASE("a restarted server is back before its time, a sick one is not",
           "[proxy_waits_for_the_restarted]") {
   server_process restarted{free_port()};
   restarted.end();
-  blunt_server sick{"HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n"};
+  blunt_server sick{last_response("503 No", 0, "")};
   blunt_server there{last_ok};
   proxy_options options = before({restarted.port, sick.port, there.port});
   options.by = policy::round_robin;
@@ -337,9 +341,9 @@ TEST_CASE("who does not take connections has executed nothing") {
 
 TEST_CASE("long responses are passed on as they come, whatever their end is") {
   std::string const body(300'000, 'x');
-  blunt_server sized{"HTTP/1.1 200 OK\r\nContent-Length: 300000\r\n\r\n" + body};
+  blunt_server sized{last_response("200 OK", 300000, body)};
   blunt_server unsized{"HTTP/1.1 200 OK\r\n\r\n" + body};
-  blunt_server torn{"HTTP/1.1 200 OK\r\nContent-Length: 300001\r\n\r\n" + body};
+  blunt_server torn{last_response("200 OK", 300001, body)};
   for (auto const* server : {&sized, &unsized, &torn}) {
     running_proxy one{before({server->port})};
     std::string const answer = ask(one.all.port(), get);
@@ -360,8 +364,8 @@ TEST_CASE("a server that freezes within a long response is given up") {
 }
 
 TEST_CASE("a broken response of moderate size is replaced by that of another server") {
-  blunt_server torn{"HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf"};
-  blunt_server whole{"HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n0123456789"};
+  blunt_server torn{last_response("200 OK", 10, "half")};
+  blunt_server whole{last_response("200 OK", 10, "0123456789")};
   proxy_options options = before({torn.port, whole.port});
   options.by = policy::round_robin;
   running_proxy one{options};
@@ -393,7 +397,7 @@ TEST_CASE("over TCP a connection goes to a server that is there, and bytes in bo
 }
 
 TEST_CASE("retries that the budget denies are counted") {
-  blunt_server there{"HTTP/1.1 503 Busy\r\nContent-Length: 0\r\n\r\n"};
+  blunt_server there{last_response("503 Busy", 0, "")};
   proxy_options options = before({there.port});
   options.retry_percent = 0;
   running_proxy one{options};
