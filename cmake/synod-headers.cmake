@@ -300,6 +300,7 @@ set(SYNOD_HEADERS
   synod/machine/detail/kv_record.hpp
   synod/machine/detail/kv_snapshot.hpp
   synod/machine/detail/kv_table.hpp
+  synod/machine/detail/prefetch_queue.hpp
   synod/machine/detail/probed_table.hpp
   synod/machine/detail/segmented_table.hpp
   synod/machine/detail/session_snapshot.hpp

@@ -6,6 +6,7 @@
 #include <random>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "tests/machine/kv_draw.hpp"
 #include "tests/support/catch.hpp"
@@ -132,9 +133,11 @@ TEST_CASE("keys end in the order of their deadlines, then of their names (D3)",
     std::size_t differences = 0;
     for (auto const& [at, key] : order) {
       REQUIRE(table.first_deadline() == synod::instant{at});
-      auto const& first = table.first_to_end();
-      differences += !detail::same_bytes(first.key(), view(key));
-      table.remove(first);
+      auto const* const first = table.find(view(key));
+      REQUIRE(first != nullptr);
+      differences += first->deadline() != synod::instant{at};
+      table.remove_first_while([n = 0](synod::instant) mutable { return n++ == 0; });
+      differences += table.find(view(key)) != nullptr;
     }
     CHECK(differences == 0);
     CHECK(!table.first_deadline());
@@ -152,6 +155,49 @@ TEST_CASE("a value that shrank far gives its memory back", "[machine][kv]") {
   record.set_value(view("zz"));
   CHECK(record.key().data() == small);
   CHECK(detail::same_bytes(record.value(), view("zz")));
+}
+
+TEST_CASE("a record knows its room whatever the sizes of its values were", "[machine][kv]") {
+  for (std::size_t between = 25; between <= 109; ++between) {
+    CAPTURE(between);
+    detail::kv_record record{view("key"), view(std::string(100, 'x'))};  // in a block of 112
+    std::string const value(between, 'y');
+    CHECK(!record.set_value(view(value)));
+    CHECK(detail::same_bytes(record.value(), view(value)));
+    CHECK(!record.set_value(view(std::string(109, 'z'))));
+    CHECK(!record.set_value(view(value)));
+    CHECK(record.set_value(view(std::string(110, 'z'))));
+  }
+}
+
+TEST_CASE("keys that differ in any one byte, or in length, are not the same", "[machine][kv]") {
+  std::size_t wrong = 0;
+  for (std::size_t size = 0; size <= 40; ++size) {
+    std::string const key(size, 'k');
+    wrong += !detail::same_bytes(view(key), view(std::string(size, 'k')));
+    wrong += detail::same_bytes(view(key), view(key + 'k'));
+    for (std::size_t at = 0; at < size; ++at) {
+      std::string other = key;
+      other[at] = 'j';
+      wrong += detail::same_bytes(view(key), view(other));
+    }
+  }
+  CHECK(wrong == 0);
+}
+
+TEST_CASE("a vector in pages that shrinks and grows again holds what a plain one does",
+          "[machine][kv]") {
+  detail::paged_vector<std::size_t, 4> paged;
+  std::vector<std::size_t> plain;
+  std::size_t count = 0;
+  std::size_t differences = 0;
+  for (std::size_t const size : {40u, 3u, 9u, 8u, 17u, 0u, 41u, 12u, 13u}) {
+    while (plain.size() < size) plain.push_back(++count), paged.push_back(count);
+    while (plain.size() > size) plain.pop_back(), paged.pop_back();
+    REQUIRE(paged.size() == size);
+    for (std::size_t i = 0; i < size; ++i) differences += paged[i] != plain[i];
+  }
+  CHECK(differences == 0);
 }
 
 TEST_CASE("no step of a table's growth, and no write after a copy, touches more than a segment",

@@ -67,7 +67,7 @@ void memory_is_bounded(bool with_lifetime) {
     double const keys = i + 1;
     held = static_cast<double>(bytes_alive() - before) / keys;
     // Of the key and its value with what the allocator adds; of record, index and heap.
-    expect(held <= 64 + 48 + 22 + (with_lifetime ? 32 : 0), "bytes a key");
+    expect(held <= 64 + 32 + 22 + (with_lifetime ? 32 : 0), "bytes a key");
   }
   std::printf("%s: %.1f bytes a key of 16 and value of 32\n",
               with_lifetime ? "with lifetimes" : "without", held);

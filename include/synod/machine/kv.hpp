@@ -29,9 +29,9 @@ namespace synod::inline SYNOD_ABI::machine {
 /// that are left count in `size` and `kv_count`, and the next `kv_advance` is due at once. No clock
 /// is read.
 ///
-/// Memory: a key takes its bytes and its value's in one block, with 40 to 56 around them; 21 to 43
+/// Memory: a key takes its bytes and its value's in one block, with 32 to 48 around them; 21 to 43
 /// bytes of the table, and with a lifetime 16 more. A block stays as it is while a value shrinks
-/// to no less than a quarter. Table and heap grow by some kilobytes at a time, and do not shrink.
+/// to no less than a quarter. Table and heap grow by some kilobytes at a time; the heap shrinks.
 ///
 /// Look-ups: expected O(1) and the length of the key; lifetimes: logarithmic in the keys that have
 /// one. Setting a key that is there to a value of similar size allocates nothing.
@@ -185,13 +185,12 @@ class kv {
     now_ = SYNOD_MUTANT(kv_time_goes_back, later, command.now);
     instant const due = SYNOD_MUTANT(kv_ends_one_command_late, now_, before);
     std::int64_t gone = 0;
-    for (auto next = next_deadline();
-         next && gone < max_ends &&
-         SYNOD_MUTANT(kv_outlives_its_deadline, *next <= due, *next < due);
-         next = next_deadline()) {
-      table_.remove(table_.first_to_end());
-      ++gone;
-    }
+    table_.remove_first_while([&](instant next) {
+      bool const goes =
+          gone < max_ends && SYNOD_MUTANT(kv_outlives_its_deadline, next <= due, next < due);
+      gone += goes ? 1 : 0;
+      return goes;
+    });
     return say(out, kv_status::ok, gone);
   }
 
@@ -453,9 +452,8 @@ class kv {
     return nullptr;
   }
   bool has_ended(record const& of) const noexcept {
-    instant const deadline = of.head()->deadline;
-    return SYNOD_MUTANT(kv_shows_what_has_ended, deadline <= now_, false) &&
-           deadline != detail::never;
+    return SYNOD_MUTANT(kv_shows_what_has_ended, of.head()->deadline <= now_, false) &&
+           of.deadline().has_value();
   }
   void remove(record const& gone) noexcept { table_.remove(*gone.head()); }
 

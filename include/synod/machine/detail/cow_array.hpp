@@ -48,12 +48,20 @@ class cow_array {
   }
   ~cow_array() {
     if (first_ == nullptr || !owners().drop()) return;
+    if constexpr (requires { first_->prefetch(); }) {  // what the elements own
+      for (std::size_t i = 0; i < size_; ++i) first_[i].prefetch();
+    }
     for (std::size_t i = 0; i < size_; ++i) first_[i].~T();
     ::operator delete(&owners());
   }
 
   std::size_t size() const noexcept { return size_; }
   T const& operator[](std::size_t i) const noexcept { return first_[i]; }
+  /// What writing to element i will touch.
+  [[gnu::always_inline]] void prefetch(std::size_t i) const noexcept {
+    __builtin_prefetch(&owners());
+    __builtin_prefetch(first_ + i);
+  }
   /// The elements, which are copied first where another array has them too.
   T* writable() {
     if (first_ != nullptr && SYNOD_MUTANT(frozen_tables_change, !owners().is_one(), false))
@@ -87,8 +95,8 @@ class cow_array {
 };
 
 /// A vector in pages of so many elements, a power of two. To grow, or to write after a copy was
-/// made, touches one page and the list of pages at most. It never shrinks. One that is not
-/// `Shared` must never be copied, and saves looking at its owners.
+/// made, touches one page and the list of pages at most. One that is not `Shared` must never be
+/// copied, and saves looking at its owners.
 template <class T, std::size_t Page, bool Shared = true>
 class paged_vector {
  public:
@@ -102,7 +110,11 @@ class paged_vector {
     pages_.extended_to(size_ / Page).extended_to(size_ % Page) = std::move(next);
     ++size_;
   }
-  void pop_back() noexcept { --size_; }
+  /// Gives empty pages back but one, so that going back and forth allocates nothing.
+  void pop_back() noexcept {
+    std::size_t const spare = --size_ / Page + 1;
+    if (size_ % Page == 0 && spare < pages_.size()) pages_.writable()[spare] = {};
+  }
 
  private:
   cow_array<cow_array<T>> pages_;

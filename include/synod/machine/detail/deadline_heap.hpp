@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/base/min_max.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 
@@ -88,7 +89,7 @@ class deadline_heap {
     entry const sinking = entries_[place];
     while (arity * place + 1 < entries_.size()) {
       std::size_t child = arity * place + 1;
-      std::size_t const end = child + arity < entries_.size() ? child + arity : entries_.size();
+      std::size_t const end = synod::detail::min(child + arity, entries_.size());
       for (std::size_t other = child + 1; other < end; ++other) {
         if (before(entries_[other], entries_[child], owner)) child = other;
       }

@@ -18,7 +18,19 @@
 namespace synod::inline SYNOD_ABI::machine::detail {
 
 inline bool same_bytes(std::span<std::byte const> a, std::span<std::byte const> b) noexcept {
-  return a.size() == b.size() && (a.empty() || std::memcmp(a.data(), b.data(), a.size()) == 0);
+  std::size_t const size = a.size();
+  if (size != b.size()) return false;
+  if (size < 8 || size > 32) return size == 0 || std::memcmp(a.data(), b.data(), size) == 0;
+  // Most keys are of these sizes: words from both ends, which may overlap, and no call.
+  auto const difference = [&](std::size_t at) {
+    std::uint64_t x = 0;
+    std::uint64_t y = 0;
+    std::memcpy(&x, a.data() + at, 8);
+    std::memcpy(&y, b.data() + at, 8);
+    return x ^ y;
+  };
+  if ((difference(0) | difference(size - 8)) != 0) return false;
+  return size <= 16 || (difference(8) | difference(size - 16)) == 0;
 }
 
 inline bool comes_before(std::span<std::byte const> a, std::span<std::byte const> b) noexcept {
@@ -33,13 +45,14 @@ inline std::optional<instant> unless_never(instant at) noexcept {
   return at == never ? std::nullopt : std::optional{at};
 }
 
-/// What stands before a key and its value: 32 bytes. It stays where it is while the block does, and
+/// What stands before a key and its value: 24 bytes. It stays where it is while the block does, and
 /// so is what records are known by.
 struct kv_head {
   instant deadline = never;
   owner_count owners;
-  std::uint32_t capacity = 0;  // of key and value
-  std::uint32_t value_size = 0;
+  std::uint32_t value_size : 31 = 0;
+  // The block is larger than key and value ask for. Then its capacity stands behind the value.
+  std::uint32_t has_spare : 1 = 0;
   // What the heap of deadlines touches stands next to the key.
   std::uint32_t key_size = 0;
   std::uint32_t place = 0;  // of its deadline in the heap; frozen views never look at it
@@ -55,11 +68,12 @@ struct kv_head {
 class kv_record {
  public:
   kv_record() noexcept = default;
-  kv_record(std::span<std::byte const> key, std::span<std::byte const> value)
-      : head_(make(key.size() + value.size())) {
+  kv_record(std::span<std::byte const> key, std::span<std::byte const> value) {
+    std::uint32_t const capacity = rounded(key.size() + value.size());
+    head_ = new (::operator new(sizeof(kv_head) + capacity)) kv_head;
     head_->key_size = static_cast<std::uint32_t>(key.size());
     put(key, 0);
-    put_value(value);
+    put_value(value, capacity);
   }
   kv_record(kv_record const& other) noexcept : head_(other.head_) {
     if (head_ != nullptr) head_->owners.add();
@@ -79,15 +93,22 @@ class kv_record {
   std::span<std::byte const> key() const noexcept { return std::as_const(*head_).key(); }
   std::span<std::byte const> value() const noexcept { return std::as_const(*head_).value(); }
   std::optional<instant> deadline() const noexcept { return unless_never(head_->deadline); }
+  /// The first two cache lines of the block, together. There need not be one.
+  [[gnu::always_inline]] void prefetch() const noexcept {
+    auto const at = reinterpret_cast<std::uintptr_t>(head_);
+    __builtin_prefetch(head_);
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): that address may be in no object
+    __builtin_prefetch(reinterpret_cast<void const*>(at + 64));
+  }
 
   /// `value` does not lie in this record. True: it took another block, as its own was shared, too
   /// small or far too large.
   bool set_value(std::span<std::byte const> value) {
     std::size_t const needed = head_->key_size + value.size();
-    bool const fits =
-        needed <= head_->capacity && (head_->capacity <= 64 || needed >= head_->capacity / 4);
+    std::uint32_t const room = capacity();
+    bool const fits = needed <= room && (room <= 64 || needed >= room / 4);
     bool const moves = !fits || SYNOD_MUTANT(frozen_values_change, !head_->owners.is_one(), false);
-    moves ? move_to_new_block(value) : put_value(value);
+    moves ? move_to_new_block(value) : put_value(value, room);
     return moves;
   }
   /// True: it took another block, as its own was shared.
@@ -106,18 +127,25 @@ class kv_record {
     *this = std::move(other);
   }
   // As much as an allocator that rounds up to 16 bytes, 8 of them its own, gives anyway.
-  static kv_head* make(std::size_t bytes) {
-    std::size_t const whole = (sizeof(kv_head) + bytes + 8 + 15) / 16 * 16 - 8;
-    auto* const head = new (::operator new(whole)) kv_head;
-    head->capacity = static_cast<std::uint32_t>(whole - sizeof(kv_head));
-    return head;
+  static std::uint32_t rounded(std::size_t bytes) noexcept {
+    return static_cast<std::uint32_t>((bytes + 15) / 16 * 16);
+  }
+  // Of key and value.
+  std::uint32_t capacity() const noexcept {
+    std::size_t const used = head_->key_size + head_->value_size;
+    std::uint32_t room = rounded(used);
+    if (head_->has_spare) std::memcpy(&room, head_->bytes() + used, sizeof room);
+    return room;
   }
   void put(std::span<std::byte const> bytes, std::size_t at) noexcept {
     if (!bytes.empty()) std::memcpy(head_->bytes() + at, bytes.data(), bytes.size());
   }
-  void put_value(std::span<std::byte const> value) noexcept {
+  void put_value(std::span<std::byte const> value, std::uint32_t room) noexcept {
     put(value, head_->key_size);
-    head_->value_size = static_cast<std::uint32_t>(value.size());
+    head_->value_size = value.size() & 0x7fff'ffffu;
+    std::size_t const used = head_->key_size + value.size();
+    head_->has_spare = room != rounded(used);
+    if (head_->has_spare) std::memcpy(head_->bytes() + used, &room, sizeof room);
   }
 
   kv_head* head_ = nullptr;

@@ -103,21 +103,15 @@ class frozen_kv {
  private:
   void sort_once() {
     if (size_ != 0) return;
-    std::size_t const count = records_.size();
     order_.clear();
-    order_.reserve(count);
-    records_.for_each([&](kv_record const& each) { order_.push_back({0, each.head()}); });
+    order_.reserve(records_.size());
     std::uint64_t size = kv_snapshot_head::size;
-    for (std::size_t i = 0; i < count; ++i) {
-      if (i + 16 < count) {
-        __builtin_prefetch(order_[i + 16].record);
-        __builtin_prefetch(order_[i + 16].record->bytes() + 16);
-      }
-      kv_head const& each = *order_[i].record;
-      order_[i].hash = hash_key<xxh3>(each.key());
+    for_each_record(records_, [&](kv_record const& record) {
+      kv_head const& each = *record.head();
+      order_.push_back({hash_key<xxh3>(each.key()), &each});
       size += kv_snapshot_record::least_size + each.key_size + each.value_size +
               (each.deadline == never ? 0 : sizeof each.deadline.ns);
-    }
+    });
     sort(order_);
     size_ = size;
   }
@@ -148,16 +142,18 @@ class kv_snapshot_reader {
       return error{errc::bad_input, "kv: more keys than bytes", 9};
     }
     kv_table table{seed};
-    table.reserve(count);
+    kv_table::loader into{table, count};
     for (std::uint32_t i = 0; i < count; ++i) {
-      if (auto const wrong = read_record(now, table); wrong.code != errc::ok) return wrong;
+      error const wrong = read_record(now, table.bytes(), into);
+      if (wrong.code != errc::ok) return wrong;
     }
+    into.finish();
     if (in_.at() != size_) return error{errc::bad_input, "kv: bytes after the end", in_.at()};
     return std::pair{now, std::move(table)};
   }
 
  private:
-  error read_record([[maybe_unused]] instant now, kv_table& table) {
+  error read_record([[maybe_unused]] instant now, std::uint64_t held, kv_table::loader& into) {
     std::size_t const place = in_.at();
     std::span<std::byte const> key;
     std::span<std::byte const> value;
@@ -166,11 +162,11 @@ class kv_snapshot_reader {
     if (key.size() > limits_.max_key_bytes || value.size() > limits_.max_value_bytes) {
       return {errc::too_large, "kv: a key or value beyond its limit", place};
     }
-    if (table.bytes() + key.size() + value.size() > limits_.max_bytes) {
+    if (held + key.size() + value.size() > limits_.max_bytes) {
       return {errc::too_large, "kv: more bytes than may be", place};
     }
     snapshot_order const here{key};
-    if (table.size() > 0 && !(last_ < here)) {
+    if (last_ && !(*last_ < here)) {
       return {errc::bad_input, "kv: keys out of order, or twice", place};
     }
     // One that has passed is right: many keys that end at once go in several steps.
@@ -179,19 +175,17 @@ class kv_snapshot_reader {
       return {errc::bad_input, "kv: a deadline that never comes", place};
     }
     last_ = here;
-    kv_record& added = table.add(key, value);
-    if (deadline) {
-      instant const at{*deadline};
-      table.set_deadline(added,
-                         SYNOD_MUTANT(kv_restores_longer_lifetimes, at, now + (at - instant{})));
-    }
+    instant const at = deadline ? instant{*deadline} : never;
+    into.add(
+        key, value,
+        SYNOD_MUTANT(kv_restores_longer_lifetimes, at, deadline ? now + (at - instant{}) : at));
     return {};
   }
 
   synod::detail::byte_reader in_;
   std::size_t size_;
   kv_limits const& limits_;
-  snapshot_order last_{{}};
+  std::optional<snapshot_order> last_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail

@@ -8,24 +8,67 @@
 #include "synod/hash/xxh3.hpp"
 #include "synod/machine/detail/deadline_heap.hpp"
 #include "synod/machine/detail/kv_record.hpp"
+#include "synod/machine/detail/prefetch_queue.hpp"
 #include "synod/machine/detail/segmented_table.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 
 using kv_records = segmented_table<kv_record>;
 
+/// Calls f(record) for each, in an order without meaning.
+template <class F>
+void for_each_record(kv_records const& records, F&& f) {
+  auto fetched = prefetch_queue_of<kv_record const*>([&](kv_record const* each) { f(*each); });
+  records.for_each([&](kv_record const& each) {
+    each.prefetch();
+    fetched.push(&each);
+  });
+  fetched.flush();
+}
+
 /// Records by key and by deadline. Where a record is, changes when one is added or removed; neither
 /// that nor the seed of the hash ever shows in what the machine does.
 class kv_table {
+  template <class Record>
+  struct hashed {
+    std::uint64_t hash = 0;
+    Record record{};
+  };
+
  public:
+  /// Adds many keys that are not there yet, faster than `add` does. Until `finish`, the table is
+  /// asked for nothing but its `bytes`.
+  class loader {
+   public:
+    loader(kv_table& table, std::size_t count) : table_(table), fetched_({table.records_}) {
+      table.records_.reserve(count);
+    }
+    void add(std::span<std::byte const> key, std::span<std::byte const> value, instant deadline) {
+      hashed<kv_record> next{table_.hash(key), {key, value}};
+      table_.records_.prefetch(next.hash);
+      table_.bytes_ += key.size() + value.size();
+      table_.set_deadline(next.record, deadline);
+      fetched_.push(std::move(next));
+    }
+    void finish() { fetched_.flush(); }
+
+   private:
+    struct inserter {
+      kv_records& records;
+      void operator()(hashed<kv_record>&& each) { records.add(each.hash, std::move(each.record)); }
+    };
+    kv_table& table_;
+    prefetch_queue<hashed<kv_record>, inserter> fetched_;
+  };
+
   kv_table() = default;
   explicit kv_table(std::uint64_t seed) noexcept : seed_(seed) {}
   /// With blocks of its own: a block knows its place in one heap.
   kv_table(kv_table const& other) : seed_(other.seed_) {
-    reserve(other.size());
-    other.for_each([&](kv_record const& each) {
-      set_deadline(add(each.key(), each.value()), each.head()->deadline);
-    });
+    loader into{*this, other.size()};
+    other.for_each(
+        [&](kv_record const& each) { into.add(each.key(), each.value(), each.head()->deadline); });
+    into.finish();
   }
   kv_table(kv_table&&) noexcept = default;
   kv_table& operator=(kv_table const& other) { return *this = kv_table{other}; }
@@ -41,17 +84,7 @@ class kv_table {
   /// Calls f(record) for each, in an order without meaning.
   template <class F>
   void for_each(F&& f) const {
-    // Blocks lie anywhere: each is fetched while those before it are visited.
-    constexpr std::size_t ahead = 16;
-    kv_record const* fetched[ahead];
-    std::size_t count = 0;
-    records_.for_each([&](kv_record const& each) {
-      __builtin_prefetch(each.head());
-      __builtin_prefetch(each.head()->bytes() + 16);
-      if (count >= ahead) f(*fetched[count % ahead]);
-      fetched[count++ % ahead] = &each;
-    });
-    for (std::size_t i = count < ahead ? 0 : count - ahead; i < count; ++i) f(*fetched[i % ahead]);
+    for_each_record(records_, f);
   }
 
   /// Null where the key is not there. Expected O(1) and its length.
@@ -63,7 +96,6 @@ class kv_table {
     return records_.find_writable(hash(key), has_key{key});
   }
 
-  void reserve(std::size_t count) { records_.reserve(count); }
   /// The key is not there yet. Expected O(1).
   kv_record& add(std::span<std::byte const> key, std::span<std::byte const> value) {
     bytes_ += key.size() + value.size();
@@ -79,9 +111,21 @@ class kv_table {
   }
   void remove(kv_head const& record) noexcept {
     if (record.deadline != never) deadlines_.remove(record.place, by);
-    bytes_ -= record.key().size() + record.value().size();
-    records_.remove(hash(record.key()),
-                    [&](kv_record const& each) { return each.head() == &record; });
+    release({hash(record.key()), &record});
+  }
+  /// Removes records by (deadline, key) for as long as goes(deadline) says so of the next one.
+  template <class Goes>
+  void remove_first_while(Goes&& goes) noexcept {
+    auto fetched =
+        prefetch_queue_of<hashed<kv_head const*>>([&](auto const& each) { release(each); });
+    while (!deadlines_.empty() && goes(deadlines_.front().at)) {
+      kv_head const* const first = deadlines_.front().record;
+      hashed<kv_head const*> const next{hash(first->key()), first};
+      records_.prefetch(next.hash);
+      deadlines_.remove(0, by);
+      fetched.push(next);
+    }
+    fetched.flush();
   }
 
   /// `never` takes the deadline away. Logarithmic in the keys that have one.
@@ -98,13 +142,11 @@ class kv_table {
     if (deadlines_.empty()) return std::nullopt;
     return deadlines_.front().at;
   }
-  /// The record that ends first, by (deadline, key). There is a `first_deadline`.
-  kv_head const& first_to_end() const noexcept { return *deadlines_.front().record; }
 
  private:
   struct has_key {
     std::span<std::byte const> key;
-    bool operator()(kv_record const& each) const noexcept { return same_bytes(each.key(), key); }
+    bool operator()(kv_record const& each) const noexcept { return same_bytes(key, each.key()); }
   };
   struct order {
     static std::uint32_t& place(kv_head* of) noexcept { return of->place; }
@@ -113,6 +155,11 @@ class kv_table {
     }
   };
   static constexpr order by{};
+  // The record is not in the heap.
+  void release(hashed<kv_head const*> const& gone) noexcept {
+    bytes_ -= gone.record->key().size() + gone.record->value().size();
+    records_.remove(gone.hash, [&](kv_record const& each) { return each.head() == gone.record; });
+  }
   // The block of a record is another one now.
   void move_deadline(kv_record const& of) noexcept {
     kv_head* const head = of.head();

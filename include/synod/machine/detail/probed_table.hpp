@@ -12,10 +12,11 @@
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 
-/// A Value is false where it is default-constructed, and true where it is in the table. The whole
-/// hash stands beside it, so that neither a look-up that misses nor growth looks into values. At
-/// most three quarters of the slots are taken; their number doubles and never shrinks. A removal
-/// moves those that were pushed on back, so that nothing is left behind.
+/// A Value is false where it is default-constructed, and true where it is in the table; it may have
+/// a `prefetch` for what it owns. The whole hash stands beside it, so that neither a look-up that
+/// misses nor growth looks into values. At most three quarters of the slots are taken; their number
+/// doubles and never shrinks. A removal moves those that were pushed on back, so that nothing is
+/// left behind.
 template <class Value>
 class probed_table {
  public:
@@ -38,6 +39,11 @@ class probed_table {
   Value* find_writable(std::uint64_t hash, Is&& is) {
     slots_.writable();
     return const_cast<Value*>(find(hash, is));
+  }
+
+  /// What adding or removing under this hash will touch first.
+  [[gnu::always_inline]] void prefetch(std::uint64_t hash) const noexcept {
+    if (slots_.size() != 0) slots_.prefetch(home(hash));
   }
 
   Value& add(std::uint64_t hash, Value value) {
@@ -88,6 +94,9 @@ class probed_table {
   struct entry {
     std::uint64_t hash = 0;
     Value value;
+    [[gnu::always_inline]] void prefetch() const noexcept {
+      if constexpr (requires { value.prefetch(); }) value.prefetch();
+    }
   };
 
   std::size_t mask() const noexcept { return slots_.size() - 1; }
@@ -99,7 +108,11 @@ class probed_table {
   template <class Is>
   entry const* entry_of(std::uint64_t hash, Is&& is) const {
     if (slots_.size() == 0) return nullptr;
-    for (std::size_t i = home(hash);; i = after(i)) {
+    std::size_t i = home(hash);
+    // The first step without a branch, which would often be mispredicted. If it passes a free slot,
+    // the value is not there, and is not found further on either.
+    i = (i + (slots_[i].hash != hash ? 1 : 0)) & mask();
+    for (;; i = after(i)) {
       entry const& each = slots_[i];
       if (!each.value) return nullptr;
       if (each.hash == hash && is(each.value)) return &each;

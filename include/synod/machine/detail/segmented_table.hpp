@@ -34,6 +34,9 @@ class segmented_table {
   Value* find_writable(std::uint64_t hash, Is&& is) {
     return count_ == 0 ? nullptr : segments_[segment_of(hash)].find_writable(hash, is);
   }
+  [[gnu::always_inline]] void prefetch(std::uint64_t hash) const noexcept {
+    if (count_ != 0) segments_[segment_of(hash)].prefetch(hash);
+  }
   Value& add(std::uint64_t hash, Value value) {
     split_for(++count_);
     return segments_[segment_of(hash)].add(hash, std::move(value));
