@@ -55,3 +55,13 @@ TEST_CASE("chrono converts both ways") {
   CHECK(from_chrono(now) == instant{} + seconds(12));
   CHECK(to_chrono(from_chrono(now)) == now);
 }
+
+TEST_CASE("the time that is left may be none, or no end of it") {
+  auto const ns = [](clamped_duration span) { return span.ns; };
+  CHECK(ns(milliseconds(3)) == 3'000'000);
+  CHECK(ns(std::chrono::duration<double>(0.25)) == 250'000'000);
+  CHECK(ns(std::chrono::nanoseconds(-1)) == 0);
+  CHECK(ns(std::chrono::hours::min()) == 0);
+  CHECK(ns(std::chrono::hours::max()) == 4'000'000'000'000'000'000);
+  CHECK(ns(duration{~std::uint64_t{0}}) == 4'000'000'000'000'000'000);
+}

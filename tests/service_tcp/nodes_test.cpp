@@ -361,6 +361,15 @@ TEST_CASE("a command is not done, rather than unknown, at a leader that has lost
   CHECK(group[1].within(seconds(60)).call(add{1}).value() == 2);
 }
 
+TEST_CASE("a call whose deadline has passed is not made", "[service][nodes]") {
+  changing_service group;
+  found_and_join(group);
+  CHECK(group[1].within(std::chrono::hours::max()).call(add{1}).value() == 1);
+  CHECK(group[1].within(std::chrono::seconds(-1)).call(add{10}).status() == call_status::timed_out);
+  CHECK(group[2].within(seconds(0)).submit(add{10}).get().status() == call_status::timed_out);
+  CHECK(group[2].call(add{1}).value() == 2);
+}
+
 TEST_CASE("seven nodes with the largest numbers know each other", "[service][nodes]") {
   changing_service group;
   std::vector<std::uint64_t> all;

@@ -11,26 +11,55 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// A `duration` made of one, or of a std::chrono::duration, which is known by its shape: <chrono>
-/// itself costs a unit 290 ms. A negative one, or more than a century, is a contract violation.
+namespace detail {
+
+/// A std::chrono::duration is known by its shape: <chrono> itself costs a unit 290 ms.
+template <class Span>
+concept chrono_duration =
+    requires(Span const& span) { span.count() * Span::period::num / Span::period::den; };
+
+template <chrono_duration Span>
+constexpr double seconds_in(Span const& span) noexcept {
+  return static_cast<double>(span.count()) * Span::period::num / Span::period::den;
+}
+
+inline constexpr std::uint64_t most_seconds = 4'000'000'000;  // a good century
+
+}  // namespace detail
+
+/// A `duration` made of one, or of a std::chrono::duration. A negative one, or more than a century,
+/// is a contract violation.
 struct any_duration : duration {
   constexpr any_duration() noexcept = default;
   constexpr any_duration(duration span) noexcept : duration(span) {}
-  template <class Span>
-    requires requires(Span const& span) { span.count() * Span::period::num / Span::period::den; }
+  template <detail::chrono_duration Span>
   constexpr any_duration(Span const& span,
                          std::source_location by = std::source_location::current()) noexcept {
     // Exact for whole numbers of nanoseconds, and of whatever is longer.
     auto const count = span.count();
     SYNOD_EXPECTS_OF(by, count >= 0, "a negative time");
-    SYNOD_EXPECTS_OF(by, static_cast<double>(count) * Span::period::num / Span::period::den < 4e9,
-                     "more than a century");
+    SYNOD_EXPECTS_OF(by, detail::seconds_in(span) < detail::most_seconds, "more than a century");
     constexpr auto whole = 1'000'000'000 / Span::period::den;
     if constexpr (Span::period::den <= 1'000'000'000 && 1'000'000'000 % Span::period::den == 0) {
       ns = static_cast<std::uint64_t>(count * Span::period::num * whole);
     } else {
       ns = static_cast<std::uint64_t>(static_cast<double>(count) * 1e9 * Span::period::num /
                                       Span::period::den);
+    }
+  }
+};
+
+/// The same where any span is right, as `deadline - now` is: a negative one is zero, and more than
+/// a century is a century.
+struct clamped_duration : duration {
+  constexpr clamped_duration(duration span) noexcept
+      : duration(span < seconds(detail::most_seconds) ? span : seconds(detail::most_seconds)) {}
+  template <detail::chrono_duration Span>
+  constexpr clamped_duration(Span const& span) noexcept {
+    if (detail::seconds_in(span) >= detail::most_seconds) {
+      ns = seconds(detail::most_seconds).ns;
+    } else if (span.count() > 0) {
+      ns = any_duration{span}.ns;
     }
   }
 };

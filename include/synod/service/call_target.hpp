@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <source_location>
 
 #include "synod/base/abi.hpp"
@@ -31,7 +32,7 @@ struct cancel_scope {
 struct untyped_call {
   std::size_t number = 0;
   void const* call = nullptr;
-  duration timeout;  ///< 0: as the service or the client was told
+  std::optional<duration> timeout;  ///< empty: as the service or the client was told
   cancel_scope* scope = nullptr;
   std::uint64_t order = 0;  ///< of `new_order`; 0: any
 };

@@ -132,17 +132,16 @@ class replicated {
   }
 
   /// The same machine, whose calls may take so long instead of the `call_timeout`: where an answer
-  /// is waited for (machine/blocking.hpp), or is wanted soon. Not zero.
+  /// is waited for (machine/blocking.hpp), or is wanted soon. With no time left (zero or less) a
+  /// call is not sent, and is `timed_out`.
   ///
   ///     auto const next = jobs.within(std::chrono::minutes(10)).call(next_job{});
-  replicated_within<Machine> within(
-      any_duration timeout, std::source_location by = std::source_location::current()) const {
-    SYNOD_EXPECTS_OF(by, timeout != duration{}, "within: no time at all");
+  replicated_within<Machine> within(clamped_duration timeout) const {
     return replicated_within<Machine>{*target_, timeout, scope_, order_};
   }
 
  protected:
-  explicit replicated(detail::call_target& target, duration timeout = {},
+  explicit replicated(detail::call_target& target, std::optional<duration> timeout = {},
                       detail::cancel_scope* scope = nullptr, std::uint64_t order = 0) noexcept
       : target_(&target), timeout_(timeout), scope_(scope), order_(order) {}
   ~replicated() = default;
@@ -158,7 +157,7 @@ class replicated {
   }
 
   detail::call_target* target_;
-  duration timeout_;
+  std::optional<duration> timeout_;
   detail::cancel_scope* scope_;
   std::uint64_t order_;
 };

@@ -98,6 +98,7 @@ class call_host : public synod::detail::call_target,
     synod::detail::call_type const& type = types_[call.number];
     std::size_t size = type.size(call.call);
     call_status refused = why_refused(size, waiting_++);
+    if (call.timeout == duration{}) refused = call_status::timed_out;
     if (refused != call_status::done) size = 0;
     thread_local std::vector<std::byte> bytes;
     if (bytes.size() < size) bytes.resize(size);
@@ -117,7 +118,7 @@ class call_host : public synod::detail::call_target,
         delivery const how = type.is_question ? delivery::question : delivery::exactly_once;
         submitted_.push(std::span{bytes}.first(size),
                         outstanding_call{how, {}, call.order, scope, size, listener, &type},
-                        refused, call.timeout);
+                        refused, call.timeout.value_or(limits_.timeout));
       }
     }
     is_closed ? listener.tell(call_status::not_running) : wake();
@@ -305,7 +306,7 @@ class call_host : public synod::detail::call_target,
   struct submitted {
     outstanding_call what;
     call_status refused = call_status::done;  // done: it was not
-    duration timeout;                         // 0: that of the options
+    duration timeout;
   };
 
   static constexpr int max_rounds = 8;  // of one turn
@@ -332,7 +333,7 @@ class call_host : public synod::detail::call_target,
     instant const taken_at = now();
     for (; !taken_.empty(); taken_.pop()) {
       submitted next = taken_.front();
-      next.what.until = taken_at + (next.timeout == duration{} ? limits_.timeout : next.timeout);
+      next.what.until = taken_at + next.timeout;
       if (next.refused == call_status::done) {
         calls_.add(next.what, taken_.front_bytes());
       } else {
