@@ -99,7 +99,9 @@ class model : public quiet_model<
 
   store found(membership const&) { return store{}; }
   core::options options_of(node_id self, std::uint64_t seed) const {
-    return {self, who_, seed, election_timeout};
+    // Now and then a proposer is impatient, so that answers to its last attempt meet the next.
+    return {self, who_, seed,
+            seed % 8 == 0 ? duration{election_timeout.ns / 32} : election_timeout};
   }
   void begin(simulator& s, membership const& who, splitmix64 random) {
     sim_ = &s;
