@@ -264,7 +264,10 @@ TEST_CASE("what cannot be done says so") {
   CHECK(one.call(echo{"0123456789", 100'000}).value().size() == 1'000'000);
   CHECK(one.call(echo{"0123456789", 200'000}).status() == call_status::response_too_large);
   CHECK(one.call(echo{std::string(2'000'000, 'x'), 1}).status() == call_status::too_large);
+  CHECK(one.metrics().who_leads.leads);
   one.stop();
+  CHECK(!one.metrics().who_leads.leads);
+  CHECK(one.metrics().applied != log_index{});
   CHECK(one.call(totals{}).status() == call_status::not_running);
   CHECK(one.submit(transfer{"a", "b", 1}).get().status() == call_status::not_running);
   one.stop();

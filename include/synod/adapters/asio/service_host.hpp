@@ -314,6 +314,7 @@ class service_host final : public service_node<Machine> {
     if (clients_) clients_->stop();
     if (status_) status_->stop();
     node_.end();
+    this->note_end();
   }
   /// The next start has less to do, and may be of a program that has retired calls in the log.
   void close() noexcept override {

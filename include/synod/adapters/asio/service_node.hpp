@@ -83,6 +83,12 @@ class service_node : public call_host {
     std::lock_guard const lock(metrics_mutex_);
     metrics_ = current_metrics();
   }
+  /// What the node has done stays; it leads, follows and reaches nobody any more.
+  void note_end() {
+    std::lock_guard const lock(metrics_mutex_);
+    metrics_.who_leads = {metrics_.who_leads.ballot, std::nullopt, false};
+    metrics_.connected = metrics_.calls = 0;
+  }
 
  private:
   mutable std::mutex metrics_mutex_;
