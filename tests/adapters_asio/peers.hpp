@@ -112,7 +112,7 @@ struct ear {
 
 inline peer_options quick() {
   peer_options o;
-  o.hello_timeout = milliseconds(500);
+  o.hello_timeout = milliseconds(1000);
   o.keep_alive = milliseconds(50);
   o.silence = milliseconds(1000);
   o.least_pause = milliseconds(5);

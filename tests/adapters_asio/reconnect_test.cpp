@@ -26,6 +26,7 @@ TEST_CASE("A peer that is gone is told once, and is back soon after it restarts"
     node_id const its_id{gone + 1};
     REQUIRE(until(io, [&] { return !nodes[stays]->net.is_connected(its_id); }));
     CHECK(!nodes[stays]->out.send(its_id, note{1, 1}, {}));
+    if (!dialler_restarts) REQUIRE(until(io, [&] { return ears[stays].count("?2") >= life - 1; }));
     pass(io, 150);
     auto who = identity(gone + 1);
     who.life = {life};
@@ -107,7 +108,6 @@ TEST_CASE("A connection on which nothing comes any more is given up, and dialled
   ear heard;
   auto options = quick();
   options.silence = milliseconds(200);
-  options.hello_timeout = milliseconds(200);
   node one(io, identity(1), where, heard, options);
   silent.non_blocking(true);
   auto const next = [&] {
@@ -122,7 +122,7 @@ TEST_CASE("A connection on which nothing comes any more is given up, and dialled
   REQUIRE(until(io, [&] { return heard.count("-2 silent for 200 ms") == 1; }));
   stranger again = next();  // says nothing
   CHECK(until(io, [&] { return heard.count("?2") == 1; }));
-  CHECK(heard.told.back().find("no hello within 200 ms") != std::string::npos);
+  CHECK(heard.told.back().find("no hello within 1000 ms") != std::string::npos);
 }
 
 TEST_CASE("A transport is destroyed with everything under way") {

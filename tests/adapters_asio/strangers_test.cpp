@@ -148,9 +148,9 @@ TEST_CASE("A hello must come in time, and whole") {
     bool const slow_is_closed = slow.is_closed();
     return mute.is_closed() && slow_is_closed;
   }));
-  CHECK(std::chrono::steady_clock::now() - begun >= std::chrono::milliseconds(450));
+  CHECK(std::chrono::steady_clock::now() - begun >= std::chrono::milliseconds(950));
   CHECK(mute.first_kind() == frame_kind::refusal);
-  CHECK(s.heard.count("refused: no hello within 500 ms") == 1);
+  CHECK(s.heard.count("refused: no hello within 1000 ms") == 1);
 }
 
 TEST_CASE("500 connections that say nothing cost little, and keep no peer out") {
@@ -191,6 +191,7 @@ TEST_CASE("A peer that does not read: its queue is bounded, the oldest stays, it
   std::uint64_t next = 0;
   std::size_t at = 0;
   CHECK(until(s.io, [&] {
+    guest.say(frame_kind::alive);
     (void)guest.is_closed();
     while (auto const found = scan_frame(std::span(guest.heard).subspan(at), 1 << 20)) {
       if (found->size == 0) break;

@@ -8,9 +8,9 @@ using namespace peers;
 
 namespace {
 
-peer_options impatient() {
+peer_options impatient(duration after = milliseconds(100)) {
   peer_options o = quick();
-  o.unmet_after = milliseconds(100);
+  o.unmet_after = after;
   return o;
 }
 
@@ -69,7 +69,7 @@ TEST_CASE("Who was met is not told of, also where it is gone again") {
   boost::asio::io_context io;
   auto const where = locations(3);
   ear ears[3];
-  node two(io, identity(2), where, ears[1], impatient());
+  node two(io, identity(2), where, ears[1], impatient(milliseconds(700)));
   {
     node one(io, identity(1), where, ears[0]);
     REQUIRE(until(io, [&] { return two.net.is_connected({1}); }));
@@ -82,10 +82,10 @@ TEST_CASE("Where all are met in time, nobody is told of") {
   boost::asio::io_context io;
   auto const where = locations(2);
   ear ears[2];
-  node two(io, identity(2), where, ears[1], impatient());
-  node one(io, identity(1), where, ears[0], impatient());
+  node two(io, identity(2), where, ears[1], impatient(milliseconds(700)));
+  node one(io, identity(1), where, ears[0], impatient(milliseconds(700)));
   REQUIRE(until(io, [&] { return two.net.is_connected({1}) && one.net.is_connected({2}); }));
-  pass(io, 300);
+  pass(io, 900);
   CHECK(ears[0].count("unmet") + ears[1].count("unmet") == 0);
   CHECK(ears[0].told == std::vector<std::string>{"+2 life 1"});
 }

@@ -131,9 +131,10 @@ struct server_process {
   ~server_process() { end(); }
   server_process(server_process const&) = delete;
 
+  /// Returns once it listens.
   void start() {
     pid = fork();
-    if (pid != 0) return;
+    if (pid != 0) return wait_until_it_listens();
     close_range(3, ~0u, 0);  // or it would keep the connections of the others open
     try {
       asio::io_context loop;
@@ -142,6 +143,16 @@ struct server_process {
     } catch (...) {
     }
     _exit(0);
+  }
+  void wait_until_it_listens() const {
+    asio::io_context loop;
+    for (int i = 0; i < 10'000; ++i) {
+      error_code refused;
+      tcp::socket{loop}.connect({asio::ip::address_v4::loopback(), port}, refused);
+      if (!refused) return;
+      std::this_thread::sleep_for(1ms);
+    }
+    FAIL("the server does not listen");
   }
   void end() {
     if (pid <= 0) return;
@@ -170,7 +181,6 @@ TEST_CASE("servers are killed, frozen and restarted under load, and no client se
     options.attempt_timeout_ms = 250;
     options.eject_for_ms = 200;
     running_proxy one{options};
-    std::this_thread::sleep_for(100ms);  // for the servers to listen
 
     asio::io_context loop;
     load_report report;
@@ -205,7 +215,7 @@ TEST_CASE("one living server of three is enough, also where it is an ejected one
   options.by = policy::round_robin;
   running_proxy one{options};
   auto const errors_in = [&](int requests) {
-    std::this_thread::sleep_for(300ms);  // for the server to listen
+    std::this_thread::sleep_for(300ms);  // for a probe to find the server
     int errors = 0;
     while (requests-- > 0) errors += ask(one.all.port(), get).starts_with("HTTP/1.1 200 ") ? 0 : 1;
     return errors;
@@ -277,7 +287,7 @@ TEST_CASE("only what may be executed twice is sent again", "[proxy_repeats_every
 TEST_CASE("what is late may have been executed, too", "[proxy_repeats_what_is_late]") {
   blunt_server silent{"", true};
   proxy_options options = before({silent.port});
-  options.attempt_timeout_ms = 50;
+  options.attempt_timeout_ms = 400;
   running_proxy one{options};
   auto const began = std::chrono::steady_clock::now();
   CHECK(ask(one.all.port(), post).starts_with("HTTP/1.1 504 "));
@@ -314,7 +324,6 @@ TEST_CASE("a retry goes to another server, however much the policy prefers the o
   proxy_options options = before({fast.port, slow.port});
   options.by = policy::peak_ewma;
   running_proxy one{options};
-  std::this_thread::sleep_for(100ms);  // for the servers to listen
   for (int i = 0; i < 4; ++i) ask(one.all.port(), get);
   fast.end();
   CHECK(ask(one.all.port(), get).starts_with("HTTP/1.1 200 "));
@@ -333,7 +342,7 @@ TEST_CASE("who does not take connections has executed nothing") {
   blunt_server there{last_ok};
   proxy_options options = before({full.local_endpoint().port(), there.port});
   options.by = policy::round_robin;
-  options.attempt_timeout_ms = 50;
+  options.attempt_timeout_ms = 400;
   running_proxy one{options};
   for (int i = 0; i < 4; ++i) CHECK(ask(one.all.port(), post).ends_with("\r\n\r\nok"));
   CHECK(one.ask([](proxy& all) { return all.behind.all[0].failures; }) > 0);

@@ -146,6 +146,7 @@ class world {
   void turn_for(std::chrono::milliseconds time) {
     auto const end = clock::now() + time;
     while (clock::now() < end) turn();
+    turn();  // the last one may have slept past a timer
   }
 
   void answer(synod::outcome what, synod::refusal reason = synod::refusal::not_leader) {

@@ -242,6 +242,9 @@ TEST_CASE("a number comes back with another disk once its node has left", "[serv
   group.data = disks.log();
   found_and_change(group);
   group.lose(3);
+  for (std::uint64_t const id : {1u, 2u, 4u}) {  // who is still connected is held to its old disk
+    REQUIRE(eventually([&] { return group[id].metrics().connected == 2; }));
+  }
   std::filesystem::remove_all(group.directory(3));
   group.start(3, {1, 2, 3, 4}, true);
   group[1].change_nodes(group.list({1, 2, 3, 4}));

@@ -174,7 +174,8 @@ TEST_CASE("threads transfer money while one node after another ends and comes ba
 }
 
 TEST_CASE("a node tells how it stands") {
-  three_banks const cluster;
+  three_banks cluster;
+  cluster.election_timeout = milliseconds(500);  // so that who leads stays the same
   auto const first = cluster.start(1);
   auto const second = cluster.start(2);
   CHECK(first->call(transfer{"ann", "bob", 1}).done());
@@ -275,8 +276,8 @@ TEST_CASE("what cannot be done says so") {
   service_options few = lonely();
   few.max_calls = 2;
   bank without_majority{few};
-  auto first = without_majority.submit(transfer{"a", "b", 1});
-  auto second = without_majority.submit(totals{});
+  auto first = without_majority.within(seconds(1)).submit(transfer{"a", "b", 1});
+  auto second = without_majority.within(seconds(1)).submit(totals{});
   CHECK(without_majority.call(totals{}).status() == call_status::overloaded);
   CHECK(first.get().status() == call_status::timed_out);
   CHECK(second.get().status() == call_status::timed_out);
@@ -438,8 +439,9 @@ TEST_CASE("a client of another machine is refused, one of a later program is not
   other.events = [&](std::string_view what) {
     if (what.find("another machine: call 0 has other types") != what.npos) was_refused = true;
   };
-  CHECK(client<notes>{other}.call(note{{'a'}, {'b'}, 1.5}).status() == call_status::timed_out);
-  CHECK(was_refused);
+  client<notes> stranger{other};
+  CHECK(stranger.call(note{{'a'}, {'b'}, 1.5}).status() == call_status::timed_out);
+  CHECK(test::eventually([&] { return was_refused.load(); }));
   CHECK(one.call(totals{})->transfers == 1);
 }
 
@@ -480,8 +482,11 @@ TEST_CASE("clients from outside: strangers are turned away, and nobody else noti
   red.events = [&](std::string_view what) {
     if (what.find("another cluster (red instead of synod)") != what.npos) was_refused = true;
   };
-  CHECK(client<accounts>{red}.call(totals{}).status() == call_status::timed_out);
-  CHECK(was_refused);
+  {
+    client<accounts> stranger{red};
+    CHECK(stranger.call(totals{}).status() == call_status::timed_out);
+    CHECK(test::eventually([&] { return was_refused.load(); }));
+  }
 
   boost::asio::io_context loop;
   auto const port = adapters::parse_peer_address(o.clients)->port;
@@ -588,7 +593,8 @@ TEST_CASE("a client that was at rest keeps its connection") {
 }
 
 TEST_CASE("new nodes, of which one has a wrong list: the others found the service") {
-  three_banks const cluster;
+  three_banks cluster;
+  cluster.election_timeout = milliseconds(500);  // there is a leader when the third asks
   service_options wrong = cluster.options(3);
   wrong.peers =
       wrong.peers.substr(0, wrong.peers.find(",2=")) + wrong.peers.substr(wrong.peers.find(",3="));
@@ -597,9 +603,7 @@ TEST_CASE("new nodes, of which one has a wrong list: the others found the servic
   auto const second = cluster.start(2);
   CHECK(first->call(transfer{"ann", "bob", 1}).done());
   CHECK(first->failure().empty());
-  for (int i = 0; i < 500 && third.failure().empty(); ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  }
+  CHECK(test::eventually([&] { return !third.failure().empty(); }));
   CHECK(third.failure().find("given the nodes 1, 3; the service was founded by 1, 2, 3") !=
         std::string::npos);
 }
@@ -613,9 +617,7 @@ TEST_CASE("a new node with another list of nodes stops, and the others go on", "
   service_options wrong = cluster.options(3);
   wrong.peers += ",4=127.0.0.1:" + std::to_string(peers::free_port()) + ",5=127.0.0.1:1";
   bank const third{wrong};
-  for (int i = 0; i < 500 && third.failure().empty(); ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  }
+  CHECK(test::eventually([&] { return !third.failure().empty(); }));
   CHECK(third.failure().find("1, 2, 3") != std::string::npos);
   CHECK(second->call(transfer{"ann", "bob", 1}).done());
   CHECK(first->failure().empty());

@@ -17,9 +17,11 @@ namespace synod::test {
 /// Whether it becomes true within ten seconds.
 template <class Holds>
 bool eventually(Holds const& holds) {
-  for (int i = 0; i < 2000 && !holds(); ++i)
+  for (int i = 0; i < 2000; ++i) {
+    if (holds()) return true;
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  return holds();
+  }
+  return false;
 }
 
 /// Three nodes on loopback, whose logs outlive them.
@@ -39,7 +41,7 @@ class three_nodes {
     o.id = id;
     o.peers = peers_;
     o.clients = client_addresses_[id - 1];
-    o.election_timeout = milliseconds(100);
+    o.election_timeout = election_timeout;
     o.snapshot_entries = 500;
     o.events = {};
     o.open_log = [disk = disks_[id - 1]](log_opening const&, std::string&) {
@@ -49,6 +51,7 @@ class three_nodes {
   }
 
   std::string clients;
+  duration election_timeout = milliseconds(100);
 
  private:
   std::string peers_;

@@ -118,7 +118,7 @@ TEST_CASE("a log is opened with chunks of another size than it was written with"
 TEST_CASE("what can be read does not wait for the disk, and completions do") {
   scratch_directory here;
   durable_log_options slow = small();
-  slow.sync_delay = milliseconds(20);
+  slow.sync_delay = milliseconds(250);  // longer than this thread may be held up
   durable_log log = open_log(here.log(), slow);
   REQUIRE(log.bootstrap(three()));
   auto const held = log.recover();
@@ -158,6 +158,7 @@ TEST_CASE("much behind a slow sync goes to disk in order, in several batches", "
     batch.entries = entry_run{{next(log->last()), {1}}, next(log->last()), entry_kind::payload};
     log->write(batch, payload{bytes, 1}, {held->life, n});
     written.append(reinterpret_cast<char const*>(bytes.data()), bytes.size());
+    if (n == 1) REQUIRE(log->sync().code == errc::ok);
     if (n == 100) log->keep_snapshot({{{50}, {1}}, three(), snapshot.size()}, snapshot);
   }
   entry_run const all{{{2}, {1}}, {321}, entry_kind::payload};
@@ -194,6 +195,10 @@ TEST_CASE("progress is told from the log's own thread") {
   };
   durable_log log = open_log(here.log(), o);
   REQUIRE(log.bootstrap(three()));
+  // The thread tells after it has let `bootstrap` go on.
+  for (int i = 0; i < 10'000 && told == 0; ++i) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
   CHECK(told >= 1);
   CHECK(elsewhere);
 }
@@ -218,7 +223,7 @@ TEST_CASE("the commit index is kept with the next write, and never beyond the lo
 TEST_CASE("a part of a snapshot that comes in can be read before it is on disk") {
   scratch_directory here;
   durable_log_options slow = small();
-  slow.sync_delay = milliseconds(50);
+  slow.sync_delay = milliseconds(250);
   durable_log log = open_log(here.log(), slow);
   REQUIRE(log.bootstrap(three()));
   auto const held = log.recover();

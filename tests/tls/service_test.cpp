@@ -72,7 +72,6 @@ client_options client_of(std::string const& servers, open_encryption by, lines& 
   client_options o;
   o.servers = servers;
   o.tls = std::move(by);
-  o.call_timeout = milliseconds(400);
   o.events = out.hear();
   return o;
 }
@@ -163,7 +162,7 @@ TEST_CASE("a client that is not let in is told why, and so is the service") {
   for (row const& each : rows) {
     lines heard;
     client<counter> outside{client_of(at.clients, each.shown, heard)};
-    CHECK(outside.call(add{1}).not_done());
+    CHECK(outside.within(milliseconds(400)).call(add{1}).not_done());
     CHECK(heard.lacks(each.client_hears) == "");
     CHECK(heard.count("no answer from") == 1);  // and tries on in silence
     CHECK(at.said.lacks(each.service_says) == "");
@@ -182,7 +181,7 @@ TEST_CASE("a client with TLS before a service without it is told so, and so is t
   one_node plain{{}};
   lines heard;
   client<counter> outside{client_of(plain.clients, ca.sign("ann"), heard)};
-  CHECK(outside.call(add{1}).not_done());
+  CHECK(outside.within(milliseconds(400)).call(add{1}).not_done());
   CHECK(heard.lacks("before TLS began: does it speak TLS?") == "");
   CHECK(plain.said.lacks("it speaks TLS, and this side does not") == "");
 }
