@@ -450,3 +450,8 @@ TEST_CASE("a kv is a value: a copy goes its own way", "[machine][kv]") {
   narrow.max_keys = 7;
   CHECK_FALSE(kv{} == kv::make(narrow).value());
 }
+
+TEST_CASE("the last verbs have their own names", "[machine][kv]") {
+  CHECK(std::string{name_of(kv_verb::set_all_new)} == "set_all_new");
+  CHECK(std::string{name_of(kv_verb::clear)} == "clear");
+}

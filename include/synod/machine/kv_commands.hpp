@@ -39,10 +39,11 @@ enum class kv_verb : std::uint8_t {
 };
 constexpr kv_verb last_value(kv_verb) noexcept { return kv_verb::clear; }
 constexpr char const* name_of(kv_verb what) noexcept {
-  constexpr char const* names[] = {"advance",   "set",       "remove",  "remove_if", "add",
-                                   "expire",    "expire_if", "persist", "get",       "exists",
-                                   "remaining", "count",     "get_all", "find",      "set_all",
-                                   "take",      "append",    "clear"};
+  constexpr char const* names[] = {"advance",     "set",       "remove",  "remove_if", "add",
+                                   "expire",      "expire_if", "persist", "get",       "exists",
+                                   "remaining",   "count",     "get_all", "find",      "set_all",
+                                   "set_all_new", "take",      "append",  "clear"};
+  static_assert(std::size(names) == static_cast<std::size_t>(last_value(kv_verb{})) + 1);
   return names[static_cast<int>(what)];
 }
 using synod::operator<<;
