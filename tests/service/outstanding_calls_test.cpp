@@ -507,3 +507,30 @@ TEST_CASE("a caller whose log is founded anew shares no numbers with who gets it
     CHECK(log.machine.inner().value().in_turn == std::vector<std::uint64_t>{2, 3, 4, 5, 6});
   }
 }
+
+TEST_CASE("a call with little time ends within its leeway, and those with more stay", "[service]") {
+  struct silence {
+    void propose(ticket, payload) {}
+    void query(ticket, std::span<std::byte const>) {}
+  } nobody;
+  outstanding_calls calls;
+  instant now;
+  calls.send(nobody, now);
+  std::array<std::byte, 1> const bytes{};
+  for (std::uint64_t const ms : {10'000u, 20u, 5u}) {
+    calls.add({.how = ms == 20 ? delivery::exactly_once : delivery::question,
+               .until = now + milliseconds(ms),
+               .leeway = milliseconds(1)},
+              bytes);
+  }
+  for (std::uint64_t const ms : {6u, 21u}) {
+    calls.send(nobody, now);
+    CHECK(calls.finished().empty());
+    now = calls.next_deadline().value();
+    CHECK(now == instant{} + milliseconds(ms));
+    calls.send(nobody, now);
+    REQUIRE(!calls.finished().empty());
+    calls.finished().pop();
+  }
+  CHECK(calls.next_deadline() == now + milliseconds(100));
+}

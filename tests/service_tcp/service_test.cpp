@@ -234,6 +234,8 @@ TEST_CASE("an option that is wrong is named") {
   CHECK_THROWS_WITH(client<accounts>{"1=localhost:1"}, Catch::Matchers::StartsWith("servers: "));
   CHECK_THROWS_WITH(client<accounts>{"a:1, b:1"}, "servers: separate nodes by commas only");
   begins(with([](auto& o) { o.call_timeout = {}; }), "call_timeout: ");
+  begins(with([](auto& o) { o.call_timeout = std::chrono::hours::max(); }), "call_timeout: ");
+  begins(with([](auto& o) { o.election_timeout = std::chrono::hours(-1); }), "election_timeout: ");
   begins(with([](auto& o) { o.election_timeout = milliseconds(1); }), "election_timeout: ");
   begins(with([](auto& o) { o.max_calls = 0; }), "max_calls: ");
   begins(with([](auto& o) { o.snapshot_entries = 0; }), "snapshot_entries: ");

@@ -52,6 +52,7 @@ struct any_duration : duration {
 /// The same where any span is right, as `deadline - now` is: a negative one is zero, and more than
 /// a century is a century.
 struct clamped_duration : duration {
+  constexpr clamped_duration() noexcept = default;
   constexpr clamped_duration(duration span) noexcept
       : duration(span < seconds(detail::most_seconds) ? span : seconds(detail::most_seconds)) {}
   template <detail::chrono_duration Span>

@@ -59,6 +59,9 @@ struct outstanding_call {
   detail::call_type const* type = nullptr;  ///< reads the answer for the listener
   reply_handler* handler = nullptr;
   ticket id = {};  ///< by which the handler knows it
+  /// How long after `until` it ends at the latest. To end calls is linear in all that wait, so
+  /// those whose time is up at about the same moment end together.
+  duration leeway = milliseconds(100);
 };
 
 /// What became of it; where it is done, what the machine said stands beside it.

@@ -53,13 +53,14 @@ class outstanding_calls {
   /// As much as goes together in one; a single call may be longer.
   static constexpr std::size_t batch_bytes = std::size_t{256} << 10;
 
-  /// A session ends after so much replicated time without a command; every `resolution` it is
-  /// looked for calls whose time is up.
+  /// A session ends after so much replicated time without a command. Every `resolution`, and
+  /// where the `leeway` of a call asks for it, it is looked for calls whose time is up.
   explicit outstanding_calls(duration session_timeout = seconds(60),
                              duration resolution = milliseconds(100), session_use use = {}) noexcept
       : session_timeout_(session_timeout), resolution_(resolution), use_(use), sessions_(use) {}
 
   void add(outstanding_call const& call, std::span<std::byte const> bytes) {
+    look_in_time_for(call);
     bool const is_question = call.how == delivery::question;
     if (call.order == 0 && (is_question || call.how == delivery::exactly_once)) {
       return (is_question ? questions_ : commands_).push(bytes, call);
@@ -508,11 +509,16 @@ class outstanding_calls {
     return one.what == kind::command && (one.under_way || one.may_be_in_log);
   }
 
+  void look_in_time_for(outstanding_call const& call) noexcept {
+    looks_ = std::min(looks_, call.until + call.leeway);
+  }
   void expire(instant now) {
     if (now < looks_) return;
     looks_ = now + resolution_;
-    give_up_if(call_status::timed_out,
-               [&](outstanding_call const& call) { return call.until <= now; });
+    give_up_if(call_status::timed_out, [&](outstanding_call const& call) {
+      if (now < call.until) look_in_time_for(call);
+      return call.until <= now;
+    });
     orders_.forget_empty();
     if (in_use_ == 0 && places_.size() > std::size_t{2} * batch_entries) {  // after a burst
       places_ = std::vector<place>{};

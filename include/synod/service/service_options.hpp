@@ -84,10 +84,10 @@ struct service_options {
   /// Nodes and clients that say another name are not let in. At most 64 characters.
   std::string cluster = "synod";
   /// A call that was not answered for so long ends. At most an hour.
-  any_duration call_timeout = seconds(10);
+  clamped_duration call_timeout = seconds(10);
   /// A follower that heard of no leader for once to twice so long starts an election. 10 ms to a
   /// minute.
-  any_duration election_timeout = milliseconds(1000);
+  clamped_duration election_timeout = milliseconds(1000);
   /// Calls that wait at a time, of 64 MiB together; more are `overloaded`.
   std::size_t max_calls = 100'000;
   /// A snapshot is taken after so many commands, or 16 MiB of them.
@@ -106,7 +106,7 @@ struct client_options {
   std::string servers;
   open_encryption tls = {};                                    ///< where the service has it
   std::string cluster = "synod";                               ///< as that of the service
-  any_duration call_timeout = seconds(10);                     ///< as of `service_options`
+  clamped_duration call_timeout = seconds(10);                 ///< as of `service_options`
   std::size_t max_calls = 100'000;                             ///< as of `service_options`
   std::function<void(std::string_view)> events = print_event;  ///< as of `service_options`
 };

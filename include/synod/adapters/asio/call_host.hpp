@@ -334,6 +334,7 @@ class call_host : public synod::detail::call_target,
     for (; !taken_.empty(); taken_.pop()) {
       submitted next = taken_.front();
       next.what.until = taken_at + next.timeout;
+      next.what.leeway = resolution_of(next.timeout);
       if (next.refused == call_status::done) {
         calls_.add(next.what, taken_.front_bytes());
       } else {

@@ -34,7 +34,7 @@ inline peer_address read_address(std::string const& option, std::string_view tex
 
 inline void check_calls(std::string const& cluster, duration call_timeout, std::size_t max_calls) {
   if (cluster.empty() || cluster.size() > 64) refuse("cluster", "not 1 to 64 characters");
-  if (call_timeout == duration{}) refuse("call_timeout", "is zero");
+  if (call_timeout == duration{}) refuse("call_timeout", "is zero or negative");
   if (call_timeout > longest_call_timeout) refuse("call_timeout", "is more than an hour");
   if (max_calls == 0) refuse("max_calls", "is zero");
 }
