@@ -147,6 +147,7 @@ class reconfiguration {
   void members_changed() {
     auto const& who = members().who;
     members_at_ = members().at;
+    bool const is_news = who != last_members_;  // a snapshot moves `at`, whatever it says
     forget_disks(who);
     if (members_at_.index == log_index{1}) return;
     transport_.follow_log();
@@ -156,7 +157,7 @@ class reconfiguration {
         return who.find(node) == nullptr && find_node(wanted_, node) == nullptr;
       });
     }
-    reports_.info("the nodes are now: " + to_text(who));
+    if (is_news) reports_.info("the nodes are now: " + to_text(who));
   }
   /// Only a node that has left the group may come back with another disk.
   void forget_disks(membership const& who) {
