@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+// begin headers
 #include "synod/machine.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/raft.hpp"
@@ -14,6 +15,7 @@
 #include "synod/service/exactly_once_client.hpp"
 
 using namespace synod;
+// end headers
 
 // begin machine
 struct pin {
