@@ -463,6 +463,13 @@ TEST_CASE("a disk is forgotten only where its node has left, and comes back with
   CHECK(adapters::noted_incarnation(log, peer) == 77u);
   CHECK(adapters::note_arrival(log, peer, false));
   CHECK_FALSE(adapters::noted_incarnation(log, peer));
+
+  adapters::note_departure(log, peer);  // and only then it is met
+  CHECK_FALSE(adapters::noted_incarnation(log, peer));
+  REQUIRE(adapters::note_incarnation(log, peer, 78).code == errc::ok);
+  CHECK(adapters::noted_incarnation(log, peer) == 78u);
+  CHECK(adapters::note_arrival(log, peer, false));
+  CHECK_FALSE(adapters::noted_incarnation(log, peer));
 }
 
 TEST_CASE("a newcomer for whom the list has no room is told so", "[service][nodes]") {

@@ -21,6 +21,8 @@ namespace synod::inline SYNOD_ABI::adapters {
 inline constexpr std::string_view retired_calls_note = "retired calls";
 /// It was founded beside a cluster that runs.
 inline constexpr std::string_view second_cluster_note = "second cluster";
+/// Ends the `incarnation_note` of a node that has left.
+inline constexpr char const* left_mark = " left";
 
 /// On disk when it returns.
 inline error write_note(any_log& log, std::string_view name, std::string_view text) {
@@ -37,21 +39,29 @@ inline std::optional<std::uint64_t> noted_incarnation(any_log const& log, node_i
   return wrong == std::errc{} ? std::optional{incarnation} : std::nullopt;
 }
 
+/// Whether a node was a member, and is none now.
+inline bool has_left(any_log const& log, node_id peer) {
+  return log.note(incarnation_note(peer)).value_or("").ends_with(left_mark);
+}
+/// The disk of a node that is met for the first time, which may be after it has left. On disk when
+/// it returns.
+inline error note_incarnation(any_log& log, node_id peer, std::uint64_t incarnation) {
+  return write_note(log, incarnation_note(peer),
+                    std::to_string(incarnation) + (has_left(log, peer) ? left_mark : ""));
+}
 /// A node is no member any more. Other disks are still refused under its number.
 inline void note_departure(any_log& log, node_id peer) {
-  if (auto const disk = noted_incarnation(log, peer)) {
-    log.put_note(incarnation_note(peer), std::to_string(*disk) + " left");
-  }
+  auto const disk = noted_incarnation(log, peer);
+  log.put_note(incarnation_note(peer), (disk ? std::to_string(*disk) : "") + left_mark);
 }
 /// A node has become a member. True: the disk that it had when it left is forgotten. It is not
 /// where the node `is_connected`, and so still has it.
 inline bool note_arrival(any_log& log, node_id peer, bool is_connected) {
   auto const disk = noted_incarnation(log, peer);
-  if (!disk) return false;
-  bool const has_left =
-      *disk == 0 || log.note(incarnation_note(peer))->ends_with(" left");  // 0: `go_on_alone`
-  bool const forgets = SYNOD_MUTANT(forgets_disks_of_newcomers, has_left && !is_connected, true);
-  log.put_note(incarnation_note(peer), forgets ? "" : std::to_string(*disk));
+  bool const was_away = has_left(log, peer) || disk == 0u;  // 0: `go_on_alone`
+  if (!disk && !was_away) return false;
+  bool const forgets = SYNOD_MUTANT(forgets_disks_of_newcomers, was_away && !is_connected, true);
+  log.put_note(incarnation_note(peer), forgets || !disk ? "" : std::to_string(*disk));
   return forgets;
 }
 

@@ -106,8 +106,7 @@ class replica_host {
       return noted_incarnation(host.log_, peer);
     }
     bool record_incarnation(node_id peer, std::uint64_t incarnation) noexcept {
-      return write_note(host.log_, incarnation_note(peer), std::to_string(incarnation)).code ==
-             errc::ok;
+      return note_incarnation(host.log_, peer, incarnation).code == errc::ok;
     }
   };
 
