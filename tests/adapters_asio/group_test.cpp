@@ -137,7 +137,7 @@ TEST_CASE("A group elects a leader over TCP, commits what any node is asked, and
   REQUIRE(turn_until([&] { return leader() != nullptr; }));
 
   std::size_t counted = 0;
-  for (auto const& m : group) {  // followers hand on
+  for (auto const& m : group) {  // followers forward
     REQUIRE(turn_until([&] {
       if (m->waiting() == 0) m->count();
       return m->answers.responses == 20;

@@ -63,9 +63,10 @@ state sounding_out() {
 TEST_CASE("these are all the members of the state") {
   // A new one does not compile here, and then wants its place below.
   auto const [options, random, writes, term, vote, term_write, log, on_disk, in_force, all_vote,
-              place_of_self, quorums, role, has_restarted, quick_elections, transfer_beats,
-              chose_successor, leader, commit, randomized_election_timeout, deadline, incoming,
-              votes, term_start, peers, last_contact, reads, successor] = leading();
+              place_of_self, quorums, role, has_restarted, quick_elections,
+              transfer_heartbeats_left, chose_successor, leader, commit,
+              randomized_election_timeout, deadline, incoming, votes, term_start, peers,
+              last_contact, reads, successor] = leading();
   CHECK(options.self == node_id{1});
   CHECK(peers.size() == max_group_size);
 }
@@ -123,7 +124,7 @@ TEST_CASE("what a leader thinks of its followers shows") {
   }
   CHECK(shows(leading(), [](state& x) { x.term_start = {1}; }));
   CHECK(shows(leading(), [](state& x) { x.successor = {2}; }));
-  CHECK(shows(leading(), [](state& x) { x.transfer_beats = 9; }));
+  CHECK(shows(leading(), [](state& x) { x.transfer_heartbeats_left = 9; }));
   state handing_over = leading();
   handing_over.successor = {2};
   CHECK(shows(handing_over, [](state& x) { x.chose_successor = true; }));

@@ -538,7 +538,7 @@ TEST_CASE("the answers of others take nothing of the time for a transfer", "[raf
   g.tick(1);
   g.settle();  // the others have the whole log now, and say so
   CHECK(g.see(1).deadline > g.now);
-  CHECK(g.see(1).transfer_beats == raft::max_transfer_beats - 1);
+  CHECK(g.see(1).transfer_heartbeats_left == raft::max_transfer_heartbeats - 1);
 }
 
 TEST_CASE("a later term is written down, whatever brings it", "[raft][transfer]") {

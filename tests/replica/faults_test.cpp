@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Three replicas that hand on, answer questions, take snapshots and keep time, while leaders are
+// Three replicas that forward, answer questions, take snapshots and keep time, while leaders are
 // cut off, connections break and nodes start again from their disks.
 #include <array>
 #include <deque>

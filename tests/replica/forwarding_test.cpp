@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// What was handed on ends once, whatever comes back and whatever does not.
+// What was forwarded ends once, whatever comes back and whatever does not.
 #include "synod/replica/forwarding.hpp"
 
 #include "tests/replica/stage.hpp"
@@ -26,10 +26,10 @@ struct forwarder : forwarding {
     return [this](ticket id, answer const& what) { hears.on_answer(id, what); };
   }
   forwarded_request propose(std::uint64_t id, std::uint32_t entries = 1, instant now = noon) {
-    return open(forwarded_type::propose, {id}, leader, entries, 10, now);
+    return add(forwarded_type::propose, {id}, leader, entries, 10, now);
   }
   forwarded_request query(std::uint64_t id) {
-    return open(forwarded_type::query, {id}, leader, 0, 10, noon);
+    return add(forwarded_type::query, {id}, leader, 0, 10, noon);
   }
   void back(forwarded_request const& of, outcome what, std::uint32_t offset = 0,
             std::string const& text = {}, node_id from = leader) {
@@ -62,7 +62,7 @@ TEST_CASE("requests: the longest proposal has room while nothing else waits") {
   forwarder d;
   CHECK_FALSE(d.has_room(1'001));
   REQUIRE(d.has_room(1'000));
-  d.open(forwarded_type::propose, {1}, leader, 1, 1'000, noon);
+  d.add(forwarded_type::propose, {1}, leader, 1, 1'000, noon);
   CHECK_FALSE(d.has_room(0));
 }
 
@@ -202,7 +202,7 @@ TEST_CASE("requests: another life has other numbers") {
   forwarding before({1}, limits());
   forwarding after({2}, limits());
   auto const number = [](forwarding& d) {
-    return d.open(forwarded_type::propose, {1}, leader, 1, 1, noon).number;
+    return d.add(forwarded_type::propose, {1}, leader, 1, 1, noon).number;
   };
   std::uint64_t const one = number(before);
   CHECK(number(before) == one + 1);

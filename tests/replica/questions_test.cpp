@@ -125,7 +125,7 @@ TEST_CASE("a leader that was deposed and does not know it does not answer", "[O-
   s.query(7, "n");
   for (int i = 0; i < 100; ++i) s.poll(milliseconds(100));
   CHECK(s.hears.answers.empty());
-  s.hear(2, shows_itself(9, at{2, 1}, 2));  // now it hears of it, and hands the question on
+  s.hear(2, shows_itself(9, at{2, 1}, 2));  // now it hears of it, and forwards the question
   CHECK(s.hears.answers.empty());
   REQUIRE(s.requests.size() == 1);
   CHECK(s.requests[0].to == node_id{2});

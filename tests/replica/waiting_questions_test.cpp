@@ -80,7 +80,7 @@ TEST_CASE("who waits for an answer is told so after half of the time it would wa
   CHECK(to(s, 7).size() == 1);
 }
 
-TEST_CASE("a leader that is none any more hands on what it held") {
+TEST_CASE("a leader that is none any more forwards what it held") {
   group s(3);
   s.lead();
   s.hear(2, acknowledges(s.term(), s.log.last().value));

@@ -13,7 +13,7 @@ namespace synod::inline SYNOD_ABI {
 enum class replication_state : std::uint8_t {
   probe,      ///< looking for where the logs agree: one message at a time
   replicate,  ///< they agree up to `match_index`: entries are sent ahead of their acknowledgements
-  snapshot,   ///< what it lacks is compacted: parts of a snapshot are sent, one at a time
+  snapshot,   ///< what it lacks is compacted: chunks of a snapshot are sent, one at a time
 };
 constexpr char const* name_of(replication_state how) noexcept {
   constexpr char const* names[] = {"probe", "replicate", "snapshot"};
@@ -29,7 +29,7 @@ struct progress {
   synod::replication_state state = replication_state::probe;
   bool probe_sent = false;     ///< a probe is out; only a heartbeat sends another
   std::uint8_t confirmed = 0;  ///< of the reads that wait, it has confirmed so many, oldest first
-  std::uint8_t beats = 0;      ///< heartbeats since a chunk of a snapshot was sent
+  std::uint8_t chunk_elapsed = 0;  ///< heartbeats since a chunk of a snapshot was sent
   std::uint8_t chunk_timeout = 5;  ///< after so many without an answer it counts as lost
 
   static constexpr progress after(log_index last) noexcept {
@@ -85,14 +85,14 @@ struct progress {
     state = replication_state::snapshot;
     next_index = {offset};
     probe_sent = false;
-    beats = 0;
+    chunk_elapsed = 0;
   }
   /// A heartbeat has passed. True: the last chunk was not answered for so long that it counts as
   /// lost. Sending it again loads a slow link further, so the time-out doubles, up to 80
   /// heartbeats.
   constexpr bool tick_chunk() noexcept {
-    if (++beats < chunk_timeout) return false;
-    beats = 0;
+    if (++chunk_elapsed < chunk_timeout) return false;
+    chunk_elapsed = 0;
     if (chunk_timeout < 80) chunk_timeout = static_cast<std::uint8_t>(2 * chunk_timeout);
     return true;
   }

@@ -94,7 +94,7 @@ class loopback {
     return forwarded_arrival{head.from, head.what, box->requests.front_bytes()};
   }
 
-  /// Cuts a node off, and loses what waits for it; or connects it again. Who hands on forwarded
+  /// Cuts a node off, and loses what waits for it; or connects it again. Who carries forwarded
   /// requests is to be told (`replica::disconnected`).
   void set_connected(node_id node, bool connected) noexcept {
     if (inbox* const box = find(node)) {

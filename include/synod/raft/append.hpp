@@ -59,13 +59,13 @@ struct append_content {
   if (s.log.continues_last_payloads(first)) [[likely]] {
     content.entry_term = content.previous.ballot = s.log.last().ballot;
   } else {
-    std::optional<entry_run> const held = log.run_at(first);
+    std::optional<entry_run> const run = log.run_at(first);
     std::optional<ballot> const term_before = log.ballot_at(content.previous.index);
-    if (!held || !term_before) return false;
+    if (!run || !term_before) return false;
     content.previous.ballot = *term_before;
-    content.entry_term = held->first.ballot;
-    content.kind = held->kind;
-    last = held->last;
+    content.entry_term = run->first.ballot;
+    content.kind = run->kind;
+    last = run->last;
   }
   log_index const match = probing ? content.previous.index : peer.match_index;
   if (log_index const window{match.value + s.options.max_in_flight}; window < last) last = window;
@@ -147,7 +147,7 @@ struct verification {
   bool matches = false;
   log_position reject_hint;                    ///< no match: the logs agree at most up to here
   log_index match;                             ///< the last entry known to be the leader's
-  std::uint32_t already_held = 0;              ///< match: so many of its entries are in the log
+  std::uint32_t already_in_log = 0;            ///< match: so many of its entries are in the log
   std::optional<log_position> truncate_after;  ///< match: what follows conflicts with the leader's
 };
 
@@ -189,7 +189,7 @@ template <class System, class View>
       v.truncate_after = {same, same == previous.index ? previous.ballot : request.entry_term};
     }
   }
-  v.already_held = static_cast<std::uint32_t>(same.value - previous.index.value);
+  v.already_in_log = static_cast<std::uint32_t>(same.value - previous.index.value);
   return v;
 }
 
@@ -214,16 +214,17 @@ inline void truncate_after(auto& node, log_position kept) noexcept {
 /// Writes the entries that the log lacks, in place of those that conflict with them.
 [[gnu::always_inline]] inline void append_missing(auto& node, message const& request,
                                                   verification const& v) noexcept {
-  if (v.already_held == request.count) return node.write_term_if_new();
+  if (v.already_in_log == request.count) return node.write_term_if_new();
   log_batch b;
   if (v.truncate_after) {
     truncate_after(node, *v.truncate_after);
     b.truncate_from = next(v.truncate_after->index);
   }
-  log_position const first{{request.position.index.value + 1 + v.already_held}, request.entry_term};
+  log_position const first{{request.position.index.value + 1 + v.already_in_log},
+                           request.entry_term};
   b.entries.emplace() = {first, entries_of(request).last, request.kind};
   node.state.log.append(*b.entries);
-  b.skip = v.already_held;  // the store leaves out the message's first entries
+  b.skip = v.already_in_log;  // the store leaves out the message's first entries
   if (request.kind == entry_kind::configuration) {
     if (SYNOD_MUTANT(R16, true, request.commit >= first.index)) {
       node.state.adopt({b.entries->first, *request.who});

@@ -84,16 +84,16 @@ class core {
 
   /// Starts as a follower, from the recovered state. Errors: bad_option, also if the quorums of the
   /// group would not be safe; bad_recovered, with a log index.
-  static result<core> start(options const& chosen, recovered const& held, instant now) noexcept {
+  static result<core> start(options const& chosen, recovered const& stored, instant now) noexcept {
     if (error const bad = check(chosen); bad.code != errc::ok) return bad;
-    if (error const bad = check(held, chosen.joins); bad.code != errc::ok) return bad;
-    if (!held.configurations.empty() &&
-        !is_safe<system>(held.configurations.back().who, checked<Config>::elections_meet)) {
+    if (error const bad = check(stored, chosen.joins); bad.code != errc::ok) return bad;
+    if (!stored.configurations.empty() &&
+        !is_safe<system>(stored.configurations.back().who, checked<Config>::elections_meet)) {
       return error{errc::bad_option, "raft: no safe quorums are known for the nodes of this group",
                    0};
     }
     core started;
-    started.s_ = restore<system>(chosen, held);
+    started.s_ = restore<system>(chosen, stored);
     randomize_election_timeout(started.s_);
     reset_election_timer(started.s_, now);
     bool const is_alone = started.s_.member_count() == 1 && started.s_.is_voter();
@@ -151,7 +151,7 @@ class core {
       s_.last_contact[s_.own_place()] = now;
       if (rose && advance_commit(s_, s_.on_disk.last())) host.decided(s_.commit);
       step_context<Config, Host> node{s_, host, now};
-      hasten_change(node);
+      schedule_change(node);
     } else if (s_.role == role::candidate && s_.term_is_durable() && !s_.writes.full()) {
       step_context<Config, Host> node{s_, host, now};
       elections_.on_persisted(node);
@@ -238,7 +238,7 @@ class core {
 
   std::optional<instant> next_deadline() const noexcept { return s_.deadline; }
 
-  /// A hash of the state. It leaves out the tunables, the random generator, all times and the
+  /// A hash of the state. It leaves out the options, the random generator, all times and the
   /// number of the read round, and counts writes from the oldest outstanding one.
   std::uint64_t fingerprint() const noexcept {
     fingerprint_visitor visitor;
@@ -301,8 +301,8 @@ class core {
 
   /// For a forced recovery (service/go_on_alone.hpp): the next term of a node that does not run,
   /// and its hard state, without a vote.
-  static entered_ballot next_ballot(hard_state const& held) noexcept {
-    ballot const term = next(term_and_vote::of(held).term);
+  static entered_ballot next_ballot(hard_state const& stored) noexcept {
+    ballot const term = next(term_and_vote::of(stored).term);
     return {term, term_and_vote{term, std::nullopt}.to_hard_state()};
   }
 
@@ -355,7 +355,7 @@ class core {
     s_.last_contact[place] = node.now;
     if (f.type == message_type::append_reply) [[likely]] {
       handle_append_reply(node, place, f);
-      return hasten_change(node);
+      return schedule_change(node);
     }
     if (f.type == message_type::snapshot_reply) return handle_snapshot_reply(node, place, f);
     handle_confirm_reply(node, place, f);

@@ -14,8 +14,8 @@ struct term_and_vote {
   ballot term;
   std::optional<node_id> vote;
 
-  static constexpr term_and_vote of(hard_state const& held) noexcept {
-    auto const [term, vote, has_voted] = held.words;
+  static constexpr term_and_vote of(hard_state const& stored) noexcept {
+    auto const [term, vote, has_voted] = stored.words;
     return {{term}, has_voted != 0 ? std::optional{node_id{vote}} : std::nullopt};
   }
   constexpr hard_state to_hard_state() const noexcept {

@@ -46,7 +46,7 @@ void visit(state<System> const& s, Visitor& visitor) {
   visitor("vote", s.vote);
   visitor("term is durable", std::uint64_t{s.term_is_durable()});
   visitor("writes outstanding", s.writes.outstanding());
-  visitor("completed early", s.writes.early());  // writes that are done while an older one is not
+  visitor("writes completed out of order", s.writes.early());
   visitor("log before", s.log.before());
   for (std::size_t n = 0; n < s.log.size(); ++n) visitor("run", s.log.nth(n));
   visitor("on disk", s.on_disk.last());
@@ -74,12 +74,12 @@ void visit(state<System> const& s, Visitor& visitor) {
       visitor("replication state", static_cast<std::uint64_t>(s.peers[place].state));
       visitor("probe sent", std::uint64_t{s.peers[place].probe_sent});
       visitor("reads confirmed", std::uint64_t{s.peers[place].confirmed});
-      visitor("heartbeats since a chunk", std::uint64_t{s.peers[place].beats});
+      visitor("heartbeats since a chunk", std::uint64_t{s.peers[place].chunk_elapsed});
       visitor("heartbeats to a repetition", std::uint64_t{s.peers[place].chunk_timeout});
     }
     visitor("successor", s.successor);
     if (s.successor != node_id{}) visitor("chose it", std::uint64_t{s.chose_successor});
-    visitor("transfer beats", std::uint64_t{s.transfer_beats});
+    visitor("transfer heartbeats left", std::uint64_t{s.transfer_heartbeats_left});
     visitor("reads at", s.reads.at);
     for (ticket const read : s.reads.waiting) visitor("read", read);
   }

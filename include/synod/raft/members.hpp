@@ -153,7 +153,7 @@ inline void continue_change(auto& node) noexcept {
 
 /// If the next configuration can be appended, makes the heartbeat due now, which does it. This step
 /// cannot: it may have sent messages already, and a step must write before it sends.
-inline void hasten_change(auto& node) noexcept {
+inline void schedule_change(auto& node) noexcept {
   auto& s = node.state;
   if (s.all_vote) return;
   std::optional<membership> const next = next_configuration(s, node.now);

@@ -14,25 +14,25 @@
 namespace synod::inline SYNOD_ABI::raft {
 
 /// Checks recovered state. An error names something that no core would have written, and its index.
-constexpr error check(recovered_log const& held, bool joins = false) noexcept {
+constexpr error check(recovered_log const& stored, bool joins = false) noexcept {
   auto const bad = [](char const* what, log_index at) {
     return error{errc::bad_recovered, what, at.value};
   };
-  if (held.life == life{}) return bad("raft: recovered: no life (recover() raises it)", {});
-  ballot const term = term_and_vote::of(held.hard).term;
+  if (stored.life == life{}) return bad("raft: recovered: no life (recover() raises it)", {});
+  ballot const term = term_and_vote::of(stored.hard).term;
   if (term.value > max_ballot) return bad("raft: recovered: the term is beyond its limit", {});
-  bool const is_empty = held.runs.empty() && held.base == log_position{};
-  if (held.configurations.empty() && !(joins && is_empty)) {
+  bool const is_empty = stored.runs.empty() && stored.base == log_position{};
+  if (stored.configurations.empty() && !(joins && is_empty)) {
     return bad("raft: recovered: no configuration; bootstrap the storage first", {});
   }
-  for (configuration const& c : held.configurations) {
+  for (configuration const& c : stored.configurations) {
     if (c.who.members.empty() || c.who.check().code != errc::ok) {
       return bad("raft: recovered: a configuration that cannot be (its index)", c.at.index);
     }
   }
-  log_position last = held.base;
+  log_position last = stored.base;
   bool first = true;
-  for (entry_run const& r : held.runs) {
+  for (entry_run const& r : stored.runs) {
     if (first ? r.first.index <= last.index : r.first.index != next(last.index)) {
       return bad("raft: recovered: a run does not follow the one before (its index)",
                  r.first.index);
@@ -52,29 +52,29 @@ constexpr error check(recovered_log const& held, bool joins = false) noexcept {
   }
   if (last.index.value > max_index) return bad("raft: recovered: too long a log", last.index);
   if (last.ballot > term) return bad("raft: recovered: an entry is of a later term", last.index);
-  if (held.commit > last.index || held.commit < held.base.index) {
-    return bad("raft: recovered: commit is outside of the log", held.commit);
+  if (stored.commit > last.index || stored.commit < stored.base.index) {
+    return bad("raft: recovered: commit is outside of the log", stored.commit);
   }
-  if (!held.configurations.empty() && held.configurations.back().at.index > last.index) {
+  if (!stored.configurations.empty() && stored.configurations.back().at.index > last.index) {
     return bad("raft: recovered: the configuration is beyond the log", last.index);
   }
   return {};
 }
 
-/// A follower with the term, the vote and the log that it had written. `held` has passed its check.
-/// A store may return only its newest runs. Then the first of them serves only as the base of
-/// `s.log`.
+/// A follower with the term, the vote and the log that it had written. `stored` has passed its
+/// check. A store may return only its newest runs. Then the first of them serves only as the base
+/// of `s.log`.
 template <class System>
-state<System> restore(options const& chosen, recovered_log const& held) noexcept {
+state<System> restore(options const& chosen, recovered_log const& stored) noexcept {
   state<System> s;
   s.options = chosen;
-  s.random = splitmix64{mix64(chosen.seed) ^ held.life.value};
-  s.writes = write_ledger{held.life};
-  auto const [term, vote] = term_and_vote::of(held.hard);
+  s.random = splitmix64{mix64(chosen.seed) ^ stored.life.value};
+  s.writes = write_ledger{stored.life};
+  auto const [term, vote] = term_and_vote::of(stored.hard);
   s.term = term;
   s.vote = vote;
-  s.log = recent_runs{held.base};
-  for (entry_run const& r : held.runs) {
+  s.log = recent_runs{stored.base};
+  for (entry_run const& r : stored.runs) {
     if (r.first.index == next(s.log.last_index())) {
       s.log.append(r);
     } else {
@@ -82,8 +82,8 @@ state<System> restore(options const& chosen, recovered_log const& held) noexcept
     }
   }
   s.on_disk = durable_index<4>{s.log.last_index()};
-  if (!held.configurations.empty()) s.adopt(held.configurations.back());
-  s.commit = held.commit;
+  if (!stored.configurations.empty()) s.adopt(stored.configurations.back());
+  s.commit = stored.commit;
   s.has_restarted = s.term != ballot{};
   return s;
 }

@@ -92,7 +92,7 @@ struct state {
   /// How many early retries of the pre-vote are left (failover.hpp).
   std::uint8_t quick_elections = 0;
   /// Heartbeats left until a leadership transfer is given up.
-  std::uint8_t transfer_beats = 0;
+  std::uint8_t transfer_heartbeats_left = 0;
   bool chose_successor = false;  ///< the leader picked the successor, and may pick another
   std::optional<node_id> leader;
   log_index commit;

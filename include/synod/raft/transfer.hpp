@@ -25,15 +25,15 @@ namespace synod::inline SYNOD_ABI::raft {
 template <class System>
 node_id best_successor(state<System> const& s, instant now, duration within) noexcept {
   node_id best;
-  log_index held;
+  log_index best_match;
   for (std::size_t place = 0; place < s.member_count(); ++place) {
     group_member const& one = s.in_force.who.members[place];
     bool const is_there =
         SYNOD_MUTANT(hands_over_to_the_dead, now - s.last_contact[place] <= within, true);
     bool const may_lead = one.incoming && !one.retiring && one.node != s.options.self;
-    if (may_lead && is_there && (best == node_id{} || s.peers[place].match_index > held)) {
+    if (may_lead && is_there && (best == node_id{} || s.peers[place].match_index > best_match)) {
       best = one.node;
-      held = s.peers[place].match_index;
+      best_match = s.peers[place].match_index;
     }
   }
   return best;
@@ -42,14 +42,14 @@ node_id best_successor(state<System> const& s, instant now, duration within) noe
 // --- sending the request ---
 
 /// If nobody has taken over after this many heartbeats, the leader gives up the transfer.
-inline constexpr std::uint8_t max_transfer_beats = 10;
+inline constexpr std::uint8_t max_transfer_heartbeats = 10;
 
 /// From now on this leader refuses proposals. Where `to` is 0 it chooses, if anybody is there.
 template <class System>
 void start_transfer(state<System>& s, node_id to, instant now) noexcept {
   s.chose_successor = to == node_id{};
   s.successor = s.chose_successor ? best_successor(s, now, s.options.election_timeout) : to;
-  s.transfer_beats = max_transfer_beats;
+  s.transfer_heartbeats_left = max_transfer_heartbeats;
 }
 
 template <class System>
@@ -74,11 +74,11 @@ inline void continue_transfer(auto& node) noexcept {
   auto& s = node.state;
   if (s.successor == node_id{}) [[likely]]
     return;
-  if (s.transfer_beats == 0) {
+  if (s.transfer_heartbeats_left == 0) {
     s.successor = {};
     return;
   }
-  --s.transfer_beats;
+  --s.transfer_heartbeats_left;
   if (SYNOD_MUTANT(waits_for_silent_successors, s.chose_successor, false)) {
     replace_silent_successor(s, node.now);
   }

@@ -29,9 +29,10 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// Applies each entry once and in order. Whoever waits is told by `tell(who, answer)`. A `watcher`
-/// sees the machine after each entry and each snapshot, where it has `applied(index, command,
-/// machine)`, with an empty command for an entry that carries none, and `restored(index, machine)`.
+/// Applies each entry once and in order. Whoever waits is told by `tell(who, answer)`. An
+/// `observer` sees the machine after each entry and each snapshot, where it has `applied(index,
+/// command, machine)`, with an empty command for an entry that carries none, and `restored(index,
+/// machine)`.
 template <log_store Store, state_machine Machine>
 class applier {
  public:
@@ -52,32 +53,32 @@ class applier {
 
   /// Applies what the store holds up to `upto`. An error: the machine could not be made of the
   /// snapshot that the store has in place of what is missing, or has halted.
-  template <class Tell, class Watcher>
-  error apply(log_index upto, Store const& store, Tell&& tell, Watcher& watcher) noexcept {
+  template <class Tell, class Observer>
+  error apply(log_index upto, Store const& store, Tell&& tell, Observer& observer) noexcept {
     while (applied_ < upto) {
       log_index const first = next(applied_);
-      std::optional<entry_run> const held = store.run_at(first);
+      std::optional<entry_run> const stored = store.run_at(first);
       if constexpr (takes_snapshots) {
-        if (!held) {
+        if (!stored) {
           if (snapshot_to_restore(store)) return {};
-          if (error const bad = install(store, tell, watcher); bad.code != errc::ok) return bad;
+          if (error const bad = install(store, tell, observer); bad.code != errc::ok) return bad;
           continue;
         }
       }
-      SYNOD_EXPECTS(held.has_value(), "replica: a decided entry is not in the store");
+      SYNOD_EXPECTS(stored.has_value(), "replica: a decided entry is not in the store");
       // `one_piece`: as much of the run as the store can give in one read.
-      entry_run const part =
-          one_piece(store, {{first, held->first.ballot}, std::min(held->last, upto), held->kind});
-      if (part.kind == entry_kind::payload) {
-        if (error const why = apply_payload(part, store, tell, watcher); why.code != errc::ok) {
+      entry_run const piece = one_piece(
+          store, {{first, stored->first.ballot}, std::min(stored->last, upto), stored->kind});
+      if (piece.kind == entry_kind::payload) {
+        if (error const why = apply_payload(piece, store, tell, observer); why.code != errc::ok) {
           return why;
         }
       } else {
-        for (log_index i = first; i <= part.last; i = next(i)) {
-          finished({i, part.first.ballot}, {}, 0, tell, watcher);
+        for (log_index i = first; i <= piece.last; i = next(i)) {
+          finished({i, piece.first.ballot}, {}, 0, tell, observer);
         }
       }
-      applied_ = part.last;
+      applied_ = piece.last;
     }
     return {};
   }
@@ -93,13 +94,13 @@ class applier {
   // --- snapshots ---
 
   /// At start: the machine is made of the snapshot that the store has, if it has one.
-  template <class Watcher>
-  error restore(Store const& store, Watcher& watcher)
+  template <class Observer>
+  error restore(Store const& store, Observer& observer)
     requires takes_snapshots
   {
     auto const nobody = [](requester const&, answer const&) {};
     if (!store.snapshot()) return {};
-    error const bad = install(store, nobody, watcher);
+    error const bad = install(store, nobody, observer);
     installed_ = 0;  // a restore at start does not count as an install
     return bad;
   }
@@ -122,7 +123,7 @@ class applier {
     requires takes_snapshots
   {
     compact(store);
-    if (snapshots_.pending() || applied_ == snapshots_.at()) return false;
+    if (snapshots_.in_progress() || applied_ == snapshots_.at()) return false;
     if (applied_ < store.base().index) return false;  // a snapshot waits to be installed
     snapshots_.began(info_of(applied_, store));
     return true;
@@ -154,7 +155,7 @@ class applier {
   void compact(Store& store) noexcept
     requires takes_snapshots
   {
-    if (!snapshots_.pending()) return;
+    if (!snapshots_.in_progress()) return;
     std::optional<snapshot_info> const newest = store.snapshot();
     if (!newest || newest->at.index < snapshots_.at()) return;
     snapshots_.ended();
@@ -171,17 +172,17 @@ class applier {
     return whole && whole->bytes > in_place_bytes_ ? whole : std::nullopt;
   }
   /// Replaces the machine with `saved`, and returns the old one.
-  template <class Tell, class Watcher>
+  template <class Tell, class Observer>
   Machine install_machine(Machine saved, snapshot_info const& info, Tell&& tell,
-                          Watcher& watcher) noexcept
+                          Observer& observer) noexcept
     requires takes_snapshots
   {
     std::swap(machine_, saved);
     applied_ = info.at.index;
     ++installed_;
     snapshots_.restored(applied_, info.bytes);
-    if constexpr (requires { watcher.restored(applied_, machine_); }) {
-      watcher.restored(applied_, std::as_const(machine_));
+    if constexpr (requires { observer.restored(applied_, machine_); }) {
+      observer.restored(applied_, std::as_const(machine_));
     }
     waiting_.skipped(
         info.at,
@@ -197,36 +198,36 @@ class applier {
  private:
   /// What a snapshot of this machine would be, but for its length.
   static snapshot_info info_of(log_index applied, Store const& store) noexcept {
-    std::optional<entry_run> const held = store.run_at(applied);
-    return {{applied, held ? held->first.ballot : store.base().ballot},
+    std::optional<entry_run> const stored = store.run_at(applied);
+    return {{applied, stored ? stored->first.ballot : store.base().ballot},
             store.configuration_before(next(applied))->who};
   }
 
   /// If the machine halts, its response is dropped: other nodes may have executed the command.
-  template <class Tell, class Watcher>
-  error apply_payload(entry_run const& part, Store const& store, Tell& tell,
-                      Watcher& watcher) noexcept {
-    std::optional<payload> const entries = store.read(part);
+  template <class Tell, class Observer>
+  error apply_payload(entry_run const& piece, Store const& store, Tell& tell,
+                      Observer& observer) noexcept {
+    std::optional<payload> const entries = store.read(piece);
     SYNOD_EXPECTS(entries.has_value(), "replica: a decided payload is not in the store");
     payload_reader reader(*entries);
-    for (log_index i = part.first.index; !reader.done(); i = next(i)) {
+    for (log_index i = piece.first.index; !reader.done(); i = next(i)) {
       std::span<std::byte const> const command = reader.next();
       std::size_t const size = machine_.apply(i, command, response_);
       if constexpr (may_halt<Machine>) {
         if (error const why = machine_.halted(); why.code != errc::ok) return why;
       }
-      finished({i, part.first.ballot}, command, size, tell, watcher);
+      finished({i, piece.first.ballot}, command, size, tell, observer);
     }
-    commands_ += part.length();
+    commands_ += piece.length();
     if constexpr (takes_snapshots) snapshots_.applied(entries->bytes.size());
     return {};
   }
 
-  template <class Tell, class Watcher>
+  template <class Tell, class Observer>
   void finished(log_position at, [[maybe_unused]] std::span<std::byte const> command,
-                std::size_t response_bytes, Tell& tell, Watcher& watcher) noexcept {
-    if constexpr (requires { watcher.applied(at.index, command, machine_); }) {
-      watcher.applied(at.index, command, std::as_const(machine_));
+                std::size_t response_bytes, Tell& tell, Observer& observer) noexcept {
+    if constexpr (requires { observer.applied(at.index, command, machine_); }) {
+      observer.applied(at.index, command, std::as_const(machine_));
     }
     if (waiting_.empty()) return;
     waiting_.applied(at, [&](requester const& who, std::uint32_t offset, bool same_entry) {
@@ -246,8 +247,8 @@ class applier {
   }
 
   /// Restores the machine from the store's snapshot. Proposals that it covers end as `unknown`.
-  template <class Tell, class Watcher>
-  error install(Store const& store, Tell& tell, Watcher& watcher) noexcept
+  template <class Tell, class Observer>
+  error install(Store const& store, Tell& tell, Observer& observer) noexcept
     requires takes_snapshots
   {
     std::optional<snapshot_info> const info = store.snapshot();
@@ -255,7 +256,7 @@ class applier {
                   "replica: a decided entry is not in the store");
     result<Machine> saved = machine_in(store, *info, machine_);
     if (!saved) return saved.error();
-    install_machine(std::move(saved).value(), *info, tell, watcher);
+    install_machine(std::move(saved).value(), *info, tell, observer);
     return {};
   }
 

@@ -51,8 +51,8 @@ class core_host {
   void step(Event const& event, payload content, instant now, Sink&& sink) noexcept {
     effects<Sink> host{*this, sink, content};
     core_.step(event, now, host);
-    // A part of a snapshot that the store refuses leaves it as it was, and stops the node.
-    if (host.brought_part) look_for_failure(now, sink);
+    // A chunk of a snapshot that the store refuses leaves it as it was, and stops the node.
+    if (host.wrote_chunk) look_for_failure(now, sink);
     if constexpr (requires { sink.stepped(); }) sink.stepped();
   }
 
@@ -94,11 +94,11 @@ class core_host {
     core_host& self;
     Sink& sink;
     payload content;
-    bool brought_part = false;  // this step wrote a chunk of a snapshot
+    bool wrote_chunk = false;  // of a snapshot, in this step
 
     void write(typename Core::batch const& batch, write_id id) noexcept {
       self.store_->write(batch, content, id);
-      if constexpr (on_log) brought_part = batch.chunk.has_value();
+      if constexpr (on_log) wrote_chunk = batch.chunk.has_value();
     }
     [[gnu::always_inline]] void send(node_id to, sealed<message> const& m) noexcept {
       // `open` gives null until the writes that the message depends on are on disk.
@@ -147,14 +147,14 @@ class core_host {
     payload beside;
     if constexpr (on_log) {
       if (std::optional<entry_run> const which = Core::payload_of(m)) {
-        std::optional<payload> const held = store_->read(*which);
-        if (!held) return;
-        beside = *held;
+        std::optional<payload> const stored = store_->read(*which);
+        if (!stored) return;
+        beside = *stored;
       } else if constexpr (installs_snapshots<Core> && snapshot_store<Store>) {
-        if (std::optional<snapshot_chunk> const part = Core::chunk_of(m)) {
-          auto const held = store_->read_snapshot(*part);
-          if (!held) return;
-          beside.bytes = *held;
+        if (std::optional<snapshot_chunk> const chunk = Core::chunk_of(m)) {
+          auto const stored = store_->read_snapshot(*chunk);
+          if (!stored) return;
+          beside.bytes = *stored;
         }
       }
     }

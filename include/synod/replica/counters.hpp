@@ -18,7 +18,7 @@ struct replica_counters {
   std::uint64_t read_rounds = 0;
   std::uint64_t snapshots_taken = 0;
   std::uint64_t snapshots_installed = 0;
-  std::uint64_t forwarded = 0;          ///< handed on to a leader
+  std::uint64_t forwarded = 0;          ///< forwarded to a leader
   std::uint64_t served_for_others = 0;  ///< asked of this node by others
 
   friend constexpr bool operator==(replica_counters const&, replica_counters const&) = default;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// What was handed on to a leader, and waits for its answer.
+// What was forwarded to a leader, and waits for its answer.
 #pragma once
 
 #include <algorithm>
@@ -32,39 +32,40 @@ class forwarding {
   forwarding(life of, replica_options const& o) noexcept
       : timeout_(o.answer_timeout), budget_(o.max_waiting_bytes), front_(of.value << 40) {}
 
-  /// Whether so many bytes more may be handed on.
+  /// Whether so many bytes more may be forwarded.
   bool has_room(std::size_t bytes) const noexcept { return budget_.has_room(bytes); }
-  /// Notes what is handed on to `leader`, and gives its forwarded request.
-  forwarded_request open(forwarded_type type, ticket id, node_id leader, std::uint32_t entries,
-                         std::size_t bytes, instant now) {
-    forwarded_request e;
-    e.type = type;
-    e.number = front_ + open_.size();
-    e.entries = entries;
-    open_request& added = open_.extend();
+  /// Notes what is forwarded to `leader`, and gives its forwarded request.
+  forwarded_request add(forwarded_type type, ticket id, node_id leader, std::uint32_t entries,
+                        std::size_t bytes, instant now) {
+    forwarded_request request;
+    request.type = type;
+    request.number = front_ + requests_.size();
+    request.entries = entries;
+    outstanding_request& added = requests_.extend();
     added = {id, leader, now + timeout_, bytes, entries, 0, type == forwarded_type::query, false};
     budget_.take(bytes);
-    return e;
+    return request;
   }
 
-  /// The forwarded request opened last was not sent.
+  /// The forwarded request added last was not sent.
   void take_back() noexcept {
-    budget_.give_back(open_.back().bytes);
-    open_.truncate(open_.size() - 1);
+    budget_.give_back(requests_.back().bytes);
+    requests_.truncate(requests_.size() - 1);
   }
 
   /// What another node answered: `each(ticket, answer)`, for what waits for it.
   template <class Each>
-  void answered(node_id from, forwarded_request const& e, std::span<std::byte const> response,
+  void answered(node_id from, forwarded_request const& reply, std::span<std::byte const> response,
                 Each&& each) {
-    if (e.number < front_ || e.number - front_ >= open_.size()) return;
-    open_request& waits = open_[static_cast<std::size_t>(e.number - front_)];
-    if (SYNOD_MUTANT(forwarding_hears_late_answers, waits.done, false) || waits.to != from) return;
-    if (e.outcome > last_value(outcome{}) || e.reason > refusal::no_quorum) return;
-    if (waits.is_question) {
-      answer_question(waits, e, response, each);
+    if (reply.number < front_ || reply.number - front_ >= requests_.size()) return;
+    outstanding_request& request = requests_[static_cast<std::size_t>(reply.number - front_)];
+    if (SYNOD_MUTANT(forwarding_hears_late_answers, request.done, false) || request.to != from)
+      return;
+    if (reply.outcome > last_value(outcome{}) || reply.reason > refusal::no_quorum) return;
+    if (request.is_question) {
+      answer_question(request, reply, response, each);
     } else {
-      answer_entry(waits, e, response, each);
+      answer_entry(request, reply, response, each);
     }
     drop_done();
   }
@@ -73,12 +74,12 @@ class forwarding {
   template <class Each>
   void lost(node_id gone, Each&& each) {
     if (!has_gone(gone)) gone_.push_back(gone);
-    for (std::size_t i = 0; i < open_.size(); ++i) {
-      if (!open_[i].done && open_[i].to == gone) end(open_[i], each);
+    for (std::size_t i = 0; i < requests_.size(); ++i) {
+      if (!requests_[i].done && requests_[i].to == gone) give_up(requests_[i], each);
     }
     drop_done();
   }
-  /// Nothing is handed on to a node that has gone, until it is heard again.
+  /// Nothing is forwarded to a node that has gone, until it is heard again.
   bool has_gone(node_id node) const noexcept { return place_among_gone(node) < gone_.size(); }
   void heard(node_id node) noexcept {
     if (!has_gone(node)) return;
@@ -94,35 +95,35 @@ class forwarding {
     leader_ = leader;
     instant const soon =
         now + duration{SYNOD_MUTANT(waits_for_old_leaders, timeout_.ns / 50, timeout_.ns)};
-    for (std::size_t i = 0; i < open_.size() && open_[i].to != leader; ++i) {
-      if (soon < open_[i].until) open_[i].until = soon;
+    for (std::size_t i = 0; i < requests_.size() && requests_[i].to != leader; ++i) {
+      if (soon < requests_[i].until) requests_[i].until = soon;
     }
   }
 
   /// Ends what has waited too long.
   template <class Each>
   void expire(instant now, Each&& each) {
-    for (std::size_t i = 0; i < open_.size() && open_[i].until <= now; ++i) {
-      if (!open_[i].done) end(open_[i], each);
+    for (std::size_t i = 0; i < requests_.size() && requests_[i].until <= now; ++i) {
+      if (!requests_[i].done) give_up(requests_[i], each);
     }
     drop_done();
   }
   std::optional<instant> next_deadline() const noexcept {
-    if (open_.empty()) return std::nullopt;
-    return open_.front().until;
+    if (requests_.empty()) return std::nullopt;
+    return requests_.front().until;
   }
 
   /// Ends everything.
   template <class Each>
   void abandon(Each&& each) {
-    for (std::size_t i = 0; i < open_.size(); ++i) {
-      if (!open_[i].done) end(open_[i], each);
+    for (std::size_t i = 0; i < requests_.size(); ++i) {
+      if (!requests_[i].done) give_up(requests_[i], each);
     }
     drop_done();
   }
 
  private:
-  struct open_request {
+  struct outstanding_request {
     ticket id;
     node_id to;
     instant until;
@@ -134,73 +135,75 @@ class forwarding {
   };
 
   template <class Each>
-  void answer_question(open_request& waits, forwarded_request const& e,
+  void answer_question(outstanding_request& request, forwarded_request const& reply,
                        std::span<std::byte const> response, Each&& each) {
-    if (e.outcome == outcome::superseded || e.outcome == outcome::unknown) return end(waits, each);
-    close(waits);
-    tell(waits, e, response, each);
+    if (reply.outcome == outcome::superseded || reply.outcome == outcome::unknown)
+      return give_up(request, each);
+    finish(request);
+    tell(request, reply, response, each);
   }
   template <class Each>
-  void answer_entry(open_request& waits, forwarded_request const& e,
+  void answer_entry(outstanding_request& request, forwarded_request const& reply,
                     std::span<std::byte const> response, Each&& each) {
-    if (e.outcome == outcome::unknown || e.outcome == outcome::pending ||
-        (e.outcome == outcome::refused && waits.answered != 0)) {
-      return end(waits, each);
+    if (reply.outcome == outcome::unknown || reply.outcome == outcome::pending ||
+        (reply.outcome == outcome::refused && request.answered != 0)) {
+      return give_up(request, each);
     }
-    if (e.outcome != outcome::refused) {
-      if (e.offset < waits.answered) return;
-      if (e.offset != waits.answered || e.offset >= waits.entries) return end(waits, each);
-      ++waits.answered;
+    if (reply.outcome != outcome::refused) {
+      if (reply.offset < request.answered) return;
+      if (reply.offset != request.answered || reply.offset >= request.entries)
+        return give_up(request, each);
+      ++request.answered;
     }
-    if (e.outcome == outcome::refused || waits.answered == waits.entries) close(waits);
-    tell(waits, e, response, each);
+    if (reply.outcome == outcome::refused || request.answered == request.entries) finish(request);
+    tell(request, reply, response, each);
   }
 
   template <class Each>
-  static void tell(open_request const& waits, forwarded_request const& e,
+  static void tell(outstanding_request const& request, forwarded_request const& reply,
                    std::span<std::byte const> response, Each&& each) {
     answer what;
-    what.what = e.outcome;
-    what.offset = waits.is_question ? 0 : e.offset;
-    if (e.outcome == outcome::response) what.response = response;
-    if (e.outcome == outcome::refused) {
+    what.what = reply.outcome;
+    what.offset = request.is_question ? 0 : reply.offset;
+    if (reply.outcome == outcome::response) what.response = response;
+    if (reply.outcome == outcome::refused) {
       what.offset = 0;
-      what.reason = e.reason;
-      what.leader = e.leader;
+      what.reason = reply.reason;
+      what.leader = reply.leader;
     }
-    each(waits.id, what);
+    each(request.id, what);
   }
   template <class Each>
-  void end(open_request& waits, Each&& each) {
-    close(waits);
+  void give_up(outstanding_request& request, Each&& each) {
+    finish(request);
     answer what;
-    what.offset = waits.answered;
-    if (SYNOD_MUTANT(forwarding_lost_is_refused, waits.is_question, true)) {
+    what.offset = request.answered;
+    if (SYNOD_MUTANT(forwarding_lost_is_refused, request.is_question, true)) {
       what.what = outcome::refused;
       what.reason = refusal::not_leader;
     }
-    each(waits.id, what);
+    each(request.id, what);
   }
   std::size_t place_among_gone(node_id node) const noexcept {
     std::size_t place = 0;
     while (place < gone_.size() && gone_[place] != node) ++place;
     return place;
   }
-  void close(open_request& waits) noexcept {
-    waits.done = true;
-    budget_.give_back(waits.bytes);
+  void finish(outstanding_request& request) noexcept {
+    request.done = true;
+    budget_.give_back(request.bytes);
   }
   void drop_done() noexcept {
-    while (!open_.empty() && open_.front().done) {
-      open_.drop_front(1);
+    while (!requests_.empty() && requests_.front().done) {
+      requests_.drop_front(1);
       ++front_;
     }
   }
 
   duration timeout_;
-  detail::byte_budget<open_request> budget_;
+  detail::byte_budget<outstanding_request> budget_;
   std::uint64_t front_;  // the number of the oldest; the others follow it without a gap
-  array_queue<open_request> open_;
+  array_queue<outstanding_request> requests_;
   std::vector<node_id> gone_;
   node_id leader_;  // the last one that was known
 };

@@ -15,7 +15,7 @@
 namespace synod::inline SYNOD_ABI {
 
 /// Passes what `snapshot_of` would have given when the view was made (`freezable`) to `sink(bytes,
-/// total)`, part by part, until that returns false. For any thread. The view is read three times,
+/// total)`, chunk by chunk, until that returns false. For any thread. The view is read three times,
 /// since length and checksum stand in front; twice where it has `saved_size()`.
 template <class View, class Sink>
 void stream_snapshot(View& view, Sink&& sink) {
@@ -24,17 +24,18 @@ void stream_snapshot(View& view, Sink&& sink) {
   if constexpr (requires { view.saved_size(); }) {
     length = view.saved_size();
   } else {
-    view.save([&](bytes part) { return length += part.size(), true; });
+    view.save([&](bytes chunk) { return length += chunk.size(), true; });
   }
 
   std::array<std::byte, frame_overhead> head{};
   detail::put_frame_head(head.data(), snapshot_version, length);
   XXH3_state_t sum{};
   XXH3_64bits_reset_withSeed(&sum, detail::frame_seed(head.data()));
-  view.save([&](bytes part) { return XXH3_64bits_update(&sum, part.data(), part.size()), true; });
+  view.save(
+      [&](bytes chunk) { return XXH3_64bits_update(&sum, chunk.data(), chunk.size()), true; });
   detail::put_number(head.data() + 16, detail::xxh3_digest(sum), 8);
 
-  auto const pass_on = [&](bytes part) -> bool { return sink(part, frame_overhead + length); };
+  auto const pass_on = [&](bytes chunk) -> bool { return sink(chunk, frame_overhead + length); };
   if (pass_on(head)) view.save(pass_on);
 }
 

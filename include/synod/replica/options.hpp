@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The tunables of a replica, checked when it starts.
+// The options of a replica, checked when it starts.
 #pragma once
 
 #include <cstddef>
@@ -25,7 +25,7 @@ struct replica_options {
   /// The longest that a leader waits for the clients it has just answered, before it proposes the
   /// next batch; batcher.hpp tells when it waits less. At most a second; zero: not at all.
   duration batch_delay = milliseconds(5);
-  /// How long one waits for a leader's answer to what was handed on to it; a fiftieth of it once
+  /// How long one waits for a leader's answer to what was forwarded to it; a fiftieth of it once
   /// another node leads. Not zero.
   duration answer_timeout = seconds(5);
   /// The longest response of the machine; a buffer of this size is kept. Not zero.

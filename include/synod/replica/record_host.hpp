@@ -37,9 +37,9 @@ class record_host {
   /// The store must outlive the host. Errors: those of the store, and of `Core::start`.
   static result<record_host> start(typename Core::options const& o, Store& store, Transport net,
                                    instant now) {
-    result<recovered_record<typename Core::batch>> const held = store.recover();
-    if (!held) return held.error();
-    result<Core> made = Core::start(o, *held, now);
+    result<recovered_record<typename Core::batch>> const stored = store.recover();
+    if (!stored) return stored.error();
+    result<Core> made = Core::start(o, *stored, now);
     if (!made) return made.error();
     return record_host{{std::move(made).value(), store, {o.self, std::move(net), {}}}};
   }
@@ -64,7 +64,8 @@ class record_host {
   error const& stopped() const noexcept { return host_.stopped(); }
 
  private:
-  struct wire {
+  /// Keeps what the node sends to itself.
+  struct own_transport {
     node_id self;
     Transport net;
     array_queue<message> own;
@@ -74,12 +75,12 @@ class record_host {
     }
   };
 
-  explicit record_host(core_host<Core, Store, wire> made) : host_(std::move(made)) {}
+  explicit record_host(core_host<Core, Store, own_transport> made) : host_(std::move(made)) {}
 
   // Until there is nothing left to do but wait.
   template <class Sink>
   void settle(instant now, Sink&& sink) {
-    wire& net = host_.net();
+    own_transport& net = host_.net();
     while (host_.complete_writes(now, sink) || !net.own.empty()) {
       if (net.own.empty()) continue;
       message const what = net.own.front();
@@ -88,7 +89,7 @@ class record_host {
     }
   }
 
-  core_host<Core, Store, wire> host_;
+  core_host<Core, Store, own_transport> host_;
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -50,7 +50,7 @@ namespace synod::inline SYNOD_ABI {
 /// store and machine do, moves the machine's time on where the machine keeps one, and forwards to
 /// the leader what only a leader can do where the transport carries such requests.
 ///
-/// A handler may watch the node as well, by any of `stepped(core)`, after every step of the core,
+/// A handler may observe the node as well, by any of `stepped(core)`, after every step of the core,
 /// `applied(index, command, machine)` and `restored(index, machine)`; see `applier`.
 template <log_protocol Core, class Transport, state_machine Machine, answer_handler Handler>
 class replica {
@@ -81,19 +81,19 @@ class replica {
     if (moves_time && max_uncommitted == 1) {
       return error{errc::bad_option, "max_uncommitted: 1 leaves no room beside a time entry"};
     }
-    result<recovered_log> const held = store.recover();
-    if (!held) return held.error();
-    result<Core> core = Core::start(options, *held, now);
+    result<recovered_log> const stored = store.recover();
+    if (!stored) return stored.error();
+    result<Core> core = Core::start(options, *stored, now);
     if (!core) return core.error();
     replica started({std::move(core).value(), store, std::move(net)}, {std::move(initial), chosen},
-                    handler, chosen, held->life);
+                    handler, chosen, stored->life);
     if constexpr (requires { options.max_message_bytes; }) {
       if (options.max_message_bytes < started.max_batch_bytes_) {
         started.max_batch_bytes_ = static_cast<std::size_t>(options.max_message_bytes);
       }
     }
     started.max_uncommitted_ = max_uncommitted;
-    if (error const bad = started.restore(held->base.index); bad.code != errc::ok) return bad;
+    if (error const bad = started.restore(stored->base.index); bad.code != errc::ok) return bad;
     return started;
   }
 
@@ -121,7 +121,7 @@ class replica {
     settle(now);
   }
 
-  /// A message arrived. `beside` are the bytes that came with it: framed entries, or a part of a
+  /// A message arrived. `beside` are the bytes that came with it: framed entries, or a chunk of a
   /// snapshot.
   void receive(node_id from, message const& m, payload beside, instant now) noexcept {
     detail::no_reentry const in(busy_);
@@ -222,7 +222,7 @@ class replica {
 
   /// Whether a snapshot is due that the program is to take, one at a time. It calls
   /// `begin_snapshot`, and, before anything else of the replica, begins to save `machine()` as
-  /// `snapshot_of` does. The bytes come with `add_to_snapshot`, in parts of any length.
+  /// `snapshot_of` does. The bytes come with `add_to_snapshot`, in chunks of any length.
   bool snapshot_due() const noexcept
     requires takes_snapshots
   {
@@ -291,7 +291,7 @@ class replica {
     synod::change_members asked{{}, {}, leave};
     for (membership_change const one : changes) asked.changes.push_back(one);
     std::optional<refusal> refused;
-    host_.step(asked, {}, now, admin_sink{*this, refused});
+    host_.step(asked, {}, now, change_sink{*this, refused});
     settle(now);
     return refused;
   }
@@ -378,7 +378,7 @@ class replica {
   };
 
   /// The sink for `change_members`: it records a refusal.
-  struct admin_sink {
+  struct change_sink {
     replica& self;
     std::optional<refusal>& refused_for;
 
@@ -579,7 +579,7 @@ class replica {
     }
   }
 
-  /// Whether this node knows that it does not lead: then it has handed the request on, or refused
+  /// Whether this node knows that it does not lead: then it has forwarded the request, or refused
   /// it.
   bool forward_unless_leader(forwarded_type type, requester const& who, std::uint32_t entries,
                              std::span<std::byte const> bytes, instant now) noexcept {
@@ -592,7 +592,7 @@ class replica {
     return false;
   }
 
-  /// The core has refused: each proposal is handed on to the leader, or whoever asked is told.
+  /// The core has refused: each proposal is forwarded to the leader, or whoever asked is told.
   void forward_or_refuse(proposal_source const& source, refusal reason,
                          std::optional<node_id> leader, instant now) noexcept {
     if constexpr (moves_time) {
@@ -612,9 +612,9 @@ class replica {
       if (who.is == requester::kind::client && reason == refusal::not_leader && leader &&
           !forwarding_.has_gone(*leader)) {
         if (!forwarding_.has_room(bytes.size())) return refuse(who, refusal::full, leader);
-        forwarded_request const e =
-            forwarding_.open(type, {who.number}, *leader, entries, bytes.size(), now);
-        if (!send_forwarded(host_.net(), *leader, e, bytes)) {
+        forwarded_request const request =
+            forwarding_.add(type, {who.number}, *leader, entries, bytes.size(), now);
+        if (!send_forwarded(host_.net(), *leader, request, bytes)) {
           forwarding_.take_back();
           return refuse(who, refusal::full, leader);
         }

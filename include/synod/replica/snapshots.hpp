@@ -54,14 +54,14 @@ result<Machine> machine_of(std::span<std::byte const> bytes, Machine const& like
 /// store does not give the bytes (place: the offset).
 template <saveable Machine, snapshot_store Store>
 result<Machine> machine_in(Store const& store, snapshot_info const& info, Machine const& like) {
-  constexpr std::uint64_t part = std::uint64_t{1} << 20;
+  constexpr std::uint64_t chunk = std::uint64_t{1} << 20;
   std::vector<std::byte> bytes;
   while (bytes.size() < info.bytes) {
-    std::uint64_t const count = std::min(part, info.bytes - bytes.size());
+    std::uint64_t const count = std::min(chunk, info.bytes - bytes.size());
     auto const read =
         store.read_snapshot({info.at, bytes.size(), static_cast<std::uint32_t>(count), info.bytes});
     if (!read || read->size() != count) {
-      return error{errc::corrupt, "snapshot: the store lacks a part of it (its offset)",
+      return error{errc::corrupt, "snapshot: the store lacks a chunk of it (its offset)",
                    bytes.size()};
     }
     bytes.insert(bytes.end(), read->begin(), read->end());
@@ -85,14 +85,14 @@ class snapshot_watch {
   /// `sending` it takes four times a limit, and twice the size.
   bool due(log_index applied, bool sending) const noexcept {
     std::uint64_t const entries = applied.value - at_.value;
-    if ((entries < entries_ && since_ < bytes_) || pending_ || since_ < size_ / 2) return false;
+    if ((entries < entries_ && since_ < bytes_) || in_progress_ || since_ < size_ / 2) return false;
     if (SYNOD_MUTANT(snapshots_ignore_transfers, !sending, true)) return true;
     return since_ / 2 >= size_ &&
            SYNOD_MUTANT(transfers_pin_the_log, entries / 4 >= entries_ || since_ / 4 >= bytes_,
                         false);
   }
   /// One is being taken, or on its way to disk.
-  bool pending() const noexcept { return pending_; }
+  bool in_progress() const noexcept { return in_progress_; }
   log_index at() const noexcept { return at_; }
   std::uint64_t bytes() const noexcept { return size_; }
   /// Bytes of commands that were applied since.
@@ -100,7 +100,7 @@ class snapshot_watch {
 
   void began(snapshot_info const& info) noexcept {
     restored(info.at.index, size_);
-    pending_ = awaits_bytes_ = true;
+    in_progress_ = awaits_bytes_ = true;
     taken_ = info;
     added_ = 0;
   }
@@ -123,7 +123,7 @@ class snapshot_watch {
     ended();
   }
   /// It is on disk, or has been given up.
-  void ended() noexcept { pending_ = awaits_bytes_ = false; }
+  void ended() noexcept { in_progress_ = awaits_bytes_ = false; }
   /// Up to where the log need not keep what the snapshot covers. O(log^2 n).
   template <snapshot_store Log>
   log_index compaction_index(Log const& log) const noexcept {
@@ -150,7 +150,7 @@ class snapshot_watch {
   log_index at_;
   std::uint64_t size_ = 0;   // of the last snapshot
   std::uint64_t since_ = 0;  // bytes applied since at_
-  bool pending_ = false;
+  bool in_progress_ = false;
   bool awaits_bytes_ = false;
   snapshot_info taken_;
   std::uint64_t added_ = 0;  // of its bytes

@@ -9,7 +9,7 @@
 // acknowledges an epoch to one leader only. If then somebody has a more recent history after all,
 // it begins anew.
 //
-// Observers (learners of the configuration) take no part in this: they get the log, and hand on
+// Observers (learners of the configuration) take no part in this: they get the log, and forward
 // what their clients ask, so that there may be more of them without a write waiting for more nodes.
 //
 // In these messages a `pre_vote` is a vote of the election, and a `vote` a new epoch:

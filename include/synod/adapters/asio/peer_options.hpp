@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The tunables of the transport, checked when it starts.
+// The options of the transport, checked when it starts.
 #pragma once
 
 #include <cstddef>

@@ -47,7 +47,7 @@ TEST_CASE("a follower that knows no leader refuses") {
   CHECK(s.requests.empty());
 }
 
-TEST_CASE("a follower hands on to the leader, and passes on what that answers") {
+TEST_CASE("a follower forwards to the leader, and passes on what that answers") {
   group s(3);
   s.follow();
   s.propose(7, {"a", "b", "c"});
@@ -74,7 +74,7 @@ TEST_CASE("a follower hands on to the leader, and passes on what that answers") 
   CHECK(s.hears.answers.size() == 5);
 }
 
-TEST_CASE("what was handed on is unknown without an answer, and answered once", "[M17]") {
+TEST_CASE("what was forwarded is unknown without an answer, and answered once", "[M17]") {
   group s(3);
   s.follow();
   s.propose(7, {"a"});
@@ -131,7 +131,7 @@ TEST_CASE("a restarted node takes no answer for one of its life before", "[pitfa
   CHECK(s.hears.answers.empty());
 }
 
-TEST_CASE("what a follower may hand on is bounded") {
+TEST_CASE("what a follower may forward is bounded") {
   replica_options o;
   o.max_batch_bytes = o.max_waiting_bytes = 1'000;
   group s(3, {}, o);
@@ -184,7 +184,7 @@ TEST_CASE("a number of another node is no ticket of this one") {
   CHECK(answers_to(s, {3}) == std::vector{response(7, "5:of 3")});
 }
 
-TEST_CASE("who is no leader sends the requester on, and hands on nothing of others") {
+TEST_CASE("who is no leader sends the requester on, and forwards nothing of others") {
   group s(3);
   s.hear(3, proposal(1), framed_text({"a"}));
   s.follow();
@@ -254,7 +254,7 @@ TEST_CASE("leadership lost to nobody yet: what was collected is refused, and is 
   CHECK(s.log.last() == log_index{4});
 }
 
-TEST_CASE("handed on, and then a leader itself: the answer still counts") {
+TEST_CASE("forwarded, and then a leader itself: the answer still counts") {
   group s(3);
   s.follow();
   s.propose(7, {"a"});
