@@ -21,6 +21,7 @@
 #include "examples/proxy/proxy.hpp"
 #include "examples/proxy/status.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/eventually.hpp"
 #include "tests/support/free_port.hpp"
 
 namespace {
@@ -146,13 +147,11 @@ struct server_process {
   }
   void wait_until_it_listens() const {
     asio::io_context loop;
-    for (int i = 0; i < 10'000; ++i) {
+    REQUIRE(synod::test::eventually([&] {
       error_code refused;
       tcp::socket{loop}.connect({asio::ip::address_v4::loopback(), port}, refused);
-      if (!refused) return;
-      std::this_thread::sleep_for(1ms);
-    }
-    FAIL("the server does not listen");
+      return !refused;
+    }));
   }
   void end() {
     if (pid <= 0) return;
@@ -254,8 +253,7 @@ TEST_CASE("a restarted server is back before its time, a sick one is not",
   for (int i = 0; i < 30; ++i) ask(one.all.port(), get);
   REQUIRE(is_ejected(0));
   restarted.start();
-  for (int i = 0; i < 50 && is_ejected(0); ++i) std::this_thread::sleep_for(100ms);
-  CHECK_FALSE(is_ejected(0));
+  CHECK(synod::test::eventually([&] { return !is_ejected(0); }));
   CHECK(is_ejected(1));
 }
 

@@ -2,27 +2,16 @@
 // A service on three nodes in this process, over TCP.
 #pragma once
 
-#include <chrono>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "synod/service.hpp"
 #include "synod/service/memory_disk.hpp"
 #include "tests/adapters_asio/peers.hpp"
+#include "tests/support/eventually.hpp"
 
 namespace synod::test {
-
-/// Whether it becomes true within ten seconds.
-template <class Holds>
-bool eventually(Holds const& holds) {
-  for (int i = 0; i < 2000; ++i) {
-    if (holds()) return true;
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
-  return false;
-}
 
 /// Three nodes on loopback, whose logs outlive them.
 class three_nodes {

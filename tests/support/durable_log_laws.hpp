@@ -13,6 +13,7 @@
 #include <thread>
 #include <vector>
 
+#include "tests/support/eventually.hpp"
 #include "tests/support/log_script.hpp"
 #include "tests/support/worker.hpp"
 
@@ -196,10 +197,7 @@ TEST_CASE("progress is told from the log's own thread") {
   durable_log log = open_log(here.log(), o);
   REQUIRE(log.bootstrap(three()));
   // The thread tells after it has let `bootstrap` go on.
-  for (int i = 0; i < 10'000 && told == 0; ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  }
-  CHECK(told >= 1);
+  CHECK(synod::test::eventually([&] { return told >= 1; }));
   CHECK(elsewhere);
 }
 
