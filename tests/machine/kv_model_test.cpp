@@ -136,7 +136,7 @@ TEST_CASE("keys end in the order of their deadlines, then of their names (D3)",
       auto const* const first = table.find(view(key));
       REQUIRE(first != nullptr);
       differences += first->deadline() != synod::instant{at};
-      table.remove_first_while([n = 0](synod::instant) mutable { return n++ == 0; });
+      table.remove_first_while([](synod::instant) { return true; }, 1);
       differences += table.find(view(key)) != nullptr;
     }
     CHECK(differences == 0);

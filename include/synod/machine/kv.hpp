@@ -184,14 +184,10 @@ class kv {
     instant const later = command.now < now_ ? now_ : command.now;
     now_ = SYNOD_MUTANT(kv_time_goes_back, later, command.now);
     instant const due = SYNOD_MUTANT(kv_ends_one_command_late, now_, before);
-    std::int64_t gone = 0;
-    table_.remove_first_while([&](instant next) {
-      bool const goes =
-          gone < max_ends && SYNOD_MUTANT(kv_outlives_its_deadline, next <= due, next < due);
-      gone += goes ? 1 : 0;
-      return goes;
-    });
-    return say(out, kv_status::ok, gone);
+    auto const is_due = [due](instant next) {
+      return SYNOD_MUTANT(kv_outlives_its_deadline, next <= due, next < due);
+    };
+    return say(out, kv_status::ok, table_.remove_first_while(is_due, max_ends));
   }
 
   // The answer refers to the old value, and so is written before the new one.

@@ -159,7 +159,7 @@ class outstanding_calls {
     end_waiting(questions_);
     for (std::size_t i = 0; i < places_.size(); ++i) {
       place const& one = places_[i];
-      if (one.what != kind::command && one.what != kind::question) continue;
+      if (!is_call(one)) continue;
       finish(i, may_be_executed(one) ? call_status::unknown : call_status::not_running);
     }
     auto untold = std::move(finished_);
@@ -419,7 +419,7 @@ class outstanding_calls {
       case outcome::superseded: return again(which);
       case outcome::unknown: return no_answer(which);
       case outcome::response_too_large:
-        if (one.what != kind::command && one.what != kind::question) return again(which);
+        if (!is_call(one)) return again(which);
         return finish(which, call_status::response_too_large);
       case outcome::response: break;
     }
@@ -505,6 +505,9 @@ class outstanding_calls {
 
   // --- ends ---
 
+  static bool is_call(place const& one) noexcept {
+    return one.what == kind::command || one.what == kind::question;
+  }
   static bool may_be_executed(place const& one) noexcept {
     return one.what == kind::command && (one.under_way || one.may_be_in_log);
   }
@@ -514,11 +517,9 @@ class outstanding_calls {
   }
   void expire(instant now) {
     if (now < looks_) return;
-    looks_ = now + resolution_;
-    give_up_if(call_status::timed_out, [&](outstanding_call const& call) {
-      if (now < call.until) look_in_time_for(call);
-      return call.until <= now;
-    });
+    give_up_if(call_status::timed_out,
+               [now](outstanding_call const& call) { return call.until <= now; });
+    plan_next_look(now);
     orders_.forget_empty();
     if (in_use_ == 0 && places_.size() > std::size_t{2} * batch_entries) {  // after a burst
       places_ = std::vector<place>{};
@@ -527,14 +528,22 @@ class outstanding_calls {
     }
     sessions_.drop_idle({session_timeout_.ns / 2}, now);  // they may have ended by now
   }
+  void plan_next_look(instant now) {
+    looks_ = now + resolution_;
+    auto const in_time = [this](outstanding_call const& call) { look_in_time_for(call); };
+    commands_.for_each_head(in_time);
+    questions_.for_each_head(in_time);
+    for (place const& one : places_) {
+      if (is_call(one)) in_time(one.call);
+    }
+  }
   template <class Ends>
   void give_up_if(call_status reason, Ends ends) {
     give_up_unsent(commands_, reason, ends);
     give_up_unsent(questions_, reason, ends);
     for (std::size_t i = 0; i < places_.size(); ++i) {
       place const& one = places_[i];
-      bool const is_call = one.what == kind::command || one.what == kind::question;
-      if (is_call && ends(one.call)) give_up(i, reason);
+      if (is_call(one) && ends(one.call)) give_up(i, reason);
     }
   }
   template <class Ends>

@@ -113,12 +113,14 @@ class kv_table {
     if (record.deadline != never) deadlines_.remove(record.place, by);
     release({hash(record.key()), &record});
   }
-  /// Removes records by (deadline, key) for as long as goes(deadline) says so of the next one.
-  template <class Goes>
-  void remove_first_while(Goes&& goes) noexcept {
+  /// Removes records by (deadline, key) for as long as the next `is_due(deadline)`, but no more
+  /// than `most`. Gives their number.
+  template <class IsDue>
+  std::int64_t remove_first_while(IsDue const& is_due, std::int64_t most) noexcept {
+    std::int64_t removed = 0;
     auto fetched =
         prefetch_queue_of<hashed<kv_head const*>>([&](auto const& each) { release(each); });
-    while (!deadlines_.empty() && goes(deadlines_.front().at)) {
+    for (; removed < most && !deadlines_.empty() && is_due(deadlines_.front().at); ++removed) {
       kv_head const* const first = deadlines_.front().record;
       hashed<kv_head const*> const next{hash(first->key()), first};
       records_.prefetch(next.hash);
@@ -126,6 +128,7 @@ class kv_table {
       fetched.push(next);
     }
     fetched.flush();
+    return removed;
   }
 
   /// `never` takes the deadline away. Logarithmic in the keys that have one.
