@@ -45,7 +45,8 @@ struct append_content {
   log_index const first = peer.next_index;
   bool const probing = peer.state == replication_state::probe;
   content.previous.index = previous(first);
-  bool from_compacted = SYNOD_MUTANT(R08, false, probing && first <= storage.base().index);
+  // Always false, but under the wrong rule.
+  bool const from_compacted = SYNOD_MUTANT(R08, false, probing && first <= storage.base().index);
   if (!with_entries || first > s.log.last_index() || from_compacted) {
     std::optional<ballot> const term =
         from_compacted ? ballot{} : log.ballot_at(content.previous.index);
@@ -116,9 +117,10 @@ inline bool has_room_in_flight(auto const& node, progress const& peer) noexcept 
   return true;
 }
 
-/// Whether an uncommitted configuration demotes this voter to a learner. It gets no entries until
-/// the commit. Otherwise, if the voters lost that configuration in a crash, they could need its
-/// vote; but it would refuse their shorter logs, and as a learner would not campaign.
+/// Whether an uncommitted configuration demotes this member to a learner. The member gets no
+/// entries until the commit. Otherwise the group could get stuck: voters that lose the
+/// configuration in a crash need the member's vote again, but the member would refuse their shorter
+/// logs, and as a learner would not campaign itself.
 [[gnu::noinline]] bool is_losing_its_vote(auto const& node, std::size_t place) noexcept {
   configuration const& last = node.state.in_force;
   if (node.state.commit >= last.at.index || last.who.members[place].votes()) return false;
@@ -152,9 +154,8 @@ struct verification {
 };
 
 /// Compares the log with an append of the current term. What is committed agrees by definition
-/// (the leader completeness property, section 5.4), so that nothing at or below the commit index
-/// is compared or ever replaced. Entries after the append's end stay: a short message is no reason
-/// to drop them.
+/// (the leader completeness property, section 5.4), so no entry at or below the commit index is
+/// ever replaced. Entries after the append's end stay: a short message is no reason to drop them.
 template <class System, class View>
 [[gnu::noinline]] verification compare_logs(state<System> const& s, View const& log,
                                             message const& request) noexcept {
@@ -164,14 +165,14 @@ template <class System, class View>
   if (previous.index > s.commit && !log.holds(previous)) {
     // The last entry whose index and term are both at most these (etcd's findConflictByTerm).
     v.reject_hint = log.last_at_most(previous);
-    // Everything up to the commit index agrees. The term there is at most prevLogTerm: hint that.
+    // Everything up to the commit index agrees. The hint's term is prevLogTerm, an upper bound.
     if (v.reject_hint.index < s.commit) v.reject_hint = {s.commit, previous.ballot};
     return v;
   }
   if (previous.index <= s.commit && s.commit < end) {
     ballot const committed = log.ballot_at(s.commit).value_or(ballot{});
     v.reject_hint = {s.commit, committed};
-    // No leader sends this. In the log its term would fall, and the node could not start again.
+    // No leader sends this. Terms would decrease along the log, and recovery rejects such a log.
     if (request.entry_term < committed) return v;
   }
   v.matches = true;
@@ -269,8 +270,8 @@ inline void reject_append(auto& node, node_id to, message const& request,
 // --- receiving the reply ---
 
 /// Raises a leader's commit index to what a quorum holds durably, itself included; only entries of
-/// its own term commit by counting, older ones follow with them (section 5.4.2). `match` is what
-/// one of them has just come to hold. True where the commit index rose.
+/// its own term commit by counting, older ones follow with them (section 5.4.2). `match` is a
+/// member's new match index. True where the commit index rose.
 template <class System>
 [[gnu::always_inline]] inline bool advance_commit(state<System>& s, log_index match) noexcept {
   if (match <= s.commit) return false;

@@ -7,7 +7,8 @@
 // quorums.hpp, state.hpp, step_context.hpp and consensus/progress.hpp; the rules, to be read in
 // this order, in failover.hpp, role.hpp, lease.hpp, removal.hpp, snapshot.hpp, append.hpp,
 // vote.hpp, read_index.hpp, transfer.hpp, members.hpp (after quorum/membership.hpp) and
-// heartbeat.hpp. A start is in recovery.hpp. What follows from an event is emitted in the order of
+// heartbeat.hpp. A start is in recovery.hpp; invariants.hpp, print.hpp and description.hpp only
+// look at a state or a message. What follows from an event is emitted in the order of
 // docs/contract.md: a write, answers to requests, messages, decisions (a new commit index). Words
 // are explained in docs/glossary.md.
 //
@@ -64,8 +65,9 @@ class core {
   /// The election rules: Raft's (vote.hpp), or those of Paxos or Zab, which share this core.
   using elections = typename Config::elections;
   /// A group with a `quorum_pair` (Flexible Paxos) cannot change its members. Its election quorums
-  /// need not intersect: a ballot has one leader only because it belongs to one place in the member
-  /// list, and a change moves these places.
+  /// need not intersect: a ballot has one leader only because the ballots are dealt out to the
+  /// members in turn, by their places in the member list (paxos/phase_one.hpp), and a change moves
+  /// these places.
   static constexpr bool changes_members = !quorum_pair<typename Config::quorum>;
 
  public:
@@ -145,7 +147,7 @@ class core {
   template <log_host<core> Host>
   void step(persisted const& event, instant now, Host& host) noexcept {
     if (!is_running() || !s_.writes.persisted(event.done)) return;
-    // The last durable entry follows the writes that are complete.
+    // Completed writes make more entries durable.
     bool const rose = s_.on_disk.advance_to(s_.writes.upto(), s_.writes.latest().life);
     if (s_.role == role::leader) {
       s_.last_contact[s_.own_place()] = now;
@@ -166,8 +168,9 @@ class core {
         {errc::write_failed, "raft: a write failed (its number)", event.which.sequence});
   }
 
-  /// A follower of that node does not wait for a time-out: it asks at once whether the others have
-  /// lost their leader, too. Without the pre-vote, which disturbs nobody, it waits.
+  /// If the connection was to its leader, a follower does not wait for a time-out: it asks at once
+  /// whether the others have lost the leader, too. Only a pre-vote can ask that without disturbing
+  /// anybody, so without pre-votes the follower waits.
   template <log_host<core> Host>
   void step(connection_lost const& event, instant now, Host&) noexcept {
     if constexpr (Config::pre_vote) {
@@ -193,8 +196,8 @@ class core {
 
   /// A leader begins a membership change; it or a later leader completes it (members.hpp). If
   /// newcomers of an earlier change are still catching up, the two changes are merged. Refusals:
-  /// - `full`: the current configuration is uncommitted or joint, no entry of this term is
-  ///   committed yet, or 64 writes are outstanding;
+  /// - `full`: the current configuration is uncommitted, or joint and the change does not leave it;
+  ///   no entry of this term is committed yet; or 64 writes are outstanding;
   /// - `no_quorum`: the future voters are silent or have not caught up;
   /// - `impossible`: `first_configuration` fails, or the new quorums would not be safe.
   template <log_host<core> Host>

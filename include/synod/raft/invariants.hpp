@@ -38,7 +38,7 @@ char const* broken_invariant(state<System> const& s) noexcept {
   return nullptr;
 }
 
-/// Visits the abstract state once, by name: fingerprints and printing come from it.
+/// Visits the abstract state once, by name: fingerprints come from it.
 template <class System, class Visitor>
 void visit(state<System> const& s, Visitor& visitor) {
   visitor("self", std::optional{s.options.self});

@@ -71,9 +71,9 @@ inline void configure(auto& node, membership const& who) noexcept {
   node.append({at, at.index, entry_kind::configuration}, &who);
 }
 
-/// One change at a time: the last configuration is committed, and so is an entry of this term, or
-/// a change of an earlier leader might still come into force beside this one (dissertation,
-/// section 4.1).
+/// One change at a time: the last configuration is committed (dissertation, section 4.1). So is an
+/// entry of this term, or a change of an earlier leader might still come into force beside this
+/// one.
 template <class System>
 bool may_configure(state<System> const& s) noexcept {
   bool const is_committed = SYNOD_MUTANT(R17, s.commit >= s.in_force.at.index, true) &&
@@ -158,7 +158,7 @@ inline void schedule_change(auto& node) noexcept {
   if (s.all_vote) return;
   std::optional<membership> const next = next_configuration(s, node.now);
   if (!next) return;
-  // With nobody to hand over to, every reply would bring a heartbeat, and that one more replies.
+  // With nobody to hand over to, replies and heartbeats would cause each other without end.
   bool const can_go_on = votes_in(*next, s.options.self) ||
                          best_successor(s, node.now, s.options.election_timeout) != node_id{};
   if (SYNOD_MUTANT(hastens_in_vain, can_go_on, true)) heartbeat_at_once(s, node.now);

@@ -63,7 +63,7 @@ static_assert(!is_reply(message_type::vote) && is_reply(message_type::vote_reply
 /// |                | number, count: offset and bytes of this chunk; total: bytes of the whole    |
 /// | snapshot_reply | position: the same; number: the offset it expects                           |
 /// | confirm        | number: the round                                                           |
-/// | confirm_reply  | number: the same                                                            |
+/// | confirm_reply  | number: the same; 0 if the request was of an older term                     |
 /// | timeout_now    | nothing: a leader tells its successor to start an election at once          |
 ///
 /// The last chunk of a snapshot, and any of one that is not needed, is answered by an append_reply.

@@ -12,7 +12,8 @@
 namespace synod::inline SYNOD_ABI::raft {
 
 struct options {
-  /// Who this node is, for all time.
+  /// Who this node is. A new node needs an id that its group has never had: it replays the old
+  /// configurations, and would take the votes of an earlier node of its id for its own.
   node_id self;
   /// Seeds the random election time-outs. Give each node a different seed.
   std::uint64_t seed = 0;

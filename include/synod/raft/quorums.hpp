@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// Who elects and who commits in a configuration. While it is joint: a quorum of each half, of the
-// system made for its own voters (Raft, section 6).
+// Who elects and who commits in a configuration. A joint configuration needs a quorum of each half,
+// and each half has a quorum system of its own (Raft, section 6).
 #pragma once
 
 #include <array>

@@ -62,8 +62,8 @@ constexpr error check(recovered_log const& stored, bool joins = false) noexcept 
 }
 
 /// A follower with the term, the vote and the log that it had written. `stored` has passed its
-/// check. A store may return only its newest runs. Then the first of them serves only as the base
-/// of `s.log`.
+/// check. A store is allowed to leave out older runs. Then the first run that it gives serves only
+/// as the base of `s.log`.
 template <class System>
 state<System> restore(options const& chosen, recovered_log const& stored) noexcept {
   state<System> s;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// How a node learns that it was removed. Its group sends it nothing any more, so that a voter asks
-// for votes, and is told in the answer.
+// How a node learns that it was removed. Its group sends it nothing any more. A voter then times
+// out and asks for votes, and is told in the reply.
 #pragma once
 
 #include "synod/base/abi.hpp"

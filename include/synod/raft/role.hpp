@@ -68,8 +68,8 @@ template <class System>
   become_follower(s, now);
 }
 
-/// Enters a higher term, in which nobody has this node's vote. A leader or candidate steps down; a
-/// follower's timer runs on, since a message of a new term need not be from its leader.
+/// Enters a higher term, in which nobody has this node's vote. A leader or candidate steps down. An
+/// election timer runs on, since a message of a new term need not be from its leader.
 inline void enter_term(auto& node, ballot term) noexcept {
   auto& s = node.state;
   s.term = term;
@@ -81,10 +81,10 @@ inline void enter_term(auto& node, ballot term) noexcept {
   s.role = role::follower;
 }
 
-/// Accepts `from` as the leader of this term, and records a vote for it if none was cast. The
-/// reason: this node may have the id of a removed node that voted in this term, and must not help
-/// to elect a second leader. Returns false if this node leads the term itself; if `from` is a
-/// member, there are two leaders, and this node stops.
+/// Accepts `from` as the leader of this term, and records a vote for it if none was cast. This
+/// limits the harm of an id that is used again (see `options::self`): the earlier node may have
+/// voted in this term, so this one must not help to elect a second leader. Returns false if this
+/// node leads the term itself; if `from` is a member, there are two leaders, and this node stops.
 [[gnu::always_inline]] inline bool follow_leader(auto& node, node_id from) noexcept {
   if (node.state.role != role::leader) {
     follow(node.state, from, node.now);

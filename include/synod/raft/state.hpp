@@ -73,7 +73,7 @@ struct state {
   write_ledger writes;
   ballot term;
   std::optional<node_id> vote;
-  std::uint64_t term_write = 0;  ///< the write that carried `term`; 0: from before this life
+  std::uint64_t term_write = 0;  ///< the last write with `hard_state_dirty`; 0: none in this life
   recent_runs log;
   /// How far this node's log is on disk. Tracks up to 4 outstanding writes separately.
   durable_index<4> on_disk;

@@ -34,8 +34,8 @@ struct step_context {
   raft::state<typename Config::quorum>& state;
   Host& host;
   instant now;
-  bool hard_state_dirty =
-      false;  ///< this step has changed the term or the vote, and not yet written it
+  /// This step has entered a term, or voted in `follow_leader`, and has not written that yet.
+  bool hard_state_dirty = false;
 
   node_id peer(std::size_t place) const noexcept { return state.in_force.who.members[place].node; }
   auto log() const noexcept { return log_view{state.log, host.storage()}; }

@@ -112,7 +112,7 @@ struct checked {
   static constexpr bool has_read = messages_have_read<messages>;
   static constexpr bool has_quorum =
       quorum_system<quorum> || quorum_pair<quorum> || quorum_rule<quorum>;
-  /// Two leaders may be elected by quorums that never meet: only where a term belongs to one node.
+  /// Election quorums of a pair need not meet. That is safe only if a term belongs to one node.
   static constexpr bool pair_has_owned_terms = !quorum_pair<quorum> || Config::owned_terms;
   /// Whether any two election quorums must intersect. With a rule they must, even with
   /// `owned_terms`: a term belongs to a place in the member list, and membership changes move

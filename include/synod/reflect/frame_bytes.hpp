@@ -33,8 +33,12 @@ namespace detail {
 
 inline constexpr std::uint32_t frame_letters = 0x314e5953;  // "SYN1", least byte first
 
+inline constexpr std::size_t checksum_offset = 16;
+
 // The checksum of the payload is seeded with what stands before it in the header.
-inline std::uint64_t frame_seed(std::byte const* head) noexcept { return XXH3_64bits(head, 16); }
+inline std::uint64_t frame_seed(std::byte const* head) noexcept {
+  return XXH3_64bits(head, checksum_offset);
+}
 
 // `bytes` begin with a header and end with the payload.
 inline std::uint64_t frame_checksum(std::span<std::byte const> bytes) noexcept {
@@ -70,7 +74,7 @@ inline result<std::size_t> seal_frame(std::uint32_t version, std::size_t payload
   }
   auto const bytes = out.first(frame_overhead + payload_bytes);
   detail::put_frame_head(bytes.data(), version, payload_bytes);
-  detail::put_number(bytes.data() + 16, detail::frame_checksum(bytes), 8);
+  detail::put_number(bytes.data() + detail::checksum_offset, detail::frame_checksum(bytes), 8);
   return bytes.size();
 }
 
@@ -99,8 +103,9 @@ inline result<frame> read_frame(std::uint32_t version, std::span<std::byte const
     return error{errc::bad_input, "frame: cut short", bytes.size()};
   }
   auto const whole = bytes.first(frame_overhead + static_cast<std::size_t>(length));
-  if (detail::number_at(bytes.data() + 16, 8) != detail::frame_checksum(whole)) {
-    return error{errc::corrupt, "frame: the checksum does not agree", 16};
+  if (detail::number_at(bytes.data() + detail::checksum_offset, 8) !=
+      detail::frame_checksum(whole)) {
+    return error{errc::corrupt, "frame: the checksum does not agree", detail::checksum_offset};
   }
   return frame{whole.subspan(frame_overhead), whole.size()};
 }

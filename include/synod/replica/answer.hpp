@@ -70,8 +70,8 @@ struct requester {
   }
 };
 
-/// Who hears the answers: `on_answer(ticket, answer)`. It must not call the replica: what follows
-/// from an answer is proposed after the call that brought it.
+/// Who hears the answers: `on_answer(ticket, answer)`. It must not call the replica. To propose
+/// something because of an answer, wait until the call that brought the answer has returned.
 template <class H>
 concept answer_handler = requires(H& handler, ticket id, answer const& what) {
   { handler.on_answer(id, what) } noexcept;

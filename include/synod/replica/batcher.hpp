@@ -5,8 +5,9 @@
 // batch under way, and what comes meanwhile is collected for the next. When a batch is committed,
 // its clients ask again within microseconds; a next batch that left without them would split the
 // clients into two groups that wait for each other. So it waits until as many commands are there
-// as were just answered, besides those that waited already, but not for long: a quarter of the time
-// that the last batch took, so that a slow disk waits for clients that are further away.
+// as were just answered, besides those that waited already, but not for long: a millisecond or, if
+// that is more, a quarter of the time that the last batch took, so that a slow disk waits for
+// clients that are further away.
 //
 // To answer hundreds of clients and to hear them again takes longer than that. They get a long
 // wait: `client_time` for each, at most the time of the last batch. It does not pay for clients
@@ -124,7 +125,7 @@ class batcher {
   /// Stops waiting for the batch under way: the leadership changed, or the node ends.
   void give_up() noexcept {
     under_way_ = false;
-    expected_ = count_under_way_ = long_wait_pays_from_ = 0;
+    expected_ = count_under_way_ = min_count_after_long_wait_ = 0;
   }
 
   /// Calls `each(who)` for every proposal; it may modify `who`.
@@ -143,11 +144,11 @@ class batcher {
 
   duration choose_wait(duration took) noexcept {
     if (short_waits_ != 0) --short_waits_;
-    if (count_under_way_ < long_wait_pays_from_) short_waits_ = 8;
+    if (count_under_way_ < min_count_after_long_wait_) short_waits_ = 8;
     duration const short_wait = std::max(least_wait, duration{took.ns / 4});
     duration const long_wait = std::min(took, duration{client_time.ns * count_under_way_});
     bool const is_long = short_waits_ == 0 && long_wait > short_wait;
-    long_wait_pays_from_ = is_long ? expected_ - count_under_way_ / 3 : 0;
+    min_count_after_long_wait_ = is_long ? expected_ - count_under_way_ / 3 : 0;
     return is_long ? long_wait : short_wait;
   }
 
@@ -156,10 +157,10 @@ class batcher {
   std::size_t max_bytes_;
   duration delay_;
   bool batching_;
-  std::size_t count_under_way_ = 0;      // proposals under way
-  std::size_t expected_ = 0;             // proposals that are waited for, until `until_`
-  std::size_t long_wait_pays_from_ = 0;  // proposals: those that waited, and 2/3 of the answered
-  std::uint32_t short_waits_ = 0;        // before a long one is tried again
+  std::size_t count_under_way_ = 0;            // proposals under way
+  std::size_t expected_ = 0;                   // proposals that are waited for, until `until_`
+  std::size_t min_count_after_long_wait_ = 0;  // those that waited, and 2/3 of the answered
+  std::uint32_t short_waits_ = 0;              // before a long one is tried again
   instant until_;
   instant began_;   // of the batch under way
   log_index last_;  // of what is under way

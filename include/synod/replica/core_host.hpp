@@ -51,7 +51,7 @@ class core_host {
   void step(Event const& event, payload content, instant now, Sink&& sink) noexcept {
     effects<Sink> host{*this, sink, content};
     core_.step(event, now, host);
-    // A chunk of a snapshot that the store refuses leaves it as it was, and stops the node.
+    // A store that refuses a chunk of a snapshot stays as it was, and the node must stop at once.
     if (host.wrote_chunk) look_for_failure(now, sink);
     if constexpr (requires { sink.stepped(); }) sink.stepped();
   }
@@ -126,7 +126,7 @@ class core_host {
     }
   };
 
-  /// Whether a write of the store has failed: then the node stops.
+  /// Stops the node if a write of the store has failed.
   template <class Sink>
   void look_for_failure([[maybe_unused]] instant now, [[maybe_unused]] Sink&& sink) noexcept {
     if constexpr (fallible_store<Store>) {

@@ -20,14 +20,15 @@ enum class forwarded_type : std::uint8_t {
   query,
   answer,
   // The rest serve joining and leaving (adapters/asio/reconfiguration.hpp). The list of nodes
-  // gives each node's id and address.
-  join,          ///< bytes: the newcomer's entry in a list of nodes; number: whom it replaces
-  join_reply,    ///< bytes: why it cannot join; empty if it is in the list
+  // (`node_list`) is kept in the log of a service: who is to be a member, with id and address.
+  /// bytes: the newcomer's entry for the list of nodes; number: the id of the member that it
+  /// replaces, or 0; entries: 1 if it can read a `required_versions` reply.
+  join,
+  join_reply,    ///< bytes: why it cannot join; empty if it is in the list of nodes
   check_member,  ///< a learner without a leader asks whether it still belongs to the group
   not_member,    ///< it does not; number: the index of the committed configuration without it
   /// bytes: the versions of the machine that a newcomer's program must support
-  /// (service/required_versions.hpp). In a `join`, `entries` is a flag: 1 says that the sender
-  /// understands this answer.
+  /// (service/required_versions.hpp).
   required_versions,
 };
 /// Whether it is for the host of a replica. A replica ignores it.

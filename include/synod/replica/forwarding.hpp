@@ -87,7 +87,7 @@ class forwarding {
     gone_.pop_back();
   }
 
-  /// Notes the current leader. The oldest requests, as far as they went to another node, get at
+  /// Notes the current leader. The requests before the first one that went to this leader get at
   /// most a fiftieth of the time-out from now: a leader that handed over answers at once, and one
   /// that hangs never does.
   void follows(node_id leader, instant now) noexcept {

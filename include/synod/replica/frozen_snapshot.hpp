@@ -33,7 +33,7 @@ void stream_snapshot(View& view, Sink&& sink) {
   XXH3_64bits_reset_withSeed(&sum, detail::frame_seed(head.data()));
   view.save(
       [&](bytes chunk) { return XXH3_64bits_update(&sum, chunk.data(), chunk.size()), true; });
-  detail::put_number(head.data() + 16, detail::xxh3_digest(sum), 8);
+  detail::put_number(head.data() + detail::checksum_offset, detail::xxh3_digest(sum), 8);
 
   auto const pass_on = [&](bytes chunk) -> bool { return sink(chunk, frame_overhead + length); };
   if (pass_on(head)) view.save(pass_on);

@@ -25,29 +25,31 @@ struct replica_options {
   /// The longest that a leader waits for the clients it has just answered, before it proposes the
   /// next batch; batcher.hpp tells when it waits less. At most a second; zero: not at all.
   duration batch_delay = milliseconds(5);
-  /// How long one waits for a leader's answer to what was forwarded to it; a fiftieth of it once
-  /// another node leads. Not zero.
+  /// How long one waits for a leader's answer to what was forwarded to it; as a rule a fiftieth of
+  /// it once another node leads. Not zero.
   duration answer_timeout = seconds(5);
   /// The longest response of the machine; a buffer of this size is kept. Not zero.
   std::size_t max_response_bytes = std::size_t{64} << 10;
   /// A snapshot is taken once so many entries, or so many bytes of commands, were applied since the
-  /// last one; but not before those bytes are half as many as the last one has. Neither is zero.
+  /// last one; but not before those bytes reach half the size of the last snapshot. Neither is
+  /// zero.
   std::uint64_t snapshot_entries = 100'000;
   std::uint64_t snapshot_bytes = std::uint64_t{16} << 20;
-  /// If the last snapshot was larger than this, the program around the replica saves and restores
-  /// the machine, so that the replica does not block: `replica::snapshot_due`,
-  /// `snapshot_to_restore`.
+  /// A machine that is larger than this is saved and restored by the program around the replica, so
+  /// that the replica does not block. Its size is judged by a snapshot (`applier::saves_in_place`).
+  /// See `replica::snapshot_due`, `snapshot_to_restore`.
   std::uint64_t snapshot_in_place_bytes = ~std::uint64_t{0};
   /// A node that does not lead applies so many entries in one step at most. The committed entries
-  /// that are left are its backlog: `poll` is due at once, and works it off. Not zero.
+  /// that are left are its backlog: `poll` is due at once, and works it off. Ignored unless the
+  /// core `tells_leadership`. Not zero.
   std::uint64_t max_apply_entries = ~std::uint64_t{0};
   /// At most this many entries, and bytes, stay in the log although a snapshot covers them. They
-  /// serve followers that lag a little.
+  /// serve followers that lag a little. A single entry stays however long it is.
   std::uint64_t keep_entries = 10'000;
   std::uint64_t keep_bytes = std::uint64_t{16} << 20;
-  /// How far replicated time may lag when a machine is queried that has a deadline: something to do
-  /// at a set time, such as a key to expire. It may lag by more while a time entry is on its way to
-  /// the disks, or the leader hands over. Not zero.
+  /// How far replicated time may lag at a query, while the machine has a deadline (something to do
+  /// at a set time, such as a key to expire). It may lag by more while a time entry is on its way
+  /// to the disks, or the leader hands over. Not zero.
   duration time_resolution = milliseconds(100);
 
   friend constexpr bool operator==(replica_options const&, replica_options const&) = default;

@@ -4,9 +4,10 @@
 // Each part stands in a file of its own, to be read in this order: options, answer, transport,
 // parts, core_host, waiting_list, snapshots, applier, forwarded_request, forwarding, batcher,
 // pending_queries, replicated_time. For the program around a replica there are stall_watch and
-// frozen_snapshot; for cores without a log, record_host.
+// frozen_snapshot; for cores without a log, record_host; for people and the codec, counters, print
+// and description.
 //
-// long because this file puts all parts together
+// long because it puts all parts together (other files have at most 500 lines)
 #pragma once
 
 #include <algorithm>
@@ -104,8 +105,8 @@ class replica {
     settle(now);
   }
 
-  /// Proposes at the leader, without asking for an answer. Elsewhere, or if it is refused, the
-  /// proposal is dropped and nobody is told.
+  /// Proposes without asking for an answer. If this node does not lead, or refuses, the proposal is
+  /// dropped and nobody is told.
   void propose(payload entries, instant now) noexcept {
     detail::no_reentry const in(busy_);
     propose_for(requester::nobody(), entries, now);
@@ -160,6 +161,7 @@ class replica {
 
   /// The connection to a node broke. Requests that it forwarded here get no answer. Commands
   /// forwarded to it end as `unknown`, questions as refused. If it led, a fail-over begins.
+  /// (Without a transport that forwards, a lost leader is noticed by the election time-out.)
   void disconnected(node_id gone, instant now) noexcept
     requires forwards
   {
@@ -237,6 +239,7 @@ class replica {
   bool begin_snapshot() noexcept
     requires takes_snapshots
   {
+    detail::no_reentry const in(busy_);
     return is_running() && applier_.begin_snapshot(host_.store());
   }
   /// Adds the next bytes of a snapshot of `total` bytes. False: the snapshot is no longer wanted.
@@ -246,10 +249,11 @@ class replica {
     detail::no_reentry const in(busy_);
     return is_running() && applier_.add_to_snapshot(bytes, total, host_.store());
   }
-  /// Saving failed. The next snapshot is scheduled as if this one had succeeded.
+  /// Saving failed. The next snapshot is due, and can be begun, as if this one had succeeded.
   void give_up_snapshot() noexcept
     requires takes_snapshots
   {
+    detail::no_reentry const in(busy_);
     applier_.give_up_snapshot();
   }
 
@@ -308,7 +312,7 @@ class replica {
 
   /// An orderly end: what waits is answered, with `unknown` where it is in the log, refused where
   /// it is not. A replica that is destroyed without it answers nobody, as a process that is killed.
-  /// Afterwards it is only looked at, or told to `take_snapshot`.
+  /// Afterwards, call only const members and `take_snapshot`.
   void abandon() noexcept {
     detail::no_reentry const in(busy_);
     end_all();
@@ -348,7 +352,8 @@ class replica {
  private:
   // Used instead of an empty optional, which g++ copies slowly (a store-forwarding stall).
   static constexpr instant never{~std::uint64_t{0}};
-  // A core has room for 64 outstanding writes, and a batch with its time entry may need two.
+  // A core has room for 64 outstanding writes, and a batch with its time entry may need two. A
+  // quarter stays free for writes that are outstanding already.
   static constexpr int max_batches_per_flush = 24;
 
   /// The entries of a step, who proposed them, and the time entry before them, if any.
@@ -431,8 +436,8 @@ class replica {
       apply(SYNOD_MUTANT(every_step_applies_the_backlog, backlog_, 0));
     }
   }
-  /// Leaves at least `keep_backlog` committed entries for later, unless this node leads: its time
-  /// entries follow its machine's time.
+  /// Leaves at least `keep_backlog` committed entries for later, unless this node leads. A leader's
+  /// machine must be current, since time entries go on from the machine's time.
   void apply(std::uint64_t keep_backlog = 0) noexcept {
     log_index upto = core().commit();
     if constexpr (collects) {
@@ -445,7 +450,7 @@ class replica {
     bool const has_more = upto <= applied() && applied() < core().commit();
     backlog_ = has_more ? core().commit().value - applied().value : 0;
     if (bad.code != errc::ok) host_.stop(bad);
-    // A store may remember this, so that a restart applies so much before it hears of a leader.
+    // A store may remember this, so that a restart applies up to this index without a leader.
     if constexpr (requires { host_.store().committed(applied()); }) {
       host_.store().committed(applied());
     }

@@ -73,33 +73,34 @@ result<Machine> machine_in(Store const& store, snapshot_info const& info, Machin
 class snapshot_watch {
  public:
   explicit snapshot_watch(replica_options const& o) noexcept
-      : entries_(o.snapshot_entries),
-        bytes_(o.snapshot_bytes),
-        keep_(o.keep_entries),
+      : entry_limit_(o.snapshot_entries),
+        byte_limit_(o.snapshot_bytes),
+        keep_entries_(o.keep_entries),
         keep_bytes_(o.keep_bytes) {}
 
   void applied(std::size_t bytes) noexcept { since_ += bytes; }
 
   /// Whether a snapshot is due: a limit is reached, and the bytes applied since the last one are at
   /// least half its size. A new snapshot would have to be sent to a follower anew, so while
-  /// `sending` it takes four times a limit, and twice the size.
+  /// `sending` it is due only at four times a limit, and at twice that size.
   bool due(log_index applied, bool sending) const noexcept {
     std::uint64_t const entries = applied.value - at_.value;
-    if ((entries < entries_ && since_ < bytes_) || in_progress_ || since_ < size_ / 2) return false;
+    if ((entries < entry_limit_ && since_ < byte_limit_) || in_progress_ || since_ < bytes_ / 2)
+      return false;
     if (SYNOD_MUTANT(snapshots_ignore_transfers, !sending, true)) return true;
-    return since_ / 2 >= size_ &&
-           SYNOD_MUTANT(transfers_pin_the_log, entries / 4 >= entries_ || since_ / 4 >= bytes_,
-                        false);
+    return since_ / 2 >= bytes_ &&
+           SYNOD_MUTANT(transfers_pin_the_log,
+                        entries / 4 >= entry_limit_ || since_ / 4 >= byte_limit_, false);
   }
   /// One is being taken, or on its way to disk.
   bool in_progress() const noexcept { return in_progress_; }
   log_index at() const noexcept { return at_; }
-  std::uint64_t bytes() const noexcept { return size_; }
+  std::uint64_t bytes() const noexcept { return bytes_; }
   /// Bytes of commands that were applied since.
   std::uint64_t since() const noexcept { return since_; }
 
   void began(snapshot_info const& info) noexcept {
-    restored(info.at.index, size_);
+    restored(info.at.index, bytes_);
     in_progress_ = awaits_bytes_ = true;
     taken_ = info;
     added_ = 0;
@@ -109,7 +110,7 @@ class snapshot_watch {
   snapshot_info const& info() const noexcept { return taken_; }
   /// Counts `bytes` more of a snapshot of `total` bytes, and returns their offset.
   std::uint64_t add_bytes(std::size_t bytes, std::uint64_t total) noexcept {
-    size_ = total;
+    bytes_ = total;
     std::uint64_t const before = added_;
     added_ += bytes;
     awaits_bytes_ = added_ < total;
@@ -118,7 +119,7 @@ class snapshot_watch {
   /// The machine is that of a snapshot in the store, of so many bytes.
   void restored(log_index at, std::uint64_t size) noexcept {
     at_ = at;
-    size_ = size;
+    bytes_ = size;
     since_ = 0;
     ended();
   }
@@ -128,7 +129,8 @@ class snapshot_watch {
   template <snapshot_store Log>
   log_index compaction_index(Log const& log) const noexcept {
     std::uint64_t low = log.base().index.value;
-    if (at_.value > keep_ && low < at_.value - keep_) low = at_.value - keep_;
+    if (at_.value > keep_entries_ && low < at_.value - keep_entries_)
+      low = at_.value - keep_entries_;
     std::uint64_t high = at_.value;
     // The lowest index that leaves at most `keep_bytes`, or just one entry.
     while (low < high) {
@@ -143,12 +145,12 @@ class snapshot_watch {
   }
 
  private:
-  std::uint64_t entries_;
-  std::uint64_t bytes_;
-  std::uint64_t keep_;
+  std::uint64_t entry_limit_;
+  std::uint64_t byte_limit_;
+  std::uint64_t keep_entries_;
   std::uint64_t keep_bytes_;
   log_index at_;
-  std::uint64_t size_ = 0;   // of the last snapshot
+  std::uint64_t bytes_ = 0;  // of the last snapshot
   std::uint64_t since_ = 0;  // bytes applied since at_
   bool in_progress_ = false;
   bool awaits_bytes_ = false;
