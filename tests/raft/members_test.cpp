@@ -177,6 +177,15 @@ TEST_CASE("what cannot be done is refused, and why", "[raft][members][S31][OP20]
   CHECK(text(g.see(1).in_force.who) == "voters 1 2 3");
 }
 
+TEST_CASE("a new leader does not count on a voter that has never answered it",
+          "[raft][members][OP20][counts_on_who_never_replied]") {
+  usual_group g(3);
+  g.crash(3);
+  g.elect(1);
+  CHECK(g.change(1, {removed(2)}).reason == refusal::no_quorum);
+  CHECK(g.change(1, {removed(3)}).accepted);
+}
+
 TEST_CASE("a new leader changes nothing before an entry of its own term is committed",
           "[raft][members][S31][configures_twice][R18]") {
   usual_group g(3);

@@ -20,8 +20,8 @@ constexpr char const* name_of(replication_state how) noexcept {
   return names[static_cast<int>(how)];
 }
 
-/// Invariant: match_index < next_index, but in `snapshot`, where `next_index` counts the bytes of
-/// the snapshot that it has. In `replicate`, entries (match_index, next_index) are in flight: a
+/// Invariant: match_index < next_index, except in `snapshot`, where `next_index` counts the bytes
+/// of the snapshot that it has. In `replicate`, entries (match_index, next_index) are in flight: a
 /// count of its own, which could drift, is not kept.
 struct progress {
   log_index match_index;    ///< the last entry known to be durable there

@@ -45,7 +45,7 @@ struct append_content {
   log_index const first = peer.next_index;
   bool const probing = peer.state == replication_state::probe;
   content.previous.index = previous(first);
-  // Always false, but under the wrong rule.
+  // Always false, except under the wrong rule.
   bool const from_compacted = SYNOD_MUTANT(R08, false, probing && first <= storage.base().index);
   if (!with_entries || first > s.log.last_index() || from_compacted) {
     std::optional<ballot> const term =

@@ -241,8 +241,8 @@ class core {
 
   std::optional<instant> next_deadline() const noexcept { return s_.deadline; }
 
-  /// A hash of the state. It leaves out the options, the random generator, all times and the
-  /// number of the read round, and counts writes from the oldest outstanding one.
+  /// A hash of the state. It leaves out the options other than `self`, the random generator, all
+  /// times and the number of the read round, and counts writes from the oldest outstanding one.
   std::uint64_t fingerprint() const noexcept {
     fingerprint_visitor visitor;
     visit(s_, visitor);
@@ -275,7 +275,8 @@ class core {
                       }) == log_index{};
   }
   synod::leadership leadership() const noexcept { return {s_.term, s_.leader, leads()}; }
-  /// Whether a follower is being brought up to date by a snapshot: a new one would begin it anew.
+  /// Whether a follower is being brought up to date by a snapshot: a newer snapshot would restart
+  /// the transfer.
   bool sends_snapshot() const noexcept {
     for (std::size_t place = 0; leads() && place < s_.member_count(); ++place) {
       if (s_.peers[place].state == replication_state::snapshot) return true;

@@ -49,8 +49,8 @@ static_assert(!is_reply(message_type::vote) && is_reply(message_type::vote_reply
 /// |----------------|-----------------------------------------------------------------------------|
 /// | vote, pre_vote | position: the candidate's last entry (lastLogIndex, lastLogTerm)            |
 /// | vote           | number: 1 where the leader hands over to the candidate                      |
-/// | their replies  | yes: granted; position: 0, or the committed configuration that removed the  |
-/// |                | asker, which then stops (removal.hpp)                                       |
+/// | their replies  | yes: granted; position: 0, or that of a committed configuration without the |
+/// |                | asker, which may mean that it was removed (removal.hpp)                     |
 /// | append         | position: the entry before the new ones (prevLogIndex, prevLogTerm);        |
 /// |                | commit: the leader's                                                        |
 /// |                | entry_term, kind, count: the new ones; who: the members, if a configuration |
@@ -86,7 +86,7 @@ struct message {
   friend constexpr bool operator==(message const&, message const&) = default;
 };
 
-/// Whether its term is one that nobody has entered yet: of a pre-vote, and of a yes to it.
+/// Whether its term is one that the asker has not entered yet: of a pre-vote, and of a yes to it.
 constexpr bool names_next_term(message const& f) noexcept {
   return f.type == message_type::pre_vote || (f.type == message_type::pre_vote_reply && f.yes);
 }

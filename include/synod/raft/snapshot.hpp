@@ -140,7 +140,7 @@ inline void handle_snapshot(auto& node, node_id from, message const& request) no
 
 // --- receiving the reply ---
 
-/// A duplicate reply sends nothing: heartbeats repeat what is lost.
+/// A duplicate of the latest reply sends nothing: heartbeats repeat what is lost.
 inline void handle_snapshot_reply(auto& node, std::size_t place, message const& reply) noexcept {
   progress& peer = node.state.peers[place];
   std::optional<snapshot_info> const whole = newest_snapshot(node);

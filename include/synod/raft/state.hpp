@@ -62,8 +62,8 @@ constexpr bool votes_in(membership const& who, node_id node) noexcept {
 }
 
 /// Invariants: commit <= log.last; on_disk.last <= log.last; of a leader, for every peer
-/// match_index < next_index <= log.last + 1 (but in `snapshot`, where next_index counts bytes), and
-/// term_start <= log.last.
+/// match_index < next_index <= log.last + 1 (except in `snapshot`, where next_index counts bytes),
+/// and term_start <= log.last.
 template <class System>
 struct state {
   raft::options options;
@@ -138,8 +138,9 @@ struct state {
   friend bool operator==(state const&, state const&) = default;
 };
 
-/// Whether this member has replied to the leader within the last election time-out. For the leader
-/// itself: whether its disk has completed a write, or was found idle, in that time.
+/// Whether this member has replied to the leader within the last election time-out; the election
+/// counts as a reply of all. For the leader itself: whether its disk has completed a write, or was
+/// found idle, in that time.
 template <class System>
 bool is_heard(state<System> const& s, std::size_t place, instant now) noexcept {
   return now - s.last_contact[place] <= s.options.election_timeout;

@@ -60,8 +60,9 @@ bool successor_has_all(state<System> const& s) noexcept {
   return SYNOD_MUTANT(hands_over_early, has_all, true);
 }
 
-/// A successor that has been silent for more than two heartbeats may be stopping, too. One that
-/// answers takes its place. Should both campaign, that is an election like any other.
+/// A successor that has been silent for more than two heartbeats may be down, as when several nodes
+/// are shut down at once. One that answers takes its place. Should both campaign, that is an
+/// election like any other.
 template <class System>
 void replace_silent_successor(state<System>& s, instant now) noexcept {
   duration const within{2 * s.options.heartbeat.ns};

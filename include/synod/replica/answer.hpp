@@ -16,7 +16,7 @@ namespace synod::inline SYNOD_ABI {
 enum class outcome : std::uint8_t {
   response,    ///< applied: `response` holds what the machine said
   refused,     ///< certainly in no log; `reason` says why, `leader` whom to ask
-  superseded,  ///< not applied, and never will be: another entry has taken its index
+  superseded,  ///< not applied, and never will be: another leader's log has won
   unknown,     ///< applied or not: the node stopped, a snapshot went past it, or no leader answered
   /// applied, but what the machine said is longer than max_response_bytes
   response_too_large,

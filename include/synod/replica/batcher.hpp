@@ -12,7 +12,8 @@
 // To answer hundreds of clients and to hear them again takes longer than that. They get a long
 // wait: `client_time` for each, at most the time of the last batch. It does not pay for clients
 // that send at a steady rate without waiting for answers. So if fewer than two thirds of the
-// answered come back during a long wait, the next eight waits are short.
+// answered come back during a long wait, the next eight waits are short. No wait is longer than
+// `batch_delay`.
 #pragma once
 
 #include <algorithm>

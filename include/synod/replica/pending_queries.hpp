@@ -167,7 +167,7 @@ class pending_queries {
   queue in_round_;    // which the core confirms with a quorum
   queue confirmed_;   // until the machine has applied `index_`
   queue held_;        // the machine has no answer yet
-  queue asked_anew_;  // empty, but while those that were held are asked
+  queue asked_anew_;  // empty, except while those that were held are asked
   detail::byte_budget<requester> budget_;
   duration longest_hold_;
   std::uint64_t round_ = 0;

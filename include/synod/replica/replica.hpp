@@ -249,7 +249,8 @@ class replica {
     detail::no_reentry const in(busy_);
     return is_running() && applier_.add_to_snapshot(bytes, total, host_.store());
   }
-  /// Saving failed. The next snapshot is due, and can be begun, as if this one had succeeded.
+  /// Saving failed. The snapshot counts as taken: the next is due when a limit is reached again,
+  /// and none can be begun until more is applied.
   void give_up_snapshot() noexcept
     requires takes_snapshots
   {

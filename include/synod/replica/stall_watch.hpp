@@ -35,7 +35,7 @@ class stall_watch {
     until_.reset();
     return true;
   }
-  /// When to poll again, while time does not pass.
+  /// While timers are held back: when to poll again.
   constexpr std::optional<instant> timers_held_until() const noexcept { return until_; }
 
  private:
