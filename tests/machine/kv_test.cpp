@@ -433,6 +433,18 @@ TEST_CASE("an answer without room leaves the same state and tells its size", "[m
   CHECK(answer.size() <= one.machine.max_response_bytes());
 }
 
+TEST_CASE("a kv that was moved from is empty, and can be used", "[machine][kv]") {
+  store one;
+  one.set("a", "1", seconds(5));
+  kv const other = std::move(one.machine);
+  CHECK(other.size() == 1);
+  CHECK_FALSE(one.get("a"));
+  CHECK(one.set("b", "2", seconds(5)) == ok());
+  CHECK(one.get("b") == "2");
+  one.at(seconds(5));
+  CHECK(one.machine.bytes() == 0);
+}
+
 TEST_CASE("a kv is a value: a copy goes its own way", "[machine][kv]") {
   static_assert(std::is_nothrow_move_constructible_v<kv>);
   store one;

@@ -70,9 +70,16 @@ class kv_table {
         [&](kv_record const& each) { into.add(each.key(), each.value(), each.head()->deadline); });
     into.finish();
   }
-  kv_table(kv_table&&) noexcept = default;
+  /// Leaves the other one empty.
+  kv_table(kv_table&& other) noexcept { *this = std::move(other); }
   kv_table& operator=(kv_table const& other) { return *this = kv_table{other}; }
-  kv_table& operator=(kv_table&&) noexcept = default;
+  kv_table& operator=(kv_table&& other) noexcept {
+    seed_ = other.seed_;
+    bytes_ = std::exchange(other.bytes_, 0);
+    records_ = std::exchange(other.records_, {});
+    deadlines_ = std::exchange(other.deadlines_, {});
+    return *this;
+  }
   ~kv_table() = default;
 
   std::uint32_t size() const noexcept { return static_cast<std::uint32_t>(records_.size()); }
