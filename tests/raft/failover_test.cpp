@@ -117,8 +117,11 @@ TEST_CASE("only the end of the connection to the leader counts", "[OP3][OP8][OM0
   g.step(2, connection_lost{{3}});
   CHECK(g.unmoved(2));
   CHECK(g[2].next_deadline() == due);
+  auto const leader = g[1].fingerprint();  // it only notes that 2 has not replied since
+  auto const heartbeat = g[1].next_deadline();
   g.step(1, connection_lost{{2}});
-  CHECK(g.unmoved(1));
+  CHECK(g[1].fingerprint() == leader);
+  CHECK(g[1].next_deadline() == heartbeat);
   CHECK(g.role(1) == role::leader);
 }
 

@@ -186,6 +186,16 @@ TEST_CASE("a new leader does not count on a voter that has never answered it",
   CHECK(g.change(1, {removed(3)}).accepted);
 }
 
+TEST_CASE("a leader does not count on a voter whose connection broke, until it answers again",
+          "[raft][members][OP20]") {
+  usual_group g(3);
+  g.elect(1);
+  g.step(1, connection_lost{{3}});
+  CHECK(g.change(1, {removed(2)}).reason == refusal::no_quorum);
+  g.hear(1, 3, confirms(1, 0));
+  CHECK(g.change(1, {removed(2)}).accepted);
+}
+
 TEST_CASE("a new leader changes nothing before an entry of its own term is committed",
           "[raft][members][S31][configures_twice][R18]") {
   usual_group g(3);

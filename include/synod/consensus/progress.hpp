@@ -31,9 +31,10 @@ struct progress {
   std::uint8_t confirmed = 0;  ///< of the reads that wait, it has confirmed so many, oldest first
   std::uint8_t chunk_elapsed = 0;  ///< heartbeats since a chunk of a snapshot was sent
   std::uint8_t chunk_timeout = 5;  ///< after so many without an answer it counts as lost
+  bool has_replied = false;        ///< to this leader, and since its connection last broke
 
   static constexpr progress after(log_index last) noexcept {
-    return {{}, next(last), replication_state::probe, false, 0, 0, 5};
+    return {{}, next(last), replication_state::probe, false, 0, 0, 5, false};
   }
 
   constexpr std::uint64_t in_flight() const noexcept {

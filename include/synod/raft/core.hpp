@@ -170,9 +170,12 @@ class core {
 
   /// If the connection was to its leader, a follower does not wait for a time-out: it asks at once
   /// whether the others have lost the leader, too. Only a pre-vote can ask that without disturbing
-  /// anybody, so without pre-votes the follower waits.
+  /// anybody, so without pre-votes the follower waits. A leader does not count on that node for a
+  /// change of members until it replies again.
   template <log_host<core> Host>
   void step(connection_lost const& event, instant now, Host&) noexcept {
+    std::size_t const place = s_.in_force.who.place_of(event.with);
+    if (leads() && place < s_.member_count()) s_.peers[place].has_replied = false;
     if constexpr (Config::pre_vote) {
       if (!is_running() || s_.role != role::follower) return;
       if (SYNOD_MUTANT(OM03, s_.leader != event.with, !s_.leader)) return;
@@ -242,7 +245,8 @@ class core {
   std::optional<instant> next_deadline() const noexcept { return s_.deadline; }
 
   /// A hash of the state. It leaves out the options other than `self`, the random generator, all
-  /// times and the number of the read round, and counts writes from the oldest outstanding one.
+  /// times, who has replied and the number of the read round, and counts writes from the oldest
+  /// outstanding one.
   std::uint64_t fingerprint() const noexcept {
     fingerprint_visitor visitor;
     visit(s_, visitor);
@@ -357,6 +361,7 @@ class core {
     if (f.term != s_.term || place == s_.member_count()) return;
     if (f.type == message_type::vote_reply || f.type == message_type::pre_vote_reply) return;
     s_.last_contact[place] = node.now;
+    s_.peers[place].has_replied = true;
     if (f.type == message_type::append_reply) [[likely]] {
       handle_append_reply(node, place, f);
       return schedule_change(node);

@@ -82,8 +82,8 @@ bool may_configure(state<System> const& s) noexcept {
 }
 
 /// Whether the voters of `next` that were heard within the last election time-out are a quorum of
-/// each half of it: otherwise the group would stand still. A voter must also have acknowledged
-/// something to this leader, as `is_heard` holds for everybody just after an election.
+/// each half of it: otherwise the group would stand still. `is_heard` alone is not enough: it holds
+/// for everybody just after an election, and for a while after a node has died.
 template <class System>
 bool has_live_quorum(state<System> const& s, membership const& next, instant now) noexcept {
   auto heard = tally{commit_quorum<System>(next)};
@@ -92,9 +92,9 @@ bool has_live_quorum(state<System> const& s, membership const& next, instant now
   for (node_id const voter : next.voters()) {
     std::size_t const place = s.in_force.who.place_of(voter);
     bool const works =
-        voter == s.options.self || (place < s.member_count() && is_heard(s, place, now) &&
-                                    SYNOD_MUTANT(counts_on_who_never_replied,
-                                                 s.peers[place].match_index != log_index{}, true));
+        voter == s.options.self ||
+        (place < s.member_count() && is_heard(s, place, now) &&
+         SYNOD_MUTANT(counts_on_who_never_replied, s.peers[place].has_replied, true));
     outcome = heard.vote(slot++, works);
   }
   return outcome == verdict::won;
