@@ -51,6 +51,21 @@ TEST_CASE("a moment is due when the estimate reaches it, once") {
   CHECK(c.due(at(81)) == at(7'031));
 }
 
+TEST_CASE("the way to a far deadline is written down, so that the next leader loses little of it") {
+  replicated_clock c;
+  c.begin(at(0), at(7'000));
+  CHECK(c.due(at(30'000)) == at(8'000));
+  instant const deadline = instant{} + hours(24);
+  instant in_log;
+  int entries = 0;
+  while (auto const due = c.due(deadline)) {
+    REQUIRE(++entries < 300);
+    REQUIRE(c.estimate(*due) - in_log <= hours(1));
+    c.proposed(in_log = c.estimate(*due));
+  }
+  CHECK(in_log == deadline);
+}
+
 TEST_CASE("after a refusal it is tried again, but not at once") {
   replicated_clock c;
   c.begin(at(50), at(7'000));

@@ -6,6 +6,7 @@
 // node's, and the time in which there is no leader does not count.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstring>
@@ -50,11 +51,14 @@ class replicated_clock {
   /// A time entry was refused: `due` does not ask for another one for 10 ms.
   void refused(instant now) noexcept { not_before_ = now + milliseconds(10); }
 
-  /// The local time at which the estimate reaches `deadline`; empty if a time entry that reaches it
-  /// has been proposed already.
+  /// The local time at which the next time entry on the way to `deadline` is due; empty if one that
+  /// reaches it has been proposed already. The next leader knows only the time in the log, so a
+  /// long way is gone in steps: each a 32nd of what is left, and at least a second.
   std::optional<instant> due(instant deadline) const noexcept {
     if (proposed_ >= deadline) return std::nullopt;
-    instant const then = since_ + (deadline - base_);
+    duration const left = deadline - proposed_;
+    duration const step = std::min(left, std::max(seconds(1), duration{left.ns / 32}));
+    instant const then = since_ + (proposed_ + step - base_);
     return then > not_before_ ? then : not_before_;
   }
 
