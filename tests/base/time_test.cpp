@@ -62,6 +62,7 @@ TEST_CASE("the time that is left may be none, or no end of it") {
   CHECK(ns(std::chrono::duration<double>(0.25)) == 250'000'000);
   CHECK(ns(std::chrono::nanoseconds(-1)) == 0);
   CHECK(ns(std::chrono::hours::min()) == 0);
+  CHECK(ns(milliseconds(static_cast<std::uint64_t>(-5))) == 0);
   CHECK(ns(std::chrono::hours::max()) == 4'000'000'000'000'000'000);
   CHECK(ns(duration{~std::uint64_t{0}}) == 4'000'000'000'000'000'000);
 }

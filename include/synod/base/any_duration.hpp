@@ -53,8 +53,11 @@ struct any_duration : duration {
 /// a century is a century.
 struct clamped_duration : duration {
   constexpr clamped_duration() noexcept = default;
-  constexpr clamped_duration(duration span) noexcept
-      : duration(span < seconds(detail::most_seconds) ? span : seconds(detail::most_seconds)) {}
+  constexpr clamped_duration(duration span) noexcept {
+    bool const has_wrapped = span.ns >> 63 != 0 && ~span.ns != 0;  // as `milliseconds(-5)` has
+    if (has_wrapped) return;
+    ns = span < seconds(detail::most_seconds) ? span.ns : seconds(detail::most_seconds).ns;
+  }
   template <detail::chrono_duration Span>
   constexpr clamped_duration(Span const& span) noexcept {
     if (detail::seconds_in(span) >= detail::most_seconds) {
