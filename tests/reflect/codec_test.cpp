@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
+#include <limits>
 #include <random>
 
 #include "tests/reflect/samples.hpp"

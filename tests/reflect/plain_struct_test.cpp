@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: BSL-1.0
+#include <chrono>
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <map>
 #include <optional>
+#include <queue>
 #include <set>
+#include <stack>
 #include <string>
+#include <tuple>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "synod/reflect.hpp"
+#include "synod/reflect/open_struct.hpp"
 #include "tests/reflect/samples.hpp"
 #include "tests/support/catch.hpp"
 
@@ -45,11 +52,27 @@ std::vector<std::byte> bytes_of(auto const& value) {
   return bytes;
 }
 
+/// Two different values of a type, each as a member of a struct.
+template <class T>
+void check_member(T const& one, T const& other) {
+  struct holder {
+    T held;
+    bool after = true;
+  };
+  auto const back = synod::decode<holder>(bytes_of(holder{one})).value();
+  INFO(synod::to_text(back));
+  if constexpr (requires { one == one; }) CHECK(static_cast<bool>(back.held == one));
+  CHECK(synod::equal(back.held, one));
+  CHECK(synod::fingerprint(back.held) == synod::fingerprint(one));
+  CHECK_FALSE(synod::equal(back.held, other));
+  CHECK(synod::fingerprint(back.held) != synod::fingerprint(other));
+}
+
 struct with_pointer {
   int* where = nullptr;
 };
-struct with_hash_map {
-  std::unordered_map<int, int> all;
+struct with_equal_keys {
+  std::unordered_multimap<int, int> all;
 };
 struct seventeen {
   int a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q;
@@ -57,7 +80,7 @@ struct seventeen {
 
 static_assert(synod::reflected<order> && synod::reflected<empty>);
 static_assert(!synod::reflected<with_pointer>);
-static_assert(!synod::reflected<with_hash_map>, "its order is another one on every node");
+static_assert(!synod::reflected<with_equal_keys>, "`find` gives another one on every node");
 static_assert(!synod::reflected<seventeen>);
 
 }  // namespace
@@ -121,6 +144,43 @@ TEST_CASE("a map has one encoding: keys rise, and each is there once") {
   auto const again = synod::decode<std::multiset<std::uint8_t>>(
       std::as_bytes(std::span<unsigned char const>{std::vector<unsigned char>{2, 0, 0, 0, 1, 1}}));
   CHECK(again.value().size() == 2);
+}
+
+TEST_CASE("the containers, tuples and times of the standard library are members") {
+  check_member<std::set<std::pair<int, int>>>({{1, 2}, {1, 3}}, {{1, 2}, {1, 4}});
+  check_member<std::set<char>>({'a', 'b'}, {'a'});
+  check_member<std::list<char>>({'b', 'a'}, {'a', 'b'});
+  check_member<std::vector<bool>>({true, false}, {true, true});
+  check_member<std::multimap<int, int>>({{1, 3}, {1, 2}}, {{1, 2}, {1, 3}});
+  check_member<std::unordered_map<std::string, int>>({{"a", 1}, {"", 2}}, {{"a", 2}, {"", 1}});
+  check_member<std::unordered_set<char>>({'a', 'b'}, {'a', 'c'});
+  check_member<std::unordered_set<char>>({}, {'\0'});
+  check_member<std::tuple<int, std::string>>({1, "a"}, {1, "b"});
+  check_member<std::tuple<int>>({1}, {2});
+  check_member(std::queue<int>{{1, 2}}, std::queue<int>{{2, 1}});
+  check_member(std::stack<int>{{1, 2}}, std::stack<int>{{1, 3}});
+  check_member(std::priority_queue{std::less<int>{}, std::vector{1, 3, 2}}, {});
+  using std::chrono::seconds;
+  check_member(seconds(-5), seconds(5));
+  check_member(std::chrono::sys_seconds{seconds(7)}, {});
+  static_assert(synod::detail::layout_number<seconds>() !=
+                synod::detail::layout_number<std::chrono::milliseconds>());
+}
+
+TEST_CASE("an unordered map has one encoding, however it was filled") {
+  using numbers = std::unordered_map<std::uint8_t, std::uint8_t>;
+  numbers const up{{1, 7}, {2, 8}, {3, 9}}, down{{3, 9}, {2, 8}, {1, 7}};
+  REQUIRE(up.begin()->first != down.begin()->first);
+  CHECK(synod::equal(up, down));
+  CHECK(synod::fingerprint(up) == synod::fingerprint(down));
+  CHECK(bytes_of(up) == bytes_of(down));
+
+  using pairs = std::vector<std::pair<std::uint8_t, std::uint8_t>>;
+  CHECK(bytes_of(up) == bytes_of(pairs{{1, 7}, {2, 8}, {3, 9}}));
+  for (pairs const& wrong : {pairs{{2, 8}, {1, 7}}, pairs{{1, 7}, {1, 8}}}) {
+    CHECK(synod::decode<numbers>(bytes_of(wrong)).error() ==
+          synod::error{synod::errc::bad_input, "", 6});
+  }
 }
 
 TEST_CASE("plain structs print their members in order") {

@@ -6,7 +6,6 @@
 #include <compare>
 #include <concepts>
 #include <cstdint>
-#include <limits>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/text_stream.hpp"
@@ -63,13 +62,13 @@ struct instant {
   /// As a duration since the start of the clock; the last instant there is: `never`.
   template <text_stream Stream>
   friend Stream& operator<<(Stream& out, instant at) {
-    if (at.ns == std::numeric_limits<std::uint64_t>::max()) return out << "never", out;
+    if (at.ns == UINT64_MAX) return out << "never", out;
     return out << duration{at.ns};
   }
   /// Saturates: "never" stays never.
   friend constexpr instant operator+(instant at, duration span) noexcept {
-    std::uint64_t const room = std::numeric_limits<std::uint64_t>::max() - at.ns;
-    return {span.ns > room ? std::numeric_limits<std::uint64_t>::max() : at.ns + span.ns};
+    std::uint64_t const room = UINT64_MAX - at.ns;
+    return {span.ns > room ? UINT64_MAX : at.ns + span.ns};
   }
   /// Zero where `earlier` is not earlier: clocks that step back give no negative span.
   friend constexpr duration operator-(instant later, instant earlier) noexcept {

@@ -33,7 +33,7 @@ template <described Command>
 constexpr result<std::size_t> encode_command(Command const& command,
                                              std::span<std::byte> out) noexcept {
   std::size_t const size = synod::detail::command_size(command);
-  if (size > std::numeric_limits<synod::detail::length_field>::max() || size > out.size()) {
+  if (size > synod::detail::max_length || size > out.size()) {
     return error{errc::too_large, "command: not enough room", size};
   }
   synod::detail::byte_writer to{out.data()};

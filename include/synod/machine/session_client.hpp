@@ -83,7 +83,7 @@ class session_client {
     }
     session_request const head{session_, next_, first_outstanding_, {}};
     std::size_t const size = synod::detail::command_size(head) + command_bytes;
-    if (size > std::numeric_limits<synod::detail::length_field>::max() || size > out.size()) {
+    if (size > synod::detail::max_length || size > out.size()) {
       return error{errc::too_large, "session_client: not enough room", size};
     }
     synod::detail::byte_writer to{out.data()};

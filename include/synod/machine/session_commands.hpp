@@ -129,7 +129,7 @@ constexpr result<std::size_t> encode_direct(Command const& command,
                                             std::span<std::byte> out) noexcept {
   std::size_t const inner = synod::detail::command_size(command);
   std::size_t const size = inner + encoded_size(session_direct{}) + 1;
-  if (size > std::numeric_limits<synod::detail::length_field>::max() || size > out.size()) {
+  if (size > synod::detail::max_length || size > out.size()) {
     return error{errc::too_large, "command: not enough room", size};
   }
   synod::detail::byte_writer to{out.data()};

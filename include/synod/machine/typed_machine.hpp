@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <cstdio>
 #include <exception>
-#include <limits>
 #include <optional>
 #include <span>
 #include <type_traits>
@@ -69,10 +68,10 @@ consteval bool expect_reflected() {
       "described: BOOST_HANA_ADAPT_STRUCT, see docs/reflection.md");
   static_assert(
       std::is_void_v<T> || reflected<T>,
-      "calls: a member cannot be written as bytes, such as a pointer or an unordered_map. "
-      "Use numbers, enumerations with a "
-      "last_value, strings, optional, pair, variant, array, vector, deque, map, set, and "
-      "structs of up to 16 of these; describe others with BOOST_HANA_ADAPT_STRUCT");
+      "calls: a member cannot be written as bytes, such as a pointer or a string_view. Use "
+      "numbers, enumerations with a last_value, strings, optional, pair, tuple, variant, the "
+      "containers that docs/reflection.md lists, and structs of up to 16 of these; describe "
+      "others with BOOST_HANA_ADAPT_STRUCT");
   return true;
 }
 
@@ -154,8 +153,8 @@ char const* signature_with() noexcept {
 /// (reflect/encode.hpp says which members they may have).
 ///
 /// `apply` and `query` depend on state, call and context alone: no clock, no random number, no
-/// address. An exception that leaves `apply` ends the program, on every node; one that leaves
-/// `query` ends that call.
+/// address, no order of an unordered container. An exception that leaves `apply` ends the program,
+/// on every node; one that leaves `query` ends that call.
 ///
 /// A command is its number (2 bytes, little-endian) and its members; an answer begins with a byte:
 /// 1, and what the machine returned; or 0 alone, for bytes that are no call of this machine; or 0
@@ -206,7 +205,7 @@ class typed_machine {
   static result<std::size_t> encode_call(Call const& call, std::span<std::byte> out) noexcept {
     static_assert(detail::expect_call<Machine, Call>());
     std::size_t const size = call_size(call);
-    if (size > std::numeric_limits<detail::length_field>::max() || size > out.size()) {
+    if (size > detail::max_length || size > out.size()) {
       return error{errc::too_large, "call: not enough room", size};
     }
     detail::byte_writer to{out.data()};

@@ -32,7 +32,7 @@ consteval std::size_t least_encoded_size() {
   }
 }
 
-// Elements of a map as they can be read, and what a container orders them by.
+// Elements of a map as they can be read.
 template <class T>
 struct writable {
   using type = T;
@@ -41,14 +41,6 @@ template <class Key, class T>
 struct writable<std::pair<Key const, T>> {
   using type = std::pair<Key, T>;
 };
-template <class T>
-constexpr T const& ordering_key(T const& element) noexcept {
-  return element;
-}
-template <class Key, class T>
-constexpr Key const& ordering_key(std::pair<Key, T> const& element) noexcept {
-  return element.first;
-}
 
 class byte_reader {
  public:
@@ -82,7 +74,7 @@ class byte_reader {
       return get(value.first) && get(value.second);
     } else if constexpr (kind == shape::variant) {
       return get_variant(value);
-    } else if constexpr (kind == shape::inserting) {
+    } else if constexpr (kind == shape::inserting || kind == shape::unordered) {
       return get_inserting(value);
     } else if constexpr (kind == shape::optional) {
       bool there = false;
@@ -223,7 +215,8 @@ class byte_reader {
         [&]<std::size_t I, class>() { return this->get(value.template emplace<I>()); });
   }
 
-  // Elements of an ordered container come in its order, each once: there is one encoding.
+  // Elements of an ordered container come in its order, those of an unordered one in that of their
+  // bytes: there is one encoding.
   template <class Container>
   constexpr bool get_inserting(Container& value) {
     using element = typename writable<typename Container::value_type>::type;
@@ -233,14 +226,19 @@ class byte_reader {
     if (depth_ == max_depth) return refuse(errc::too_large, "decode: nested too deeply", place);
     ++depth_;
     value.clear();
+    [[maybe_unused]] std::span<std::byte const> previous;
     for (std::size_t i = 0; i < n; ++i) {
       std::size_t const here = at_;
       element next{};
       if (!get(next)) return false;
       bool in_order = true;
       if constexpr (requires { value.key_comp(); }) {
-        in_order =
-            value.empty() || !value.key_comp()(ordering_key(next), ordering_key(*--value.end()));
+        in_order = value.empty() ||
+                   !value.key_comp()(key_in<Container>(next), key_in<Container>(*--value.end()));
+      } else if constexpr (unordered_container<Container>) {
+        auto const bytes = in_.subspan(here, at_ - here);
+        in_order = i == 0 || compare_encodings(previous, bytes) <= 0;
+        previous = bytes;
       }
       if (in_order) value.insert(value.end(), std::move(next));
       if (value.size() != i + 1) {

@@ -13,14 +13,17 @@
 // | array<T, N>                       | the N elements                                    |
 // | fixed_vector, vector, string,     | 4: how many, little-endian, then the elements     |
 // | deque, map, set, span<byte const> |                                                   |
-// | struct                            | its members in the order of their description, or |
+// | unordered_map, unordered_set      | the same, the elements sorted by their bytes      |
+// | queue, stack, priority_queue      | the container inside                              |
+// | duration, time_point              | its ticks                                         |
+// | struct, tuple                     | its members in the order of their description, or |
 // |                                   | of declaration where there is none                |
 //
 // Every value has exactly one encoding. There is no tag and no name in it: both sides know the
 // type; frames (reflect/frame.hpp) carry the version of what is inside.
 #pragma once
 
-#include <limits>
+#include <cstdlib>
 
 #include "synod/base/result.hpp"
 #include "synod/reflect/shape.hpp"
@@ -30,6 +33,7 @@ namespace synod::inline SYNOD_ABI {
 namespace detail {
 
 using length_field = std::uint32_t;
+inline constexpr length_field max_length = ~length_field{0};
 
 // Whether numbers lie in memory as they are encoded.
 inline constexpr bool has_order_of_codec = __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__;
@@ -69,6 +73,11 @@ constexpr std::size_t size_of_encoding(T const& value) noexcept {
   }
 }
 
+// As memcmp, for two encodings of one type. Neither is the beginning of a longer one.
+inline int compare_encodings(std::span<std::byte const> a, std::span<std::byte const> b) noexcept {
+  return __builtin_memcmp(a.data(), b.data(), a.size() < b.size() ? a.size() : b.size());
+}
+
 // Writes where there is room for certain: the size was computed before.
 class byte_writer {
  public:
@@ -103,7 +112,10 @@ class byte_writer {
                             [this](char const*, auto const& m) { return this->put(m), true; });
     } else {
       if constexpr (kind != shape::array) put(static_cast<length_field>(value.size()));
-      if constexpr (is_byte_like<std::remove_cv_t<typename T::value_type>>) {
+      if constexpr (kind == shape::unordered) {
+        put_sorted(value);
+      } else if constexpr (kind != shape::inserting &&
+                           is_byte_like<std::remove_cv_t<typename T::value_type>>) {
         copy(value.data(), value.size());
       } else {
         for (auto const& element : value) put(element);
@@ -112,6 +124,25 @@ class byte_writer {
   }
 
  private:
+  // Without <vector> and <algorithm>, which all that encode anything would pay for.
+  template <class Container>
+  void put_sorted(Container const& all) noexcept {
+    using bytes = std::span<std::byte const>;
+    auto* const unsorted = new std::byte[size_of_encoding(all)];
+    auto* const elements = new bytes[all.size()];
+    byte_writer to{unsorted};
+    for (bytes* next = elements; auto const& element : all) {
+      std::byte const* const begin = to.at_;
+      to.put(element);
+      *next++ = bytes(begin, to.at_);
+    }
+    std::qsort(elements, all.size(), sizeof(bytes), [](void const* a, void const* b) {
+      return compare_encodings(*static_cast<bytes const*>(a), *static_cast<bytes const*>(b));
+    });
+    for (std::size_t i = 0; i < all.size(); ++i) copy(elements[i].data(), elements[i].size());
+    delete[] elements;
+    delete[] unsorted;
+  }
   constexpr void number(std::uint64_t value, std::size_t bytes) noexcept {
     if (has_order_of_codec && !__builtin_is_constant_evaluated()) {
       __builtin_memcpy(at_, &value, bytes);
@@ -141,14 +172,15 @@ constexpr std::size_t encoded_size(T const& value) noexcept {
   return detail::size_of_encoding(value);
 }
 
-/// Writes `value` to the front of `out` and returns the number of bytes. Linear in it.
+/// Writes `value` to the front of `out` and returns the number of bytes. Linear in it; an unordered
+/// container is sorted, in memory of its own.
 ///
 /// Error: `too_large`, nothing written, place: the bytes needed, where they do not fit or, in all,
 /// reach 2^32 (so that no length is ever cut).
 template <reflected T>
 constexpr result<std::size_t> encode(T const& value, std::span<std::byte> out) noexcept {
   std::size_t const size = encoded_size(value);
-  if (size > std::numeric_limits<detail::length_field>::max()) {
+  if (size > detail::max_length) {
     return error{errc::too_large, "encode: 2^32 bytes or more", size};
   }
   if (size > out.size()) return error{errc::too_large, "encode: not enough room", size};

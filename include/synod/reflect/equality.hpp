@@ -31,6 +31,13 @@ constexpr bool equal(T const& a, T const& b) {
       if (!synod::equal(*x, *y)) return false;
     }
     return true;
+  } else if constexpr (kind == shape::unordered) {
+    if (a.size() != b.size()) return false;
+    for (auto const& x : a) {
+      auto const y = b.find(detail::key_in<T>(x));
+      if (y == b.end() || !synod::equal(x, *y)) return false;
+    }
+    return true;
   } else if constexpr (kind == shape::array || kind == shape::fixed || kind == shape::growing ||
                        kind == shape::byte_view) {
     if (a.size() != b.size()) return false;

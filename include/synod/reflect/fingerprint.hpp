@@ -40,6 +40,14 @@ class fingerprint_fold {
     } else if constexpr (kind == shape::inserting) {
       number(value.size());
       for (auto const& element : value) add(element);
+    } else if constexpr (kind == shape::unordered) {
+      std::uint64_t sum = value.size();
+      for (auto const& element : value) {
+        fingerprint_fold alone;
+        alone.add(element);
+        sum += alone.value();
+      }
+      number(sum);
     } else if constexpr (kind == shape::array) {
       for (auto const& element : value) add(element);
     } else if constexpr (kind == shape::fixed || kind == shape::growing ||

@@ -80,7 +80,7 @@ using members_of = typename find_members<T>::type;
 /// Calls f(char const* name, member) for every member, in the order of the description; without
 /// one, in order of declaration, with empty names.
 template <class T, class F>
-  requires described<std::remove_cvref_t<T>> || std::is_aggregate_v<std::remove_cvref_t<T>>
+  requires described<std::remove_cvref_t<T>> || detail::has_plain_members<std::remove_cvref_t<T>>
 constexpr void for_each_member(T&& value, F&& f) {
   detail::members_of<std::remove_cvref_t<T>>::all_of(value, [&](char const* name, auto& member) {
     f(name, member);

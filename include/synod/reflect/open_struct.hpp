@@ -31,6 +31,9 @@ consteval std::uint32_t layout_number() {
   constexpr shape kind = known_shape_of<T>();
   std::uint32_t layout =
       static_cast<std::uint32_t>(kind) << 24 ^ static_cast<std::uint32_t>(least_encoded_size<T>());
+  if constexpr (chrono_time<T>) {
+    layout += static_cast<std::uint32_t>(31 * T::period::num + T::period::den);
+  }
   if constexpr (Levels != 0 && kind == shape::structure) {
     layout += 31 * static_cast<std::uint32_t>(members_of<T>::sum_over_types(
                        []<class M>() { return std::size_t{layout_number<M, Levels - 1>()}; }));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// The members of plain structs, without a description: structured bindings take them apart.
+// The members of plain structs, without a description: structured bindings take them apart. Tuples,
+// container adaptors and times count as such structs; they are recognised without their headers.
 #pragma once
 
 #include <cstddef>
@@ -20,11 +21,35 @@ struct any_member {
 
 inline constexpr std::size_t max_plain_members = 16;
 
+template <class T>
+concept tuple_like = !std::is_aggregate_v<T> && requires { std::tuple_size<T>::value; };
+
+// std::queue, std::stack, std::priority_queue: one member, the container inside.
+template <class T>
+concept container_adaptor =
+    !std::is_aggregate_v<T> && requires(T& adaptor, typename T::container_type) { adaptor.pop(); };
+template <class Adaptor>
+struct adapted : Adaptor {
+  static constexpr auto container = &adapted::c;
+};
+
+// A duration or a time_point of std::chrono: one member, its ticks.
+template <class T>
+concept chrono_time = !std::is_aggregate_v<T> && requires(typename T::rep) { T::period::den; };
+
+template <class T>
+concept has_plain_members = std::is_class_v<T> && (std::is_aggregate_v<T> || tuple_like<T> ||
+                                                   container_adaptor<T> || chrono_time<T>);
+
 // An aggregate takes as many initialisers as it has members. One more than the most: too many.
 template <class T, class... Members>
 consteval std::size_t count_members() {
-  if constexpr (sizeof...(Members) <= max_plain_members &&
-                requires { T{Members{}..., any_member{}}; }) {
+  if constexpr (tuple_like<T>) {
+    return std::tuple_size<T>::value;
+  } else if constexpr (!std::is_aggregate_v<T>) {
+    return 1;
+  } else if constexpr (sizeof...(Members) <= max_plain_members &&
+                       requires { T{Members{}..., any_member{}}; }) {
     return count_members<T, Members..., any_member>();
   } else {
     return sizeof...(Members);
@@ -87,6 +112,19 @@ constexpr decltype(auto) with_members(T& value, Take&& take) {
     auto& [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p] = value;
     return take(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p);
   }
+}
+
+template <class T, class Take>
+  requires container_adaptor<std::remove_const_t<T>>
+constexpr decltype(auto) with_members(T& adaptor, Take&& take) {
+  return take(adaptor.*adapted<std::remove_const_t<T>>::container);
+}
+template <chrono_time T, class Take>
+constexpr auto with_members(T& time, Take&& take) {
+  auto ticks = (time - T{}).count();
+  auto const taken = take(ticks);
+  if constexpr (!std::is_const_v<T>) time = T(decltype(time - T{})(ticks));
+  return taken;
 }
 
 // What `member_list` is for a description (members.hpp); the names are not known.

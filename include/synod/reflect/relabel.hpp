@@ -23,8 +23,9 @@ constexpr void relabel(T& value, Rename const& rename) {
     if constexpr (requires { relabelled(value); }) relabelled(value);
   } else if constexpr (kind == shape::optional) {
     if (value) synod::relabel(*value, rename);
-  } else if constexpr (kind == shape::pair || kind == shape::variant || kind == shape::inserting) {
-    static_assert(kind == shape::pair, "relabel: no variants, and no containers ordered by value");
+  } else if constexpr (kind == shape::pair || kind == shape::variant || kind == shape::inserting ||
+                       kind == shape::unordered) {
+    static_assert(kind == shape::pair, "relabel: no variants, and no containers with keys");
     synod::relabel(value.first, rename);
     synod::relabel(value.second, rename);
   } else if constexpr (kind == shape::array || kind == shape::fixed || kind == shape::growing) {

@@ -45,7 +45,8 @@ enum class shape {
   byte_view,  // std::span<std::byte const>
   growing,    // std::vector, std::string and what looks like them
   inserting,  // std::map, std::set, std::deque and what looks like them
-  structure   // a described or a plain struct
+  structure,  // a described or a plain struct, and what else `with_members` takes apart
+  unordered   // std::unordered_map, std::unordered_set and what looks like them
 };
 
 template <class>
@@ -77,7 +78,23 @@ concept growing_sequence = requires(T& sequence, T const& constant, std::size_t 
   sequence.clear();
 };
 
-// Filled element by element. Not unordered ones: theirs is another order on every node.
+// With each key once. Of equal keys not even `find` gives the same one on every node.
+template <class T>
+concept unordered_container = requires(T& container, typename T::value_type element) {
+  typename T::hasher;
+  container.insert(std::move(element)).second;
+};
+
+template <class Container, class Element>
+constexpr auto const& key_in(Element const& element) noexcept {
+  if constexpr (requires { typename Container::mapped_type; }) {
+    return element.first;
+  } else {
+    return element;
+  }
+}
+
+// Filled element by element, in an order that is part of its value.
 template <class T>
 concept inserting_sequence = !growing_sequence<T> && !requires {
   typename T::hasher;
@@ -118,10 +135,10 @@ struct alternatives<Variant<Ts...>> {
 template <class T>
 consteval shape shape_of();
 
-// An aggregate that is taken apart as it is: every member is reflected itself.
+// What is taken apart as it is: every member is reflected itself.
 template <class T>
 consteval bool is_plain_struct() {
-  if constexpr (std::is_class_v<T> && std::is_aggregate_v<T>) {
+  if constexpr (has_plain_members<T>) {
     if constexpr (count_members<T>() <= max_plain_members) {
       return decltype(with_members(std::declval<T&>(), [](auto&... member) {
         return std::bool_constant<(
@@ -162,6 +179,8 @@ consteval shape shape_of() {
     return shape::growing;
   } else if constexpr (inserting_sequence<T>) {
     return shape::inserting;
+  } else if constexpr (unordered_container<T>) {
+    return shape::unordered;
   } else {
     return shape::unknown;
   }
@@ -178,8 +197,9 @@ consteval shape known_shape_of() {
   static_assert(
       kind != shape::unknown,
       "reflect: a member's type is not bool, a number, an enum, strong<>, optional, pair, "
-      "variant, array, fixed_vector, span<byte const>, an ordered container, a string, a "
-      "struct of such members, or a described one");
+      "tuple, variant, a time of std::chrono, a container (docs/reflection.md says which), a "
+      "string, "
+      "a struct of such members, or a described one");
   static_assert(kind != shape::enumeration || bounded_enum<T>,
                 "reflect: an enum lacks: constexpr E last_value(E), beside it");
   return kind;
