@@ -5,6 +5,7 @@
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <unordered_set>
 #include <variant>
 #include <vector>
 
@@ -22,6 +23,7 @@ enum class mistake {
   bad_state,
   question_writes,
   never_expires,
+  takes_any_first,
   throws
 };
 mistake made = mistake::none;
@@ -46,10 +48,13 @@ struct wall {
   counted_colors coats;
   std::uint64_t number = 0;
   std::optional<synod::instant> dries;
+  std::unordered_set<std::uint64_t> painters;
 
   color apply(synod::context const& in, paint const& p) {
     coats.push_back(made == mistake::bad_state ? color::added_later : p.with);
     dries = in.now + synod::seconds(1);
+    painters.insert(in.session.value);
+    if (made == mistake::takes_any_first) number = *painters.begin();
     if (made == mistake::global_in_state) number = ++global;
     if (made == mistake::hidden_member && ++coats.hidden == 3) ++number;
     if (made == mistake::throws && coats.size() == 2) throw std::length_error("too thick");
@@ -85,6 +90,8 @@ TEST_CASE("each broken law is named, with the calls that led to it") {
   finds(mistake::global_in_answer, "the same calls give different answers", "look{}");
   finds(mistake::global_in_state, "the same calls give different states", "paint{1}");
   finds(mistake::hidden_member, "something is missing in the bytes", "paint{1}");
+  finds(mistake::takes_any_first,
+        "something is missing in the bytes of a snapshot or a call, or the order", "paint{1}");
   finds(mistake::bad_call, "a call cannot be read back", "paint{2}");
   finds(mistake::bad_answer, "an answer cannot be read back", "paint{1}");
   finds(mistake::bad_state, "a snapshot cannot be read back", "paint{1}");

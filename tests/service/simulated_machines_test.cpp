@@ -65,6 +65,12 @@ struct recipes {
   synod::part<rate_limiter, synod::hidden<may>> limiter;
   std::uint64_t open_jobs = 0;
   instant now;
+  std::optional<instant> reminder;
+
+  std::optional<instant> next_deadline() const { return reminder; }
+  void expire(instant) {
+    if (!has_mistake) reminder.reset();
+  }
 
   bool apply(context const& in, set c) {  // as somebody would who has read it
     c.if_version += settings.query(get{c.name}).version;
@@ -76,6 +82,7 @@ struct recipes {
   }
   auto apply(context const& in, may const& c) {
     now = in.now;
+    reminder = now + synod::milliseconds(50);
     for (int i = 0; i < 5; ++i) (void)limiter.apply(in, c);  // so that the limit is reached
     return limiter.apply(in, c);
   }
@@ -146,7 +153,16 @@ TEST_CASE("the simulator finds nothing wrong with them, and says what it has not
             "NOT JUDGED: the answers to clients, which may depend on time") != std::string::npos);
 }
 
-TEST_CASE("nor in more seeds", "[heavy]") {
+TEST_CASE("an `expire` that ends nothing is found, and stands in the schedule") {
+  has_mistake = true;
+  auto const found = synod::simulate<recipes>(1, any_recipe, what_is_wrong);
+  has_mistake = false;
+  INFO(found);
+  CHECK(found.schedule().find(": expire(") != std::string::npos);
+  CHECK(found.schedule().find("expire ends nothing") != std::string::npos);
+}
+
+TEST_CASE("the simulator finds nothing wrong in more seeds", "[heavy]") {
   CHECK(synod::simulate<audited_bank>(10, any_payment, the_sum_stands, 10));
   CHECK(synod::simulate<recipes>(90, any_recipe, what_is_wrong, 10));
 }

@@ -17,6 +17,7 @@
 #include "synod/machine/calls.hpp"
 #include "synod/machine/context.hpp"
 #include "synod/machine/part.hpp"
+#include "synod/reflect/fingerprint.hpp"
 #include "synod/reflect/print.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -33,14 +34,14 @@ std::string_view type_name() {
   return scope == std::string_view::npos ? name : name.substr(scope + 2);
 }
 
-/// What the last machine threw that did, and at which call; empty: nothing since somebody asked.
-inline thread_local std::string thrown;
+/// Which law a machine broke last, and at which call; empty: none since somebody asked.
+inline thread_local std::string broken_law;
 
 }  // namespace detail
 
 /// A machine with the calls of another one. Where that one throws, the call is answered by a value
-/// of its type without a meaning, and `detail::thrown` says it. Builds without exceptions have
-/// nothing to catch.
+/// of its type without a meaning, and `detail::broken_law` says it. So it does where `expire` ends
+/// nothing. Builds without exceptions have nothing to catch.
 template <class Machine>
 struct caught_machine {
   using calls = detail::all_calls<Machine>;
@@ -73,11 +74,18 @@ struct caught_machine {
   {
     return detail::first_deadline(machine);
   }
+  /// Only when the deadline has come.
   void expire(instant now)
     requires detail::has_deadlines<Machine>
   {
-    guard<void>([&] { detail::expire_what_is_due(machine, now); },
-                [] { return std::string{"expire"}; });
+    auto const end_something = [&] {
+      std::uint64_t const before = synod::fingerprint(machine);
+      detail::expire_what_is_due(machine, now);
+      if (synod::fingerprint(machine) == before) {
+        detail::broken_law = "expire ends nothing, though the deadline has come";
+      }
+    };
+    guard<void>(end_something, [] { return std::string{"expire"}; });
   }
 
  private:
@@ -87,9 +95,9 @@ struct caught_machine {
     try {
       return ask();
     } catch (std::exception const& e) {
-      detail::thrown = name() + " throws " + e.what();
+      detail::broken_law = "an exception leaves the machine: " + name() + " throws " + e.what();
     } catch (...) {
-      detail::thrown = name() + " throws";
+      detail::broken_law = "an exception leaves the machine: " + name() + " throws";
     }
     if constexpr (std::constructible_from<Answer, not_yet_type>) {
       return not_yet;

@@ -50,7 +50,7 @@ class law_run {
  public:
   explicit law_run(Machine const& initial) : one_{initial}, twin_{initial}, restored_{initial} {
     if constexpr (has_version<Machine>) in_.version = Machine::version;
-    thrown.clear();
+    broken_law.clear();
   }
 
   law_report report;
@@ -61,16 +61,11 @@ class law_run {
     in_.session = {1 + random.below(3)};
     in_.now = in_.now + milliseconds(random.below(std::uint64_t{1} << random.below(17)));
     if constexpr (expires<typed_machine<Machine>>) {
-      bool const is_due = is_expired(one_);
-      Machine const before = one_.machine;
-      if (is_due) note("expire");
+      if (is_expired(one_)) note("expire");
       step([&](caught& m) {
         if (is_expired(m)) m.expire(in_.now);
         return m.next_deadline().value_or(instant{}).ns;
       });
-      if (is_expired(one_) && synod::equal(before, one_.machine)) {
-        fail("expire ends nothing, though the deadline has come: " + to_text(before));
-      }
     }
   }
 
@@ -130,11 +125,13 @@ class law_run {
     auto const said = take(one_);
     auto const again = take(twin_);
     auto const after_snapshot = take(restored_);
-    if (!thrown.empty())
-      return fail("an exception leaves the machine: " + std::exchange(thrown, {}));
+    if (!broken_law.empty())
+      return fail(std::exchange(broken_law, {}) + ": " + to_text(one_.machine));
     expect_equal("the same calls give different answers", said, again);
     expect_equal("the same calls give different states", one_.machine, twin_.machine);
-    char const* const lost = "something is missing in the bytes of a snapshot or a call";
+    char const* const lost =
+        "something is missing in the bytes of a snapshot or a call, or the order of an unordered "
+        "container matters";
     expect_equal(lost, said, after_snapshot);
     expect_equal(lost, one_.machine, restored_.machine);
     if (auto const heard = through_bytes(said); !heard) unreadable("an answer", heard.error());

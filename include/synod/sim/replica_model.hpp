@@ -99,6 +99,7 @@ class replica_model {
     states_.clear();
     first_there_.clear();
     judged_ = {};
+    expires_at_.reset();
     clients_.begin(s, load_, who.members.size(), splitmix64{random()}, changes_members);
     if ((installs_snapshots<core> && random.below(3) != 0) || saves_elsewhere())
       s.wake_later(the_operator, election_timeout);
@@ -233,6 +234,9 @@ class replica_model {
     }
     if (i <= judged_) return;
     judged_ = i;
+    if constexpr (expires<typename Workload::machine>) {
+      if (sim_->watched()) note_expiry(i, machine.inner());
+    }
     if constexpr (changes_release) upgrades_.applied(machine.inner());
     if (std::string const what = load_.broken(machine.inner().inner()); !what.empty()) {
       sim_->verdict().report("invariant", "after entry " + std::to_string(i.value) + ": " + what);
@@ -513,6 +517,16 @@ class replica_model {
     return issued != write_id{} && known.life == issued.life && known.sequence < issued.sequence;
   }
 
+  void note_expiry(log_index i, sessions const& after) {
+    if (expires_at_ && *expires_at_ <= after.now() && judged_time_ < after.now()) {
+      sim_->note([&] {
+        return "entry " + std::to_string(i.value) + ": expire(" + to_text(after.now()) + ")";
+      });
+    }
+    expires_at_ = after.inner().next_deadline();
+    judged_time_ = after.now();
+  }
+
   // O-SMS: equal states at equal indices, whoever comes there first.
   void compare_state(std::size_t slot, log_index i, machine_type const& machine) {
     auto const at = static_cast<std::size_t>(i.value / Workload::compare_every);
@@ -572,6 +586,8 @@ class replica_model {
   std::vector<std::uint64_t> states_;   // fingerprints, by index; 0: not yet known
   std::vector<node_text> first_there_;  // whose they were, where somebody reads it
   log_index judged_;                    // the last state whose invariants were asked
+  instant judged_time_;                 // of that state, where somebody reads it
+  std::optional<instant> expires_at_;   // likewise
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -68,15 +68,15 @@ class typed_workload {
 
   machine initial() const { return {}; }
   sequential sequential_initial() const {
-    detail::thrown.clear();  // a new run
+    detail::broken_law.clear();  // a new run
     return {};
   }
   std::size_t largest_command() const noexcept { return 2 * largest_; }
 
   sim_call draw(splitmix64& random) { return encoded(commands_(random)); }
   std::string broken(auto const& m) const {
-    if (!detail::thrown.empty()) {
-      return std::exchange(detail::thrown, {}) + ": " + text_of_state(m);
+    if (!detail::broken_law.empty()) {
+      return std::exchange(detail::broken_law, {}) + ": " + text_of_state(m);
     }
     auto const holds = invariants_(detail::uncaught(m.value()));
     if constexpr (std::same_as<decltype(holds), bool const>) {
@@ -246,8 +246,9 @@ simulated search_seeds(Model& cluster, std::uint64_t first_seed, std::uint64_t s
 ///
 /// Of a run that fails, all that does not matter is left out. If more than ten faults and requests
 /// remain, up to 19 further seeds that fail are tried for a shorter one. An exception that leaves
-/// the machine is such a failure, too. A machine that violates a contract ends the program, which
-/// says in which seed: `simulate(1, commands, invariants, seed)` runs that one alone.
+/// the machine is such a failure, too, and so is an `expire` that ends nothing. A machine that
+/// violates a contract ends the program, which says in which seed: `simulate(1, commands,
+/// invariants, seed)` runs that one alone.
 template <class Machine, class Model = Machine, class Commands, class Invariants>
 simulated simulate(std::uint64_t seeds, Commands commands, Invariants invariants,
                    std::uint64_t first_seed = 0) {

@@ -65,7 +65,7 @@ struct typed_model {
     response.resize(answered ? answered->size() : 0);
     std::size_t const size = asked.is_question ? machine.query(asked.bytes, response)
                                                : machine.apply(log_index{}, asked.bytes, response);
-    if (!detail::thrown.empty()) return detail::thrown.clear(), false;  // so it was not
+    if (!detail::broken_law.empty()) return detail::broken_law.clear(), false;  // so it was not
     return !answered || (size == response.size() && response == *answered);
   }
   std::uint64_t fingerprint() const { return machine.fingerprint(); }
