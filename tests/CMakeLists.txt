@@ -227,6 +227,7 @@ if(SYNOD_TESTS_MUTANTS)
   if(TEST service_tcp)
     synod_mutants(NAME service_tcp MUTANTS
       OM07 appends_when_cut_off clients_of_any_machine compacts_at_every_start forgets_disks_of_newcomers
+      founds_before_listening old_copies_start_again
       old_programs_join newcomers_get_retired_calls newcomers_start_once refusals_keep_the_address
       saves_faster_than_the_disk the_removed_ask_to_join waits_for_absent_newcomers wrong_addresses_part_nodes)
   endif()

@@ -204,6 +204,8 @@ std::string name_of_protocol() {
 }
 /// The note by which nodes know that they are of one cluster.
 inline constexpr std::string_view founders_note = "founders";
+/// Not empty: another node has met a later state of this disk. `go_on_alone` empties it.
+inline constexpr std::string_view old_copy_note = "old copy";
 /// The note by which a node knows the disk of another one again.
 inline std::string incarnation_note(node_id peer) {
   return "incarnation of node " + std::to_string(peer.value);

@@ -211,7 +211,7 @@ class client_connections : public std::enable_shared_from_this<client_connection
   std::function<void(std::string const&, std::string const&)> refused_;
   report_once reports_;
   peer_options options_ = client_link_options();
-  detail::peer_acceptor<client_connections> acceptor_;
+  detail::peer_acceptor acceptor_;
   std::vector<std::shared_ptr<connection>> connections_;
   std::unordered_map<std::uint64_t, request> requests_;
   std::uint64_t tickets_ = 0;

@@ -24,6 +24,12 @@ inline constexpr std::string_view second_cluster_note = "second cluster";
 /// Ends the `incarnation_note` of a node that has left.
 inline constexpr char const* left_mark = " left";
 
+/// What people are told of a log with the `old_copy_note`.
+inline constexpr char const* old_copy_advice =
+    "the others have met this node on another copy of its directory, so this one may lack votes "
+    "and entries that it has promised. Replace the node by one with a new number and an empty "
+    "directory";
+
 /// On disk when it returns.
 inline error write_note(any_log& log, std::string_view name, std::string_view text) {
   log.put_note(name, text);
@@ -97,6 +103,9 @@ inline result<bool> found_if_empty(any_log& log, node_list const& nodes, bool jo
         "another directory, start it there. If not: with the list that the others have, if it is "
         "one of their founders and has never run with them; otherwise as one that joins, under a "
         "new number");
+  }
+  if (SYNOD_MUTANT(old_copies_start_again, !log.note(old_copy_note).value_or("").empty(), false)) {
+    return refused(old_copy_advice);
   }
   if (log.note(protocol_note).value_or(agrees_by) != agrees_by) {
     return refused(

@@ -29,7 +29,7 @@ enum class parting : std::uint8_t {
 /// `on_unmet(nodes)`: these were never met since the start; told after `peer_options::unmet_after`,
 /// and again each minute.
 /// `on_refused(endpoint, reason)`: one side would not have the other; of strangers, what they did.
-/// `on_refusal(peer_refusal)`, where the host has it: the same for programs, each time.
+/// `on_refusal(peer_refusal)`, where the host has it: another node refuses this one; each time.
 /// `incarnation_of(node)`: the one that was recorded for it, empty where none was.
 /// `record_incarnation(node, incarnation)`: stores it durably, at the first meeting; false where
 /// that is not possible, and the connection is refused.

@@ -85,6 +85,11 @@ struct peer_refusal {
   friend bool operator==(peer_refusal const&, peer_refusal const&) = default;
 };
 
+/// Whether the refused node has run on another copy of its disk.
+constexpr bool is_for_a_copy(hello_refusal why) noexcept {
+  return why == hello_refusal::older_life || why == hello_refusal::second_process;
+}
+
 inline peer_refusal refused_for(hello_refusal why, std::uint64_t found, std::uint64_t expected) {
   return {why, std::to_string(found), std::to_string(expected)};
 }

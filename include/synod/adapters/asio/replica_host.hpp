@@ -58,7 +58,7 @@ struct replica_host_options {
 /// Whoever has one is told what becomes of requests (`on_answer`), and that something has happened
 /// (`happened`): another node has said something, time has passed, or the log has got on. Then, and
 /// after requests, a turn of the owner's loop is due, between `begin_turn` and `end_turn`.
-/// After `on_second_cluster(peer_refusal)` it must end the node: see `founds_second_cluster`.
+/// After `on_final_refusal(peer_refusal)` it must end the node, whose log opens no more.
 template <class Machine, class Owner, log_protocol Core = raft::core<raft_on_any_log>>
 class replica_host {
   using message = typename Core::message;
@@ -99,9 +99,7 @@ class replica_host {
     void on_refused(std::string_view who, std::string_view why) noexcept {
       host.reports_.refused(who, why);
     }
-    void on_refusal(peer_refusal const& why) noexcept {
-      if (host.founds_second_cluster(why)) host.owner_.on_second_cluster(why);
-    }
+    void on_refusal(peer_refusal const& why) noexcept { host.refused_by_peer(why); }
     std::optional<std::uint64_t> incarnation_of(node_id peer) noexcept {
       return noted_incarnation(host.log_, peer);
     }
@@ -368,17 +366,21 @@ class replica_host {
   running const* operator->() const noexcept { return &*replica_; }
 
  private:
+  /// The log remembers what is final: each start raises the life of a copy, until it is let in.
+  void refused_by_peer(peer_refusal const& answered) {
+    bool const is_copy = is_for_a_copy(answered.why);
+    if (!is_copy && !founds_second_cluster(answered)) return;
+    (void)write_note(log_, is_copy ? old_copy_note : second_cluster_note, "1");
+    owner_.on_final_refusal(answered);
+  }
   /// Whether this node, by what another one has answered, founded a cluster beside one that runs:
   /// with another list, or in place of a disk that it had. With others of its kind it might become
-  /// a second one: it must end, and its log opens no more.
-  bool founds_second_cluster(peer_refusal const& answered) {
+  /// a second one.
+  bool founds_second_cluster(peer_refusal const& answered) const {
     bool const had_a_disk = answered.why == hello_refusal::another_incarnation &&
                             answered.found == std::to_string(log_.incarnation());
     if (answered.why != hello_refusal::other_members && !had_a_disk) return false;
-    if (options_.joins || has_leader() || !is_unused(log_) || log_.note(second_cluster_note))
-      return false;
-    (void)write_note(log_, second_cluster_note, "1");
-    return true;
+    return !options_.joins && !has_leader() && is_unused(log_);
   }
   /// This node, and where it listens.
   peer_location const& own_location() const noexcept {

@@ -20,6 +20,7 @@
 #include "synod/adapters/asio/client_calls.hpp"
 #include "synod/adapters/asio/client_connections.hpp"
 #include "synod/adapters/asio/detail/any_handler.hpp"
+#include "synod/adapters/asio/detail/peer_acceptor.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/replica_host.hpp"
 #include "synod/adapters/asio/service_node.hpp"
@@ -45,7 +46,7 @@ struct service_events {
 
   void on_answer(ticket id, answer const& what) noexcept { host.answered(id, what); }
   void happened() noexcept { host.turn(); }
-  void on_second_cluster(peer_refusal const& why) noexcept { host.refused(why); }
+  void on_final_refusal(peer_refusal const& why) noexcept { host.refused(why); }
 };
 
 }  // namespace detail
@@ -74,6 +75,7 @@ class service_host final : public service_node<Machine> {
     auto made = sessions::make(tuning_.limits, std::move(initial));
     if (!made) detail::refuse("limits", made.error().what);
     check_tuning();
+    if (SYNOD_MUTANT(founds_before_listening, true, false)) check_own_address();
     open_log();
     if (auto const held = node_.log().snapshot(); held && held->bytes >> 20 != 0) {
       inform("loads a snapshot of " + std::to_string(held->bytes >> 20) + " MiB");
@@ -174,6 +176,13 @@ class service_host final : public service_node<Machine> {
                      "they need a `max_outstanding` of 64, and `max_call_bytes` of 1 MiB");
     }
   }
+  /// Before a log is founded: a wrong `id` shows as another node's address, and the log would keep
+  /// it.
+  void check_own_address() const {
+    detail::peer_acceptor trial{loop_};
+    if (auto const wrong = trial.listen(find_node(nodes_, self())->at))
+      detail::refuse("peers", *wrong, failure_kind::address);
+  }
   char const* log_option() const noexcept { return options_.open_log ? "open_log" : "data"; }
   void open_log() {
     log_opening const by{options_.cluster, self(), random_bits(), [this] { node_.wake(); }};
@@ -218,9 +227,12 @@ class service_host final : public service_node<Machine> {
     return found ? found.get() : path;
   }
   /// A new node with another list than a service that runs, or with a number that is taken, stops:
-  /// with its majority it might found a second one.
+  /// with its majority it might found a second one. So does one on an old copy of its directory.
   void refused(peer_refusal const& why) {
     if (std::exchange(has_failed_, true)) return;
+    if (is_for_a_copy(why.why)) {
+      return this->fail(std::string("data: ") + old_copy_advice, failure_kind::data);
+    }
     if (why.why == hello_refusal::another_incarnation) {
       return this->fail("data: " + to_text(why) + ", an empty directory, and `replaces`",
                         failure_kind::data);

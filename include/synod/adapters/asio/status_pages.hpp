@@ -126,7 +126,7 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
   }
 
   host host_;
-  detail::peer_acceptor<status_pages> acceptor_;
+  detail::peer_acceptor acceptor_;
   std::size_t connections_ = 0;
 };
 

@@ -16,8 +16,6 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-/// The owner, a shared one, hears on_accepted(socket) and on_accept_failed(reason).
-template <class Owner>
 class peer_acceptor {
  public:
   using tcp = boost::asio::ip::tcp;
@@ -58,6 +56,8 @@ class peer_acceptor {
     return acceptor_.local_endpoint(ignored).port();
   }
 
+  /// The owner hears on_accepted(socket) and on_accept_failed(reason).
+  template <class Owner>
   void accept(std::shared_ptr<Owner> const& owner) {
     acceptor_.async_accept(next_, any_handler{[this, owner](error_code failed) {
                              tcp::socket socket = std::exchange(next_, tcp::socket{loop_});

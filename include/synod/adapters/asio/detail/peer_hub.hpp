@@ -448,6 +448,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     if (was_open) {
       lost(*find(c.hello->from.node), text, stops ? parting::goodbye : parting::broken);
     } else {
+      if constexpr (requires { handler_.on_refusal(*why); }) handler_.on_refusal(*why);
       refused(c, *why, text);
     }
     return std::nullopt;
@@ -455,7 +456,6 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
 
   // Who is there and refuses, or is refused, will hardly change its mind soon.
   void refused(connection& c, peer_refusal const& why, std::string const& text) {
-    if constexpr (requires { handler_.on_refusal(why); }) handler_.on_refusal(why);
     bool const is_wrong_way = why.why == hello_refusal::wrong_direction;
     if (c.dialled) {
       peer& p = *find(*c.dialled);
@@ -509,7 +509,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
   peer_identity self_;
   peer_options options_;
   Handler& handler_;
-  peer_acceptor<peer_hub> acceptor_;
+  peer_acceptor acceptor_;
   boost::asio::steady_timer unmet_timer_;
   std::vector<peer> peers_;
   std::vector<std::unique_ptr<peer_dialer<peer_hub>>> retired_;  // what they began still ends
