@@ -34,6 +34,15 @@ std::vector<std::byte> a_message(std::uint64_t number, std::size_t size = 100) {
 
 }  // namespace
 
+TEST_CASE("A refusal before any hello closes that connection, and nothing else") {
+  scene s;
+  stranger guest(s.io, s.port);
+  guest.say(frame_kind::refusal, refused_for(hello_refusal::wrong_direction, 2, 1));
+  CHECK(until(s.io, [&] { return guest.is_closed(); }));
+  CHECK(s.heard.count("not one that belongs here") == 1);
+  s.let_in();
+}
+
 TEST_CASE("Garbage closes the connection, and its place is told") {
   scene s;
   stranger guest(s.io, s.port);

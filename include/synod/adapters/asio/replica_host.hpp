@@ -368,7 +368,8 @@ class replica_host {
  private:
   /// The log remembers what is final: each start raises the life of a copy, until it is let in.
   void refused_by_peer(peer_refusal const& answered) {
-    bool const is_copy = is_for_a_copy(answered.why);
+    bool const is_copy =
+        is_for_a_copy(answered.why) && answered.found == std::to_string(log_.current_life().value);
     if (!is_copy && !founds_second_cluster(answered)) return;
     (void)write_note(log_, is_copy ? old_copy_note : second_cluster_note, "1");
     owner_.on_final_refusal(answered);

@@ -169,7 +169,9 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
         if (c.stage != link_stage::ready_awaited) break;
         open(c);
         return std::nullopt;
-      case frame_kind::refusal: return on_refusal(c, body);
+      case frame_kind::refusal:
+        if (c.stage == link_stage::hello_awaited) break;  // this node has said nothing yet
+        return on_refusal(c, body);
       case frame_kind::alive:
         if (c.stage != link_stage::open) break;
         return std::nullopt;
@@ -467,14 +469,14 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
       p.dialer->pause().lengthen();
       return dial_again(p);
     }
-    if (is_wrong_way) {
-      peer& p = *find(c.hello->from.node);
-      if (p.link) return;
-      ++p.wrong_way_dials;
-      p.dialer->hurry(this->shared_from_this());
+    peer* const p = c.hello ? find(c.hello->from.node) : nullptr;
+    if (p != nullptr && is_wrong_way) {
+      if (p->link) return;
+      ++p->wrong_way_dials;
+      p->dialer->hurry(this->shared_from_this());
       return;
     }
-    if (peer* const p = c.hello ? find(c.hello->from.node) : nullptr) p->is_refused = true;
+    if (p != nullptr) p->is_refused = true;
     report(c, text);
   }
 
