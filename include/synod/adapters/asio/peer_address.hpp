@@ -142,6 +142,7 @@ inline std::optional<std::string> read_peer(std::string_view entry, peer_locatio
   if (digits == 0 || digits == entry.size() || entry[digits] != '=') return "not ID=HOST:PORT";
   if (id == 0) return "ids begin at 1";
   entry.remove_prefix(digits + 1);
+  if (entry.find("://") != entry.npos) return "ID=HOST:PORT, not a URL";
   std::size_t const slash = std::min(entry.find('/'), entry.size());
   auto const at = parse_peer_address(entry.substr(0, slash));
   if (!at) return at.error().what;

@@ -114,11 +114,14 @@ inline std::string to_text(peer_refusal const& r) {
   std::string const found = printable(r.found);
   std::string const expected = printable(r.expected);
   std::string const instead = " (" + found + " instead of " + expected + ")";
+  char const* const only_clients = "only clients ask here: nodes talk at their address in `peers`";
   switch (r.why) {
     case hello_refusal::another_protocol: return "another protocol version" + instead;
     case hello_refusal::another_cluster: return "another cluster" + instead;
     case hello_refusal::own_id: return "node " + found + " was met by a node of the same id";
-    case hello_refusal::not_addressed: return "meant for node " + found + ", met node " + expected;
+    case hello_refusal::not_addressed:
+      if (expected == "0") return only_clients;
+      return "meant for node " + found + ", met node " + expected;
     case hello_refusal::unknown_node: return "node " + found + " is not among the peers";
     case hello_refusal::wrong_direction:
       return "it dials node " + found + " itself, at " + expected + ": does that one listen there?";
@@ -138,7 +141,7 @@ inline std::string to_text(peer_refusal const& r) {
     case hello_refusal::another_agreement:
       // A client names neither nodes nor a protocol.
       if (found.empty()) return "only nodes talk here: clients ask at the node's `clients` address";
-      if (expected.empty()) return "only clients ask here: nodes talk at their address in `peers`";
+      if (expected.empty()) return only_clients;
       if (r.why == hello_refusal::another_agreement) return "another consensus protocol" + instead;
       return "another list of nodes" + instead;
     case hello_refusal::another_machine:

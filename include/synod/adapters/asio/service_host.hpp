@@ -330,7 +330,8 @@ class service_host final : public service_node<Machine> {
   }
   /// The next start has less to do, and may be of a program that has retired calls in the log.
   void close() noexcept override {
-    if (!options_.data.empty() && node_.take_snapshot()) inform("stops: writes a snapshot");
+    if (!has_failed_ && !options_.data.empty() && node_.take_snapshot())
+      inform("stops: writes a snapshot");
     node_.close();
   }
   /// Who waits is the program itself, or a client.
