@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstring>
-#include <limits>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -157,7 +156,7 @@ class kv {
  private:
   using bytes_view = std::span<std::byte const>;
   using record = detail::kv_record;
-  static constexpr std::int64_t longest = std::numeric_limits<std::int64_t>::max();
+  static constexpr std::int64_t longest = INT64_MAX;
 
   kv(kv_limits limits, std::uint64_t seed) noexcept : limits_(limits), table_(seed) {}
 

@@ -6,7 +6,6 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <limits>
 #include <optional>
 #include <span>
 #include <utility>
@@ -124,8 +123,7 @@ class entry_table {
 
   // The next entry is of so many framed bytes.
   [[gnu::noinline]] void begin_chunk(std::size_t bytes) {
-    SYNOD_EXPECTS(bytes <= std::numeric_limits<std::uint32_t>::max(),
-                  "log: an entry of 4 GiB or more");
+    SYNOD_EXPECTS(bytes <= UINT32_MAX, "log: an entry of 4 GiB or more");
     log_index const before = newest_.last();
     std::uint64_t const offset = newest_.end();
     if (newest_.empty()) {
