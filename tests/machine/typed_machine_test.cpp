@@ -2,6 +2,7 @@
 #include "synod/machine/typed_machine.hpp"
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -47,6 +48,15 @@ struct accounts {
   }
 };
 using typed = typed_machine<accounts>;
+
+struct counts_its_changes {
+  int version = 0;
+};
+static_assert(!has_version<counts_its_changes>);
+
+static_assert(context{}.now + std::chrono::seconds(2) == instant{} + seconds(2));
+static_assert(instant{7} + std::chrono::seconds(-2) == instant{7});
+static_assert(instant{} + std::chrono::hours::max() > instant{} + hours(24 * 36'500));
 
 static_assert(state_machine<typed> && queryable<typed> && saveable<typed>);
 static_assert(applies_in_context<typed>);

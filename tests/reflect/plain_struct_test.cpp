@@ -163,8 +163,8 @@ TEST_CASE("the containers, tuples and times of the standard library are members"
   using std::chrono::seconds;
   check_member(seconds(-5), seconds(5));
   check_member(std::chrono::sys_seconds{seconds(7)}, {});
-  static_assert(synod::detail::layout_number<seconds>() !=
-                synod::detail::layout_number<std::chrono::milliseconds>());
+  static_assert(synod::detail::layout_number<std::map<int, seconds>>() !=
+                synod::detail::layout_number<std::map<int, std::chrono::milliseconds>>());
 }
 
 TEST_CASE("an unordered map has one encoding, however it was filled") {

@@ -68,4 +68,10 @@ struct clamped_duration : duration {
   }
 };
 
+/// `now + 5s`, the span as a `clamped_duration`: it may be any that a client has sent.
+template <detail::chrono_duration Span>
+constexpr instant operator+(instant at, Span const& span) noexcept {
+  return at + clamped_duration{span};
+}
+
 }  // namespace synod::inline SYNOD_ABI

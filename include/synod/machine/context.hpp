@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "synod/base/any_duration.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/time.hpp"
 

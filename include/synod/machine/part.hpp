@@ -35,9 +35,12 @@ template <class... Calls>
 struct hidden {};
 
 /// A machine that acts differently from some version on says which one it is:
-/// `static constexpr std::uint32_t version = 2;`.
+/// `static constexpr std::uint32_t version = 2;`. A `version` that is not static is state like any
+/// other.
 template <class Machine>
-concept has_version = requires { std::integral_constant<std::uint32_t, Machine::version>{}; };
+concept has_version = !requires {
+  requires std::is_member_pointer_v<decltype(&Machine::version)>;
+} && requires { std::integral_constant<std::uint32_t, Machine::version>{}; };
 
 namespace detail {
 

@@ -52,6 +52,9 @@ class byte_reader {
   // False: refused, and error() says why and where.
   template <class T>
   constexpr bool get(T& value) {
+    static_assert(
+        !std::is_const_v<T>,
+        "reflect: a const member cannot be read back: make it static constexpr, or not const");
     constexpr shape kind = known_shape_of<T>();
     if constexpr (kind == shape::boolean) {
       return get_flag(value, "decode: a bool that is neither 0 nor 1");

@@ -24,6 +24,16 @@ template <class T>
 concept is_open_member = std::is_same_v<typename T::part_type, decltype(T::state)>;
 inline constexpr std::size_t all_members = ~std::size_t{0};
 
+// Tells seconds from milliseconds, also as the keys or values of a map.
+template <class T>
+inline constexpr std::uint32_t time_unit_number = 0;
+template <chrono_time T>
+inline constexpr std::uint32_t time_unit_number<T> =
+    static_cast<std::uint32_t>(31 * T::period::num + T::period::den);
+template <class A, class B>
+inline constexpr std::uint32_t time_unit_number<std::pair<A, B>> =
+    31 * time_unit_number<A> + time_unit_number<B>;
+
 // Tells most types apart whose bytes differ: by their kind and least size, and those of what they
 // contain, three levels deep. It is kept in logs.
 template <class T, int Levels = 3>
@@ -31,9 +41,7 @@ consteval std::uint32_t layout_number() {
   constexpr shape kind = known_shape_of<T>();
   std::uint32_t layout =
       static_cast<std::uint32_t>(kind) << 24 ^ static_cast<std::uint32_t>(least_encoded_size<T>());
-  if constexpr (chrono_time<T>) {
-    layout += static_cast<std::uint32_t>(31 * T::period::num + T::period::den);
-  }
+  layout += time_unit_number<T>;
   if constexpr (Levels != 0 && kind == shape::structure) {
     layout += 31 * static_cast<std::uint32_t>(members_of<T>::sum_over_types(
                        []<class M>() { return std::size_t{layout_number<M, Levels - 1>()}; }));
