@@ -34,7 +34,11 @@ struct adder {
   std::int64_t sum = 0;
 
   std::int64_t apply(plain_add const& more) { return sum += more.amount; }
-  std::int64_t query(total const&) const { return sum; }
+  /// Now and then a question is held until the next command.
+  blocking<std::int64_t> query(total const&) const {
+    if (sum % 8 == 7) return not_yet;
+    return sum;
+  }
 };
 
 struct marked_add {

@@ -52,8 +52,8 @@ class sim_wire {
   void send(node_id to, Message const& m, payload content) noexcept {
     sim_->send(slot_, to, m, content);
   }
-  void send(node_id to, forwarded_request const& what, std::span<std::byte const> bytes) noexcept {
-    sim_->forward(slot_, to, what, bytes);
+  bool send(node_id to, forwarded_request const& what, std::span<std::byte const> bytes) noexcept {
+    return sim_->forward(slot_, to, what, bytes);
   }
 
  private:

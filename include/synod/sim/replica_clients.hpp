@@ -21,18 +21,28 @@
 #include "synod/replica/answer.hpp"
 #include "synod/service/exactly_once_client.hpp"
 #include "synod/sim/client_history.hpp"
+#include "synod/sim/ghost_log.hpp"
 #include "synod/sim/setup.hpp"
 #include "synod/sim/typed_model.hpp"
 #include "synod/sim/verdict.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
+/// What the leader of `ballot` must have applied before it answers a question.
+struct sim_freshness {
+  synod::ballot ballot;
+  log_index index;
+  instant time;
+  std::uint64_t said = 0;  ///< its messages so far: only later ones can confirm that it leads
+};
+
 /// Each asks one thing after another, of any node. Those with a session repeat a command until they
 /// know what became of it; one may have none, asks once, up to three commands together, and may
 /// never learn it. Questions are repeated until they are answered.
 ///
 /// O-ANSWER: each entry of a proposal is answered once and in order, each question once, until a
-/// refusal or an unknown end closes it; and nothing waits for ever.
+/// refusal or an unknown end closes it; and nothing waits for ever. What is refused or superseded
+/// is never executed, anything else at most once. No request fails without a cause.
 template <class Sim, class Workload>
 class replica_clients {
   using model = typename Workload::sequential;
@@ -49,6 +59,8 @@ class replica_clients {
     random_ = random;
     history_.begin(s.verdict(), load.sequential_initial());
     open_.clear();
+    credits_.assign(1024, {});
+    is_well_.fill(false);
     silent_ = false;
     answered_ = answered_at_healing_ = 0;
     think_ = {election_timeout.ns / 64 + random_.below(election_timeout.ns / 8)};
@@ -56,12 +68,18 @@ class replica_clients {
     all_.resize(6 + random_.below(5));
     for (std::size_t n = 0; n < all_.size(); ++n) {
       all_[n].has_session = n != 1 || random_.below(2) == 0;
+      // Some sessions end within the run, so that machines have deadlines to meet.
+      if (n == 8) all_[n].session = exactly_once_client{{16 * election_timeout.ns}};
       all_[n].target = random_.below(nodes);
       sim_->wake_later(wake_of(n), {election_timeout.ns * 2 + n});
     }
   }
   void silence() noexcept { silent_ = true; }
-  void resume() {
+  /// Healed and left alone for so long, all is well with the nodes for which `is_heard(slot)`.
+  template <class IsHeard>
+  void resume(IsHeard&& is_heard) {
+    expect_answers(is_heard);
+    for (std::size_t slot = 0; slot < nodes_; ++slot) is_well_[slot] = is_heard(slot);
     silent_ = false;
     answered_at_healing_ = answered_;
     for (std::size_t n = 0; n < all_.size(); ++n) sleep(n);
@@ -74,7 +92,7 @@ class replica_clients {
     }
     return true;
   }
-  /// Healed and left alone for so long, no node for which `is_heard(slot)` owes an answer any more.
+  /// No node for which `is_heard(slot)` owes an answer any more.
   template <class IsHeard>
   void expect_answers(IsHeard&& is_heard) {
     for (auto const& one : open_) {
@@ -122,13 +140,16 @@ class replica_clients {
     settle(slot, id, what);
     std::size_t const n = id.value & 0xff;
     client& c = all_[n];
+    // Of any attempt: a question may be held for longer than its client is patient.
+    if (what.what == outcome::pending && c.waits && c.call.is_question) {
+      return history_.refused(c.operations[0]), done(n, nullptr);
+    }
     if (id.value >> 8 != c.attempt || !c.waits) return;
     if (what.leader) c.target = what.leader->value - 1;
     if (!what.leader && moves_on_ && what.what == outcome::refused) {
       c.target = (c.target + 1) % nodes_;
     }
     if (c.call.is_question) {
-      if (what.what == outcome::pending) return history_.refused(c.operations[0]), done(n, nullptr);
       if (what.what != outcome::response) return ask_again(n, what);
       history_.answered(c.operations[0], bytes_of(what.response), sim_->now());
       return done(n, &what);
@@ -146,6 +167,9 @@ class replica_clients {
     }
     hear_plain(n, what);
   }
+
+  /// The first node has applied an entry; `command` is its `ghost_hash`.
+  void executed(std::size_t slot, std::uint64_t command) { add_credit(slot, command, -1); }
 
   /// Nobody answers for a process that is gone.
   void crashed(std::size_t slot) {
@@ -173,6 +197,13 @@ class replica_clients {
     std::size_t slot = 0;
     std::uint32_t entries = 0;  // 0: a question
     std::uint32_t answered = 0;
+    std::uint64_t command = 0;  // the hash of each entry
+    std::size_t bytes = 0;
+    sim_freshness due;  // of a question
+  };
+  struct credit {
+    std::uint64_t command = 0;
+    std::int64_t left = 0;  // how often it may still be executed
   };
 
   // The next of the requests that are given to this client; null: there is none.
@@ -235,11 +266,19 @@ class replica_clients {
         return text;
       });
     }
-    open_.push_back({id, slot, c.call.is_question ? 0 : c.entries, 0});
+    is_alone_ = is_well_[slot] && open_.empty();
+    payload const entries = c.has_session ? c.session.next() : payload{frames_, c.entries};
+    if (c.call.is_question) {
+      open_.push_back(
+          {id, slot, 0, 0, 0, c.call.bytes.size(), sim_->model().freshness(slot, is_alone_)});
+    } else {
+      std::uint64_t const command = ghost_hash(payload_reader{entries}.next());
+      open_.push_back({id, slot, c.entries, 0, command, entries.bytes.size(), {}});
+      add_credit(slot, command, c.entries);
+    }
     sim_->call(slot, [&](auto& node, instant now) {
       if (c.call.is_question) return node.query(id, c.call.bytes, now);
-      if (c.has_session) return node.propose(id, c.session.next(), now);
-      node.propose(id, {frames_, c.entries}, now);
+      node.propose(id, entries, now);
     });
   }
   // At once where that was only the way to it, otherwise after a while.
@@ -255,7 +294,7 @@ class replica_clients {
     client& c = all_[n];
     ++c.attempt;
     ++answered_;
-    c.waits = false;
+    c.waits = c.asks_again = false;
     sim_->note([&] {
       auto const said = last != nullptr ? bytes_of(last->response) : bytes_of(c.session.response());
       bool const known = last != nullptr || (!c.call.is_question &&
@@ -304,7 +343,33 @@ class replica_clients {
       return report(slot, "answers entry " + std::to_string(what.offset) + " of a proposal after " +
                               std::to_string(it->answered));
     }
+    if (!has_cause(*it, what)) {
+      report(slot, std::string("has no cause to say: ") + name_of(what.what));
+    }
+    if (it->entries == 0) {
+      if (!ends) sim_->model().has_read(slot, it->due);
+    } else if (what.what == outcome::refused || what.what == outcome::superseded) {
+      add_credit(slot, it->command, -std::int64_t{ends ? it->entries - it->answered : 1});
+    }
     if (ends || ++it->answered >= it->entries) open_.erase(it);
+  }
+  bool has_cause(open_request const& r, answer const& what) const {
+    if (what.what == outcome::response || what.what == outcome::response_too_large) return true;
+    if (what.what == outcome::pending) {
+      client const& c = all_[r.id.value & 0xff];
+      return r.id.value >> 8 != c.attempt || !sim_->model().leads_in(r.slot, r.due.ballot) ||
+             sim_->nodes()[r.slot].process->machine().query(c.call.bytes, {}) == no_answer_yet;
+    }
+    if (what.reason == refusal::too_large) return r.bytes > sim_->model().least_limit();
+    return what.reason == refusal::full ? !is_alone_ : !is_well_[r.slot];
+  }
+  // A command whose place another one has taken is not followed.
+  void add_credit(std::size_t slot, std::uint64_t command, std::int64_t more) {
+    credit& c = credits_[static_cast<std::size_t>(command % credits_.size())];
+    if (c.command == 0 && more > 0) c.command = command;
+    if (c.command == command && command != 0 && (c.left += more) < 0) {
+      report(slot, "executes a command twice, or one that is said never to be executed");
+    }
   }
   void report(std::size_t slot, std::string const& what) {
     sim_->verdict().report("O-ANSWER", "n" + std::to_string(slot + 1) + " " + what);
@@ -319,6 +384,9 @@ class replica_clients {
   std::vector<open_request> open_;
   std::vector<std::byte> frames_;  // of the plain client that asks
   client_history<model> history_;
+  std::vector<credit> credits_;
+  std::array<bool, max_group_size> is_well_{};  // healed, and a member
+  bool is_alone_ = false;  // the last request went to such a node, and no other was open
   bool silent_ = false;
   bool moves_on_ = false;  // from a node that knows no leader: it may not belong to the group
   std::uint64_t answered_ = 0;

@@ -143,12 +143,46 @@ class replica_model {
   void silence() { clients_.silence(); }
   void resume() {
     auto const at = leader();  // who was removed may know nobody any more who could tell it
-    clients_.expect_answers([&](std::size_t slot) { return !at || belongs(*at, slot); });
-    clients_.resume();
+    clients_.resume([&](std::size_t slot) { return !at || belongs(*at, slot); });
+    if (!at) return;
+    auto const due = sim_->nodes()[*at].process->machine().next_deadline();
+    if (due && *due + election_timeout < time_at(*at)) {
+      sim_->verdict().report("O-TIME", "left alone, a machine does not reach its deadline");
+    }
   }
 
   // --- oracles ---
 
+  /// What a question that this node gets now must see. `is_alone`: no other request is under way.
+  sim_freshness freshness(std::size_t slot, bool is_alone) const {
+    log_observation const& seen = oracles_.last_seen(slot);
+    if (!seen.leads) return {};
+    process const& p = *sim_->nodes()[slot].process;
+    bool const sees_time = is_alone && p.applied() == seen.last && p.machine().next_deadline() &&
+                           p.next_deadline() > sim_->now_at(slot);
+    return {seen.ballot, oracles_.committed(), sees_time ? time_at(slot) : instant{},
+            of_[slot].said};
+  }
+  /// O-READ, of a node that has led since it was asked: the answer is its own machine's.
+  void has_read(std::size_t slot, sim_freshness const& due) {
+    if (!leads_in(slot, due.ballot)) return;
+    process const& p = *sim_->nodes()[slot].process;
+    if (p.applied() < due.index || p.machine().now() + replicas_.time_resolution < due.time) {
+      sim_->verdict().report("O-READ", name(slot) + " answers from a state that is too old");
+    }
+    constexpr bool needs_contact = requires { requires Observer::check_quorum; };
+    if (needs_contact && of_[slot].said == due.said && quorums_of(who_.members.size()).commit > 1) {
+      sim_->verdict().report("O-READ", name(slot) + " answers, and has asked nobody since");
+    }
+  }
+  bool leads_in(std::size_t slot, ballot in) const {
+    return oracles_.last_seen(slot).leads && oracles_.last_seen(slot).ballot == in;
+  }
+  /// The lowest limit that is drawn for a proposal: three commands fit.
+  std::size_t least_limit() const { return 3 * load_.largest_command() + 64; }
+  void stopped(std::size_t slot) {
+    clients_.expect_answers([&](std::size_t other) { return other == slot; });
+  }
   void starting(std::size_t slot) {
     oracles_.started(slot);
     snapshots_.started(slot);
@@ -199,6 +233,7 @@ class replica_model {
     }
   }
   void said(std::size_t slot, std::size_t to, message const& m) {
+    ++of_[slot].said;
     oracles_.said(slot, to, Observer::testimony(who_.members[slot].node, who_.members[to].node, m));
   }
   void decided(std::size_t slot, log_index upto) { oracles_.decided(slot, upto, of_[slot].ballot); }
@@ -213,6 +248,7 @@ class replica_model {
     oracles_.observed(slot, now);
     if (!now.leads) return;
     if (leads_anew) {
+      time_.elected(slot, sim_->now_at(slot));
       contact_.became_leader(slot, sim_->now_at(slot));
       sim_->note(
           [&] { return name(slot) + " leads, in term " + std::to_string(now.ballot.value); });
@@ -237,6 +273,7 @@ class replica_model {
     if constexpr (expires<typename Workload::machine>) {
       if (sim_->watched()) note_expiry(i, machine.inner());
     }
+    clients_.executed(slot, oracles_.log_of(slot).live().at(i).content);
     if constexpr (changes_release) upgrades_.applied(machine.inner());
     if (std::string const what = load_.broken(machine.inner().inner()); !what.empty()) {
       sim_->verdict().report("invariant", "after entry " + std::to_string(i.value) + ": " + what);
@@ -346,6 +383,7 @@ class replica_model {
     synod::ballot ballot;
     log_index commit;
     write_id issued;            // the last write
+    std::uint64_t said = 0;     // so many messages
     std::size_t heard = 0;      // of whom last
     std::size_t part_from = 0;  // who sent the last part of a snapshot that was taken
   };
@@ -443,10 +481,13 @@ class replica_model {
     }
   }
 
+  instant time_at(std::size_t leader) const {
+    return time_.least(leader, oracles_.last_seen(leader).ballot, sim_->now_at(leader));
+  }
   static std::string name(std::size_t slot) { return "n" + std::to_string(slot + 1); }
 
   // Small limits, so that they are met. Some runs go without batches, so that writes overlap.
-  static replica_options draw_options(splitmix64& random) {
+  replica_options draw_options(splitmix64& random) {
     constexpr std::uint64_t never = std::uint64_t{1} << 40;
     constexpr bool compacts = installs_snapshots<core>;  // otherwise logs are all there is
     replica_options o;
@@ -461,6 +502,10 @@ class replica_model {
     if (o.keep_entries == 5 || o.keep_entries == 6) o.max_apply_entries = 2;
     o.keep_bytes = never;
     o.time_resolution = {1 + random.below(election_timeout.ns)};
+    if (tuning_.below(3) == 0) {
+      o.max_batch_bytes = least_limit();
+      o.max_waiting_bytes = o.max_batch_bytes << tuning_.below(5);
+    }
     return o;
   }
   machine_type initial([[maybe_unused]] std::size_t slot) const {

@@ -53,9 +53,9 @@ namespace synod::inline SYNOD_ABI {
 /// - oracles, told of everything: `starting(slot)`, `wrote(slot, batch, payload, write_id)`,
 ///   `settled(slot, write_id)`, `crashed(slot, kept)`, `said(slot, to, message)`,
 ///   `heard(slot, from, message)`, `decided(slot, decision)`, `stepped(slot, core)`, of replicas
-///   `kept(slot, snapshot)`, `applied(slot, index, command, machine)` and `restored(slot, index,
-///   machine)`, where groups change `left(slot)`, where releases do `is_too_old(slot, error)`;
-///   `check_all()`, `ended()`; they report to `sim.verdict()`;
+///   `stopped(slot)`, `kept(slot, snapshot)`, `applied(slot, index, command, machine)` and
+///   `restored(slot, index, machine)`, where groups change `left(slot)`, where releases do
+///   `is_too_old(slot, error)`; `check_all()`, `ended()`; they report to `sim.verdict()`;
 /// - `converged()`: healed, left alone, all is as it must be; `highest_ballot()` of its nodes:
 ///   it must not rise then; `done()`: enough has been decided;
 ///   `committed()`, `elections()`, `leader()` (an optional slot);
@@ -93,7 +93,7 @@ class sim {
       if (report_.steps - checked_at_ >= setup_.check_all_every && setup_.check_all_every != 0) {
         check_all();
       }
-      if (report_.steps >= setup_.steps_most) {
+      if (std::max(report_.steps, ticks_) >= setup_.steps_most) {
         report_.verdict.report("O-LIVE", "no end in " + std::to_string(report_.steps) + " steps");
         break;
       }
@@ -189,16 +189,19 @@ class sim {
     }
     post();
   }
-  void forward(std::size_t slot, node_id to, forwarded_request const& what,
+  /// False: it was not sent, as by a connection that stands but is full.
+  bool forward(std::size_t slot, node_id to, forwarded_request const& what,
                std::span<std::byte const> bytes) noexcept {
     std::size_t const there = to.value - 1;
-    if (there >= nodes_.size() || !leaves(slot)) return;
+    if (there >= nodes_.size() || !leaves(slot)) return true;
+    if (draws(mix_.breaking / 4, chance_)) return false;
     if (!network_.open(slot, there) || strikes(sim_fault::disconnect, mix_.breaking)) {
-      return disconnect(slot, there);
+      return disconnect(slot, there), true;
     }
     std::uint32_t const at = connections_.add(slot, there, what, bytes);
     queue_.push(connections_.arrival(slot, there, now_ + network_.transit()), code(act::forward),
                 there, at);
+    return true;
   }
   bool writes(std::size_t slot, batch const& written, payload content, write_id id) noexcept {
     if (!leaves(slot)) return false;
@@ -279,7 +282,7 @@ class sim {
     phase_ = phase::faults;
     over_ = false;
     checked_at_ = 0;
-    judged_ = 0;
+    judged_ = ticks_ = 0;
 
     splitmix64 random{mix64(setup.seed + 1)};
     std::uint64_t const size = random.below(8);
@@ -326,9 +329,12 @@ class sim {
     if (!queue_.empty() && queue_.top().at <= deadlines_[due]) {
       sim_event const e = queue_.pop();
       now_ = e.at;
+      ticks_ = 0;
       fold(now_.ns ^ e.order << 40);
       handle(e);
     } else {
+      ticks_ = deadlines_[due] > now_ ? 0 : ticks_ + 1;
+      if (ticks_ == 100'000) verdict().report("O-LIVE", name(due) + " is due again and again");
       now_ = std::max(now_, deadlines_[due]);
       fold(now_.ns ^ due);
       tick(due);
@@ -365,6 +371,7 @@ class sim {
   }
 
   void judge_stop(std::size_t slot, error const& why) {
+    if constexpr (requires { model_.stopped(slot); }) model_.stopped(slot);
     if (why.code == errc::write_failed) return;
     if constexpr (requires { model_.left(slot); }) {
       if (why.code == errc::removed) return model_.left(slot);
@@ -563,7 +570,8 @@ class sim {
   duration silent_for_;
   std::uint64_t checked_at_ = 0;
   std::uint64_t judged_ = 0;
-  ballot settled_ballot_;  // of the healed group
+  std::uint64_t ticks_ = 0;  // in a row, while the time stands
+  ballot settled_ballot_;    // of the healed group
   bool over_ = false;
 };
 

@@ -17,7 +17,8 @@
 namespace synod::inline SYNOD_ABI {
 
 /// What a leader proposes carries at least the time that its machine had before, and what has
-/// passed since on the leader's clock.
+/// passed since on the leader's clock; at most the time that it found in the log, and what has
+/// passed since it was elected.
 class time_oracle {
  public:
   /// A new run. Keeps its memory.
@@ -25,28 +26,38 @@ class time_oracle {
     verdict_ = &verdict;
     known_.fill({});
     expected_.clear();
+    found_ = {};
   }
 
+  void elected(std::size_t slot, instant now) noexcept { elected_[slot] = now; }
+  /// What the time is at least, by this leader's clock.
+  instant least(std::size_t slot, ballot in, instant now) const noexcept {
+    known const& k = known_[slot];
+    return k.ballot == in ? k.time + (now - k.at) : instant{};
+  }
   /// A leader's machine has applied something, and shows `time`. `now`: on the leader's clock.
   void leads(std::size_t slot, ballot in, instant time, instant now) noexcept {
     if (known_[slot].ballot != in) known_[slot] = {in, time, now};
   }
   /// It writes commands of its own, up to the entry `last`.
   void proposed(std::size_t slot, ballot in, log_index last, instant now) {
-    known const& k = known_[slot];
-    if (k.ballot != in) return;
     if (expected_.size() <= last.value) expected_.resize(static_cast<std::size_t>(last.value + 1));
-    expected_[static_cast<std::size_t>(last.value)] = {in, k.time + (now - k.at)};
+    expected_[static_cast<std::size_t>(last.value)] = {in, least(slot, in, now),
+                                                       now - elected_[slot]};
   }
   /// The entry `i`, of ballot `in`, is applied. `furthest`: what all clocks together have run.
   void applied(log_index i, ballot in, instant time, instant furthest) {
     if (time > furthest) {
       verdict_->report("O-TIME", "replicated time is ahead of all clocks together");
     }
+    if (in > found_.ballot) found_ = {in, time, {}};
     if (i.value >= expected_.size()) return;
     proposal const& p = expected_[static_cast<std::size_t>(i.value)];
     if (p.ballot == in && time + replicated_clock::granularity < p.time) {
       verdict_->report("O-TIME", "replicated time lags behind the clock of its leader");
+    }
+    if (p.ballot == in && found_.ballot == in && time > found_.time + p.led) {
+      verdict_->report("O-TIME", "replicated time runs faster than the clock of its leader");
     }
   }
 
@@ -59,10 +70,13 @@ class time_oracle {
   struct proposal {
     synod::ballot ballot;
     instant time;
+    duration led;  // for so long, by then
   };
 
   sim_verdict* verdict_ = nullptr;
   std::array<known, max_group_size> known_{};
+  std::array<instant, max_group_size> elected_{};
+  known found_;                     // at the first entry of the latest ballot
   std::vector<proposal> expected_;  // by index
 };
 
