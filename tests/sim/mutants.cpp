@@ -139,6 +139,16 @@ constexpr placed in_replica[] = {
     {"batch_kept_once_more", "a batch is proposed twice"},
     {"time_of_the_own_clock", "a leader replicates what its own clock shows"},
     {"time_with_no_command", "commands are applied at the time of the last idle moment"},
+    {"batch_waits_for_all", "a batch waits for clients that never come back"},
+    {"stop_refuses_the_written", "a node that stops refuses what is in its log"},
+    {"stop_forgets_questions", "a node that stops does not tell who waits with a question"},
+    {"forwarding_keeps_the_unsent", "a request that could not be sent waits for an answer"},
+    {"forwarding_leaks_room", "the bytes of a forwarded request count after its end"},
+    {"reads_join_a_round", "a question joins a round that is under way"},
+    {"reads_before_the_time", "a question does not wait for its time entry"},
+    {"held_questions_sleep", "a held question is not asked again"},
+    {"time_stands_when_idle", "no time entry is proposed for a deadline"},
+    {"time_counts_twice", "time that was proposed is added once more"},
 };
 
 // What clients alone can notice, from what they asked and were told.

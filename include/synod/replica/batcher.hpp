@@ -25,6 +25,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/array_queue.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/replica/answer.hpp"
@@ -77,7 +78,9 @@ class batcher {
 
   /// Whether what is collected is to be proposed now.
   bool ready(instant now) const noexcept {
-    return !under_way_ && !proposals_.empty() && (proposals_.size() >= expected_ || now >= until_);
+    return !under_way_ && !proposals_.empty() &&
+           (proposals_.size() >= expected_ ||
+            SYNOD_MUTANT(batch_waits_for_all, now >= until_, false));
   }
   /// When the collected batch goes at the latest; empty if there is none, or one is under way.
   std::optional<instant> due() const noexcept {

@@ -191,7 +191,7 @@ class forwarding {
   }
   void finish(outstanding_request& request) noexcept {
     request.done = true;
-    budget_.give_back(request.bytes);
+    budget_.give_back(SYNOD_MUTANT(forwarding_leaks_room, request.bytes, 0));
   }
   void drop_done() noexcept {
     while (!requests_.empty() && requests_.front().done) {

@@ -36,7 +36,8 @@ class pending_queries {
   /// False, and without effect, where that would be too much.
   bool add(requester const& who, std::span<std::byte const> question) {
     if (!budget_.has_room(question.size())) return false;
-    waiting_.push(question, who);
+    SYNOD_MUTANT(reads_join_a_round, waiting_, in_round_.empty() ? waiting_ : in_round_)
+        .push(question, who);
     budget_.take(question.size());
     return true;
   }
@@ -55,7 +56,7 @@ class pending_queries {
   /// The core has confirmed a round: answers are due once the machine has applied `index`.
   void ready(ticket round, log_index index) {
     if (round.value != round_ || in_round_.empty()) return;
-    if (index < at_least_) index = at_least_;
+    if (SYNOD_MUTANT(reads_before_the_time, index < at_least_, false)) index = at_least_;
     if (confirmed_.empty()) {
       std::swap(confirmed_, in_round_);
       index_ = index;

@@ -621,7 +621,7 @@ class replica {
         forwarded_request const request =
             forwarding_.add(type, {who.number}, *leader, entries, bytes.size(), now);
         if (!send_forwarded(host_.net(), *leader, request, bytes)) {
-          forwarding_.take_back();
+          SYNOD_MUTANT(forwarding_keeps_the_unsent, forwarding_.take_back(), void());
           return refuse(who, refusal::full, leader);
         }
         ++counters_.forwarded;
@@ -678,7 +678,7 @@ class replica {
   {
     if (!leads_ || batcher_.under_way()) return never;
     instant const deadline = machine().next_deadline().value_or(never);
-    if (deadline == never) return never;
+    if (SYNOD_MUTANT(time_stands_when_idle, deadline == never, true)) return never;
     instant const due = time_.clock.due(deadline).value_or(never);
     return SYNOD_MUTANT(time_splits_batches, std::max(due, batcher_.waits_until()), due);
   }
@@ -745,13 +745,16 @@ class replica {
 
   void end_all() noexcept {
     auto const stop = [&](requester const& who) { refuse(who, refusal::stopped); };
-    applier_.waiting().abandon([&](requester const& who) { tell(who, answer{}); });
+    applier_.waiting().abandon([&](requester const& who) {
+      tell(who, SYNOD_MUTANT(stop_refuses_the_written, answer{}, refused(refusal::stopped)));
+    });
     if constexpr (collects) {
       batcher_.for_each(stop);
       batcher_.clear();
       batcher_.give_up();
     }
-    if constexpr (answers_questions) queries_.abandon(stop);
+    if constexpr (answers_questions)
+      SYNOD_MUTANT(stop_forgets_questions, queries_.abandon(stop), void());
     if constexpr (forwards) forwarding_.abandon(to_client());
     host_.drop_messages();
   }

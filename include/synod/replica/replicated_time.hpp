@@ -47,7 +47,9 @@ class replicated_clock {
   instant estimate(instant now) const noexcept { return base_ + (now - since_); }
   /// How far a time entry proposed now would advance replicated time.
   duration ahead(instant now) const noexcept { return estimate(now) - proposed_; }
-  void proposed(instant to) noexcept { proposed_ = to; }
+  void proposed(instant to) noexcept {
+    proposed_ = SYNOD_MUTANT(time_counts_twice, to, base_ = to);
+  }
   /// A time entry was refused: `due` does not ask for another one for 10 ms.
   void refused(instant now) noexcept { not_before_ = now + milliseconds(10); }
 
