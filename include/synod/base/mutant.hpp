@@ -25,6 +25,10 @@ constexpr std::uint64_t id(char const* name) noexcept {
   return h;
 }
 
+/// Makes the compiler compute an `id`, also where it does not optimise.
+template <std::uint64_t Id>
+inline constexpr std::uint64_t constant = Id;
+
 /// The one mutant in force; 0: none. `reached` counts how often its place was passed.
 inline std::uint64_t chosen = 0;
 inline std::uint64_t reached = 0;
@@ -38,8 +42,9 @@ constexpr bool active(std::uint64_t which) noexcept {
 
 }  // namespace synod::inline SYNOD_ABI::mutant
 
-#define SYNOD_MUTANT(name, right, ...) \
-  (::synod::mutant::active(::synod::mutant::id(#name)) ? (__VA_ARGS__) : (right))
+#define SYNOD_MUTANT(name, right, ...)                                                            \
+  (::synod::mutant::active(::synod::mutant::constant<::synod::mutant::id(#name)>) ? (__VA_ARGS__) \
+                                                                                  : (right))
 
 #else
 

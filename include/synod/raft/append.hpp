@@ -45,8 +45,8 @@ struct append_content {
   log_index const first = peer.next_index;
   bool const probing = peer.state == replication_state::probe;
   content.previous.index = previous(first);
-  // Always false, except under the wrong rule.
-  bool const from_compacted = SYNOD_MUTANT(R08, false, probing && first <= storage.base().index);
+  // Always false, except under the wrong rule, which `const` would switch off (base/mutant.hpp).
+  bool from_compacted = SYNOD_MUTANT(R08, false, probing && first <= storage.base().index);
   if (!with_entries || first > s.log.last_index() || from_compacted) {
     std::optional<ballot> const term =
         from_compacted ? ballot{} : log.ballot_at(content.previous.index);
