@@ -42,7 +42,8 @@ struct sim_freshness {
 ///
 /// O-ANSWER: each entry of a proposal is answered once and in order, each question once, until a
 /// refusal or an unknown end closes it; and nothing waits for ever. What is refused or superseded
-/// is never executed, anything else at most once. No request fails without a cause.
+/// is never executed, anything else at most once, and before its response. No request fails without
+/// a cause.
 template <class Sim, class Workload>
 class replica_clients {
   using model = typename Workload::sequential;
@@ -59,7 +60,7 @@ class replica_clients {
     random_ = random;
     history_.begin(s.verdict(), load.sequential_initial());
     open_.clear();
-    credits_.assign(1024, {});
+    counts_.assign(1024, {});
     is_well_.fill(false);
     silent_ = false;
     answered_ = answered_at_healing_ = 0;
@@ -169,7 +170,7 @@ class replica_clients {
   }
 
   /// The first node has applied an entry; `command` is its `ghost_hash`.
-  void executed(std::size_t slot, std::uint64_t command) { add_credit(slot, command, -1); }
+  void executed(std::size_t slot, std::uint64_t command) { count(slot, command, -1, 1); }
 
   /// Nobody answers for a process that is gone.
   void crashed(std::size_t slot) {
@@ -201,9 +202,10 @@ class replica_clients {
     std::size_t bytes = 0;
     sim_freshness due;  // of a question
   };
-  struct credit {
+  struct command_count {
     std::uint64_t command = 0;
-    std::int64_t left = 0;  // how often it may still be executed
+    std::int64_t proposed = 0;  // and neither executed nor refused
+    std::int64_t executed = 0;  // and not answered
   };
 
   // The next of the requests that are given to this client; null: there is none.
@@ -274,7 +276,7 @@ class replica_clients {
     } else {
       std::uint64_t const command = ghost_hash(payload_reader{entries}.next());
       open_.push_back({id, slot, c.entries, 0, command, entries.bytes.size(), {}});
-      add_credit(slot, command, c.entries);
+      count(slot, command, c.entries, 0);
     }
     sim_->call(slot, [&](auto& node, instant now) {
       if (c.call.is_question) return node.query(id, c.call.bytes, now);
@@ -349,7 +351,9 @@ class replica_clients {
     if (it->entries == 0) {
       if (!ends) sim_->model().has_read(slot, it->due);
     } else if (what.what == outcome::refused || what.what == outcome::superseded) {
-      add_credit(slot, it->command, -std::int64_t{ends ? it->entries - it->answered : 1});
+      count(slot, it->command, -std::int64_t{ends ? it->entries - it->answered : 1}, 0);
+    } else if (!ends) {
+      count(slot, it->command, 0, -1);
     }
     if (ends || ++it->answered >= it->entries) open_.erase(it);
   }
@@ -364,10 +368,15 @@ class replica_clients {
     return what.reason == refusal::full ? !is_alone_ : !is_well_[r.slot];
   }
   // A command whose place another one has taken is not followed.
-  void add_credit(std::size_t slot, std::uint64_t command, std::int64_t more) {
-    credit& c = credits_[static_cast<std::size_t>(command % credits_.size())];
-    if (c.command == 0 && more > 0) c.command = command;
-    if (c.command == command && command != 0 && (c.left += more) < 0) {
+  void count(std::size_t slot, std::uint64_t command, std::int64_t proposed,
+             std::int64_t executed) {
+    command_count& c = counts_[static_cast<std::size_t>(command % counts_.size())];
+    if (c.command == 0 && proposed > 0) c.command = command;
+    if (c.command != command || command == 0) return;
+    c.proposed += proposed;
+    c.executed += executed;
+    if (c.executed < 0) report(slot, "responds to a command that was not executed");
+    if (c.proposed < 0) {
       report(slot, "executes a command twice, or one that is said never to be executed");
     }
   }
@@ -384,7 +393,7 @@ class replica_clients {
   std::vector<open_request> open_;
   std::vector<std::byte> frames_;  // of the plain client that asks
   client_history<model> history_;
-  std::vector<credit> credits_;
+  std::vector<command_count> counts_;           // by hash
   std::array<bool, max_group_size> is_well_{};  // healed, and a member
   bool is_alone_ = false;  // the last request went to such a node, and no other was open
   bool silent_ = false;

@@ -93,7 +93,7 @@ class sim {
       if (report_.steps - checked_at_ >= setup_.check_all_every && setup_.check_all_every != 0) {
         check_all();
       }
-      if (std::max(report_.steps, ticks_) >= setup_.steps_most) {
+      if (report_.steps >= setup_.steps_most) {
         report_.verdict.report("O-LIVE", "no end in " + std::to_string(report_.steps) + " steps");
         break;
       }
@@ -334,7 +334,10 @@ class sim {
       handle(e);
     } else {
       ticks_ = deadlines_[due] > now_ ? 0 : ticks_ + 1;
-      if (ticks_ == 100'000) verdict().report("O-LIVE", name(due) + " is due again and again");
+      if (ticks_ == 100'000) {
+        verdict().report("O-LIVE", name(due) + " is due again and again");
+        over_ = true;  // also where that oracle is not listened to
+      }
       now_ = std::max(now_, deadlines_[due]);
       fold(now_.ns ^ due);
       tick(due);
