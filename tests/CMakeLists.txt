@@ -208,6 +208,7 @@ if(SYNOD_TESTS_MUTANTS)
     batches_overrun_the_writes reads_chase_the_time snapshots_ignore_transfers time_splits_batches
     every_step_applies_the_backlog transfers_pin_the_log)
   synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies
+    past_deadlines_stop_the_time
     answers_overtake orders_leave_late_copies orders_let_pass rounds_overlap sessions_begin_alike
     sessions_rest_for_ever OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent)
   synod_mutants(NAME resilience MUTANTS

@@ -34,6 +34,14 @@ TEST_CASE("the lock goes to who waited longest, also when its holder has died") 
   CHECK(three.call(release{third}).value());
 }
 
+TEST_CASE("a lifetime of zero ends, and those behind it, while nobody calls",
+          "[past_deadlines_stop_the_time]") {
+  local_cluster<lock> three;
+  for (unsigned const lifetime : {1u, 0u, 1u}) three.call(acquire{seconds(lifetime)}).value();
+  three.pass(seconds(3));
+  CHECK(three.state(three.leader()).line.empty());
+}
+
 TEST_CASE("one leads, and the next one when it resigns or falls silent") {
   local_cluster<election> three;
   three.call_timeout = seconds(5);

@@ -677,8 +677,12 @@ class replica {
     requires moves_time
   {
     if (!leads_ || batcher_.under_way()) return never;
-    instant const deadline = machine().next_deadline().value_or(never);
+    instant deadline = machine().next_deadline().value_or(never);
     if (SYNOD_MUTANT(time_stands_when_idle, deadline == never, true)) return never;
+    // A command may set a deadline that has come already, and only a time entry ends anything.
+    if (SYNOD_MUTANT(past_deadlines_stop_the_time, deadline <= machine().now(), false)) {
+      deadline = machine().now() + replicated_clock::retry_pause;
+    }
     instant const due = time_.clock.due(deadline).value_or(never);
     return SYNOD_MUTANT(time_splits_batches, std::max(due, batcher_.waits_until()), due);
   }

@@ -28,6 +28,8 @@ class replicated_clock {
  public:
   /// A batch gets a time entry only if replicated time would advance by at least this much.
   static constexpr duration granularity = milliseconds(1);
+  /// After a time entry that was refused, or that has left something due.
+  static constexpr duration retry_pause = milliseconds(10);
 
   /// This node leads from now on; its machine's time is `machine`.
   void begin(instant machine, instant now) noexcept {
@@ -50,8 +52,8 @@ class replicated_clock {
   void proposed(instant to) noexcept {
     proposed_ = SYNOD_MUTANT(time_counts_twice, to, base_ = to);
   }
-  /// A time entry was refused: `due` does not ask for another one for 10 ms.
-  void refused(instant now) noexcept { not_before_ = now + milliseconds(10); }
+  /// A time entry was refused: `due` does not ask for another one for `retry_pause`.
+  void refused(instant now) noexcept { not_before_ = now + retry_pause; }
 
   /// The local time at which the next time entry on the way to `deadline` is due; empty if one that
   /// reaches it has been proposed already. The next leader knows only the time in the log, so a

@@ -145,8 +145,9 @@ class replica_model {
     auto const at = leader();  // who was removed may know nobody any more who could tell it
     clients_.resume([&](std::size_t slot) { return !at || belongs(*at, slot); });
     if (!at) return;
-    auto const due = sim_->nodes()[*at].process->machine().next_deadline();
-    if (due && *due + election_timeout < time_at(*at)) {
+    machine_type const& machine = sim_->nodes()[*at].process->machine();
+    auto const due = machine.next_deadline();
+    if (due && std::max(*due, machine.now()) + election_timeout < time_at(*at)) {
       sim_->verdict().report("O-TIME", "left alone, a machine does not reach its deadline");
     }
   }
