@@ -128,8 +128,8 @@ class byte_writer {
   template <class Container>
   void put_sorted(Container const& all) noexcept {
     using bytes = std::span<std::byte const>;
-    auto* const unsorted = new std::byte[size_of_encoding(all)];
-    auto* const elements = new bytes[all.size()];
+    auto* const unsorted = new std::byte[size_of_encoding(all)];  // NOLINT(*-exception-at-new)
+    auto* const elements = new bytes[all.size()];                 // NOLINT(*-exception-at-new)
     byte_writer to{unsorted};
     for (bytes* next = elements; auto const& element : all) {
       std::byte const* const begin = to.at_;
@@ -173,7 +173,7 @@ constexpr std::size_t encoded_size(T const& value) noexcept {
 }
 
 /// Writes `value` to the front of `out` and returns the number of bytes. Linear in it; an unordered
-/// container is sorted, in memory of its own.
+/// container is sorted, in memory of its own, and the program ends if there is none.
 ///
 /// Error: `too_large`, nothing written, place: the bytes needed, where they do not fit or, in all,
 /// reach 2^32 (so that no length is ever cut).
