@@ -4,10 +4,12 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -48,6 +50,35 @@ entry entry_of(Store const& log, log_index i) {
   return e;
 }
 
+/// What the oracles see of a core, whatever its type.
+struct core_facts {
+  raft::role role = raft::role::follower;
+  ballot term;
+  std::optional<node_id> vote;
+  log_index last, commit;
+  membership who;
+  std::array<progress, max_group_size> peers{};
+  std::optional<instant> deadline;
+  write_id latest_write;
+  std::optional<durable> durable_upto;
+  char const* broken_invariant = nullptr;
+};
+template <class Core>
+core_facts facts_of(Core const& core) {
+  auto const& s = core.observe();
+  return {s.role,
+          s.term,
+          s.vote,
+          s.log.last_index(),
+          core.commit(),
+          s.in_force.who,
+          s.peers,
+          core.next_deadline(),
+          s.writes.latest(),
+          core.durable_upto(),
+          core.broken_invariant()};
+}
+
 class ghost {
  public:
   /// A node was told to write.
@@ -55,7 +86,7 @@ class ghost {
   void wrote(Node const& n, log_batch const& batch) {
     if (batch.truncate_from) {
       INFO("O-TRUNC: node " << n.id.value << " cuts from " << batch.truncate_from->value);
-      CHECK(*batch.truncate_from > n.before.commit());
+      CHECK(*batch.truncate_from > n.before.commit);
     }
     if (batch.chunk && batch.chunk->is_last()) installed(n, batch.chunk->at);
     if (!batch.entries) return;
@@ -94,15 +125,15 @@ class ghost {
   /// A node has made a step.
   template <class Group, class Node>
   void stepped(Group const& g, Node& n) {
-    auto const& now = n.raft.observe();
-    auto const& before = n.before.observe();
+    auto const& now = n.facts;
+    auto const& before = n.before;
     INFO("node " << n.id.value << " in term " << now.term.value);
     {
       INFO("O-MONO");
       CHECK(now.term >= before.term);
       CHECK(now.commit >= before.commit);
     }
-    CHECK(n.raft.broken_invariant() == nullptr);
+    CHECK(now.broken_invariant == nullptr);
     if (now.role == raft::role::leader) {
       if (before.role != raft::role::leader) elected(n, now.term);
       followers_hold_what_it_thinks(g, n);
@@ -134,9 +165,9 @@ class ghost {
   template <class Node>
   void installed(Node const& n, log_position at) {
     INFO("O-SNAP: node " << n.id.value << " installs " << at.index.value << "@" << at.ballot.value);
-    CHECK(at.index > n.before.commit());
+    CHECK(at.index > n.before.commit);
     CHECK(n.live.base() == at);
-    CHECK(n.live.last() == n.raft.observe().log.last_index());  // what stays, stays in both
+    CHECK(n.live.last() == n.facts.last);  // what stays, stays in both
     auto const held = n.live.snapshot();
     REQUIRE(held);
     CHECK(held->at == at);
@@ -185,9 +216,9 @@ class ghost {
   /// O-PROG: what a leader believes of a follower that has not moved on is on its disk.
   template <class Group, class Node>
   void followers_hold_what_it_thinks(Group const& g, Node const& n) {
-    auto const& s = n.raft.observe();
-    for (std::size_t slot = 0; slot < s.member_count(); ++slot) {
-      node_id const peer = s.in_force.who.members[slot].node;
+    auto const& s = n.facts;
+    for (std::size_t slot = 0; slot < s.who.members.size(); ++slot) {
+      node_id const peer = s.who.members[slot].node;
       if (peer == n.id || !g.knows(peer) ||
           raft::term_and_vote::of(g.disk_of(peer).hard()).term > s.term)
         continue;
@@ -198,7 +229,7 @@ class ghost {
 
   template <class Group, class Node>
   void committed(Group const& g, Node const& n, log_index from) {
-    for (log_index i = std::max(next(from), next(n.live.base().index)); i <= n.raft.commit();
+    for (log_index i = std::max(next(from), next(n.live.base().index)); i <= n.facts.commit;
          i = next(i)) {
       ballot const in = n.live.run_at(i).value().first.ballot;
       std::pair<ballot, entry> const e{in, entry_of(n.live, i)};

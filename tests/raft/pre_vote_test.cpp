@@ -60,7 +60,7 @@ TEST_CASE("a pre-vote changes nothing at its receiver: no term, no vote, no time
   usual_group g(3);
   auto const asked = [&](name n) {
     g.hear(n, 3, asks_for_pre_vote(8, at{9, 7}));
-    CHECK(g.of(n).raft == g.of(n).before);
+    CHECK_FALSE(g.of(n).moved);
     CHECK(reply_of(g, n, 3) == pre_votes(8, true));
   };
   asked(2);  // a follower
@@ -197,7 +197,7 @@ TEST_CASE("who hears a leader refuses candidates, and does not enter their term"
     g.now = heard + later;
     for (message const& f : {asks_for_vote(9, at{9, 8}), asks_for_pre_vote(9, at{9, 8})}) {
       g.hear(2, 3, f);
-      CHECK(g.of(2).raft == g.of(2).before);
+      CHECK_FALSE(g.of(2).moved);
       CHECK_FALSE(reply_of(g, 2, 3).yes);
       CHECK(reply_of(g, 2, 3).term == ballot{1});
     }
@@ -224,7 +224,7 @@ TEST_CASE("a leader refuses candidates as long as a quorum answers it", "[S15]")
   usual_group g = led_by_1();
   g.now = g.now + milliseconds(1000);
   g.hear(1, 3, asks_for_vote(9, at{9, 8}));
-  CHECK(g.of(1).raft == g.of(1).before);
+  CHECK_FALSE(g.of(1).moved);
   CHECK_FALSE(reply_of(g, 1, 3).yes);
   g.now = g.now + nanoseconds(1);
   g.hear(1, 3, asks_for_vote(9, at{9, 8}));
@@ -292,7 +292,7 @@ TEST_CASE("the only node that sees a quorum becomes its leader", "[S16][T4-29]")
 TEST_CASE("a node without pre-vote answers those that ask", "[S14]") {
   group g(3);
   g.hear(2, 1, asks_for_pre_vote(1, at{1, 0}));
-  CHECK(g.of(2).raft == g.of(2).before);
+  CHECK_FALSE(g.of(2).moved);
   REQUIRE(g.said_to(2, 1).size() == 1);
   CHECK(g.said_to(2, 1).front() == pre_votes(1, true));
 }
