@@ -6,6 +6,16 @@
 
 #include "tests/support/catch.hpp"
 
+#if CATCH_VERSION_MAJOR == 2
+void synod_tests::report(Catch::ITransientExpression const& outcome, char const* macro,
+                         char const* text, char const* file, unsigned line, int disposition) {
+  Catch::AssertionHandler handler{
+      macro, {file, line}, text, static_cast<Catch::ResultDisposition::Flags>(disposition)};
+  handler.handleExpr(outcome);
+  handler.complete();
+}
+#endif
+
 namespace {
 
 /// Several modules share a program, so every case gets its folder as a tag: `[tests/raft]`.
