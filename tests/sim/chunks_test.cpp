@@ -9,27 +9,10 @@
 using namespace synod;
 using namespace synod::test;
 
-namespace {
-
-/// A chunk takes two or three entries of a client of the simulator.
-struct chunked_log : memory_log {
-  chunked_log() : memory_log({}, 64) {}
-
-  log_index fits(log_index first, log_index last, std::uint64_t bytes) const noexcept {
-    log_index const upto = memory_log::fits(first, last, bytes);
-    if (upto < last && bytes_of(first, next(upto)) <= bytes) ++cut_short;
-    return upto;
-  }
-  static inline std::uint64_t cut_short = 0;  // by the end of a chunk
-};
-
-struct chunked_raft : raft::with<option::storage<crashable<chunked_log>>> {};
-
-}  // namespace
-
 TEST_CASE("Raft holds under faults where no two or three entries stand together",
           "[T2-21][heavy]") {
-  raft_model<chunked_raft, adding, chunked_log> model;
+  chunked_log::cut_short = 0;
+  plain_raft_under_test::model model;
   sim simulator{model};
   sim_summary summary;
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
@@ -42,6 +25,6 @@ TEST_CASE("Raft holds under faults where no two or three entries stand together"
     summary.add(report);
   }
   INFO(summary.text());
-  for (std::string const& what : summary.unmet(raft_under_test::demands)) FAIL_CHECK(what);
+  for (std::string const& what : summary.unmet(plain_raft_under_test::demands)) FAIL_CHECK(what);
   CHECK(chunked_log::cut_short > 10'000);
 }
