@@ -17,16 +17,27 @@ function(synod_example name file) # and the components that it needs
 endfunction()
 
 file(GLOB examples CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cpp")
-list(FILTER examples EXCLUDE REGEX "/bank.cpp$")
+list(FILTER examples EXCLUDE REGEX "/(bank|invoices).cpp$")
 foreach(example IN LISTS examples)
   cmake_path(GET example STEM name)
   synod_example(synod-example-${name} ${example})
 endforeach()
 
-# Beside the tests, services that stand by themselves take the node that is compiled for those.
+# All that follows takes long to compile, and is left to ./dev test --all.
+if(SYNOD_BUILD_TESTS AND NOT SYNOD_BUILD_PROGRAMS AND NOT "heavy" IN_LIST SYNOD_TESTS)
+  return()
+endif()
+get_directory_property(tests_before TESTS)
+synod_example(synod-example-invoices invoices.cpp)
+
+# Beside the heavy tests, services that stand by themselves share one node, which is compiled apart.
 set(service synod::asio)
-if(TARGET synod-service-node)
+if(TARGET synod::asio AND "heavy" IN_LIST SYNOD_TESTS)
   set(service synod-service-node)
+  file(CONFIGURE OUTPUT service_node.cpp CONTENT "#include \"synod/service_implementation.hpp\"\n")
+  add_library(${service} STATIC "${CMAKE_CURRENT_BINARY_DIR}/service_node.cpp")
+  target_link_libraries(${service} PUBLIC synod::asio)
+  target_compile_definitions(${service} PUBLIC SYNOD_SEPARATE_COMPILATION)
 endif()
 
 # The bank is a service: it needs a network, a disk and somebody who pays.
@@ -47,7 +58,6 @@ elseif(SYNOD_BUILD_TESTS AND NOT "heavy" IN_LIST SYNOD_TESTS)
 elseif(SYNOD_BUILD_TESTS AND SYNOD_TESTS_IN_GROUPS)
   include(together.cmake)
 endif()
-get_directory_property(tests_before TESTS)
 foreach(snippet IN LISTS snippets)
   cmake_path(GET snippet STEM name)
   if(name MATCHES "^(service|byte_service|recipes|protocols|async_call)$")
@@ -68,10 +78,10 @@ foreach(snippet IN LISTS snippets)
     synod_example(synod-docs-${name} ${snippet} synod::${CMAKE_MATCH_1})
   endif()
 endforeach()
-get_directory_property(of_pages TESTS)
-list(REMOVE_ITEM of_pages ${tests_before})
-list(FILTER of_pages EXCLUDE REGEX "\\.alone$")
-set_property(TEST ${of_pages} APPEND PROPERTY LABELS extra) # what only ./dev test --all runs
+get_directory_property(long_ones TESTS)
+list(REMOVE_ITEM long_ones ${tests_before})
+list(FILTER long_ones EXCLUDE REGEX "\\.alone$")
+set_property(TEST ${long_ones} APPEND PROPERTY LABELS extra) # what only ./dev test --all runs
 
 if(NOT SYNOD_BUILD_PROGRAMS)
   return()
@@ -107,16 +117,27 @@ else()
   message(STATUS "synod: no CLI11, so none of the tools (on Debian: libcli11-dev)")
 endif()
 
+# synod-<folder>-parts: the files of a folder but some, as one unit. Most of the time of each file goes into
+# the headers that all of them include.
+function(synod_parts folder without) # and the libraries that they need
+  file(GLOB parts CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cpp")
+  list(FILTER parts EXCLUDE REGEX "/(${without})\\.cpp$")
+  add_library(synod-${folder}-parts STATIC ${parts})
+  set_target_properties(synod-${folder}-parts PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+  target_link_libraries(synod-${folder}-parts PUBLIC ${ARGN})
+  target_include_directories(synod-${folder}-parts PUBLIC "${PROJECT_SOURCE_DIR}")
+endfunction()
+
 # The proxy: examples/proxy/, over HTTP by Boost.Beast.
 if(CLI11_FOUND AND TARGET synod::asio)
-  include(proxy/parts.cmake)
+  synod_parts(proxy "main|demo" synod::asio)
   add_executable(synod-proxy proxy/main.cpp proxy/demo.cpp)
   target_link_libraries(synod-proxy PRIVATE synod-proxy-parts synod-tool-parts)
 endif()
 
 # The server: examples/server/, where its parts are there.
 if(CLI11_FOUND AND TARGET synod::rocksdb AND TARGET synod::tls)
-  include(server/parts.cmake)
+  synod_parts(server "main|make_service|data_directory" synod::asio synod::tls CLI11::CLI11 crypt)
   add_library(synod-server-main OBJECT server/main.cpp server/data_directory.cpp)
   target_link_libraries(synod-server-main PUBLIC synod-server-parts synod::rocksdb synod-tool-parts)
   add_executable(synod-server server/make_service.cpp)

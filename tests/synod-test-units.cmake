@@ -8,7 +8,8 @@ function(synod_test_program target)
   add_executable(${target} "${unit}")
   set(includes "$<REMOVE_DUPLICATES:$<TARGET_PROPERTY:${target},UNIT_INCLUDES>>")
   set(bodies "$<TARGET_PROPERTY:${target},UNIT_BODIES>")
-  file(GENERATE OUTPUT "${unit}" CONTENT "$<JOIN:${includes},\n>\n$<JOIN:${bodies},\n>\n")
+  set(examples "$<TARGET_PROPERTY:${target},UNIT_EXAMPLES>")
+  file(GENERATE OUTPUT "${unit}" CONTENT "$<JOIN:${includes},\n>\n$<JOIN:${bodies},\n>\n$<JOIN:${examples},\n>\n")
 endfunction()
 
 # synod_test_sources(<target> <file> ...): the namespace of tests/zab/a_test.cpp is tests_zab_a_test_cpp. A
@@ -28,4 +29,16 @@ function(synod_test_sources target)
       set_property(TARGET ${target} APPEND PROPERTY UNIT_BODIES "namespace ${name} {\n#include \"${file}\"\n}")
     endif()
   endforeach()
+endfunction()
+
+# synod_test_example(<target> <folder> [WITHOUT <name> ...]): the unit also holds the code that it tests,
+# examples/<folder>/*.cpp.
+function(synod_test_example target folder)
+  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "WITHOUT")
+  file(GLOB files CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/examples/${folder}/*.cpp")
+  foreach(name IN LISTS arg_WITHOUT)
+    list(REMOVE_ITEM files examples/${folder}/${name}.cpp)
+  endforeach()
+  list(TRANSFORM files REPLACE ".+" "#include \"\\0\"")
+  set_property(TARGET ${target} APPEND PROPERTY UNIT_EXAMPLES ${files})
 endfunction()

@@ -2,7 +2,7 @@
 // Crashes at every moment: a prefix of the writes is there, with all that were completed.
 #include <set>
 
-#include "tests/file_log/memory_disk.hpp"
+#include "tests/file_log/simulated_disk.hpp"
 
 using namespace synod;
 using namespace synod::test;
@@ -20,7 +20,7 @@ int tear_at_every_byte(recorded_run const& run, disk_content const& before,
   for (std::size_t cut = 0; cut <= length; ++cut) {
     for (bool const first : {true, false}) {
       INFO("cut at byte " << cut << " of " << bytes.size() << ", first " << first);
-      memory_disk after;
+      simulated_disk after;
       after.files = before;
       disk_after_crash::put(after.files, write.name, write.offset + (first ? 0 : cut),
                             first ? bytes.first(cut) : bytes.subspan(cut));
@@ -38,7 +38,7 @@ TEST_CASE("a crash at any write leaves a prefix of the deeds, at least what was 
           "[O-REC][O-CDUR][file_log_needs_only_itself][S03][Z23][ZP5][ZP8]") {
   int more = 0;
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
-    memory_disk disk;
+    simulated_disk disk;
     recorded_run run(disk, seed);
     run.go(60);
     splitmix64 draw(seed);
@@ -49,7 +49,7 @@ TEST_CASE("a crash at any write leaves a prefix of the deeds, at least what was 
       for (fate const how : all_fates) {
         if (k < run.begins && how == fate::elsewhere) continue;  // nobody's header: refused
         INFO("seed " << seed << ", operation " << k << ", fate " << static_cast<int>(how));
-        memory_disk after;
+        simulated_disk after;
         after.files = crashed.content(how, draw);
         stepped_log const log = open_log(after);
         if (k < run.begins) {
@@ -68,12 +68,12 @@ TEST_CASE("a crash at any write leaves a prefix of the deeds, at least what was 
 
 TEST_CASE("a commit index does not reach the disk before the entries that it is of",
           "[S03][S10][O-REC][file_log_commits_ahead]") {
-  memory_disk disk;
+  simulated_disk disk;
   stepped_log log = open_log(disk);
   REQUIRE(log.bootstrap(three()));
   life const in = log.recover()->life;
   auto const commit_after_crash = [&] {
-    memory_disk after;
+    simulated_disk after;
     after.files = disk.files;
     return open_log(after).recover()->commit;
   };
@@ -112,7 +112,7 @@ TEST_CASE("a commit index does not reach the disk before the entries that it is 
 }
 
 TEST_CASE("a file that is made when the power fails may have any length") {
-  memory_disk disk;
+  simulated_disk disk;
   recorded_run run(disk, 3);
   run.go(60);
   splitmix64 draw(1);
@@ -121,7 +121,7 @@ TEST_CASE("a file that is made when the power fails may have any length") {
   for (disk_operation const& o : disk.history) {
     if (o.does == disk_operation::what::create) {
       for (std::uint64_t const bytes : {std::uint64_t{0}, o.offset / 3, o.offset}) {
-        memory_disk after;
+        simulated_disk after;
         after.files = crashed.content(fate::none, draw);
         after.files[o.name].assign(static_cast<std::size_t>(bytes), std::byte{});
         stepped_log log = open_log(after);
@@ -140,7 +140,7 @@ TEST_CASE("a file that is made when the power fails may have any length") {
 
 TEST_CASE("a write that is torn at any byte is there as a whole or not at all",
           "[O-REC][file_log_never_syncs][file_log_shows_unsynced_snapshots]") {
-  memory_disk disk;
+  simulated_disk disk;
   recorded_run run(disk, 11);
   run.go(8);
   (void)run.log->sync();
@@ -155,7 +155,7 @@ TEST_CASE("a write that is torn at any byte is there as a whole or not at all",
 }
 
 TEST_CASE("every write of a run, torn at every byte", "[O-REC][heavy]") {
-  memory_disk disk;
+  simulated_disk disk;
   recorded_run run(disk, 1);
   run.go(20);
   splitmix64 draw(1);
@@ -182,14 +182,14 @@ TEST_CASE("a log that goes on after a crash, and crashes again, keeps what it sh
     std::optional<memory_log> held;
     for (std::uint64_t life = 0; life < 12; ++life) {
       INFO("seed " << seed << ", life " << life);
-      memory_disk disk;
+      simulated_disk disk;
       disk.files = content;
       recorded_run run(disk, 100 * seed + life, held ? &*held : nullptr);
       run.go(1 + static_cast<int>(draw.below(20)));
       disk_after_crash crashed(content);
       std::size_t const k = run.begins + draw.below(disk.history.size() - run.begins + 1);
       for (std::size_t i = 0; i < k; ++i) crashed.follow(disk.history[i]);
-      memory_disk after;
+      simulated_disk after;
       after.files = crashed.content(all_fates[draw.below(std::size(all_fates))], draw);
       int const completed = k == disk.history.size() ? disk.completed
                             : k <= run.begins        ? 0
@@ -203,7 +203,7 @@ TEST_CASE("a log that goes on after a crash, and crashes again, keeps what it sh
 }
 
 TEST_CASE("what is written after a failure can be read until the host has heard of it") {
-  memory_disk disk;
+  simulated_disk disk;
   stepped_log log = open_log(disk);
   REQUIRE(log.bootstrap(three()));
   life const in = log.recover()->life;
@@ -220,7 +220,7 @@ TEST_CASE("what is written after a failure can be read until the host has heard 
 
 TEST_CASE("after a write or a sync that failed nothing is written, and nothing is lost",
           "[O-CDUR]") {
-  memory_disk whole;
+  simulated_disk whole;
   {
     recorded_run run(whole, 5);
     run.go(40);
@@ -228,7 +228,7 @@ TEST_CASE("after a write or a sync that failed nothing is written, and nothing i
   int failed = 0;
   for (std::size_t k = 0; k < whole.history.size(); ++k) {
     INFO("operation " << k << " fails");
-    memory_disk disk;
+    simulated_disk disk;
     recorded_run run(disk, 5);
     if (k < run.begins) continue;
     disk.fails_at = k;
@@ -244,7 +244,7 @@ TEST_CASE("after a write or a sync that failed nothing is written, and nothing i
     disk_after_crash crashed;
     for (disk_operation const& o : disk.history) crashed.follow(o);
     splitmix64 draw(k);
-    memory_disk after;
+    simulated_disk after;
     after.files = crashed.content(fate::some, draw);
     REQUIRE(run.deeds_in(open_log(after), disk.completed) >= 0);
   }

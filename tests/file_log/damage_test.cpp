@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Files that are not as they were written: refused, with the file and the place, or nothing that
 // was written is missing.
-#include "tests/file_log/memory_disk.hpp"
+#include "tests/file_log/simulated_disk.hpp"
 
 using namespace synod;
 using namespace synod::test;
@@ -14,7 +14,7 @@ struct ended_log {
   memory_log memory;
 };
 ended_log end_log(std::uint64_t seed, int deeds) {
-  memory_disk disk;
+  simulated_disk disk;
   recorded_run run(disk, seed);
   run.go(deeds);
   REQUIRE(run.log->sync().code == errc::ok);
@@ -25,7 +25,7 @@ ended_log end_log(std::uint64_t seed, int deeds) {
 /// True: refused.
 bool judge(ended_log const& whole, disk_content const& files, std::string* said = nullptr,
            error* what = nullptr) {
-  memory_disk disk;
+  simulated_disk disk;
   disk.files = files;
   std::string why;
   auto const log = stepped_log::open(disk, why);
@@ -70,7 +70,7 @@ TEST_CASE("a flipped bit is refused with its file and place, or does no harm", "
 }
 
 TEST_CASE("every byte of the last batches counts", "[O-REC][file_log_cuts_what_is_damaged]") {
-  memory_disk disk;
+  simulated_disk disk;
   recorded_run run(disk, 21);
   run.go(6);
   REQUIRE(run.log->sync().code == errc::ok);
@@ -131,7 +131,7 @@ TEST_CASE("a write that was said to be on disk, and went to another place or now
   bool const is_lost = GENERATE(false, true);
   int refused = 0;
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
-    memory_disk disk;
+    simulated_disk disk;
     recorded_run run(disk, seed);
     run.go(40);
     REQUIRE(run.log->sync().code == errc::ok);

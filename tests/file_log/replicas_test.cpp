@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Whole replicas on plain files, on disks that tear and lose what was not synced.
-#include "tests/file_log/memory_disk.hpp"
+#include "tests/file_log/simulated_disk.hpp"
 #include "tests/support/replicas_losing_power.hpp"
 
 using namespace synod;
@@ -42,7 +42,7 @@ class torn_disk {
 
  private:
   splitmix64 draw_;
-  memory_disk disk_;
+  simulated_disk disk_;
   disk_content begin_;
   std::uint64_t lost_ = 0;
 };

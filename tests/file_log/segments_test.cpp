@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // From one file of the log to the next: the moments that random deeds seldom meet.
-#include "tests/file_log/memory_disk.hpp"
+#include "tests/file_log/simulated_disk.hpp"
 
 using namespace synod;
 using namespace synod::test;
@@ -10,7 +10,7 @@ namespace {
 /// A log on a disk, with entries of any size, each synced.
 class plain_writer {
  public:
-  explicit plain_writer(memory_disk& disk) {
+  explicit plain_writer(simulated_disk& disk) {
     log.emplace(open_log(disk));
     if (log->last() == log_index{}) REQUIRE(log->bootstrap(three()));
     life_ = log->recover()->life;
@@ -36,7 +36,7 @@ class plain_writer {
 
 /// The last index in what a disk holds; none: it is refused.
 std::optional<log_index> last_on(disk_content const& content) {
-  memory_disk disk;
+  simulated_disk disk;
   disk.files = content;
   std::string why;
   auto const opened = stepped_log::open(disk, why);
@@ -45,7 +45,7 @@ std::optional<log_index> last_on(disk_content const& content) {
 }
 
 /// What the disk holds when the power fails in its last write, of which a part is there.
-disk_content torn(memory_disk const& disk, std::size_t bytes) {
+disk_content torn(simulated_disk const& disk, std::size_t bytes) {
   std::size_t const last = last_write(disk.history);
   disk_after_crash crashed;
   for (std::size_t k = 0; k < last; ++k) crashed.follow(disk.history[k]);
@@ -65,7 +65,7 @@ TEST_CASE("a file is used again only once nothing on disk needs it",
           "[O-REC][file_log_reuses_files_too_early]") {
   for (int filled = 1; filled < 30; ++filled) {
     INFO(filled << " entries before the compaction");
-    memory_disk disk;
+    simulated_disk disk;
     plain_writer to(disk);
     for (int i = 0; i < filled; ++i) to.write(3000);
     log_index const last = to.log->last();
@@ -80,7 +80,7 @@ TEST_CASE("a file is used again only once nothing on disk needs it",
 
 TEST_CASE("a file with what was completed cannot vanish unnoticed",
           "[O-REC][file_log_uses_untold_files]") {
-  memory_disk disk;
+  simulated_disk disk;
   plain_writer to(disk);
   std::string first_file;
   int other_files = 0;
@@ -104,7 +104,7 @@ TEST_CASE("where the power failed at the beginning of a file, the log goes on in
   for (int filled = 1; filled < 16; ++filled) {
     for (std::size_t const there : {block, 2 * block, 5 * block}) {
       INFO(filled << " entries, then " << there << " bytes of the next file");
-      memory_disk disk;
+      simulated_disk disk;
       plain_writer to(disk);
       to.write(many);
       for (int i = 0; i < 10; ++i) to.write(3000);
@@ -114,7 +114,7 @@ TEST_CASE("where the power failed at the beginning of a file, the log goes on in
       log_index const last = to.log->last();
       to.write(many);  // into the long file, a usual one being free too
 
-      memory_disk after;
+      simulated_disk after;
       after.files = torn(disk, there);
       plain_writer again(after);
       REQUIRE(again.log->last() >= last);

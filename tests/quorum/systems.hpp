@@ -95,7 +95,7 @@ std::size_t resilience(System const& system) {
 }
 
 template <class System>
-std::vector<voter_set> minimal_quorums(System const& system) {
+std::vector<voter_set> minimal_by_trying(System const& system) {
   std::vector<voter_set> all;
   for (auto const quorum : quorums_of(system)) {
     bool minimal = true;

@@ -118,8 +118,8 @@ TEST_CASE("flexible pairs meet across, and only what meets is made", "[F8][quoru
 
 TEST_CASE("a grid is a row and a column; rows meet columns", "[quorum][systems]") {
   auto const nine = grid::make(3, 3).value();
-  CHECK(minimal_quorums(nine).size() == 9);
-  for (auto const quorum : minimal_quorums(nine)) CHECK(quorum.size() == 5);
+  CHECK(minimal_by_trying(nine).size() == 9);
+  for (auto const quorum : minimal_by_trying(nine)) CHECK(quorum.size() == 5);
   CHECK(resilience(nine) == 2);
   CHECK(least_in_common(nine, nine) >= 1);
   CHECK(least_in_common(nine.reads(), nine.writes()) == 1);
@@ -157,7 +157,7 @@ TEST_CASE("a grid is a row and a column; rows meet columns", "[quorum][systems]"
 
 TEST_CASE("three groups of three need four of nine", "[quorum][systems]") {
   auto const system = hierarchy::make(3, 3).value();
-  auto const quorums = minimal_quorums(system);
+  auto const quorums = minimal_by_trying(system);
   CHECK(quorums.size() == 27);
   for (auto const quorum : quorums) CHECK(quorum.size() == 4);
   CHECK(resilience(system) == 3);

@@ -91,7 +91,7 @@ class table_of_nine {
 
 }  // namespace
 
-TEST_CASE("there are as many monotone systems as Dedekind counted", "[analysis]") {
+TEST_CASE("the searches are tried on as many systems as Dedekind counted", "[analysis]") {
   CHECK(monotone_tables(3).size() == 20);
   CHECK(monotone_tables(4).size() == 168);
   CHECK(monotone_tables(5).size() == 7581);

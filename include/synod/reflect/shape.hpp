@@ -198,8 +198,7 @@ consteval shape known_shape_of() {
       kind != shape::unknown,
       "reflect: a member's type is not bool, a number, an enum, strong<>, optional, pair, "
       "tuple, variant, a time of std::chrono, a container (docs/reflection.md says which), a "
-      "string, "
-      "a struct of such members, or a described one");
+      "string, a struct of such members, or a described one");
   static_assert(kind != shape::enumeration || bounded_enum<T>,
                 "reflect: an enum lacks: constexpr E last_value(E), beside it");
   return kind;

@@ -32,7 +32,7 @@ struct disk_operation {
   int completed = 0;  // what the owner of the log had been told by then
 };
 
-struct memory_disk {
+struct simulated_disk {
   disk_content files;
   std::vector<disk_operation> history;
   int completed = 0;
@@ -56,7 +56,7 @@ class memory_files {
 
   class file {
    public:
-    file(memory_disk& disk, std::string name) : disk_(&disk), name_(std::move(name)) {}
+    file(simulated_disk& disk, std::string name) : disk_(&disk), name_(std::move(name)) {}
 
     result<std::uint64_t> size() const noexcept { return std::uint64_t{bytes().size()}; }
     error read(std::uint64_t offset, std::span<std::byte> to) const noexcept {
@@ -79,11 +79,11 @@ class memory_files {
    private:
     std::vector<std::byte> const& bytes() const { return disk_->files.at(name_); }
 
-    memory_disk* disk_;
+    simulated_disk* disk_;
     std::string name_;
   };
 
-  explicit memory_files(memory_disk& disk) : disk_(&disk) {}
+  explicit memory_files(simulated_disk& disk) : disk_(&disk) {}
 
   result<std::vector<std::string>> list() const {
     std::vector<std::string> names;
@@ -107,7 +107,7 @@ class memory_files {
   std::string explain(error const& bad) const { return bad.what; }
 
  private:
-  memory_disk* disk_;
+  simulated_disk* disk_;
 };
 static_assert(wal::file_directory<memory_files>);
 
@@ -250,7 +250,7 @@ inline constexpr std::size_t test_segment_bytes = 32u << 10;
 
 class stepped_log : public basic_file_log<stepped_writer> {
  public:
-  static result<stepped_log> open(memory_disk& disk, std::string& why) {
+  static result<stepped_log> open(simulated_disk& disk, std::string& why) {
     memory_files files{disk};
     wal::recovery_options const how{7, test_segment_bytes, 4096};
     log_identity const who = me();
@@ -269,7 +269,7 @@ class stepped_log : public basic_file_log<stepped_writer> {
                        std::move(held), 4096) {}
 };
 
-inline stepped_log open_log(memory_disk& disk) {
+inline stepped_log open_log(simulated_disk& disk) {
   std::string why;
   auto opened = stepped_log::open(disk, why);
   INFO(why);
@@ -281,7 +281,7 @@ inline stepped_log open_log(memory_disk& disk) {
 class recorded_run {
  public:
   /// Begins with what `begin` holds, where it is no empty disk.
-  recorded_run(memory_disk& disk, std::uint64_t seed, memory_log const* begin = nullptr)
+  recorded_run(simulated_disk& disk, std::uint64_t seed, memory_log const* begin = nullptr)
       : disk_(disk), next_(seed), draw_(~seed) {
     log.emplace(open_log(disk));
     memory_log memory{duration{}, 4096};
@@ -336,7 +336,7 @@ class recorded_run {
  private:
   life memory_life() const { return in_life_; }
 
-  memory_disk& disk_;
+  simulated_disk& disk_;
   script next_;
   splitmix64 draw_;
   std::vector<int> deed_of_{0};  // of each write
