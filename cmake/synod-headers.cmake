@@ -297,7 +297,9 @@ set(SYNOD_HEADERS
   synod/machine/detail/cow_array.hpp
   synod/machine/detail/deadline_heap.hpp
   synod/machine/detail/decimal.hpp
+  synod/machine/detail/kv_key.hpp
   synod/machine/detail/kv_record.hpp
+  synod/machine/detail/kv_respond.hpp
   synod/machine/detail/kv_snapshot.hpp
   synod/machine/detail/kv_table.hpp
   synod/machine/detail/prefetch_queue.hpp

@@ -81,7 +81,7 @@ TEST_CASE("keys whose hashes collide are kept apart, through removals", "[machin
       // Few hashes, many of them at the end of the table, from where they are pushed to its front.
       auto const hash =
           random() % 2 == 0 ? random() % 4 - std::uint64_t{2} : std::uint64_t{random() % 8};
-      differences += table.add(hash, next) != next;
+      differences += table.add(hash, next, [&](auto n) { return model.at(n); }) != next;
       model[next++] = hash;
     } else if (!model.empty()) {
       auto which = model.begin();
@@ -144,6 +144,29 @@ TEST_CASE("keys end in the order of their deadlines, then of their names (D3)",
   }
 }
 
+TEST_CASE("a step of any length ends the first keys, however many share a deadline",
+          "[machine][kv][model]") {
+  std::size_t differences = 0;
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    std::mt19937_64 random{seed};
+    detail::kv_table table{seed};
+    std::set<std::pair<std::uint64_t, std::string>> order;
+    for (int i = 0; i < 300; ++i) {
+      auto const& [at, key] = *order.emplace(1 + random() % seed, std::to_string(random())).first;
+      table.set_deadline(table.add(view(key), {}), synod::instant{at});
+    }
+    while (!order.empty()) {
+      auto const most = static_cast<std::int64_t>(1 + random() % 150);
+      std::int64_t ended = 0;
+      for (; ended < most && !order.empty(); ++ended) order.erase(order.begin());
+      differences += table.remove_first_while([](synod::instant) { return true; }, most) != ended;
+      differences += table.size() != order.size();
+      for (auto const& [at, key] : order) differences += table.find(view(key)) == nullptr;
+    }
+  }
+  CHECK(differences == 0);
+}
+
 TEST_CASE("a value that shrank far gives its memory back", "[machine][kv]") {
   detail::kv_record record{view("key"), view(std::string(100'000, 'x'))};
   auto const* const large = record.key().data();
@@ -185,6 +208,82 @@ TEST_CASE("keys that differ in any one byte, or in length, are not the same", "[
   CHECK(wrong == 0);
 }
 
+TEST_CASE("keys are ordered as strings of unsigned bytes", "[machine][kv]") {
+  std::vector<std::string> keys;
+  for (std::size_t size = 0; size <= 20; ++size) {
+    keys.emplace_back(size, 'k');
+    for (std::size_t at = 0; at < size; ++at) {
+      for (char const other : {'\0', '\xff'}) keys.emplace_back(size, 'k')[at] = other;
+    }
+  }
+  std::size_t wrong = 0;
+  for (auto const& a : keys) {
+    for (auto const& b : keys) wrong += detail::comes_before(view(a), view(b)) != (a < b);
+  }
+  CHECK(wrong == 0);
+}
+
+TEST_CASE("a get answers as the codec does, for keys and values of every size", "[machine][kv]") {
+  std::mt19937_64 random{1};
+  kv machine;
+  std::vector<std::byte> room(256);
+  auto const encoded = [&](auto const& command) {
+    return std::span{room}.first(encode_command(command, room).value());
+  };
+  std::size_t wrong = 0;
+  auto const expect = [&](std::span<std::byte const> question, kv_response const& response) {
+    std::vector<std::byte> expected(160), out(160);
+    std::size_t const size = synod::encode(response, expected).value();
+    wrong += machine.query(question, std::span{out}.first(size - 1)) != size;
+    wrong += out != std::vector<std::byte>(160);
+    wrong += machine.query(question, std::span{out}.first(size)) != size || out != expected;
+  };
+  for (std::string key; key.size() <= 34; key += 'k') {
+    expect(encoded(kv_get{view(key)}), {kv_status::absent});
+    for (std::string value; value.size() <= 130; value += static_cast<char>(random())) {
+      machine.apply({1}, encoded(kv_set{.key = view(key), .value = view(value)}), {});
+      expect(encoded(kv_get{view(key)}), {kv_status::ok, 0, view(value)});
+    }
+    std::size_t const size = encoded(kv_get{view(key)}).size();
+    expect(std::span{room}.first(size - 1), {kv_status::bad_command});
+    expect(std::span{room}.first(size + 1), {kv_status::bad_command});
+  }
+  CHECK(wrong == 0);
+}
+
+TEST_CASE("numbered keys spread evenly over buckets, segments and tags", "[machine][kv]") {
+  double worst = 0;
+  for (std::size_t const size : {8u, 11u, 16u, 17u, 24u, 32u}) {
+    for (std::size_t at = 0; at + 5 <= size; at += 3) {
+      detail::kv_hash const hash{at};
+      int counts[3][128]{};
+      std::string key(size, '0');
+      for (int n = 0; n < 128 * 32; ++n) {
+        std::uint64_t const bits = hash(view(key.replace(at, 5, std::to_string(10'000 + n))));
+        ++counts[0][bits % 128], ++counts[1][(bits >> 32) % 128], ++counts[2][bits >> 57];
+      }
+      for (auto const& part : counts) {
+        double chi_squared = 0;
+        for (int const count : part) chi_squared += (count - 32) * (count - 32) / 32.0;
+        worst = std::max(worst, chi_squared);
+      }
+    }
+  }
+  CHECK(worst < 127 + 5 * 16);  // the mean and five standard deviations
+}
+
+TEST_CASE("values are found behind a bucket that overflowed more often than it counts",
+          "[machine][kv]") {
+  detail::probed_table<int> table;
+  for (int n = 1; n <= 600; ++n) table.add(0, n, [](int) { return std::uint64_t{0}; });
+  for (int n = 1; n <= 600; ++n) {
+    auto const is = [n](int each) { return each == n; };
+    REQUIRE(table.find(0, is) != nullptr);
+    table.remove(0, is);
+    REQUIRE(table.find(0, is) == nullptr);
+  }
+}
+
 TEST_CASE("a vector in pages that shrinks and grows again holds what a plain one does",
           "[machine][kv]") {
   detail::paged_vector<std::size_t, 4> paged;
@@ -216,7 +315,7 @@ TEST_CASE("no step of a table's growth, and no write after a copy, touches more 
   std::size_t most = 0;
   for (std::uint64_t n = 1; n <= 30'000; ++n) {
     if (n == 20'001) copy = table;
-    table.add(hash(n), n);
+    table.add(hash(n), n, [&](counted const& each) { return hash(each.number); });
     most = std::max(most, std::exchange(touched, 0));
   }
   CHECK(most < 2'000);

@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "synod/base/mutant.hpp"
+#include "synod/hash/little_endian.hpp"
 #include "synod/machine/detail/decimal.hpp"
+#include "synod/machine/detail/kv_respond.hpp"
 #include "synod/machine/detail/kv_snapshot.hpp"
 #include "synod/machine/detail/kv_table.hpp"
 #include "synod/machine/glob.hpp"
@@ -28,7 +30,7 @@ namespace synod::inline SYNOD_ABI::machine {
 /// that are left count in `size` and `kv_count`, and the next `kv_advance` is due at once. No clock
 /// is read.
 ///
-/// Memory: a key takes its bytes and its value's in one block, with 32 to 48 around them; 21 to 43
+/// Memory: a key takes its bytes and its value's in one block, with 32 to 48 around them; 13 to 26
 /// bytes of the table, and with a lifetime 16 more. A block stays as it is while a value shrinks
 /// to no less than a quarter. Table and heap grow by some kilobytes at a time; the heap shrinks.
 ///
@@ -72,17 +74,14 @@ class kv {
   }
 
   std::size_t query(std::span<std::byte const> question, std::span<std::byte> out) const noexcept {
-    if (question.empty()) return say(out, kv_status::bad_command);
-    auto const body = question.subspan(1);
-    switch (static_cast<kv_verb>(question.front())) {
-      case kv_verb::get: return get(body, out);
-      case kv_verb::exists: return on<kv_exists>(*this, body, out);
-      case kv_verb::remaining: return on<kv_remaining>(*this, body, out);
-      case kv_verb::count: return on<kv_count>(*this, body, out);
-      case kv_verb::get_all: return get_all(body, out);
-      case kv_verb::find: return find_all(body, out);
-      default: return say(out, kv_status::bad_command);
+    // A `kv_get` is its verb, the length of its key, and the key.
+    constexpr std::size_t head = 1 + sizeof(synod::detail::length_field);
+    auto const* const text = reinterpret_cast<char const*>(question.data());
+    if (question.size() >= head && static_cast<kv_verb>(question[0]) == kv_verb::get &&
+        synod::detail::load32(text + 1) == question.size() - head) [[likely]] {
+      return get(question.subspan(head), out);
     }
+    return dispatch(question, out);
   }
 
   /// The replicated time.
@@ -116,7 +115,7 @@ class kv {
                 (detail::kv_snapshot_record::least_size + sizeof(instant)) * size());
     freeze().append_from(0, out, ~std::size_t{0});
   }
-  /// O(1). While the view lives, what is changed is copied first: the key, and 4 KB of the table.
+  /// O(1). While the view lives, what is changed is copied first: the key, and its segment.
   detail::frozen_kv freeze() const noexcept { return {now_, table_}; }
   /// What was saved, under the limits and the seed of this one. Errors, the place an offset into
   /// `bytes`: `bad_input` (no snapshot, cut short, out of order), `too_large` (beyond a limit).
@@ -170,9 +169,19 @@ class kv {
     auto const command = decode<Command>(body);
     return command ? self.run(*command, out) : say(out, kv_status::bad_command);
   }
-  // Without calls these two are so short that the next begins while this one waits for memory.
-  [[gnu::flatten]] std::size_t get(bytes_view body, std::span<std::byte> out) const noexcept {
-    return on<kv_get>(*this, body, out);
+  // All questions but a well-formed `get`.
+  [[gnu::noinline]] std::size_t dispatch(bytes_view question,
+                                         std::span<std::byte> out) const noexcept {
+    if (question.empty()) return say(out, kv_status::bad_command);
+    auto const body = question.subspan(1);
+    switch (static_cast<kv_verb>(question.front())) {
+      case kv_verb::exists: return on<kv_exists>(*this, body, out);
+      case kv_verb::remaining: return on<kv_remaining>(*this, body, out);
+      case kv_verb::count: return on<kv_count>(*this, body, out);
+      case kv_verb::get_all: return get_all(body, out);
+      case kv_verb::find: return find_all(body, out);
+      default: return say(out, kv_status::bad_command);
+    }
   }
   [[gnu::flatten]] std::size_t set(bytes_view body, std::span<std::byte> out) noexcept {
     return on<kv_set>(*this, body, out);
@@ -320,7 +329,7 @@ class kv {
 
   std::size_t take(bytes_view body, std::span<std::byte> out) noexcept {
     auto const command = decode<kv_get>(body);
-    std::size_t const size = command ? run(*command, out) : say(out, kv_status::bad_command);
+    std::size_t const size = command ? get(command->key, out) : say(out, kv_status::bad_command);
     auto* const found = command ? find(command->key) : nullptr;
     if (found != nullptr) remove(*found);
     return size;
@@ -354,7 +363,7 @@ class kv {
   std::size_t get_all(bytes_view body, std::span<std::byte> out) const noexcept {
     auto const question = decode<kv_get>(body);
     if (!question || !key_list{question->key}.valid()) return say(out, kv_status::bad_command);
-    return say_all(out, [&](auto const& put) {
+    return detail::respond_with_all(out, limits_.max_value_bytes, [&](auto const& put) {
       key_list keys{question->key};
       for (auto key = keys.next(); key; key = keys.next()) {
         auto* const found = find(*key);
@@ -377,40 +386,25 @@ class kv {
       found.push_back({hash_key<xxh3>(each.key()), each.head()});
     });
     detail::sort(found);
-    return say_all(out, [&](auto const& put) {
+    return detail::respond_with_all(out, limits_.max_value_bytes, [&](auto const& put) {
       for (auto const& [hash, each] : found) put(each->key());
     });
   }
 
-  // A `kv_response` whose value is a vector of the codec: each(put) puts its elements, twice.
-  template <class Each>
-  std::size_t say_all(std::span<std::byte> out, Each&& each) const noexcept {
-    using synod::detail::length_field;
-    std::size_t length = sizeof(length_field);
-    length_field count = 0;
-    std::int64_t there = 0;
-    each([&](std::optional<bytes_view> const& element) {
-      length += encoded_size(element);
-      there += element ? 1 : 0;
-      ++count;
-    });
-    if (length > limits_.max_value_bytes) return say(out, kv_status::value_too_large);
-    std::size_t const size = encoded_size(kv_response{{}, 0, bytes_view{}}) + length;
-    if (size > out.size()) return size;
-    synod::detail::byte_writer to{out.data()};
-    to.put(kv_status::ok);
-    to.put(there);
-    to.put(true);
-    to.put(static_cast<length_field>(length));
-    to.put(count);
-    each([&](std::optional<bytes_view> const& element) { to.put(element); });
-    return size;
+  // So few instructions that the next look-ups begin while this one waits for memory. Measure
+  // before adding any: see decision 0021.
+  [[gnu::flatten, gnu::noinline]] std::size_t get(bytes_view key,
+                                                  std::span<std::byte> out) const noexcept {
+    record const* const found = table_.try_find(key);
+    if (found == nullptr || found->head()->deadline <= now_) [[unlikely]]
+      return get_any(key, out);
+    return detail::respond_with(found->value(), out);
   }
-
-  std::size_t run(kv_get const& question, std::span<std::byte> out) const noexcept {
-    auto* const found = find(question.key);
+  [[gnu::flatten, gnu::noinline]] std::size_t get_any(bytes_view key,
+                                                      std::span<std::byte> out) const noexcept {
+    auto* const found = find(key);
     if (found == nullptr) return say(out, kv_status::absent);
-    return say(out, kv_status::ok, 0, found->value());
+    return detail::respond_with(found->value(), out);
   }
 
   std::size_t run(kv_exists const& question, std::span<std::byte> out) const noexcept {

@@ -30,7 +30,11 @@ class cow_array {
  public:
   cow_array() noexcept = default;
   explicit cow_array(std::size_t size) : size_(size) {
-    first_ = reinterpret_cast<T*>(new (::operator new(sizeof(head) + size * sizeof(T))) head + 1);
+    // Aligned by hand: an aligned `new` is slower, and leaves small gaps between blocks.
+    auto* const block =
+        static_cast<std::byte*>(::operator new(sizeof(head) + alignof(T) + size * sizeof(T)));
+    std::size_t const gap = -reinterpret_cast<std::uintptr_t>(block + sizeof(head)) % alignof(T);
+    first_ = reinterpret_cast<T*>(new (block + gap) head{{}, block} + 1);
     for (std::size_t i = 0; i < size; ++i) new (first_ + i) T{};
   }
   cow_array(cow_array const& other) noexcept : first_(other.first_), size_(other.size_) {
@@ -52,7 +56,7 @@ class cow_array {
       for (std::size_t i = 0; i < size_; ++i) first_[i].prefetch();
     }
     for (std::size_t i = 0; i < size_; ++i) first_[i].~T();
-    ::operator delete(&owners());
+    ::operator delete(header().block);
   }
 
   std::size_t size() const noexcept { return size_; }
@@ -80,15 +84,17 @@ class cow_array {
   }
 
  private:
-  struct alignas(16) head {
+  struct head {
     owner_count owners;
+    void* block;
   };
   [[gnu::noinline]] void unshare() {
     cow_array own{size_};
     for (std::size_t i = 0; i < size_; ++i) own.first_[i] = first_[i];
     *this = std::move(own);
   }
-  owner_count& owners() const noexcept { return (reinterpret_cast<head*>(first_) - 1)->owners; }
+  head& header() const noexcept { return reinterpret_cast<head*>(first_)[-1]; }
+  owner_count& owners() const noexcept { return header().owners; }
 
   T* first_ = nullptr;
   std::size_t size_ = 0;

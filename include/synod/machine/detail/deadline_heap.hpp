@@ -33,20 +33,37 @@ class deadline_heap {
   template <class Owner>
   void add(entry next, Owner& owner) {
     entries_.push_back(next);
-    rise(entries_.size() - 1, owner);
+    rise(entries_.size() - 1, next, owner);
   }
   template <class Owner>
   void move_to(std::uint32_t place, instant at, Owner& owner) noexcept {
-    entries_[place].at = at;
-    settle(place, owner);
+    replace(place, entries_[place].at, {at, entries_[place].record}, owner);
+  }
+  /// The same for a caller that knows what the deadline `was`: the entry is not read.
+  template <class Owner>
+  void replace(std::uint32_t place, instant was, entry next, Owner& owner) noexcept {
+    next.at < was ? rise(place, next, owner) : sink(place, next, owner);
   }
   template <class Owner>
   void remove(std::uint32_t place, Owner& owner) noexcept {
     entry const last = entries_[entries_.size() - 1];
     entries_.pop_back();
     if (place == entries_.size()) return;
-    entries_[place] = last;
-    settle(place, owner);
+    bool const rises = place > 0 && before(last, entries_[parent(place)], owner);
+    rises ? rise(place, last, owner) : sink(place, last, owner);
+  }
+  /// Removes the records that share the first deadline, or the first `most` of them, and gives
+  /// their number. Calls gone(record) for each, in an order without meaning.
+  template <class Owner, class Gone>
+  std::size_t remove_first(std::size_t most, Owner& owner, Gone const& gone) noexcept {
+    instant const at = front().at;
+    std::size_t const count = count_from(0, at, most + 1);
+    if (count > most) {
+      for (std::size_t i = 0; i < most; ++i) gone(take(0, owner));
+      return most;
+    }
+    while (ends_at(0, at)) remove_from(0, at, owner, gone);
+    return count;
   }
   /// The record that stands at `place` is known by another number or pointer.
   void rename(std::uint32_t place, Record to) noexcept { entries_[place].record = to; }
@@ -58,8 +75,8 @@ class deadline_heap {
 
   template <class Owner>
   static bool before(entry const& a, entry const& b, Owner& owner) noexcept {
-    return a.at < b.at || (a.at == b.at &&
-                           SYNOD_MUTANT(kv_ties_by_place, owner.before(a.record, b.record), false));
+    if (a.at != b.at) return a.at < b.at;
+    return SYNOD_MUTANT(kv_ties_by_place, owner.before(a.record, b.record), false);
   }
   template <class Owner>
   void put(std::size_t place, entry const& what, Owner& owner) noexcept {
@@ -67,17 +84,34 @@ class deadline_heap {
     owner.place(what.record) = static_cast<std::uint32_t>(place);
   }
 
-  template <class Owner>
-  void settle(std::size_t place, Owner& owner) noexcept {
-    if (place > 0 && before(entries_[place], entries_[parent(place)], owner)) {
-      rise(place, owner);
-    } else {
-      sink(place, owner);
-    }
+  bool ends_at(std::size_t place, instant at) const noexcept {
+    return place < entries_.size() && entries_[place].at == at;
+  }
+  // Those with the first deadline, from a place down; no more than `most`.
+  std::size_t count_from(std::size_t place, instant at, std::size_t most) const noexcept {
+    if (most == 0 || !ends_at(place, at)) return 0;
+    std::size_t count = 1;
+    for (std::size_t i = 1; i <= arity; ++i)
+      count += count_from(arity * place + i, at, most - count);
+    return count;
+  }
+  // Children first: what fills a hole has less far to sink, and passes fewer ties. It may itself
+  // have that deadline, and then stay behind.
+  template <class Owner, class Gone>
+  void remove_from(std::size_t place, instant at, Owner& owner, Gone const& gone) noexcept {
+    if (!ends_at(place, at)) return;
+    for (std::size_t i = arity; i > 0; --i) remove_from(arity * place + i, at, owner, gone);
+    if (ends_at(place, at)) gone(take(place, owner));
   }
   template <class Owner>
-  void rise(std::size_t place, Owner& owner) noexcept {
-    entry const rising = entries_[place];
+  Record take(std::size_t place, Owner& owner) noexcept {
+    Record const taken = entries_[place].record;
+    remove(static_cast<std::uint32_t>(place), owner);
+    return taken;
+  }
+
+  template <class Owner>
+  void rise(std::size_t place, entry rising, Owner& owner) noexcept {
     while (place > 0 && before(rising, entries_[parent(place)], owner)) {
       put(place, entries_[parent(place)], owner);
       place = parent(place);
@@ -85,16 +119,19 @@ class deadline_heap {
     put(place, rising, owner);
   }
   template <class Owner>
-  void sink(std::size_t place, Owner& owner) noexcept {
-    entry const sinking = entries_[place];
+  void sink(std::size_t place, entry sinking, Owner& owner) noexcept {
     while (arity * place + 1 < entries_.size()) {
       std::size_t child = arity * place + 1;
       std::size_t const end = synod::detail::min(child + arity, entries_.size());
+      // The next level, whichever child it is below. Four entries are a cache line.
+      for (std::size_t i = arity * child + 1; i <= arity * end + 1 && i < entries_.size(); i += 4)
+        __builtin_prefetch(&entries_[i]);
+      entry least = entries_[child];
       for (std::size_t other = child + 1; other < end; ++other) {
-        if (before(entries_[other], entries_[child], owner)) child = other;
+        if (before(entries_[other], least, owner)) least = entries_[child = other];
       }
-      if (!before(entries_[child], sinking, owner)) break;
-      put(place, entries_[child], owner);
+      if (!before(least, sinking, owner)) break;
+      put(place, least, owner);
       place = child;
     }
     put(place, sinking, owner);

@@ -17,28 +17,6 @@
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 
-inline bool same_bytes(std::span<std::byte const> a, std::span<std::byte const> b) noexcept {
-  std::size_t const size = a.size();
-  if (size != b.size()) return false;
-  if (size < 8 || size > 32) return size == 0 || std::memcmp(a.data(), b.data(), size) == 0;
-  // Most keys are of these sizes: words from both ends, which may overlap, and no call.
-  auto const difference = [&](std::size_t at) {
-    std::uint64_t x = 0;
-    std::uint64_t y = 0;
-    std::memcpy(&x, a.data() + at, 8);
-    std::memcpy(&y, b.data() + at, 8);
-    return x ^ y;
-  };
-  if ((difference(0) | difference(size - 8)) != 0) return false;
-  return size <= 16 || (difference(8) | difference(size - 16)) == 0;
-}
-
-inline bool comes_before(std::span<std::byte const> a, std::span<std::byte const> b) noexcept {
-  std::size_t const common = a.size() < b.size() ? a.size() : b.size();
-  int const order = common == 0 ? 0 : std::memcmp(a.data(), b.data(), common);
-  return order < 0 || (order == 0 && a.size() < b.size());
-}
-
 /// A deadline that far away is none.
 inline constexpr instant never{~std::uint64_t{0}};
 inline std::optional<instant> unless_never(instant at) noexcept {
@@ -50,9 +28,9 @@ inline std::optional<instant> unless_never(instant at) noexcept {
 struct kv_head {
   instant deadline = never;
   owner_count owners;
-  std::uint32_t value_size : 31 = 0;
   // The block is larger than key and value ask for. Then its capacity stands behind the value.
   std::uint32_t has_spare : 1 = 0;
+  std::uint32_t value_size : 31 = 0;
   // What the heap of deadlines touches stands next to the key.
   std::uint32_t key_size = 0;
   std::uint32_t place = 0;  // of its deadline in the heap; frozen views never look at it
@@ -62,6 +40,14 @@ struct kv_head {
   std::span<std::byte const> key() const noexcept { return {bytes(), key_size}; }
   std::span<std::byte const> value() const noexcept { return {bytes() + key_size, value_size}; }
 };
+
+/// The first two cache lines of a block, together. There need not be one.
+[[gnu::always_inline]] inline void prefetch_block(kv_head const* head) noexcept {
+  auto const at = reinterpret_cast<std::uintptr_t>(head);
+  __builtin_prefetch(head);
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): that address may be in no object
+  __builtin_prefetch(reinterpret_cast<void const*>(at + 64));
+}
 
 /// An owner of a block, which is at most four times as large as what is in it (or 64 bytes). Copies
 /// share it until one of them changes.
@@ -93,13 +79,7 @@ class kv_record {
   std::span<std::byte const> key() const noexcept { return std::as_const(*head_).key(); }
   std::span<std::byte const> value() const noexcept { return std::as_const(*head_).value(); }
   std::optional<instant> deadline() const noexcept { return unless_never(head_->deadline); }
-  /// The first two cache lines of the block, together. There need not be one.
-  [[gnu::always_inline]] void prefetch() const noexcept {
-    auto const at = reinterpret_cast<std::uintptr_t>(head_);
-    __builtin_prefetch(head_);
-    // NOLINTNEXTLINE(performance-no-int-to-ptr): that address may be in no object
-    __builtin_prefetch(reinterpret_cast<void const*>(at + 64));
-  }
+  [[gnu::always_inline]] void prefetch() const noexcept { prefetch_block(head_); }
 
   /// `value` does not lie in this record. True: it took another block, as its own was shared, too
   /// small or far too large.
@@ -111,16 +91,15 @@ class kv_record {
     moves ? move_to_new_block(value) : put_value(value, room);
     return moves;
   }
-  /// True: it took another block, as its own was shared.
-  bool set_deadline(instant at) {
+  /// Takes another block if its own is shared.
+  void set_deadline(instant at) {
     bool const moves = SYNOD_MUTANT(frozen_deadlines_change, !head_->owners.is_one(), false);
     if (moves) move_to_new_block(value());
     head_->deadline = at;
-    return moves;
   }
 
  private:
-  void move_to_new_block(std::span<std::byte const> value) {
+  [[gnu::noinline]] void move_to_new_block(std::span<std::byte const> value) {
     kv_record other{key(), value};
     other.head_->deadline = head_->deadline;
     other.head_->place = head_->place;

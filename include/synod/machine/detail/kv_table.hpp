@@ -5,8 +5,8 @@
 #include <optional>
 #include <utility>
 
-#include "synod/hash/xxh3.hpp"
 #include "synod/machine/detail/deadline_heap.hpp"
+#include "synod/machine/detail/kv_key.hpp"
 #include "synod/machine/detail/kv_record.hpp"
 #include "synod/machine/detail/prefetch_queue.hpp"
 #include "synod/machine/detail/segmented_table.hpp"
@@ -40,11 +40,11 @@ class kv_table {
   /// asked for nothing but its `bytes`.
   class loader {
    public:
-    loader(kv_table& table, std::size_t count) : table_(table), fetched_({table.records_}) {
-      table.records_.reserve(count);
+    loader(kv_table& table, std::size_t count) : table_(table), fetched_({table}) {
+      table.records_.reserve(count, hash_of{table});
     }
     void add(std::span<std::byte const> key, std::span<std::byte const> value, instant deadline) {
-      hashed<kv_record> next{table_.hash(key), {key, value}};
+      hashed<kv_record> next{table_.hash_(key), {key, value}};
       table_.records_.prefetch(next.hash);
       table_.bytes_ += key.size() + value.size();
       table_.set_deadline(next.record, deadline);
@@ -54,17 +54,19 @@ class kv_table {
 
    private:
     struct inserter {
-      kv_records& records;
-      void operator()(hashed<kv_record>&& each) { records.add(each.hash, std::move(each.record)); }
+      kv_table& table;
+      void operator()(hashed<kv_record>&& each) {
+        table.records_.add(each.hash, std::move(each.record), hash_of{table});
+      }
     };
     kv_table& table_;
     prefetch_queue<hashed<kv_record>, inserter> fetched_;
   };
 
   kv_table() = default;
-  explicit kv_table(std::uint64_t seed) noexcept : seed_(seed) {}
+  explicit kv_table(std::uint64_t seed) noexcept : hash_(seed) {}
   /// With blocks of its own: a block knows its place in one heap.
-  kv_table(kv_table const& other) : seed_(other.seed_) {
+  kv_table(kv_table const& other) : hash_(other.hash_) {
     loader into{*this, other.size()};
     other.for_each(
         [&](kv_record const& each) { into.add(each.key(), each.value(), each.head()->deadline); });
@@ -74,7 +76,7 @@ class kv_table {
   kv_table(kv_table&& other) noexcept { *this = std::move(other); }
   kv_table& operator=(kv_table const& other) { return *this = kv_table{other}; }
   kv_table& operator=(kv_table&& other) noexcept {
-    seed_ = other.seed_;
+    hash_ = other.hash_;
     bytes_ = std::exchange(other.bytes_, 0);
     records_ = std::exchange(other.records_, {});
     deadlines_ = std::exchange(other.deadlines_, {});
@@ -85,7 +87,7 @@ class kv_table {
   std::uint32_t size() const noexcept { return static_cast<std::uint32_t>(records_.size()); }
   /// Of all keys and values.
   std::uint64_t bytes() const noexcept { return bytes_; }
-  std::uint64_t seed() const noexcept { return seed_; }
+  std::uint64_t seed() const noexcept { return hash_.seed(); }
   /// A copy of these is O(1), and stays as it is.
   kv_records const& records() const noexcept { return records_; }
   /// Calls f(record) for each, in an order without meaning.
@@ -96,17 +98,25 @@ class kv_table {
 
   /// Null where the key is not there. Expected O(1) and its length.
   kv_record const* find(std::span<std::byte const> key) const noexcept {
-    return records_.find(hash(key), has_key{key});
+    return records_.find(hash_(key), has_key{key});
   }
-  /// The same, for `write` and `set_deadline`.
+  /// As `find` without a loop or a call. Null says nothing: it misses a few keys of 8 to 16 bytes,
+  /// and all others.
+  kv_record const* try_find(std::span<std::byte const> key) const noexcept {
+    if (key.size() < 8 || key.size() > 16) return nullptr;
+    kv_record const* const candidate = records_.first_candidate(hash_(key));
+    return candidate != nullptr && same_bytes(key, candidate->key()) ? candidate : nullptr;
+  }
+  /// As `find`, for `write` and `set_deadline`.
   kv_record* find_writable(std::span<std::byte const> key) {
-    return records_.find_writable(hash(key), has_key{key});
+    return records_.find_writable(hash_(key), has_key{key});
   }
 
   /// The key is not there yet. Expected O(1).
-  kv_record& add(std::span<std::byte const> key, std::span<std::byte const> value) {
+  [[gnu::noinline]] kv_record& add(std::span<std::byte const> key,
+                                   std::span<std::byte const> value) {
     bytes_ += key.size() + value.size();
-    return records_.add(hash(key), kv_record{key, value});
+    return records_.add(hash_(key), kv_record{key, value}, hash_of{*this});
   }
   /// Gives a key a value; `found` is its record, or null.
   kv_record& write(std::span<std::byte const> key, kv_record* found,
@@ -118,24 +128,32 @@ class kv_table {
   }
   void remove(kv_head const& record) noexcept {
     if (record.deadline != never) deadlines_.remove(record.place, by);
-    release({hash(record.key()), &record});
+    release({hash_(record.key()), &record});
   }
   /// Removes records by (deadline, key) for as long as the next `is_due(deadline)`, but no more
   /// than `most`. Gives their number.
   template <class IsDue>
   std::int64_t remove_first_while(IsDue const& is_due, std::int64_t most) noexcept {
-    std::int64_t removed = 0;
-    auto fetched =
-        prefetch_queue_of<hashed<kv_head const*>>([&](auto const& each) { release(each); });
-    for (; removed < most && !deadlines_.empty() && is_due(deadlines_.front().at); ++removed) {
-      kv_head const* const first = deadlines_.front().record;
-      hashed<kv_head const*> const next{hash(first->key()), first};
-      records_.prefetch(next.hash);
-      deadlines_.remove(0, by);
-      fetched.push(next);
+    // Released in batches, so that the cache misses overlap.
+    constexpr std::size_t batch = 32;
+    hashed<kv_head const*> gone[batch];
+    std::size_t count = 0;
+    auto const flush = [&] {
+      for (std::size_t i = 0; i < count; ++i) gone[i].hash = hash_(gone[i].record->key());
+      for (std::size_t i = 0; i < count; ++i) records_.prefetch(gone[i].hash);
+      for (std::size_t i = 0; i < count; ++i) release(gone[i]);
+      count = 0;
+    };
+    auto left = static_cast<std::size_t>(most);
+    while (left != 0 && !deadlines_.empty() && is_due(deadlines_.front().at)) {
+      left -= deadlines_.remove_first(left, by, [&](kv_head const* each) {
+        prefetch_block(each);
+        gone[count++].record = each;
+        if (count == batch) flush();
+      });
     }
-    fetched.flush();
-    return removed;
+    flush();
+    return most - static_cast<std::int64_t>(left);
   }
 
   /// `never` takes the deadline away. Logarithmic in the keys that have one.
@@ -143,10 +161,10 @@ class kv_table {
     instant const before = record.head()->deadline;
     if (before == after) return;
     if (after == never) deadlines_.remove(record.head()->place, by);
-    bool const has_moved = record.set_deadline(after);
+    record.set_deadline(after);
     if (before == never) return deadlines_.add({after, record.head()}, by);
-    if (has_moved) move_deadline(record);
-    if (after != never) deadlines_.move_to(record.head()->place, after, by);
+    if (after != never)
+      deadlines_.replace(record.head()->place, before, {after, record.head()}, by);
   }
   std::optional<instant> first_deadline() const noexcept {
     if (deadlines_.empty()) return std::nullopt;
@@ -156,7 +174,16 @@ class kv_table {
  private:
   struct has_key {
     std::span<std::byte const> key;
-    bool operator()(kv_record const& each) const noexcept { return same_bytes(key, each.key()); }
+    bool operator()(kv_record const& each) const noexcept {
+      each.prefetch();  // the value, without waiting to learn where it begins
+      return same_bytes(key, each.key());
+    }
+  };
+  struct hash_of {
+    kv_table const& table;
+    std::uint64_t operator()(kv_record const& each) const noexcept {
+      return table.hash_(each.key());
+    }
   };
   struct order {
     static std::uint32_t& place(kv_head* of) noexcept { return of->place; }
@@ -176,11 +203,7 @@ class kv_table {
     if (head->deadline != never) deadlines_.rename(head->place, head);
   }
 
-  std::uint64_t hash(std::span<std::byte const> key) const noexcept {
-    return hash_key<xxh3>(key, seed_);
-  }
-
-  std::uint64_t seed_ = 0;
+  kv_hash hash_;
   std::uint64_t bytes_ = 0;
   kv_records records_;
   deadline_heap<kv_head*, paged_vector<deadline_entry<kv_head*>, 4096, false>> deadlines_;

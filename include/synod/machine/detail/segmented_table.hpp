@@ -13,7 +13,7 @@
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 
-/// As a `probed_table`. The upper half of a hash chooses the segment, the lower one the slot. A
+/// As a `probed_table`. The upper half of a hash chooses the segment, the lower one the bucket. A
 /// copy is O(1); a segment is copied when it is first written to afterwards.
 template <class Value>
 class segmented_table {
@@ -30,6 +30,9 @@ class segmented_table {
   Value const* find(std::uint64_t hash, Is&& is) const {
     return count_ == 0 ? nullptr : segments_[segment_of(hash)].find(hash, is);
   }
+  Value const* first_candidate(std::uint64_t hash) const noexcept {
+    return count_ == 0 ? nullptr : segments_[segment_of(hash)].first_candidate(hash);
+  }
   template <class Is>
   Value* find_writable(std::uint64_t hash, Is&& is) {
     return count_ == 0 ? nullptr : segments_[segment_of(hash)].find_writable(hash, is);
@@ -37,9 +40,10 @@ class segmented_table {
   [[gnu::always_inline]] void prefetch(std::uint64_t hash) const noexcept {
     if (count_ != 0) segments_[segment_of(hash)].prefetch(hash);
   }
-  Value& add(std::uint64_t hash, Value value) {
-    split_for(++count_);
-    return segments_[segment_of(hash)].add(hash, std::move(value));
+  template <class HashOf>
+  Value& add(std::uint64_t hash, Value value, HashOf const& hash_of) {
+    split_for(++count_, hash_of);
+    return segments_[segment_of(hash)].add(hash, std::move(value), hash_of);
   }
   template <class Is>
   void remove(std::uint64_t hash, Is&& is) {
@@ -47,32 +51,36 @@ class segmented_table {
     --count_;
   }
   /// Room for so many, if their hashes are spread evenly.
-  void reserve(std::size_t count) {
-    split_for(count);
+  template <class HashOf>
+  void reserve(std::size_t count, HashOf const& hash_of) {
+    split_for(count, hash_of);
     for (std::size_t i = 0; i < segments_.size(); ++i) {
       bool const is_split = i >= round_ || i + round_ < segments_.size();
-      segments_[i].reserve(count / (is_split ? 2 * round_ : round_));
+      segments_[i].reserve(count / (is_split ? 2 * round_ : round_), hash_of);
     }
   }
 
  private:
   static constexpr std::size_t mean_values = 128;  // of a segment
 
-  void split_for(std::size_t count) {
+  template <class HashOf>
+  void split_for(std::size_t count, HashOf const& hash_of) {
     if (segments_.size() == 0) segments_.push_back({});
     while (count > mean_values * segments_.size()) {
-      segments_.push_back(segments_[segments_.size() - round_].split_off(round_ << 32));
+      segments_.push_back(segments_[segments_.size() - round_].split_off(round_ << 32, hash_of));
       if (segments_.size() == 2 * round_) round_ *= 2;
+      mask_ = 2 * round_ - 1;
     }
   }
   std::size_t segment_of(std::uint64_t hash) const noexcept {
-    std::size_t const once_split = hash >> 32 & (2 * round_ - 1);
+    std::size_t const once_split = hash >> 32 & mask_;
     // Without a branch, which no processor could predict.
-    return once_split - (round_ & -std::size_t{once_split >= segments_.size()});
+    return once_split - round_ + (round_ & -std::size_t{once_split < segments_.size()});
   }
 
-  paged_vector<segment, 64> segments_;
+  paged_vector<segment, 256> segments_;
   std::size_t round_ = 1;  // segments when this round of splits began: a power of two
+  std::size_t mask_ = 1;   // of segment numbers when it ends
   std::size_t count_ = 0;
 };
 

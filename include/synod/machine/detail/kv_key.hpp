@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: BSL-1.0
+// How the keys of a `kv` are compared and hashed.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <span>
+
+#include "synod/base/random.hpp"
+#include "synod/hash/xxh3.hpp"
+
+namespace synod::inline SYNOD_ABI::machine::detail {
+
+/// Most keys are. They are read as two or four words from both ends, which may overlap.
+inline bool is_short_key(std::span<std::byte const> key) noexcept {
+  return key.size() >= 8 && key.size() <= 32;
+}
+
+inline std::uint64_t word_at(std::span<std::byte const> bytes, std::size_t at) noexcept {
+  std::uint64_t word = 0;
+  std::memcpy(&word, bytes.data() + at, 8);
+  return word;
+}
+
+inline bool same_bytes(std::span<std::byte const> a, std::span<std::byte const> b) noexcept {
+  std::size_t const size = a.size();
+  if (size != b.size()) return false;
+  if (!is_short_key(a)) return size == 0 || std::memcmp(a.data(), b.data(), size) == 0;
+  auto const difference = [&](std::size_t at) { return word_at(a, at) ^ word_at(b, at); };
+  if ((difference(0) | difference(size - 8)) != 0) return false;
+  return size <= 16 || (difference(8) | difference(size - 16)) == 0;
+}
+
+inline bool comes_before(std::span<std::byte const> a, std::span<std::byte const> b) noexcept {
+  std::size_t const common = a.size() < b.size() ? a.size() : b.size();
+  // Most keys differ within two words, which are compared without a call.
+  for (std::size_t at = 0; at < 16 && at + 8 <= common; at += 8) {
+    std::uint64_t const x = word_at(a, at);
+    std::uint64_t const y = word_at(b, at);
+    if (x == y) continue;
+    return __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? x < y
+                                                  : __builtin_bswap64(x) < __builtin_bswap64(y);
+  }
+  int const order = common == 0 ? 0 : std::memcmp(a.data(), b.data(), common);
+  return order < 0 || (order == 0 && a.size() < b.size());
+}
+
+/// The hash of the table, which is never stored or sent. Short keys take folded products with
+/// secrets drawn from the seed, as in wyhash: half the instructions of XXH3, which takes the
+/// others.
+class kv_hash {
+ public:
+  kv_hash() noexcept = default;
+  explicit kv_hash(std::uint64_t seed) noexcept : seed_(seed) {}
+
+  std::uint64_t seed() const noexcept { return seed_; }
+  std::uint64_t operator()(std::span<std::byte const> key) const noexcept {
+    using synod::detail::multiply_and_fold;
+    if (!is_short_key(key)) return hash_key<xxh3>(key, seed_);
+    std::size_t const size = key.size();
+    std::uint64_t mixed =
+        multiply_and_fold(word_at(key, 0) ^ left_, word_at(key, size - 8) ^ right_);
+    if (size > 16)
+      mixed = multiply_and_fold(word_at(key, 8) ^ left_, word_at(key, size - 16) ^ mixed);
+    return multiply_and_fold(mixed ^ size, splitmix64::increment);
+  }
+
+ private:
+  std::uint64_t seed_ = 0;
+  std::uint64_t left_ = splitmix64{seed_}();
+  std::uint64_t right_ = splitmix64{left_}();
+};
+
+}  // namespace synod::inline SYNOD_ABI::machine::detail
