@@ -71,9 +71,7 @@ TEST_CASE("a right machine has no schedule") { CHECK(schedule_of(mistake::none).
 TEST_CASE("a schedule has the commands that matter, and no others") {
   std::string const text = schedule_of(mistake::in_state);
   INFO(text);
-  std::size_t const asked = count(text, "push{}") - count(text, " is told");
-  CHECK(asked >= 4);
-  CHECK(asked <= 6);  // the last request may have three
+  CHECK(count(text, "push{}") - count(text, " is told") == 4);  // as often as they were asked for
   CHECK(count(text, " asks ") <= 4);
   CHECK(count(text, "pop{}") == 0);
   CHECK(count(text, "the invariant does not hold of {1000}") == 1);
@@ -89,7 +87,7 @@ TEST_CASE("where a schedule is long, further seeds are tried; one that stays lon
     return found;
   };
   CHECK(search(4, 20).summary().runs() == 1);
-  auto const longer = search(32, 20);
+  auto const longer = search(20, 20);
   CHECK(longer.summary().runs() > 1);
   CHECK(count(longer.schedule(), "No shorter schedule") == 0);
   CHECK(count(search(80, 3).schedule(), "No shorter schedule") == 1);

@@ -119,21 +119,29 @@ class replica_clients {
         c.session.no_answer();
       }
     }
-    if (!c.waits) {
-      if (sim_->requests() != nullptr) {
-        sim_request const* const next = given(n);
-        if (next == nullptr) return;
-        if (next->at > sim_->now()) return sim_->wake_later(wake_of(n), next->at - sim_->now());
-        c.target = next->target;
-        random_ = next->random;
-        c.asked = static_cast<std::size_t>(next - sim_->requests()->data()) + 1;
-      } else {
-        if (random_.below(4) == 0) c.target = random_.below(nodes_);
-        if (stale && random_.below(4) == 0) c.target = *stale;
-        sim_->requested({n, c.target, sim_->now(), random_});
+    if (c.waits) return ask(n);
+    if (sim_->requests() != nullptr) {
+      sim_request const* const next = given(n);
+      if (next == nullptr) return;
+      if (next->at > sim_->now()) return sim_->wake_later(wake_of(n), next->at - sim_->now());
+      c.target = next->target;
+      random_ = next->random;
+      c.call = load_->draw(random_);
+      for (c.entries = 0; c.entries < c.operations.size() && given(n) && given(n)->at == next->at;
+           ++c.entries) {
+        c.asked = static_cast<std::size_t>(given(n) - sim_->requests()->data()) + 1;
       }
-      think_of_something(n);
+    } else {
+      splitmix64 how{random_()};
+      splitmix64 const before = random_;
+      c.call = load_->draw(random_);
+      if (how.below(4) == 0) c.target = how.below(nodes_);
+      if (stale && how.below(4) == 0) c.target = *stale;
+      c.entries =
+          c.call.is_question || c.has_session ? 1 : static_cast<std::uint32_t>(1 + how.below(3));
+      for (auto i = c.entries; i != 0; --i) sim_->requested({n, c.target, sim_->now(), before});
     }
+    begin_request(n);
     ask(n);
   }
 
@@ -223,14 +231,11 @@ class replica_clients {
     return {bytes.begin(), bytes.end()};
   }
 
-  void think_of_something(std::size_t n) {
+  void begin_request(std::size_t n) {
     client& c = all_[n];
-    c.call = load_->draw(random_);
     c.heard = 0;
     c.waits = true;
     c.is_told = c.is_no_news = false;
-    c.entries =
-        c.call.is_question || c.has_session ? 1 : static_cast<std::uint32_t>(1 + random_.below(3));
     for (std::uint32_t i = 0; i < c.entries; ++i) {
       c.operations[i] = history_.asked(n + 1, c.call, sim_->now());
     }

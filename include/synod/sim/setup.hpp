@@ -27,7 +27,8 @@ struct sim_trace {
 };
 
 /// A request of a client, as it was drawn: the run can be repeated with it or without it, and the
-/// other requests stay what they were.
+/// other requests stay what they were. Commands that are asked together are equal requests in a
+/// row.
 struct sim_request {
   std::size_t client = 0;
   std::size_t target = 0;  ///< the slot of the node that it asks
