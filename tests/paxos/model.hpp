@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "synod/paxos/single_decree.hpp"
@@ -112,6 +113,7 @@ class model : public quiet_model<
     asked_ = announced_ = attempts_ = 0;
     silent_ = false;
     proposer_.reset();
+    prepared_.clear();
     for (std::size_t slot = 0; slot < who.members.size(); ++slot) {
       s.wake_later(slot, {random_.below(election_timeout.ns)});
     }
@@ -151,7 +153,15 @@ class model : public quiet_model<
                              "n" + std::to_string(slot + 1) + " says " + what + ": " + describe(m));
     }
     if (m.phase == decree_phase::accept) proposer_ = slot;
-    if (m.phase == decree_phase::prepare) ++attempts_;
+    if (m.phase != decree_phase::prepare) return;
+    ++attempts_;
+    std::uint32_t const lives = sim_->nodes()[slot].lives;
+    for (auto const& [number, used_in] : prepared_) {
+      if (number != m.number) continue;
+      if (used_in != lives) sim_->verdict().report("AGR", "a number is used again after a restart");
+      return;
+    }
+    prepared_.emplace_back(m.number, lives);
   }
   void decided(std::size_t, std::uint64_t what) {
     ++announced_;
@@ -218,6 +228,7 @@ class model : public quiet_model<
   acceptances ghost_;
   std::array<std::vector<issued>, max_group_size> issued_;  // and not yet on disk, oldest first
   std::optional<std::size_t> proposer_;
+  std::vector<std::pair<proposal_number, std::uint32_t>> prepared_;  // in which life
   std::uint64_t asked_ = 0;
   std::uint64_t announced_ = 0;
   std::uint64_t attempts_ = 0;
