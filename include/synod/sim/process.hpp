@@ -39,6 +39,7 @@ struct sim_node {
   std::uint32_t lives = 0;
   write_id known_durable;  ///< what the core's watermark has covered
   std::uint64_t last_report = 0;
+  std::uint64_t next_request = 0;  ///< above the numbers of all that it has forwarded, in any life
 
   bool up() const noexcept { return process.has_value(); }
 };

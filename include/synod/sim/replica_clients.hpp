@@ -43,7 +43,7 @@ struct sim_freshness {
 /// O-ANSWER: each entry of a proposal is answered once and in order, each question once, until a
 /// refusal or an unknown end closes it; and nothing waits for ever. What is refused or superseded
 /// is never executed, anything else at most once, and before its response. No request fails without
-/// a cause.
+/// a cause. A leader executes the commands of its own clients in the order in which they came.
 template <class Sim, class Workload>
 class replica_clients {
   using model = typename Workload::sequential;
@@ -208,7 +208,7 @@ class replica_clients {
     std::uint32_t answered = 0;
     std::uint64_t command = 0;  // the hash of each entry
     std::size_t bytes = 0;
-    sim_freshness due;  // of a question
+    sim_freshness due;  // when it was asked
   };
   struct command_count {
     std::uint64_t command = 0;
@@ -275,12 +275,12 @@ class replica_clients {
     }
     is_alone_ = is_well_[slot] && open_.empty();
     payload const entries = c.has_session ? c.session.next() : payload{frames_, c.entries};
+    sim_freshness const due = sim_->model().freshness(slot, is_alone_);
     if (c.call.is_question) {
-      open_.push_back(
-          {id, slot, 0, 0, 0, c.call.bytes.size(), sim_->model().freshness(slot, is_alone_)});
+      open_.push_back({id, slot, 0, 0, 0, c.call.bytes.size(), due});
     } else {
       std::uint64_t const command = ghost_hash(payload_reader{entries}.next());
-      open_.push_back({id, slot, c.entries, 0, command, entries.bytes.size(), {}});
+      open_.push_back({id, slot, c.entries, 0, command, entries.bytes.size(), due});
       count(slot, command, c.entries, 0);
     }
     sim_->call(slot, [&](auto& node, instant now) {
@@ -359,6 +359,9 @@ class replica_clients {
       count(slot, it->command, -std::int64_t{ends ? it->entries - it->answered : 1}, 0);
     } else if (!ends) {
       count(slot, it->command, 0, -1);
+      for (auto r = open_.begin(); r != it && sim_->model().leads_in(slot, it->due.ballot); ++r) {
+        if (r->entries != 0 && r->due.ballot == it->due.ballot) report(slot, "reorders commands");
+      }
     }
     if (ends || ++it->answered >= it->entries) open_.erase(it);
   }

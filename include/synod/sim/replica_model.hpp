@@ -203,9 +203,12 @@ class replica_model {
     }
     if (!is_writing(slot)) contact_.wrote(slot, sim_->now_at(slot));
     of_[slot].issued = id;
-    if (oracles_.last_seen(slot).leads && batch.entries &&
+    if (batch.entries && leads_in(slot, batch.entries->first.ballot) &&
         batch.entries->kind == entry_kind::payload) {
       time_.proposed(slot, batch.entries->first.ballot, batch.entries->last, sim_->now_at(slot));
+      if (content.bytes.size() > replicas_.max_batch_bytes) {
+        sim_->verdict().report("contract", name(slot) + " proposes more than max_batch_bytes");
+      }
     }
     oracles_.wrote(slot, batch, promise, content, id);
   }

@@ -195,6 +195,10 @@ class sim {
     std::size_t const there = to.value - 1;
     if (there >= nodes_.size() || !leaves(slot)) return true;
     if (draws(mix_.breaking / 4, chance_)) return false;
+    if (what.type != forwarded_type::answer &&
+        std::exchange(nodes_[slot].next_request, what.number + 1) > what.number) {
+      verdict().report("O-ANSWER", name(slot) + " uses the number of a forwarded request again");
+    }
     if (!network_.open(slot, there) || strikes(sim_fault::disconnect, mix_.breaking)) {
       return disconnect(slot, there), true;
     }
@@ -217,6 +221,7 @@ class sim {
     return true;
   }
   void answers(std::size_t slot, ticket id, answer const& what) noexcept {
+    ++answers_;
     if (leaves(slot)) model_.answered(slot, id, what);
   }
   void decides(std::size_t slot, typename core::decision const& decision) noexcept {
@@ -338,6 +343,7 @@ class sim {
         verdict().report("O-LIVE", name(due) + " is due again and again");
         over_ = true;  // also where that oracle is not listened to
       }
+      if (forwards && ticks_ == 0) poll_early(due);
       now_ = std::max(now_, deadlines_[due]);
       fold(now_.ns ^ due);
       tick(due);
@@ -371,6 +377,18 @@ class sim {
   void tick(std::size_t slot) {
     detail([&] { return "tick  " + name(slot); });
     call(slot, [](process& p, instant now) { p.poll(now); });
+  }
+
+  // Just before its deadline a replica has nothing to do, or it has missed a wake-up.
+  void poll_early(std::size_t slot) {
+    node& n = nodes_[slot];
+    if (n.last_report == 0) return;  // completions of an earlier life may still wait
+    now_ = {deadlines_[slot].ns - 1};
+    n.effects_left = 0;
+    std::uint64_t const before = report_.steps + answers_;
+    n.process->poll(n.clock.at(now_));
+    if (report_.steps + answers_ == before) return;
+    verdict().report("O-LIVE", name(slot) + " has work that is due before its deadline");
   }
 
   void judge_stop(std::size_t slot, error const& why) {
@@ -573,6 +591,7 @@ class sim {
   duration silent_for_;
   std::uint64_t checked_at_ = 0;
   std::uint64_t judged_ = 0;
+  std::uint64_t answers_ = 0;
   std::uint64_t ticks_ = 0;  // in a row, while the time stands
   ballot settled_ballot_;    // of the healed group
   bool over_ = false;
