@@ -22,14 +22,13 @@ namespace synod::inline SYNOD_ABI {
 /// A 64-bit hash of bytes, the same on every platform.
 inline std::uint64_t ghost_hash(std::span<std::byte const> bytes) noexcept {
   std::uint64_t h = mix64(bytes.size() + 1);
-  for (; bytes.size() >= 8; bytes = bytes.subspan(8)) {
-    h = mix64(h ^ detail::load64(reinterpret_cast<char const*>(bytes.data()))) + 0x9e3779b97f4a7c15;
+  auto const* const data = reinterpret_cast<char const*>(bytes.data());
+  for (std::size_t at = 0; at + 8 < bytes.size(); at += 8) {
+    h = mix64(h ^ detail::load64(data + at)) + 0x9e3779b97f4a7c15;
   }
-  std::uint64_t rest = 0;
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
-    rest |= std::to_integer<std::uint64_t>(bytes[i]) << (8 * i);
-  }
-  return mix64(h ^ rest);
+  if (bytes.size() >= 8) return mix64(h ^ detail::load64(data + bytes.size() - 8));
+  for (std::byte const one : bytes) h = (h << 8 | h >> 56) ^ std::to_integer<std::uint64_t>(one);
+  return mix64(h);
 }
 
 /// One entry: whose it is, what it says, and everything before it. Two entries of one index with

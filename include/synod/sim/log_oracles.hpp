@@ -10,6 +10,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <span>
 #include <string>
@@ -427,12 +428,10 @@ class log_oracles {
   void match(std::size_t a, ghost_state const& left, std::size_t b, ghost_state const& right) {
     std::size_t same = std::min(left.entries.size(), right.entries.size());
     while (same != 0 && left.entries[same - 1].ballot != right.entries[same - 1].ballot) --same;
-    for (std::size_t i = 0; i < same; ++i) {
-      if (left.entries[i] != right.entries[i]) {
-        return report("O-LMATCH", name(a) + " and " + name(b) + " differ at " +
-                                      std::to_string(i + 1) + " below a common entry (full check)");
-      }
-    }
+    std::size_t const bytes = same * sizeof(ghost_entry);  // it has no padding
+    if (same == 0 || std::memcmp(left.entries.data(), right.entries.data(), bytes) == 0) return;
+    report("O-LMATCH", name(a) + " and " + name(b) + " differ up to their common entry " +
+                           std::to_string(same) + " (full check)");
   }
 
   void report(char const* oracle, std::string what) { verdict_->report(oracle, std::move(what)); }
