@@ -89,7 +89,7 @@ struct fault_mix {
   // Processes and links.
   duration crash_every;
   std::uint32_t dying = 0;          ///< within a call: some of its effects leave, the others never
-  std::uint32_t dying_decided = 0;  ///< right after a decision, before anybody hears of it
+  std::uint32_t dying_decided = 0;  ///< right after a decision, before or after it has answered
   duration down_most;
   duration cut_every;
   duration cut_most;
@@ -98,6 +98,7 @@ struct fault_mix {
   std::uint64_t drift = 0;  ///< of every clock, one way or the other, in `sim_clock::true_rate`
   duration skew_every;      ///< a clock, mostly the leader's, does as it likes
   duration skew_most;
+  duration poll_delay;  ///< a busy loop is so late for a replica's deadlines, but for the core's
 
   /// Nothing goes wrong: transit and disk take a hundredth of the election time-out.
   static constexpr fault_mix none(duration election_timeout) noexcept {
@@ -145,6 +146,7 @@ constexpr fault_mix draw_faults(splitmix64& random, duration election_timeout) n
   if (chance(70)) mix.drift = random.below(sim_clock::true_rate / 5);
   if (chance(50)) mix.skew_every = between(2 * p, 10 * p);
   mix.skew_most = between(p, 8 * p);
+  if (chance(30)) mix.poll_delay = between(p / 100, p / 10);
   return mix;
 }
 

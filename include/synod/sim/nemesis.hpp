@@ -125,7 +125,8 @@ class sim_nemesis {
     });
     sim_.arm(victim);
     later(act::unskew, span, victim);
-    if (victim == leader && rate < sim_clock::true_rate && below(2) == 0) leave_alone(victim, span);
+    if (victim != leader || rate >= sim_clock::true_rate) return;
+    if (Sim::forwards || below(2) == 0) leave_alone(victim, span);  // a replica may read stale data
   }
 
   // Nobody reaches it, and it is slow to notice.

@@ -42,7 +42,8 @@ struct raft_observer {
     o.heartbeat = {election_timeout.ns / (4 + random.below(8))};
     o.max_message_bytes = (3 * largest_command + 400) << random.below(4);
     o.max_in_flight = static_cast<std::uint32_t>(1 + random.below(24));
-    o.max_uncommitted = static_cast<std::uint32_t>(8 + random.below(120));
+    std::uint64_t const spread = random.below(4) == 0 ? 8 : 120;
+    o.max_uncommitted = static_cast<std::uint32_t>(8 + random.below(spread));
     o.max_in_flight_bytes = o.max_message_bytes;
     return o;
   }

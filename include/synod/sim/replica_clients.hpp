@@ -65,6 +65,7 @@ class replica_clients {
     silent_ = false;
     answered_ = answered_at_healing_ = 0;
     think_ = {election_timeout.ns / 64 + random_.below(election_timeout.ns / 8)};
+    sends_copies_ = random_.below(3) == 0;
     all_.clear();
     all_.resize(6 + random_.below(5));
     for (std::size_t n = 0; n < all_.size(); ++n) {
@@ -105,9 +106,9 @@ class replica_clients {
   }
   history_counts judge() { return history_.judge(); }
 
-  /// A client's time has come: it has thought, or waited for long enough. `stale` is a node that
+  /// A client's time has come: it has thought, or waited for long enough. `stale()` is a node that
   /// only believes to lead, where there is one.
-  void wake(std::uint64_t what, std::optional<std::size_t> stale) {
+  void wake(std::uint64_t what, auto&& stale) {
     std::size_t const n = what & 0xff;
     client& c = all_[n];
     if (what >> 8 != c.attempt || silent_) return;
@@ -136,7 +137,7 @@ class replica_clients {
       splitmix64 const before = random_;
       c.call = load_->draw(random_);
       if (how.below(4) == 0) c.target = how.below(nodes_);
-      if (stale && how.below(4) == 0) c.target = *stale;
+      if (c.call.is_question || how.below(4) == 0) c.target = stale().value_or(c.target);
       c.entries =
           c.call.is_question || c.has_session ? 1 : static_cast<std::uint32_t>(1 + how.below(3));
       for (auto i = c.entries; i != 0; --i) sim_->requested({n, c.target, sim_->now(), before});
@@ -153,7 +154,9 @@ class replica_clients {
     if (what.what == outcome::pending && c.waits && c.call.is_question) {
       return history_.refused(c.operations[0]), done(n, nullptr);
     }
-    if (id.value >> 8 != c.attempt || !c.waits) return;
+    bool const responds = c.has_session && !c.call.is_question && what.what == outcome::response;
+    if (id.value >> 8 < (responds ? c.first_attempt : c.attempt) || !c.waits) return;
+    if (responds) c.first_attempt = c.attempt + 1;
     if (what.leader) c.target = what.leader->value - 1;
     if (!what.leader && moves_on_ && what.what == outcome::refused) {
       c.target = (c.target + 1) % nodes_;
@@ -166,6 +169,7 @@ class replica_clients {
     if (c.has_session) {
       c.session.on_answer(what);
       if (c.session.waits()) return ask_again(n, what);
+      if (sends_copies_) c.copies = 1 + random_.below(3);
       using state = exactly_once_client::state;
       if (c.session.now() == state::done) {
         history_.answered(c.operations[0], bytes_of(c.session.response()), sim_->now());
@@ -192,8 +196,10 @@ class replica_clients {
     std::array<std::size_t, 3> operations{};  // in the history
     std::uint32_t entries = 0;                // of one without a session
     std::uint32_t heard = 0;                  // of them
+    std::uint64_t copies = 0;                 // of its command in a proposal, once it has a session
     std::uint64_t attempt = 0;
-    std::size_t asked = 0;  // of the requests that are given: where its next one may be
+    std::uint64_t first_attempt = 0;  // at what its session proposes now: late responses count
+    std::size_t asked = 0;            // of the requests that are given: where its next one may be
     std::size_t target = 0;
     bool has_session = false;
     bool waits = false;
@@ -234,6 +240,7 @@ class replica_clients {
   void begin_request(std::size_t n) {
     client& c = all_[n];
     c.heard = 0;
+    c.first_attempt = c.attempt + 1;
     c.waits = true;
     c.is_told = c.is_no_news = false;
     for (std::uint32_t i = 0; i < c.entries; ++i) {
@@ -241,14 +248,19 @@ class replica_clients {
     }
     if (c.call.is_question) return;
     if (c.has_session) return c.session.begin(c.call.bytes);
-    frames_.clear();
     std::vector<std::byte> one(c.call.bytes.size() + 16);
     one.resize(machine::encode_command(machine::session_direct{c.call.bytes}, one).value());
-    for (std::uint32_t i = 0; i < c.entries; ++i) {
-      std::size_t const at = frames_.size();
-      frames_.resize(at + framed_bytes(one.size()));
-      frame_entry(one, frames_.data() + at);
-    }
+    plain_.resize(framed_bytes(one.size()));
+    frame_entry(one, plain_.data());
+  }
+  // Copies of a command in a session fill proposals and logs, and add nothing to the history.
+  payload proposal_of(client const& c) {
+    std::span<std::byte const> const one = c.has_session ? c.session.next().bytes : plain_;
+    auto const copies = std::min<std::uint64_t>(c.copies, sim_->model().least_limit() / one.size());
+    auto const entries = std::max(c.entries, static_cast<std::uint32_t>(copies));
+    frames_.clear();
+    for (auto i = entries; i != 0; --i) frames_.insert(frames_.end(), one.begin(), one.end());
+    return {frames_, entries};
   }
 
   void ask(std::size_t n) {
@@ -274,14 +286,14 @@ class replica_clients {
       });
     }
     is_alone_ = is_well_[slot] && open_.empty();
-    payload const entries = c.has_session ? c.session.next() : payload{frames_, c.entries};
+    payload const entries = c.call.is_question ? payload{} : proposal_of(c);
     sim_freshness const due = sim_->model().freshness(slot, is_alone_);
     if (c.call.is_question) {
       open_.push_back({id, slot, 0, 0, 0, c.call.bytes.size(), due});
     } else {
       std::uint64_t const command = ghost_hash(payload_reader{entries}.next());
-      open_.push_back({id, slot, c.entries, 0, command, entries.bytes.size(), due});
-      count(slot, command, c.entries, 0);
+      open_.push_back({id, slot, entries.entries, 0, command, entries.bytes.size(), due});
+      count(slot, command, entries.entries, 0);
     }
     sim_->call(slot, [&](auto& node, instant now) {
       if (c.call.is_question) return node.query(id, c.call.bytes, now);
@@ -399,12 +411,14 @@ class replica_clients {
   duration think_;
   std::vector<client> all_;
   std::vector<open_request> open_;
-  std::vector<std::byte> frames_;  // of the plain client that asks
+  std::vector<std::byte> plain_;   // the framed command of the client without a session
+  std::vector<std::byte> frames_;  // what is being proposed
   client_history<model> history_;
   std::vector<command_count> counts_;           // by hash
   std::array<bool, max_group_size> is_well_{};  // healed, and a member
   bool is_alone_ = false;  // the last request went to such a node, and no other was open
   bool silent_ = false;
+  bool sends_copies_ = false;
   bool moves_on_ = false;  // from a node that knows no leader: it may not belong to the group
   std::uint64_t answered_ = 0;
   std::uint64_t answered_at_healing_ = 0;

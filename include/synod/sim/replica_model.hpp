@@ -90,7 +90,8 @@ class replica_model {
     tuning_ = splitmix64{random()};
     options_seed_ = splitmix64{random()};
     replicas_ = draw_options(random);
-    ballast_ = random.below(4) == 0 ? 0 : static_cast<std::size_t>(random.below(20'000));
+    ballast_ = static_cast<std::size_t>(random.below(20'000));
+    ballast_ >>= random.below(6);  // mostly small: a replica seldom saves a large machine
     oracles_.begin(who, founders_of(who), quorums_of, s.verdict(), rule());
     snapshots_.begin(s.verdict());
     time_.begin(s.verdict());
@@ -101,7 +102,7 @@ class replica_model {
     judged_ = {};
     expires_at_.reset();
     clients_.begin(s, load_, who.members.size(), splitmix64{random()}, changes_members);
-    if ((installs_snapshots<core> && random.below(3) != 0) || saves_elsewhere())
+    if ((installs_snapshots<core> && random.below(8) != 0) || saves_elsewhere())
       s.wake_later(the_operator, election_timeout);
     if constexpr (changes_members) s.wake_later(the_owner, {3 * election_timeout.ns});
     if constexpr (changes_release) {
@@ -111,6 +112,7 @@ class replica_model {
   }
   result<process> start(std::size_t slot, store& disk, wire net, watcher& sees, instant now,
                         std::uint64_t seed) {
+    disks_[slot] = &disk;
     splitmix64 random = options_seed_;
     auto const options =
         Observer::options(who_.members[slot].node, seed, load_.largest_command(), random);
@@ -131,8 +133,7 @@ class replica_model {
       if (client == the_upgrader) return sim_->wake_later(client, upgrades_.turn(leader()));
       if (!upgrades_.is_founded()) return sim_->wake_later(client, {election_timeout.ns / 4});
     }
-    std::optional<std::size_t> const oldest = leading(true);
-    clients_.wake(client, oldest != leading(false) ? oldest : std::nullopt);
+    clients_.wake(client, [&] { return leading(true) != leader() ? leading(true) : std::nullopt; });
   }
   void answered(std::size_t slot, ticket id, answer const& what) {
     if constexpr (changes_release) {
@@ -398,7 +399,7 @@ class replica_model {
     std::string state;
   };
 
-  /// Somebody who tells nodes to take a snapshot, however large: beside the clients.
+  /// Somebody who tells nodes to take a snapshot, however large, and their stores to compact.
   static constexpr std::uint64_t the_operator = ~std::uint64_t{0};
   /// Somebody who changes the group, through whoever leads.
   static constexpr std::uint64_t the_owner = the_operator - 1;
@@ -465,8 +466,17 @@ class replica_model {
   }
   void take_snapshot() {
     if (saves_elsewhere()) return host_machines();
-    std::size_t const slot = tuning_.below(who_.members.size());
-    sim_->call(slot, [](process& p, instant now) { p.take_snapshot(now); });
+    std::size_t slot = tuning_.below(who_.members.size());
+    if (tuning_.below(4) != 0) slot = leader().value_or(slot);
+    sim_->call(slot, [&](process& p, instant now) {
+      if (tuning_.below(4) != 0) p.take_snapshot(now);
+      auto const kept = disks_[slot]->snapshot();
+      if (!kept || tuning_.below(4) == 0) return;
+      disks_[slot]->compact(p.applied());  // too far: the store must keep what is not covered
+      if (disks_[slot]->base().index > kept->at.index) {
+        sim_->verdict().report("O-REC", name(slot) + " drops entries that no snapshot covers");
+      }
+    });
     if (!sim_->healed()) sim_->wake_later(the_operator, {tuning_.below(election_timeout.ns)});
   }
 
@@ -508,7 +518,7 @@ class replica_model {
     o.time_resolution = {1 + random.below(election_timeout.ns)};
     if (tuning_.below(3) == 0) {
       o.max_batch_bytes = least_limit();
-      o.max_waiting_bytes = o.max_batch_bytes << tuning_.below(5);
+      o.max_waiting_bytes = o.max_batch_bytes << tuning_.below(3);
     }
     return o;
   }
@@ -631,6 +641,7 @@ class replica_model {
   contact_oracle contact_;
   time_oracle time_;
   replica_clients<simulator, Workload> clients_;
+  std::array<store*, max_group_size> disks_{};
   std::array<observed_node, max_group_size> of_{};
   std::vector<std::uint64_t> states_;   // fingerprints, by index; 0: not yet known
   std::vector<node_text> first_there_;  // whose they were, where somebody reads it

@@ -228,7 +228,9 @@ class sim {
     detail(
         [&] { return "      " + name(slot) + " decides " + model_.describe_decision(decision); });
     model_.decided(slot, decision);
-    if (draws(mix_.dying_decided, chance_)) nodes_[slot].dead = true;
+    if (!draws(mix_.dying_decided, chance_)) return;
+    if (forwards && chance_.below(4) != 0) return queue_.push(now_, code(act::strike), slot, 0);
+    nodes_[slot].dead = true;
   }
   void stepped(std::size_t slot, core const& c) noexcept {
     ++report_.steps;
@@ -343,7 +345,7 @@ class sim {
         verdict().report("O-LIVE", name(due) + " is due again and again");
         over_ = true;  // also where that oracle is not listened to
       }
-      if (forwards && ticks_ == 0) poll_early(due);
+      if (forwards && ticks_ == 0 && mix_.poll_delay == duration{}) poll_early(due);
       now_ = std::max(now_, deadlines_[due]);
       fold(now_.ns ^ due);
       tick(due);
@@ -354,7 +356,9 @@ class sim {
     std::size_t const slot = e.node();
     switch (static_cast<act>(e.kind())) {
       case act::deliver: return deliver(static_cast<std::uint32_t>(e.what));
-      case act::forward: return deliver_forwarded(static_cast<std::uint32_t>(e.what));
+      case act::forward:
+        deliver_forwarded(static_cast<std::uint32_t>(e.what));
+        return connections_.drop(static_cast<std::uint32_t>(e.what));
       case act::disconnect: return disconnected(slot, static_cast<std::size_t>(e.what));
       case act::complete: return complete(slot, static_cast<std::uint32_t>(e.what));
       case act::fail: return fail(slot, static_cast<std::uint32_t>(e.what));
@@ -421,7 +425,11 @@ class sim {
   // In virtual time.
   void arm(std::size_t slot) {
     node const& n = nodes_[slot];
-    std::optional<instant> const deadline = n.process->next_deadline();
+    std::optional<instant> deadline = n.process->next_deadline();
+    if (forwards && deadline && mix_.poll_delay != duration{}) {
+      deadline =
+          std::min(*deadline + mix_.poll_delay, n.process->core().next_deadline().value_or(never));
+    }
     deadlines_[slot] = deadline ? n.clock.when(*deadline).value_or(never) : never;
   }
   // Its clock has moved: it gets to know at once what is overdue by it.
@@ -489,8 +497,7 @@ class sim {
   }
   void deliver_forwarded(std::uint32_t at) {
     if constexpr (forwards) {
-      sim_connections::parcel const p = connections_[at];
-      connections_.drop(at);
+      sim_connections::parcel const& p = connections_[at];
       if (!connections_.stands(p) || !nodes_[p.to].up()) return;
       if (!network_.open(p.from, p.to)) return disconnect(p.from, p.to);
       call(p.to,
