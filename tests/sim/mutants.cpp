@@ -74,6 +74,7 @@ constexpr placed in_raft[] = {
     {"R21", "reads that wait are kept when a leader steps down"},
     {"R22", "any part of a snapshot behind what is there is taken"},
     {"R23", "entries behind a snapshot stay, whatever the log holds at its last"},
+    {"R24", "a store drops entries that no snapshot covers"},
     {"R27", "a leader that heard of its followers once is in touch for ever"},
     {"R30", "the last completion sets the watermark"},
     {"reads_unconfirmed", "a read is answered by who believes to lead"},
@@ -149,6 +150,11 @@ constexpr placed in_replica[] = {
     {"held_questions_sleep", "a held question is not asked again"},
     {"time_stands_when_idle", "no time entry is proposed for a deadline"},
     {"time_counts_twice", "time that was proposed is added once more"},
+    {"batch_is_overtaken", "a command goes before those that were collected"},
+    {"batch_has_no_deadline", "a replica does not ask to be polled for its batch"},
+    {"time_has_no_deadline", "nor for a time entry"},
+    {"time_overruns_the_batch", "a time entry does not count towards the size of a batch"},
+    {"forwarding_reuses_numbers", "forwarded requests are numbered anew after a restart"},
 };
 
 // What clients alone can notice, from what they asked and were told.

@@ -62,7 +62,9 @@ class batcher {
   /// Whether a proposal may go to the core at once: batching is off, or no batch is under way or
   /// being collected.
   bool may_bypass(instant now) const noexcept {
-    return !batching_ || (!under_way_ && proposals_.empty() && now >= waits_until());
+    return !batching_ ||
+           (!under_way_ && SYNOD_MUTANT(batch_is_overtaken, proposals_.empty(), true) &&
+            now >= waits_until());
   }
   /// Collects a proposal. False, and without effect, where that would be too much.
   bool add(requester const& who, payload entries) {
@@ -84,7 +86,8 @@ class batcher {
   }
   /// When the collected batch goes at the latest; empty if there is none, or one is under way.
   std::optional<instant> due() const noexcept {
-    if (under_way_ || proposals_.empty()) return std::nullopt;
+    if (SYNOD_MUTANT(batch_has_no_deadline, under_way_ || proposals_.empty(), true))
+      return std::nullopt;
     return until_;
   }
 

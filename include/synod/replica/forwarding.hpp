@@ -30,7 +30,9 @@ class forwarding {
  public:
   /// Request numbers include the node's `life`, so that they are not reused after a restart.
   forwarding(life of, replica_options const& o) noexcept
-      : timeout_(o.answer_timeout), budget_(o.max_waiting_bytes), front_(of.value << 40) {}
+      : timeout_(o.answer_timeout),
+        budget_(o.max_waiting_bytes),
+        front_(SYNOD_MUTANT(forwarding_reuses_numbers, of.value << 40, 0)) {}
 
   /// Whether so many bytes more may be forwarded.
   bool has_room(std::size_t bytes) const noexcept { return budget_.has_room(bytes); }

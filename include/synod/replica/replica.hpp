@@ -324,7 +324,7 @@ class replica {
     if (!is_running()) return std::nullopt;
     if (backlog_ != 0) return instant{};
     instant due = never;
-    if constexpr (moves_time) due = time_due();
+    if constexpr (moves_time) due = SYNOD_MUTANT(time_has_no_deadline, time_due(), never);
     auto const or_at = [&](std::optional<instant> const& other) {
       if (other && *other < due) due = *other;
     };
@@ -552,7 +552,8 @@ class replica {
                                          time_.clock.ahead(now) >= time_.clock.granularity, false);
       if (leads_ && moves_on) {
         std::size_t const size = time_.template make<Machine>(now);
-        if (size + batch.entries.bytes.size() <= max_batch_bytes_) {
+        if (SYNOD_MUTANT(time_overruns_the_batch, size, 0) + batch.entries.bytes.size() <=
+            max_batch_bytes_) {
           return propose_to_core({batch.proposals, time_.before(batch.entries), 1, size}, now);
         }
         propose_to_core({{}, time_.alone(), 1, size}, now);
