@@ -216,6 +216,38 @@ TEST_CASE("commits slower than the resolution of time: steady questions starve n
   CHECK(s.hears.answers.size() > 160);  // all but those of the last two commits
 }
 
+TEST_CASE("a read does not wait for a time entry that was lost with an earlier term",
+          "[reads_wait_for_lost_time]") {
+  group s(3);
+  auto const commit_all = [&] {
+    s.sync();
+    s.hear(2, acknowledges(s.term(), s.log.last().value));
+  };
+  s.lead();
+  s.propose(1, {"a!600000"});
+  commit_all();
+  REQUIRE(s.node->machine().holds("a"));
+  at const committed{s.log.last().value, s.term()};
+  s.propose(2, std::vector<std::string>(10, "b"));
+  s.sync();
+  s.poll(s.options.time_resolution);
+  s.query(3, "now");  // its time entry stands behind those ten
+  s.poll();
+  s.hear(2, appends(s.term() + 1, committed, s.term() + 1, 1), {"c"});
+
+  s.lead();
+  commit_all();
+  s.poll(s.options.time_resolution);
+  s.query(4, "now");
+  commit_all();
+  for (sent const& m : std::vector{s.out}) {
+    if (m.what.type == raft::message_type::confirm) s.hear(2, confirms(s.term(), m.what.number));
+  }
+  s.poll();
+  CHECK(s.hears.answers.back().id == 4);
+  CHECK(s.hears.answers.back().what == outcome::response);
+}
+
 TEST_CASE("time goes with the batch of the moment, in front of it") {
   group s(3);
   s.lead();

@@ -494,7 +494,7 @@ class replica {
     if (SYNOD_MUTANT(batch_of_an_old_term, true, false)) batcher_.give_up();
     if constexpr (moves_time) {
       if (leads_) time_.clock.begin(machine().now(), now);
-      time_.for_reads = {};
+      if (SYNOD_MUTANT(reads_wait_for_lost_time, true, false)) time_.for_reads = {};
     }
     if constexpr (answers_questions) {
       if (!leads_) queries_.ask_again();
