@@ -1,7 +1,7 @@
 # Every examples/<name>.cpp is a program of its own, synod-example-<name>. Every examples/docs/<name>.cpp is
 # what a page of docs/ shows, synod-docs-<name>; adapters_<component>.cpp needs that component. Each is
-# also a test: 0 from main is success. Those of the pages are among the "heavy" tests, and together.cmake
-# says how they are compiled there.
+# also a test: 0 from main is success. Most are among the "heavy" tests, and together.cmake
+# says how those of the pages are compiled there.
 function(synod_example name file) # and the components that it needs
   add_executable(${name} ${file})
   target_link_libraries(${name} PRIVATE synod::synod ${ARGN})

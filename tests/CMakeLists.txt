@@ -41,11 +41,15 @@ endif()
 
 # synod_group(<group> <module> ...). A module runs all cases of the program but those of the other modules,
 # so that none is left out, in whatever file it stands.
+set(durable_logs "file_log|adapters_rocksdb") # the cases of their laws stand in tests/support
 macro(synod_group group)
   if(SYNOD_TESTS_IN_GROUPS)
     foreach(module ${ARGN})
       set(program_of_${module} synod-test-${group})
       set(others ${ARGN})
+      if("${ARGN}" MATCHES "${durable_logs}" AND NOT module MATCHES "${durable_logs}")
+        list(APPEND others support)
+      endif()
       list(REMOVE_ITEM others ${module})
       list(JOIN others "]~[tests/" others)
       set(cases_of_${module} "~[tests/${others}]")
@@ -188,7 +192,7 @@ if(SYNOD_TESTS_MUTANTS)
     R06 R07 Z01 Z02 Z03 Z04 Z06 paxos_waits_for_losers zab_follows_the_stale zab_waits_in_vain)
   synod_mutants(NAME replica MUTANTS held_questions_sleep waits_for_old_leaders waits_for_the_impossible
     batches_overrun_the_writes reads_chase_the_time snapshots_ignore_transfers time_splits_batches
-    every_step_applies_the_backlog transfers_pin_the_log)
+    every_step_applies_the_backlog reads_wait_for_lost_time transfers_pin_the_log)
   synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies
     past_deadlines_stop_the_time
     answers_overtake orders_leave_late_copies orders_let_pass rounds_overlap sessions_begin_alike

@@ -3,8 +3,10 @@
 # Simulated clusters. A hundred seeds are a test.
 add_executable(synod-sim sim/search.cpp)
 add_executable(synod-mutants EXCLUDE_FROM_ALL sim/mutants.cpp)
+add_executable(synod-time-to-find EXCLUDE_FROM_ALL sim/time_to_find.cpp)
 target_compile_definitions(synod-mutants PRIVATE SYNOD_MUTANTS=1)
-foreach(search synod-sim synod-mutants)
+target_compile_definitions(synod-time-to-find PRIVATE SYNOD_MUTANTS=1)
+foreach(search synod-sim synod-mutants synod-time-to-find)
   target_link_libraries(${search} PRIVATE synod::synod)
   target_include_directories(${search} PRIVATE "${PROJECT_SOURCE_DIR}")
 endforeach()

@@ -14,6 +14,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -428,7 +429,8 @@ class log_oracles {
   void match(std::size_t a, ghost_state const& left, std::size_t b, ghost_state const& right) {
     std::size_t same = std::min(left.entries.size(), right.entries.size());
     while (same != 0 && left.entries[same - 1].ballot != right.entries[same - 1].ballot) --same;
-    std::size_t const bytes = same * sizeof(ghost_entry);  // it has no padding
+    static_assert(std::has_unique_object_representations_v<ghost_entry>);
+    std::size_t const bytes = same * sizeof(ghost_entry);
     if (same == 0 || std::memcmp(left.entries.data(), right.entries.data(), bytes) == 0) return;
     report("O-LMATCH", name(a) + " and " + name(b) + " differ up to their common entry " +
                            std::to_string(same) + " (full check)");
