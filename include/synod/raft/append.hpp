@@ -45,7 +45,7 @@ struct append_content {
   log_index const first = peer.next_index;
   bool const probing = peer.state == replication_state::probe;
   content.previous.index = previous(first);
-  // Always false, except under the wrong rule, which `const` would switch off (base/mutant.hpp).
+  // False except in the mutant. Not `const`: constant evaluation would disable the mutant.
   bool from_compacted = SYNOD_MUTANT(R08, false, probing && first <= storage.base().index);
   if (!with_entries || first > s.log.last_index() || from_compacted) {
     std::optional<ballot> const term =

@@ -307,7 +307,7 @@ class core {
     return chunk_in(*read);
   }
 
-  /// For a forced recovery (service/go_on_alone.hpp): the next term of a node that does not run,
+  /// For a forced recovery (service/go_on_alone.hpp): the next term of a stopped node,
   /// and its hard state, without a vote.
   static entered_ballot next_ballot(hard_state const& stored) noexcept {
     ballot const term = next(term_and_vote::of(stored).term);

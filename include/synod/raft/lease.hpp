@@ -34,8 +34,8 @@ bool is_disk_active(state<System> const& s, instant now) noexcept {
 
 /// Whether this node knows of a leader that works: itself, in touch with a quorum, or one whose
 /// last request came less than an election time-out ago (its timer was last reset then). It then
-/// refuses whoever asks for votes, and does not enter its term. So does a node that has come back
-/// less than an election time-out ago: it cannot know.
+/// refuses whoever asks for votes, and does not enter its term. So does a node that restarted
+/// less than an election time-out ago: it may have had a live leader.
 template <class Config, class Host>
 inline bool in_lease(step_context<Config, Host> const& node) noexcept {
   auto const& s = node.state;

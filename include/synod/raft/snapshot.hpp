@@ -43,7 +43,7 @@ constexpr snapshot_chunk chunk_at(std::uint64_t offset, snapshot_info const& who
   return {whole.at, offset, static_cast<std::uint32_t>(count), whole.bytes};
 }
 
-/// Sends the next chunk of the newest snapshot. Where that is a new one, the follower answers with
+/// Sends the next chunk of the newest snapshot. If that is a new one, the follower answers with
 /// offset 0, and the snapshot is sent anew.
 inline void send_snapshot(auto& node, std::size_t place) noexcept {
   std::optional<snapshot_info> const whole = newest_snapshot(node);
@@ -70,7 +70,7 @@ inline void start_snapshot(auto& node, std::size_t place) noexcept {
 
 // --- receiving the request ---
 
-/// Begins anew where a chunk is of another snapshot than the one that this follower receives.
+/// Begins anew if a chunk is of another snapshot than the one that this follower receives.
 template <class System>
 void follow_snapshot(state<System>& s, snapshot_chunk const& chunk) noexcept {
   if (s.receiving.at != chunk.at || s.receiving.total != chunk.total) {

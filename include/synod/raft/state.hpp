@@ -167,7 +167,7 @@ inline Value reached_by_quorum(state<System> const& s, Value own, Of of) noexcep
     return place == self ? own : of(place);
   };
   if (!s.all_vote) return reached_by_voters<Value>(s, has);
-  if (s.member_count() == 3) {  // in registers
+  if (s.member_count() == 3) {  // fast path
     return commit_index(s.quorums.when_all_vote(3), std::array<Value, 3>{has(0), has(1), has(2)});
   }
   std::array<Value, 9> reached;

@@ -92,7 +92,7 @@ inline void answer_vote(auto& node, node_id from, bool granted, Fill&& fill) noe
   if (granted) {
     s.vote = from;
     s.role = role::follower;
-    s.has_restarted = false;  // the candidate may ask again
+    s.has_restarted = false;  // or the lease would reject this candidate's repeated request
     reset_election_timer(s, node.now);
   }
   if (SYNOD_MUTANT(Z03, first || node.hard_state_dirty, false)) node.write_hard_state();

@@ -92,7 +92,7 @@ class batcher {
   }
 
   /// The oldest proposals, of at most `limit` bytes and `entries` entries together, but at least
-  /// one. They live until something is collected.
+  /// one. The spans are valid until the next `add`.
   command_batch front(std::size_t limit, std::uint64_t entries = ~std::uint64_t{0}) const noexcept {
     command_batch batch;
     std::size_t n = 0;

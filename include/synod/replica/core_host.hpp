@@ -32,7 +32,7 @@ class core_host {
   /// Whether the core keeps a log, rather than one record (record_host.hpp).
   static constexpr bool on_log = requires { typename Core::storage; };
 
-  /// Refers to the store.
+  /// The store must outlive the host.
   core_host(Core core, Store& store, Transport net)
       : core_(std::move(core)), store_(&store), net_(std::move(net)) {}
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Forwarded requests described once, for the codec and printing. Apart from replica.hpp, which
+// Forwarded requests described once, for the codec and printing. Kept out of replica.hpp, which
 // needs no reflection.
 #pragma once
 

@@ -89,7 +89,7 @@ class forwarding {
     gone_.pop_back();
   }
 
-  /// Notes the current leader. The requests before the first one that went to this leader get at
+  /// Notes the current leader. Requests to earlier leaders, at the front of the queue, get at
   /// most a fiftieth of the time-out from now: a leader that handed over answers at once, and one
   /// that hangs never does.
   void follows(node_id leader, instant now) noexcept {

@@ -45,7 +45,7 @@ class pending_queries {
   std::size_t max_bytes() const noexcept { return budget_.limit(); }
 
   bool wants_round() const noexcept { return in_round_.empty() && !waiting_.empty(); }
-  /// All that wait are now in a round of the core, under this ticket. No answer before `at_least`.
+  /// All that wait begin a round under this ticket. None is answered until `at_least` is applied.
   ticket begin_round(log_index at_least) noexcept {
     std::swap(in_round_, waiting_);
     at_least_ = at_least;

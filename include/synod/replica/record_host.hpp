@@ -18,7 +18,7 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// `send(to, message)`, to other nodes, takes the message over before it returns. It may lose,
+/// `send(to, message)`, to other nodes, copies the message before it returns. It may lose,
 /// delay, reorder and repeat messages; it never alters them and never blocks.
 template <class T, class Message>
 concept message_transport = requires(T& net, node_id to, Message const& what) {

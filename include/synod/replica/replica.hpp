@@ -132,7 +132,7 @@ class replica {
     settle(now);
   }
 
-  /// A forwarded request arrived. One that is malformed is dropped: it ends when its time is up.
+  /// A forwarded request arrived. A malformed one is dropped, and its sender times out.
   void receive(node_id from, forwarded_request const& what, std::span<std::byte const> bytes,
                instant now) noexcept
     requires forwards
@@ -680,7 +680,7 @@ class replica {
     if (!leads_ || batcher_.under_way()) return never;
     instant deadline = machine().next_deadline().value_or(never);
     if (SYNOD_MUTANT(time_stands_when_idle, deadline == never, true)) return never;
-    // A command may set a deadline that has come already, and only a time entry ends anything.
+    // A command may set a deadline in the past. Deadlines fire only when a time entry is applied.
     if (SYNOD_MUTANT(past_deadlines_stop_the_time, deadline <= machine().now(), false)) {
       deadline = machine().now() + replicated_clock::retry_pause;
     }

@@ -28,7 +28,7 @@ class replicated_clock {
  public:
   /// A batch gets a time entry only if replicated time would advance by at least this much.
   static constexpr duration granularity = milliseconds(1);
-  /// After a time entry that was refused, or that has left something due.
+  /// Delay of the next time entry, if the last was refused or the machine's deadline is still past.
   static constexpr duration retry_pause = milliseconds(10);
 
   /// This node leads from now on; its machine's time is `machine`.

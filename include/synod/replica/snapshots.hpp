@@ -39,7 +39,7 @@ std::vector<std::byte> snapshot_of(Machine const& machine) {
 
 /// The machine in the bytes of a snapshot, with the limits (such as a maximum size) that `like` was
 /// set up with. Errors: those of `read_frame`; `bad_input` where bytes follow the frame; those of
-/// `like.restored`, whose place is an offset into what was saved.
+/// `like.restored`, which carry an offset into what was saved.
 template <saveable Machine>
 result<Machine> machine_of(std::span<std::byte const> bytes, Machine const& like) {
   auto const whole = read_frame(snapshot_version, bytes, bytes.size());
@@ -51,7 +51,7 @@ result<Machine> machine_of(std::span<std::byte const> bytes, Machine const& like
 }
 
 /// The machine of the snapshot that a store has. Errors: as of `machine_of`; `corrupt` where the
-/// store does not give the bytes (place: the offset).
+/// store does not give the bytes (with their offset).
 template <saveable Machine, snapshot_store Store>
 result<Machine> machine_in(Store const& store, snapshot_info const& info, Machine const& like) {
   constexpr std::uint64_t chunk = std::uint64_t{1} << 20;

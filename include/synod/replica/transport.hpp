@@ -10,7 +10,7 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// `send(to, message, payload)` takes both over before it returns. It may lose, delay, reorder and
+/// `send(to, message, payload)` copies both before it returns. It may lose, delay, reorder and
 /// duplicate them; it never alters them (frames have checksums) and never blocks.
 template <class T, class Message>
 concept transport = requires(T& net, node_id to, Message const& message, payload entries) {
