@@ -194,24 +194,18 @@ struct raft_by_place_under_test {
   static constexpr sim_demands demands{model::goal, 1, 20, same_release, true};
 };
 
-/// A chunk takes two or three entries of a client of the simulator.
-struct chunked_log : memory_log {
-  chunked_log() : memory_log({}, 64) {}
-
-  log_index fits(log_index first, log_index last, std::uint64_t room) const noexcept {
-    log_index const upto = memory_log::fits(first, last, room);
-    if (upto < last && bytes_of(first, next(upto)) <= room) ++cut_short;
-    return upto;
-  }
-  static inline std::uint64_t cut_short = 0;  // by the end of a chunk
+/// A chunk of the log takes two or three entries of a client.
+struct chunked_raft_under_test : raft_under_test {
+  static constexpr char const* name = "chunked-raft";
+  static model make() { return model{{}, crashable{memory_log{{}, 64}}}; }
 };
 
-// Without what keeps elections quiet, and with a log in tiny chunks.
-struct simulated_plain_raft : raft::with<option::storage<crashable<chunked_log>>,
+// Without what keeps elections quiet.
+struct simulated_plain_raft : raft::with<option::storage<crashable<memory_log>>,
                                          option::pre_vote<false>, option::check_quorum<false>> {};
 
 struct plain_raft_under_test {
-  using model = raft_model<simulated_plain_raft, adding, chunked_log>;
+  using model = raft_model<simulated_plain_raft, adding>;
   static constexpr char const* name = "plain-raft";
   static constexpr sim_demands demands{model::goal, 1, 20, settled, true};
 };

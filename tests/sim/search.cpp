@@ -21,8 +21,9 @@ constexpr char const* usage =
     "    searches N seeds from S on (default: 1000 from 0), for at most T seconds\n"
     "synod-sim --protocol P --seed K\n"
     "    runs one seed and prints its trace\n"
-    "P: raft, changing-raft, raft-by-place, plain-raft, multi-paxos, changing-paxos,\n"
-    "   flexible-paxos, zab, changing-zab, zab-with-observers, paxos, caspaxos or election\n"
+    "P: raft, changing-raft, raft-by-place, plain-raft, chunked-raft,\n"
+    "   multi-paxos, changing-paxos, flexible-paxos, zab, changing-zab, zab-with-observers,\n"
+    "   paxos, caspaxos or election\n"
     "Exit: 0 all oracles hold, 1 a violation, 2 usage, 3 a batch in which too little happened\n";
 
 struct request {
@@ -43,9 +44,10 @@ std::optional<request> parse(int argc, char** argv) {
     if (option == "--protocol") {
       r.protocol = argv[i + 1];
       constexpr std::string_view known[] = {
-          "raft",           "changing-raft",  "raft-by-place", "plain-raft",   "multi-paxos",
-          "changing-paxos", "flexible-paxos", "zab",           "changing-zab", "zab-with-observers",
-          "paxos",          "caspaxos",       "election"};
+          "raft",         "changing-raft", "raft-by-place",      "plain-raft",
+          "chunked-raft", "multi-paxos",   "changing-paxos",     "flexible-paxos",
+          "zab",          "changing-zab",  "zab-with-observers", "paxos",
+          "caspaxos",     "election"};
       if (std::count(std::begin(known), std::end(known), r.protocol) == 0) return std::nullopt;
       continue;
     }
@@ -69,9 +71,20 @@ std::optional<request> parse(int argc, char** argv) {
 double cpu_seconds() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
 
 template <class Protocol>
-bool show(std::uint64_t seed) {
-  static typename Protocol::model model;
+auto& simulator_of() {
+  static auto model = [] {
+    if constexpr (requires { Protocol::make(); })
+      return Protocol::make();
+    else
+      return typename Protocol::model{};
+  }();
   static sim simulator{model};
+  return simulator;
+}
+
+template <class Protocol>
+bool show(std::uint64_t seed) {
+  auto& simulator = simulator_of<Protocol>();
   sim_setup setup;
   setup.seed = seed;
   setup.trace.line = [](void*, std::string const& text) { std::puts(text.c_str()); };
@@ -83,8 +96,7 @@ bool show(std::uint64_t seed) {
 
 template <class Protocol>
 void explain(sim_report const& found) {
-  static typename Protocol::model model;
-  static sim simulator{model};
+  auto& simulator = simulator_of<Protocol>();
   last_lines tail{40};
   sim_setup setup;
   setup.seed = found.seed;
@@ -100,8 +112,7 @@ enum class finding { holds, too_little_happened, broken };
 
 template <class Protocol>
 finding search(request const& r) {
-  static typename Protocol::model model;
-  static sim simulator{model};
+  auto& simulator = simulator_of<Protocol>();
   sim_summary summary;
   double const begin = cpu_seconds();
   double said = begin;
@@ -153,6 +164,7 @@ int main(int argc, char** argv) {
       serve<test::changing_raft_under_test>(*r),
       serve<test::raft_by_place_under_test>(*r),
       serve<test::plain_raft_under_test>(*r),
+      serve<test::chunked_raft_under_test>(*r),
       serve<test::multi_paxos_under_test>(*r),
       serve<test::changing_paxos_under_test>(*r),
       serve<test::flexible_paxos_under_test>(*r),

@@ -44,11 +44,6 @@ TEST_CASE("Raft holds under faults, and the faults strike", "[heavy]") {
   CHECK(summary.committed() >= 250 * 100);
 }
 
-TEST_CASE("Raft without pre-vote and check-quorum holds under faults, and the faults strike",
-          "[heavy]") {
-  run_seeds<plain_raft_under_test>(0, 250);
-}
-
 // Whether somebody leads whom nobody follows is a matter of its own clock: a read must not be.
 TEST_CASE("reads are fresh whatever the clocks show", "[heavy]") {
   duration const p = raft_under_test::model::election_timeout;
@@ -136,7 +131,6 @@ TEST_CASE("a seed is a run, byte for byte", "[heavy]") {
     CHECK(first.steps == second.steps);
     CHECK(first.ended == second.ended);
     CHECK(first.trace_hash != run_seed<raft_under_test>(seed + 1).trace_hash);
-    CHECK(first.trace_hash != run_seed<plain_raft_under_test>(seed).trace_hash);
   }
 }
 

@@ -76,10 +76,12 @@ class replica_model {
   /// healing).
   static constexpr std::uint64_t goal = 100;
 
-  explicit replica_model(Workload load = {}) : load_(std::move(load)) {}
+  /// Every node begins with a copy of `empty`.
+  explicit replica_model(Workload load = {}, store empty = {})
+      : load_(std::move(load)), empty_(std::move(empty)) {}
 
   store found(membership const& who, std::size_t slot) const {
-    store made;
+    store made = empty_;
     membership const founders = founders_of(who);
     if (founders.find(who.members[slot].node) != nullptr) (void)made.bootstrap(founders);
     return made;
@@ -628,6 +630,7 @@ class replica_model {
   }
 
   Workload load_;
+  store empty_;
   simulator* sim_ = nullptr;
   membership who_;
   splitmix64 tuning_;
