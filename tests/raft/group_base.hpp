@@ -89,6 +89,8 @@ class group_base {
     fresh.options = base;
     fresh.options.self = {n};
     fresh.options.seed = n + 1;
+    // Every step copies the store, and the sanitizers touch all that is allocated.
+    if constexpr (std::is_same_v<store, memory_log>) fresh.live = memory_log{{}, 16u << 10};
     REQUIRE(fresh.live.bootstrap(who));
     fresh.image = fresh.live;
     nodes_.push_back(std::move(fresh));

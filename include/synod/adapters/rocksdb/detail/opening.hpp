@@ -168,6 +168,8 @@ class opening {
     o.max_background_jobs = 2;
     o.max_bgerror_resume_count = 0;
     o.max_manifest_file_size = 1u << 20;
+    o.manifest_preallocation_size = 64u << 10;
+    o.max_file_opening_threads = 1;
     o.table_cache_numshardbits = 0;
     o.stats_dump_period_sec = 0;
     o.stats_persist_period_sec = 0;
