@@ -11,7 +11,7 @@ project(synod
   LANGUAGES CXX)
 
 if(PROJECT_IS_TOP_LEVEL)
-  include(cmake/synod-compiler-cache.cmake)
+  include(cmake/synod-compiler-launcher.cmake)
 endif()
 
 option(SYNOD_BUILD_TESTS "Build the tests (needs Catch2)" ${PROJECT_IS_TOP_LEVEL})
@@ -82,6 +82,14 @@ if(SYNOD_WITH_ASIO) # the transport between nodes, services and their clients
 endif()
 if(SYNOD_WITH_TLS) # the same with TLS
   synod_component(tls HEADERS ${SYNOD_TLS_HEADERS} LIBS OpenSSL::SSL Threads::Threads)
+endif()
+
+# Examples and benchmarks of services share one node, which is compiled apart (docs/service.md).
+if(SYNOD_WITH_ASIO AND (SYNOD_BUILD_EXAMPLES OR SYNOD_BUILD_BENCHMARKS))
+  file(CONFIGURE OUTPUT service_node.cpp CONTENT "#include \"synod/service_implementation.hpp\"\n")
+  add_library(synod-service-node STATIC EXCLUDE_FROM_ALL "${PROJECT_BINARY_DIR}/service_node.cpp")
+  target_link_libraries(synod-service-node PUBLIC synod::asio)
+  target_compile_definitions(synod-service-node PUBLIC SYNOD_SEPARATE_COMPILATION)
 endif()
 
 if(SYNOD_INSTALL)

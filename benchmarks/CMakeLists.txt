@@ -40,11 +40,11 @@ endif()
 # What a call of a service costs, beside a bare sync.
 if(TARGET synod::asio)
   add_executable(synod-bench-service service.cpp)
-  target_link_libraries(synod-bench-service PRIVATE synod::asio)
+  target_link_libraries(synod-bench-service PRIVATE synod-service-node)
 endif()
-if(TARGET synod::tls) # what TLS takes of them
+if(TARGET synod::asio AND TARGET synod::tls) # what TLS takes of them
   add_executable(synod-bench-service-tls service_tls.cpp)
-  target_link_libraries(synod-bench-service-tls PRIVATE synod::tls)
+  target_link_libraries(synod-bench-service-tls PRIVATE synod::tls synod-service-node)
   target_include_directories(synod-bench-service-tls PRIVATE "${PROJECT_SOURCE_DIR}")
 endif()
 

@@ -1,18 +1,11 @@
 # Every examples/<name>.cpp is a program of its own, synod-example-<name>. Every examples/docs/<name>.cpp is
 # what a page of docs/ shows, synod-docs-<name>; adapters_<component>.cpp needs that component. Each is
-# also a test: 0 from main is success. Most are among the "heavy" tests, and together.cmake
-# says how those of the pages are compiled there.
+# also a test: 0 from main is success. Most are among the "heavy" tests.
 function(synod_example name file) # and the components that it needs
   add_executable(${name} ${file})
   target_link_libraries(${name} PRIVATE synod::synod ${ARGN})
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}")
-  if(NOT TARGET synod-examples OR name MATCHES "${by_themselves}")
-    add_test(NAME examples.${name} COMMAND ${name})
-  elseif(ARGN STREQUAL "synod::asio")
-    synod_example_among_others(synod-network-examples ${name} ${file})
-  else()
-    synod_example_among_others(synod-examples ${name} ${file})
-  endif()
+  add_test(NAME examples.${name} COMMAND ${name})
   set_tests_properties(examples.${name} PROPERTIES TIMEOUT 120)
 endfunction()
 
@@ -30,20 +23,10 @@ endif()
 get_directory_property(tests_before TESTS)
 synod_example(synod-example-invoices invoices.cpp)
 
-# Beside the heavy tests, services that stand by themselves share one node, which is compiled apart.
-set(service synod::asio)
-if(TARGET synod::asio AND "heavy" IN_LIST SYNOD_TESTS)
-  set(service synod-service-node)
-  file(CONFIGURE OUTPUT service_node.cpp CONTENT "#include \"synod/service_implementation.hpp\"\n")
-  add_library(${service} STATIC "${CMAKE_CURRENT_BINARY_DIR}/service_node.cpp")
-  target_link_libraries(${service} PUBLIC synod::asio)
-  target_compile_definitions(${service} PUBLIC SYNOD_SEPARATE_COMPILATION)
-endif()
-
 # The bank is a service: it needs a network, a disk and somebody who pays.
 if(TARGET synod::asio)
   add_executable(synod-example-bank bank.cpp)
-  target_link_libraries(synod-example-bank PRIVATE ${service})
+  target_link_libraries(synod-example-bank PRIVATE synod-service-node)
   add_test(NAME examples.synod-example-bank COMMAND sh -c
     "rm -rf bank && printf -- '- ann 100\nann bob 30\n' | $<TARGET_FILE:synod-example-bank> 1 1=127.0.0.1:0 bank")
   set_tests_properties(examples.synod-example-bank PROPERTIES TIMEOUT 120
@@ -55,19 +38,21 @@ if(SYNOD_BUILD_TESTS AND "searches" IN_LIST SYNOD_TESTS AND NOT "modules" IN_LIS
   list(FILTER snippets INCLUDE REGEX "/file_log.cpp$") # it writes the log that synod-log is tried on
 elseif(SYNOD_BUILD_TESTS AND NOT "heavy" IN_LIST SYNOD_TESTS)
   set(snippets)
-elseif(SYNOD_BUILD_TESTS AND SYNOD_TESTS_IN_GROUPS)
-  include(together.cmake)
 endif()
 foreach(snippet IN LISTS snippets)
   cmake_path(GET snippet STEM name)
-  if(name MATCHES "^(service|byte_service|recipes|protocols|async_call)$")
+  if(name MATCHES "^(byte_service|protocols|async_call)$") # not with the usual node
     if(TARGET synod::asio)
       synod_example(synod-docs-${name} ${snippet} synod::asio)
     endif()
+  elseif(name MATCHES "^(service|recipes)$")
+    if(TARGET synod::asio)
+      synod_example(synod-docs-${name} ${snippet} synod-service-node)
+    endif()
   elseif(name STREQUAL "tls") # with the certificates that its page makes
-    if(TARGET synod::tls)
+    if(TARGET synod::asio AND TARGET synod::tls)
       add_executable(synod-docs-tls ${snippet})
-      target_link_libraries(synod-docs-tls PRIVATE synod::tls ${service})
+      target_link_libraries(synod-docs-tls PRIVATE synod::tls synod-service-node)
       add_test(NAME examples.synod-docs-tls COMMAND sh -ec
         "mkdir -p tls && cd tls && sed -n '/^```sh/,/^```\$/p' '${PROJECT_SOURCE_DIR}/docs/tls.md' | grep -v '^```' >make && sh -e make && '$<TARGET_FILE:synod-docs-tls>'")
       set_tests_properties(examples.synod-docs-tls PROPERTIES TIMEOUT 120)
@@ -80,7 +65,6 @@ foreach(snippet IN LISTS snippets)
 endforeach()
 get_directory_property(long_ones TESTS)
 list(REMOVE_ITEM long_ones ${tests_before})
-list(FILTER long_ones EXCLUDE REGEX "\\.alone$")
 set_property(TEST ${long_ones} APPEND PROPERTY LABELS extra) # what only ./dev test --all runs
 
 if(NOT SYNOD_BUILD_PROGRAMS)
@@ -92,6 +76,10 @@ file(GLOB demo CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/demo/*.cpp")
 add_executable(synod-demo ${demo})
 target_link_libraries(synod-demo PRIVATE synod::synod)
 target_include_directories(synod-demo PRIVATE "${PROJECT_SOURCE_DIR}")
+
+# From here on a program is one unit: most of the time of each file goes into headers that all of them include.
+set(CMAKE_UNITY_BUILD ON)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 
 # The tools: every examples/synod-<name>/ is one. Options by CLI11; charts, tables and
 # text are shared.
@@ -117,29 +105,19 @@ else()
   message(STATUS "synod: no CLI11, so none of the tools (on Debian: libcli11-dev)")
 endif()
 
-# synod-<folder>-parts: the files of a folder but some, as one unit. Most of the time of each file goes into
-# the headers that all of them include.
-function(synod_parts folder without) # and the libraries that they need
-  file(GLOB parts CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cpp")
-  list(FILTER parts EXCLUDE REGEX "/(${without})\\.cpp$")
-  add_library(synod-${folder}-parts STATIC ${parts})
-  set_target_properties(synod-${folder}-parts PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
-  target_link_libraries(synod-${folder}-parts PUBLIC ${ARGN})
-  target_include_directories(synod-${folder}-parts PUBLIC "${PROJECT_SOURCE_DIR}")
-endfunction()
-
 # The proxy: examples/proxy/, over HTTP by Boost.Beast.
 if(CLI11_FOUND AND TARGET synod::asio)
-  synod_parts(proxy "main|demo" synod::asio)
-  add_executable(synod-proxy proxy/main.cpp proxy/demo.cpp)
-  target_link_libraries(synod-proxy PRIVATE synod-proxy-parts synod-tool-parts)
+  file(GLOB proxy CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/proxy/*.cpp")
+  add_executable(synod-proxy ${proxy})
+  target_link_libraries(synod-proxy PRIVATE synod::asio synod-tool-parts)
 endif()
 
 # The server: examples/server/, where its parts are there.
 if(CLI11_FOUND AND TARGET synod::rocksdb AND TARGET synod::tls)
-  synod_parts(server "main|make_service|data_directory" synod::asio synod::tls CLI11::CLI11 crypt)
-  add_library(synod-server-main OBJECT server/main.cpp server/data_directory.cpp)
-  target_link_libraries(synod-server-main PUBLIC synod-server-parts synod::rocksdb synod-tool-parts)
+  file(GLOB server CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/server/*.cpp")
+  list(FILTER server EXCLUDE REGEX "/make_service.cpp$") # the fault tests have another
+  add_library(synod-server-main OBJECT ${server})
+  target_link_libraries(synod-server-main PUBLIC synod::asio synod::tls synod::rocksdb synod-tool-parts crypt)
   add_executable(synod-server server/make_service.cpp)
   target_link_libraries(synod-server PRIVATE synod-server-main)
 else()

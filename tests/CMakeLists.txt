@@ -2,8 +2,9 @@
 # same templates share a program, `synod-test-<group>`; any other has its own, `synod-test-<module>`.
 # The tag `[tests/<module>]` chooses the cases in the files of one module.
 
-set(SYNOD_TESTS "plain;modules;heavy" CACHE STRING
-  "Which: plain (programs), modules (by Catch2), heavy (their longest cases, and the pages' code), searches (by simulation)")
+set(SYNOD_TESTS "plain;modules;programs;heavy" CACHE STRING
+  "Which: plain (without Catch2), modules (of the library), programs (of server, proxy and charts), \
+heavy (the longest cases, and the pages' code), searches (by simulation)")
 option(SYNOD_TESTS_MUTANTS "Tests of some modules once more under known wrong rules" OFF)
 option(SYNOD_TESTS_IN_GROUPS "Modules share programs: much faster for all of them, slower for one" ON)
 
@@ -34,6 +35,13 @@ set_source_files_properties(support/main.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS 
 set_source_files_properties(support/testdata.cpp PROPERTIES
   COMPILE_DEFINITIONS SYNOD_TESTDATA="${PROJECT_SOURCE_DIR}/../shared/testdata")
 
+# Where v2 is installed compiled, that is used. It has a main too, and the linker puts ours in its place.
+if(Catch2_VERSION_MAJOR EQUAL 2 AND TARGET Catch2::Catch2WithMain AND LINUX)
+  target_link_libraries(synod-test-main PUBLIC Catch2::Catch2WithMain)
+  target_link_options(synod-test-main PUBLIC LINKER:--wrap=main)
+  set_source_files_properties(support/main.cpp PROPERTIES COMPILE_DEFINITIONS SYNOD_WRAPS_MAIN)
+endif()
+
 set(library synod::synod)
 if(TARGET synod::ranges)
   list(APPEND library synod::ranges)
@@ -56,17 +64,22 @@ macro(synod_group group)
     endforeach()
   endif()
 endmacro()
+set(programs plot proxy server) # these test code in examples/, not the library
 # The names of cases, and those in the modules' own headers, must differ within a group.
 synod_group(machines machine primary service sim)
-synod_group(network adapters_asio file_log proxy server service_tcp tls)
-synod_group(parts balance check hash net plot reflect resilience support)
+synod_group(network adapters_asio file_log service_tcp tls)
+synod_group(parts balance check hash net reflect resilience support)
+synod_group(programs ${programs})
 synod_group(protocols caspaxos consensus election multi_paxos paxos raft zab)
 synod_group(quorums quorum quorum_analysis quorum_expression)
 synod_group(replicas adapters_rocksdb replica store)
 
-# synod_test(NAME <module> SOURCES <a_test.cpp> ... [LIBS <target> ...] [LABELS <label> ...])
+# These take longest, and mostly wait: every other case runs in a second process.
+set(in_two_halves adapters_rocksdb service_tcp)
+
+# synod_test(NAME <module> SOURCES <a_test.cpp> ... [LIBS <target> ...])
 function(synod_test)
-  cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME" "SOURCES;LIBS;LABELS")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME" "SOURCES;LIBS")
   set(target ${program_of_${arg_NAME}})
   if(NOT TARGET ${target})
     synod_test_program(${target})
@@ -75,8 +88,18 @@ function(synod_test)
   endif()
   target_link_libraries(${target} PRIVATE ${arg_LIBS})
   synod_test_sources(${target} ${arg_SOURCES})
-  add_test(NAME ${arg_NAME} COMMAND ${target} "${cases_of_${arg_NAME}}~[.]~[heavy]" --warn NoTests)
-  set_tests_properties(${arg_NAME} PROPERTIES TIMEOUT 600 LABELS "module;${arg_LABELS}")
+  set(cases "${cases_of_${arg_NAME}}~[.]~[heavy]")
+  set(names ${arg_NAME})
+  if(arg_NAME IN_LIST in_two_halves)
+    add_test(NAME ${arg_NAME}.odd COMMAND ${target} "${cases}[odd]" --warn NoTests)
+    list(APPEND names ${arg_NAME}.odd)
+    string(APPEND cases "~[odd]")
+  endif()
+  add_test(NAME ${arg_NAME} COMMAND ${target} "${cases}" --warn NoTests)
+  set_tests_properties(${names} PROPERTIES TIMEOUT 600 LABELS module)
+  if(arg_NAME IN_LIST programs)
+    set_property(TEST ${names} APPEND PROPERTY LABELS extra)
+  endif()
 
   # Cases with the tag [heavy] look at millions of things, and are a test of their own.
   foreach(file IN LISTS arg_SOURCES)
@@ -93,7 +116,11 @@ find_package(CLI11 CONFIG QUIET)
 file(GLOB tests CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */*_test.cpp)
 set(modules ${tests})
 list(TRANSFORM modules REPLACE "/.*" "")
+list(PREPEND modules machine adapters_asio raft ring) # their units are the largest, and begin first
 list(REMOVE_DUPLICATES modules)
+if(NOT "programs" IN_LIST SYNOD_TESTS)
+  list(REMOVE_ITEM modules ${programs})
+endif()
 foreach(module IN LISTS modules)
   if(NOT program_of_${module})
     set(program_of_${module} synod-test-${module})
@@ -114,6 +141,10 @@ foreach(module IN LISTS modules)
     else()
       message(STATUS "synod: no synod::asio, so no tests of proxy")
     endif()
+  elseif(module STREQUAL "plot") # the charts of the tools
+    synod_test(NAME plot SOURCES ${sources})
+    synod_test_example(${program_of_plot} plot)
+    synod_test_example(${program_of_plot} text)
   elseif(module STREQUAL "service_tcp" AND NOT TARGET synod::asio)
     message(STATUS "synod: no synod::asio, so no tests of services")
   elseif(module STREQUAL "service_tcp")
@@ -134,10 +165,6 @@ foreach(module IN LISTS modules)
     synod_test(NAME ${module} SOURCES ${sources})
   endif()
 endforeach()
-
-# The charts of the tools are no part of the library; their test brings them along.
-synod_test_example(${program_of_plot} plot)
-synod_test_example(${program_of_plot} text)
 
 # A module's tests once more, under each known wrong rule: every one of them must be noticed.
 # synod_mutants(NAME <module> MUTANTS <id> ...)
@@ -251,7 +278,8 @@ if(SYNOD_TESTS_MUTANTS)
 endif()
 
 # What takes longest begins first.
-foreach(long ring.heavy adapters_rocksdb adapters_asio service_tcp tls ring.mutants)
+foreach(long adapters_rocksdb adapters_rocksdb.odd service_tcp service_tcp.odd adapters_asio proxy ring tls
+    file_log.heavy ring.heavy service_tcp.mutants ring.mutants)
   if(TEST ${long})
     set_tests_properties(${long} PROPERTIES COST 20)
   endif()

@@ -106,6 +106,7 @@ foreach(file IN LISTS refused)
   add_test(NAME must_not_compile.${name}
     COMMAND "${CMAKE_COMMAND}"
       "-DFILE=${file}"
+      "-DLAUNCHER=${CMAKE_CXX_COMPILER_LAUNCHER}"
       "-DCOMPILER=${CMAKE_CXX_COMPILER}"
       "-DINCLUDES=$<TARGET_PROPERTY:synod-two-units,INCLUDE_DIRECTORIES>"
       -P "${CMAKE_CURRENT_SOURCE_DIR}/must_not_compile/check.cmake")

@@ -11,7 +11,7 @@ namespace synod_proxy {
 namespace {
 
 double seconds_of(synod::duration span) { return static_cast<double>(span.ns) / 1e9; }
-std::string ms(synod::duration span) {
+std::string ms_text(synod::duration span) {
   std::ostringstream out;
   out.precision(3);
   out << static_cast<double>(span.ns) / 1e6 << " ms";
@@ -47,16 +47,16 @@ std::string status_page(proxy const& about) {
       << about.clients << " clients now, " << told.retries << " retries, "
       << about.policies.budget.denied << " more denied by the budget, " << told.refused
       << " refused, " << told.timed_out << " timed out, " << told.failed
-      << " without an answer.</p><p>Median " << ms(told.latencies.quantile(0.5)) << ", 99 % within "
-      << ms(told.latencies.quantile(0.99))
+      << " without an answer.</p><p>Median " << ms_text(told.latencies.quantile(0.5))
+      << ", 99 % within " << ms_text(told.latencies.quantile(0.99))
       << ".</p><table><tr><th>backend<th>attempts<th>under way<th>failures<th>median<th>99 %"
          "<th>connections made<th>ejections<th>";
   for (std::uint32_t i = 0; i < about.behind.all.size(); ++i) {
     backend const& one = about.behind.all[i];
     out << "<tr><td>" << escaped(one.name) << "<td>" << one.attempts << "<td>" << one.active
-        << "<td>" << one.failures << "<td>" << ms(one.latencies.quantile(0.5)) << "<td>"
-        << ms(one.latencies.quantile(0.99)) << "<td>" << one.connects << "<td>" << one.ejections
-        << (about.behind.is_ejected(i) ? "<td class=out>ejected" : "<td>");
+        << "<td>" << one.failures << "<td>" << ms_text(one.latencies.quantile(0.5)) << "<td>"
+        << ms_text(one.latencies.quantile(0.99)) << "<td>" << one.connects << "<td>"
+        << one.ejections << (about.behind.is_ejected(i) ? "<td class=out>ejected" : "<td>");
   }
   out << "</table><p><a href=/metrics>metrics</a></p></html>\n";
   return out.str();

@@ -1,7 +1,7 @@
 # Compiles one file twice: with -DSYNOD_VALID it must pass, without it must fail as the file's first
 # lines say: `// expect:` what the first error line must match, and, if they are there, `// shows:`
 # what the whole output must match and `// at most: N lines` how long it may be. Called by ctest with
-# FILE, COMPILER, INCLUDES.
+# FILE, LAUNCHER, COMPILER, INCLUDES.
 cmake_minimum_required(VERSION 3.25)
 
 file(STRINGS "${FILE}" first_line LIMIT_COUNT 1)
@@ -14,9 +14,10 @@ file(STRINGS "${FILE}" length LIMIT_COUNT 3 REGEX "^// at most: [0-9]+ lines$")
 
 list(TRANSFORM INCLUDES PREPEND -I)
 # LC_ALL=C: the same plain quotes from every compiler and in every country.
-set(compile "${CMAKE_COMMAND}" -E env LC_ALL=C "${COMPILER}" -std=c++20 -fsyntax-only ${INCLUDES} "${FILE}")
+set(ENV{LC_ALL} C)
+set(compile "${COMPILER}" -std=c++20 -fsyntax-only ${INCLUDES} "${FILE}")
 
-execute_process(COMMAND ${compile} -DSYNOD_VALID RESULT_VARIABLE status ERROR_VARIABLE output)
+execute_process(COMMAND ${LAUNCHER} ${compile} -DSYNOD_VALID RESULT_VARIABLE status ERROR_VARIABLE output)
 if(NOT status EQUAL 0)
   message(FATAL_ERROR "the valid twin (-DSYNOD_VALID) does not compile:\n${output}")
 endif()

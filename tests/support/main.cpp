@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
-// The main of every module's tests. Catch2 v2 wants to be told where its implementation goes; v3
-// has it in its library.
+// The main of every module's tests. Catch2 v2 is compiled here, unless it is installed compiled,
+// with a main of its own that ours wraps; v3 is always a library.
+#if defined(SYNOD_WRAPS_MAIN)
+#define CATCH_CONFIG_EXTERNAL_INTERFACES
+#else
 #define CATCH_CONFIG_RUNNER
+#endif
 #include <string_view>
 
 #include "tests/support/catch.hpp"
@@ -16,20 +20,35 @@ void synod_tests::report(Catch::ITransientExpression const& outcome, char const*
 }
 #endif
 
+#if defined(SYNOD_WRAPS_MAIN)
+int run_catch(int argc, char const* const* argv) __asm__("__real_main");
+int our_main(int argc, char** argv) __asm__("__wrap_main");
+#else
+int run_catch(int argc, char const* const* argv) { return Catch::Session().run(argc, argv); }
+int our_main(int argc, char** argv);
+int main(int argc, char** argv) { return our_main(argc, argv); }
+#endif
+
 namespace {
 
-/// Several modules share a program, so every case gets its folder as a tag: `[tests/raft]`.
-void tag_with_folders() {
+void add_tag(Catch::TestCaseInfo& info, std::string_view tag) {
+#if CATCH_VERSION_MAJOR == 2
+  info.lcaseTags.emplace_back(tag);
+#else
+  info.tags.emplace_back(Catch::StringRef(tag.data(), tag.size()));
+#endif
+}
+
+/// Several modules share a program, so every case gets its folder as a tag: `[tests/raft]`. Every
+/// other one gets `[odd]`, by which two processes share a module.
+void tag_cases() {
+  int number = 0;
   for (auto const& test : Catch::getRegistryHub().getTestCaseRegistry().getAllTests()) {
     auto& info = const_cast<Catch::TestCaseInfo&>(test.getTestCaseInfo());
     std::string_view folder = info.lineInfo.file;
     folder = folder.substr(0, folder.rfind('/'));
-    folder = folder.substr(folder.rfind("tests/"));
-#if CATCH_VERSION_MAJOR == 2
-    info.lcaseTags.emplace_back(folder);
-#else
-    info.tags.emplace_back(Catch::StringRef(folder.data(), folder.size()));
-#endif
+    add_tag(info, folder.substr(folder.rfind("tests/")));
+    if (++number % 2 == 1) add_tag(info, "odd");
   }
 }
 
@@ -61,7 +80,7 @@ verdict run(std::string const& tag, std::uint64_t chosen) {
     dup2(nowhere, 1);
     dup2(nowhere, 2);
     char const* const arguments[] = {"tests", tag.c_str(), "--abort", "--warn", "NoTests"};
-    std::_Exit(Catch::Session().run(5, arguments) == 0 ? 0 : 1);
+    std::_Exit(run_catch(5, arguments) == 0 ? 0 : 1);
   }
   int status = 0;
   waitpid(child, &status, 0);
@@ -90,18 +109,13 @@ int run_mutants(std::string const& among, int count, char** names) {
 
 }  // namespace
 
-int main(int argc, char* argv[]) {
-  tag_with_folders();
+#endif
+
+int our_main(int argc, char** argv) {
+  tag_cases();
+#if defined(SYNOD_MUTANTS)
   if (argc > 2 && std::string(argv[2]) == "--mutants")
     return run_mutants(argv[1], argc - 3, argv + 3);
-  return Catch::Session().run(argc, argv);
-}
-
-#else
-
-int main(int argc, char* argv[]) {
-  tag_with_folders();
-  return Catch::Session().run(argc, argv);
-}
-
 #endif
+  return run_catch(argc, argv);
+}
