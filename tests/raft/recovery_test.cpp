@@ -109,7 +109,7 @@ TEST_CASE("a recovered state that no core has left is refused, with its place", 
     CHECK(core.error().place == place);
     CHECK(std::string(core.error().what).starts_with("raft: recovered: "));
   };
-  refused("no life", 0, [](auto& h) { h.started = {}; });
+  refused("life is 0", 0, [](auto& h) { h.started = {}; });
   refused("term beyond its limit", 0, [](auto& h) { h.ballot = {max_ballot + 1}; });
   refused("no configuration", 0, [](auto& h) { h.configurations.clear(); });
   refused("no voters", 1, [](auto& h) { h.configurations[0].who = {}; });

@@ -28,7 +28,8 @@ struct text_sink {
 /// Lines that say what was found: the verdict; and where it is a no, the last `lines` operations of
 /// the longest order with the state after each, the operations that would have to come next and
 /// cannot, and the open ones that had no effect so far. Give it the history and the initial state
-/// that were judged.
+/// that were judged. A model with `std::string expected(input const&) const` also says what it
+/// would have answered.
 template <telling_model Model>
 std::string explain(linearizability_report const& report, std::span<operation<Model> const> history,
                     Model const& initial = Model(), std::size_t lines = 10) {
@@ -53,7 +54,11 @@ std::string explain(linearizability_report const& report, std::span<operation<Mo
   if (report.stuck.empty()) return out;
   out += "the state is now " + state.text() + ", and none of these can be next:\n";
   for (std::size_t const each : report.stuck) {
-    detail::text_sink{out} << "  #" << each << " " << history[each] << "\n";
+    detail::text_sink{out} << "  #" << each << " " << history[each];
+    if constexpr (requires { state.expected(history[each].input); }) {
+      out += "   the model says: " + state.expected(history[each].input);
+    }
+    out += "\n";
   }
   return out;
 }

@@ -9,10 +9,12 @@
 #include <span>
 #include <string>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/machine/state_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/reflect/print.hpp"
 #include "synod/sim/caught_machine.hpp"
@@ -63,8 +65,7 @@ struct typed_model {
   bool step(input const& asked, std::optional<output> const& answered) {
     thread_local output response;
     response.resize(answered ? answered->size() : 0);
-    std::size_t const size = asked.is_question ? machine.query(asked.bytes, response)
-                                               : machine.apply(log_index{}, asked.bytes, response);
+    std::size_t const size = execute(asked, response);
     if (!detail::broken_law.empty()) return detail::broken_law.clear(), false;  // so it was not
     return !answered || (size == response.size() && response == *answered);
   }
@@ -77,6 +78,22 @@ struct typed_model {
   std::string text() const { return to_text(detail::uncaught(machine.value())); }
   static std::string text(input const& asked, std::optional<output> const& answered) {
     return text_of_call<Machine>(asked.bytes, answered);
+  }
+  /// The call with the answer that it gets in this state.
+  std::string expected(input const& asked) const {
+    std::size_t const size = typed_model{*this}.execute(asked, {});
+    if (!detail::broken_law.empty()) return std::exchange(detail::broken_law, {});
+    if (size == no_answer_yet) return "not yet";
+    output response(size);
+    typed_model{*this}.execute(asked, response);
+    return text(asked, response);
+  }
+
+ private:
+  /// Returns the size of the whole response, even if `response` is too short for it.
+  std::size_t execute(input const& asked, std::span<std::byte> response) {
+    return asked.is_question ? machine.query(asked.bytes, response)
+                             : machine.apply(log_index{}, asked.bytes, response);
   }
 };
 
