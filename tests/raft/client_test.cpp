@@ -52,6 +52,7 @@ TEST_CASE("too much uncommitted: full") {
   CHECK(g.propose(1, "c").accepted);
   CHECK(g.propose(1, "d").reason == refusal::full);
   g.settle();
+  CHECK(g.propose(1, {"d", "e", "f", "g"}).reason == refusal::too_large);  // waiting cannot help
   CHECK(g.propose(1, {"d", "e", "f"}).accepted);
   g.settle();
   CHECK(g.commit(1) == 8);

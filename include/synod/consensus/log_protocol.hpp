@@ -26,7 +26,7 @@ struct propose {
 enum class refusal : std::uint8_t {
   not_leader,  ///< ask the leader named beside it, where one is known
   full,        ///< too much is outstanding: try again later
-  too_large,   ///< more than one message may carry
+  too_large,   ///< more bytes than a message carries, or more entries than may be uncommitted
   stopped,     ///< this node has stopped
   impossible,  ///< a change that makes no sense for this group, or a proposal without entries
   no_quorum,   ///< of a change of the group: too few of those who would vote are heard

@@ -71,14 +71,14 @@ struct append_content {
   log_index const match = probing ? content.previous.index : peer.match_index;
   if (log_index const window{match.value + s.options.max_in_flight}; window < last) last = window;
   if (content.kind == entry_kind::payload && last != first) {
-    // `fits` gives the last entry that can be read in one piece of at most so many bytes.
+    // `fits` gives the last entry that can be read in one piece of at most this many bytes.
     last = storage.fits(first, last, s.options.max_message_bytes);
   }
   content.count = static_cast<std::uint32_t>(last.value - content.previous.index.value);
   return true;
 }
 
-/// Sends an append. Where what the follower lacks is compacted: a snapshot, and returns false.
+/// Sends an append. If what the follower lacks is compacted: a snapshot, and returns false.
 inline bool send_append(auto& node, std::size_t place, bool with_entries) noexcept {
   append_content next;
   if (!next_append(node, place, with_entries, next)) {
@@ -149,7 +149,7 @@ struct verification {
   bool matches = false;
   log_position reject_hint;                    ///< no match: the logs agree at most up to here
   log_index match;                             ///< the last entry known to be the leader's
-  std::uint32_t already_in_log = 0;            ///< match: so many of its entries are in the log
+  std::uint32_t already_in_log = 0;            ///< match: this many of its entries are in the log
   std::optional<log_position> truncate_after;  ///< match: what follows conflicts with the leader's
 };
 
@@ -271,7 +271,7 @@ inline void reject_append(auto& node, node_id to, message const& request,
 
 /// Raises a leader's commit index to what a quorum holds durably, itself included; only entries of
 /// its own term commit by counting, older ones follow with them (section 5.4.2). `match` is a
-/// member's new match index. True where the commit index rose.
+/// member's new match index. True if the commit index rose.
 template <class System>
 [[gnu::always_inline]] inline bool advance_commit(state<System>& s, log_index match) noexcept {
   if (match <= s.commit) return false;

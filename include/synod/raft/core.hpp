@@ -218,7 +218,7 @@ class core {
     replicate_to_all(node);
   }
 
-  /// A leader hands over to that voter, or, where it names nobody, to the one with the longest log
+  /// A leader hands over to that voter, or, if it names nobody, to the one with the longest log
   /// of those that answer.
   template <log_host<core> Host>
     requires changes_members
@@ -329,7 +329,7 @@ class core {
     return s_.deadline.has_value();
   }
 
-  /// Whether handling it may write, even where it does not raise the term. A pre-vote does not, but
+  /// Whether handling it may write, even if it does not raise the term. A pre-vote does not, but
   /// it counts: a node that could not write its vote should not promise it.
   bool needs_write(message_type type) const noexcept {
     if (type == message_type::confirm) return !s_.vote;  // `follow_leader` records one
@@ -370,7 +370,7 @@ class core {
     handle_confirm_reply(node, place, f);
   }
 
-  /// Whom to ask instead: nobody yet, where a leader refuses because it hands over.
+  /// Whom to ask instead: nobody yet, if a leader refuses because it hands over.
   std::optional<node_id> whom_to_ask(refusal reason) const noexcept {
     if (reason == refusal::not_leader && leads()) return std::nullopt;
     return s_.leader;
@@ -379,6 +379,7 @@ class core {
     if (!is_running()) return refusal::stopped;
     if (s_.role != role::leader || s_.successor != node_id{}) return refusal::not_leader;
     if (proposal.bytes > s_.options.max_message_bytes) return refusal::too_large;
+    if (proposal.count > s_.options.max_uncommitted) return refusal::too_large;
     std::uint64_t const uncommitted = s_.log.last_index().value - s_.commit.value;
     if (s_.writes.full() || uncommitted + proposal.count > s_.options.max_uncommitted ||
         s_.log.last_index().value + proposal.count > max_index) {

@@ -24,7 +24,7 @@ bool is_quorum_active(state<System> const& s, instant now) noexcept {
   return silence <= s.options.election_timeout;
 }
 
-/// Whether this leader's own disk, where it has something to write, has written within the last
+/// Whether this leader's own disk, if it has something to write, has written within the last
 /// election time-out: a leader that only sends heartbeats keeps the others from electing one that
 /// works.
 template <class System>

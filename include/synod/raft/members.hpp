@@ -3,7 +3,8 @@
 //
 // A change is a sequence of configurations, each an entry of the log (`basic_membership::toward`,
 // `following`). Whoever leads appends the next one as soon as the last is committed, so that a
-// change goes on when its leader is gone. Newcomers are learners until they have caught up; a
+// change goes on when its leader is gone. Newcomers are learners until they have caught up. Until
+// then, or until they are removed again, no voter leaves, even by a later change. A
 // leader that is to leave hands over first, so that nobody ever leads a group that it is not in.
 #pragma once
 

@@ -48,7 +48,7 @@ static_assert(!is_reply(message_type::vote) && is_reply(message_type::vote_reply
 /// | message        | fields                                                                      |
 /// |----------------|-----------------------------------------------------------------------------|
 /// | vote, pre_vote | position: the candidate's last entry (lastLogIndex, lastLogTerm)            |
-/// | vote           | number: 1 where the leader hands over to the candidate                      |
+/// | vote           | number: 1 if the leader hands over to the candidate                      |
 /// | their replies  | yes: granted; position: 0, or that of a committed configuration without the |
 /// |                | asker, which may mean that it was removed (removal.hpp)                     |
 /// | append         | position: the entry before the new ones (prevLogIndex, prevLogTerm);        |
@@ -101,7 +101,7 @@ constexpr snapshot_chunk chunk_in(message const& f) noexcept {
   return {f.position, f.number, f.count, f.total};
 }
 
-/// Snapshots from outside are at most so long, so that sums of offsets never overflow.
+/// Snapshots from outside are at most this long, so that sums of offsets never overflow.
 inline constexpr std::uint64_t max_snapshot_bytes = (std::uint64_t{1} << 60) - 1;
 
 /// Whether `who` is a valid membership that is not empty.
@@ -109,15 +109,16 @@ inline constexpr std::uint64_t max_snapshot_bytes = (std::uint64_t{1} << 60) - 1
   return who && !who->members.empty() && who->check().code == errc::ok;
 }
 
-/// Whether a `snapshot` brings a chunk of one, with so many bytes beside it.
+/// Whether a `snapshot` brings a chunk of one, with this many bytes beside it.
 constexpr bool plausible_chunk(message const& f, std::uint64_t bytes) noexcept {
   return f.count != 0 && f.count == bytes && f.total <= max_snapshot_bytes && f.count <= f.total &&
          f.number <= f.total - f.count && f.position.index != log_index{} && is_group(f.who);
 }
 
-/// Whether some node could have sent this message with so many payload entries, or so many bytes of
-/// a snapshot, beside them. What is refused here is dropped, as if lost. `entries_also_in`: the
-/// other message type that may bring entries (in Paxos `vote_reply`); `append` if there is none.
+/// Whether some node could have sent this message with this many payload entries, or this many
+/// bytes of a snapshot, beside them. What is refused here is dropped, as if lost.
+/// `entries_also_in`: the other message type that may bring entries (in Paxos `vote_reply`);
+/// `append` if there is none.
 [[gnu::always_inline]] constexpr bool plausible(
     message const& f, std::uint32_t payload_entries, std::uint64_t bytes = 0,
     message_type entries_also_in = message_type::append) noexcept {

@@ -31,7 +31,7 @@ using synod::election_quorum;
 /// A quorum system as a truth table: for each set of voters, whether it is a quorum.
 using quorum_table = basic_truth_table<max_group_size>;
 
-// --- where only the number of voters counts ---
+// --- if only the number of voters counts ---
 
 /// The joint system of the old and the new voters. `of(n)` makes the system of one half of n
 /// voters.
@@ -50,7 +50,7 @@ constexpr auto commit_quorum(membership const& who) noexcept {
   return of_both(who, +[](std::size_t voters) { return commit_quorum<System>(voters); });
 }
 
-// --- where it matters who they are ---
+// --- if it matters who they are ---
 
 /// A system whose slot `rank[i]` is slot i here.
 template <class System>
@@ -173,7 +173,7 @@ constexpr bool meets_in_all_groups(bool elections_must_meet) noexcept {
 
 // --- what a node keeps of them ---
 
-/// The quorums that commit in the configuration in force. Where only the number of voters counts,
+/// The quorums that commit in the configuration in force. If only the number of voters counts,
 /// they are made when asked for, which costs less than to keep them.
 template <class System>
 struct quorums_in_force {
@@ -207,7 +207,7 @@ class quorums_in_force<Rule> {
     for (auto const& both : {elect, commit_}) add(both.old_half()), add(both.new_half());
     quorums_hash_ = tables.value();
   }
-  /// Where all members vote, their number does not matter.
+  /// If all members vote, their number does not matter.
   quorum_table const& when_all_vote(std::size_t) const noexcept { return commit_.new_half(); }
   auto const& of(membership const&) const noexcept { return commit_; }
 

@@ -18,7 +18,7 @@ constexpr error check(recovered_log const& stored, bool joins = false) noexcept 
   auto const bad = [](char const* what, log_index at) {
     return error{errc::bad_recovered, what, at.value};
   };
-  if (stored.life == life{}) return bad("raft: recovered: no life (recover() raises it)", {});
+  if (stored.life == life{}) return bad("raft: recovered: life is 0 (recover() increments it)", {});
   ballot const term = term_and_vote::of(stored.hard).term;
   if (term.value > max_ballot) return bad("raft: recovered: the term is beyond its limit", {});
   bool const is_empty = stored.runs.empty() && stored.base == log_position{};

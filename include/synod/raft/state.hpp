@@ -146,7 +146,7 @@ bool is_heard(state<System> const& s, std::size_t place, instant now) noexcept {
   return now - s.last_contact[place] <= s.options.election_timeout;
 }
 
-/// As `reached_by_quorum`, where some members do not vote, or the configuration is joint.
+/// As `reached_by_quorum`, if some members do not vote, or the configuration is joint.
 template <class Value, class System, class Has>
 [[gnu::noinline]] Value reached_by_voters(state<System> const& s, Has has) noexcept {
   // 9, not 7, only to silence a false warning of g++ about bounds in `commit_index`.

@@ -44,7 +44,7 @@ node_id best_successor(state<System> const& s, instant now, duration within) noe
 /// If nobody has taken over after this many heartbeats, the leader gives up the transfer.
 inline constexpr std::uint8_t max_transfer_heartbeats = 10;
 
-/// From now on this leader refuses proposals. Where `to` is 0 it chooses, if anybody is there.
+/// From now on this leader refuses proposals. If `to` is 0 it chooses, if anybody is there.
 template <class System>
 void start_transfer(state<System>& s, node_id to, instant now) noexcept {
   s.chose_successor = to == node_id{};

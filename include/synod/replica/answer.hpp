@@ -34,7 +34,7 @@ constexpr char const* name_of(outcome what) noexcept {
 /// end the whole proposal (or what is left of it) with one answer, whose `offset` means nothing.
 ///
 /// A question gets one answer: a response, `response_too_large`, `pending`, or a refusal, also
-/// where the leader it was forwarded to has gone: it was in no log, and may be asked again.
+/// if the leader it was forwarded to has gone: it was in no log, and may be asked again.
 struct answer {
   outcome what = outcome::unknown;
   std::uint32_t offset = 0;

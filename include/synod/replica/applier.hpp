@@ -30,13 +30,13 @@
 namespace synod::inline SYNOD_ABI {
 
 /// Applies each entry once and in order. Whoever waits is told by `tell(who, answer)`. An
-/// `observer` sees the machine after each entry and each snapshot, where it has `applied(index,
+/// `observer` sees the machine after each entry and each snapshot, if it has `applied(index,
 /// command, machine)`, with an empty command for an entry that carries none, and `restored(index,
 /// machine)`.
 template <log_store Store, state_machine Machine>
 class applier {
  public:
-  /// Where store and machine allow it.
+  /// If store and machine allow it.
   static constexpr bool takes_snapshots = snapshot_store<Store> && saveable<Machine>;
 
   applier(Machine initial, replica_options const& o)

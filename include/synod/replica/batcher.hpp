@@ -57,7 +57,7 @@ class batcher {
   bool under_way() const noexcept { return under_way_; }
   log_index last() const noexcept { return last_; }
 
-  /// Until when clients that were answered are waited for; in the past where none are.
+  /// Until when clients that were answered are waited for; in the past if none are.
   instant waits_until() const noexcept { return batching_ && expected_ > 1 ? until_ : instant{}; }
   /// Whether a proposal may go to the core at once: batching is off, or no batch is under way or
   /// being collected.
@@ -66,7 +66,7 @@ class batcher {
            (!under_way_ && SYNOD_MUTANT(batch_is_overtaken, proposals_.empty(), true) &&
             now >= waits_until());
   }
-  /// Collects a proposal. False, and without effect, where that would be too much.
+  /// Collects a proposal. False, and without effect, if that would be too much.
   bool add(requester const& who, payload entries) {
     std::size_t const bytes = entries.bytes.size();
     if (max_bytes_ - bytes_.size() < bytes || max_bytes_ < bytes) return false;
@@ -114,7 +114,7 @@ class batcher {
     proposals_.drop_front(batch.proposals.size());
   }
 
-  /// So many proposals have their places in the log, up to `last`.
+  /// This many proposals have their places in the log, up to `last`.
   void appended(std::size_t proposals, log_index last, instant now) noexcept {
     if (!under_way_) began_ = now;
     under_way_ = true;

@@ -23,7 +23,7 @@ namespace synod::inline SYNOD_ABI {
 ///
 /// What concerns nobody but the host's owner goes to the `sink` of each step. Of a log protocol:
 /// `appended(first)`, `refused(reason, leader)`, `read_ready(ticket, index)` and
-/// `read_failed(ticket, reason, leader)`. Of any, where the sink has them: `decided(decision)`, and
+/// `read_failed(ticket, reason, leader)`. Of any, if the sink has them: `decided(decision)`, and
 /// `stepped()` after each step.
 template <protocol Core, class Store, transport<typename Core::message> Transport>
 class core_host {
@@ -141,7 +141,7 @@ class core_host {
     stopped_ = failure.why;
   }
 
-  /// The bytes that go with a message are looked up when it leaves. Where the store no longer has
+  /// The bytes that go with a message are looked up when it leaves. If the store no longer has
   /// them it is dropped, as if lost.
   void transmit(node_id to, message const& m) noexcept {
     payload beside;

@@ -59,7 +59,7 @@ constexpr forwarded_request answer_to(std::uint64_t number, answer const& what) 
 }
 
 /// A transport that carries forwarded requests too. They may be lost, but are neither duplicated
-/// nor reordered as long as a connection lasts. Where `send` gives a bool, false means: certainly
+/// nor reordered as long as a connection lasts. If `send` gives a bool, false means: certainly
 /// not sent.
 template <class T>
 concept forwards_requests =

@@ -34,7 +34,7 @@ class forwarding {
         budget_(o.max_waiting_bytes),
         front_(SYNOD_MUTANT(forwarding_reuses_numbers, of.value << 40, 0)) {}
 
-  /// Whether so many bytes more may be forwarded.
+  /// Whether this many bytes more may be forwarded.
   bool has_room(std::size_t bytes) const noexcept { return budget_.has_room(bytes); }
   /// Notes what is forwarded to `leader`, and gives its forwarded request.
   forwarded_request add(forwarded_type type, ticket id, node_id leader, std::uint32_t entries,
@@ -131,7 +131,7 @@ class forwarding {
     instant until;
     std::size_t bytes = 0;
     std::uint32_t entries = 0;
-    std::uint32_t answered = 0;  // so many entries, from the first on
+    std::uint32_t answered = 0;  // this many entries, from the first on
     bool is_question = false;
     bool done = false;
   };

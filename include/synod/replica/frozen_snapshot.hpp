@@ -16,7 +16,7 @@ namespace synod::inline SYNOD_ABI {
 
 /// Passes what `snapshot_of` would have given when the view was made (`freezable`) to `sink(bytes,
 /// total)`, chunk by chunk, until that returns false. For any thread. The view is read three times,
-/// since length and checksum stand in front; twice where it has `saved_size()`.
+/// since length and checksum stand in front; twice if it has `saved_size()`.
 template <class View, class Sink>
 void stream_snapshot(View& view, Sink&& sink) {
   using bytes = std::span<std::byte const>;

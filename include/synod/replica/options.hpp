@@ -12,7 +12,7 @@
 namespace synod::inline SYNOD_ABI {
 
 struct replica_options {
-  /// Framed bytes of one proposal to the core; where the core has a `max_message_bytes` of its own,
+  /// Framed bytes of one proposal to the core; if the core has a `max_message_bytes` of its own,
   /// the smaller one counts. A longer proposal of a client is refused as too large. Not zero.
   std::size_t max_batch_bytes = std::size_t{1} << 20;
   /// Bytes of commands and questions that wait in this replica, and of those forwarded to a
@@ -30,8 +30,8 @@ struct replica_options {
   duration answer_timeout = seconds(5);
   /// The longest response of the machine; a buffer of this size is kept. Not zero.
   std::size_t max_response_bytes = std::size_t{64} << 10;
-  /// A snapshot is taken once so many entries, or so many bytes of commands, were applied since the
-  /// last one; but not before those bytes reach half the size of the last snapshot. Neither is
+  /// A snapshot is taken once this many entries, or this many bytes of commands, were applied since
+  /// the last one; but not before those bytes reach half the size of the last snapshot. Neither is
   /// zero.
   std::uint64_t snapshot_entries = 100'000;
   std::uint64_t snapshot_bytes = std::uint64_t{16} << 20;
@@ -39,7 +39,7 @@ struct replica_options {
   /// that the replica does not block. Its size is judged by a snapshot (`applier::saves_in_place`).
   /// See `replica::snapshot_due`, `snapshot_to_restore`.
   std::uint64_t snapshot_in_place_bytes = ~std::uint64_t{0};
-  /// A node that does not lead applies so many entries in one step at most. The committed entries
+  /// A node that does not lead applies this many entries in one step at most. The committed entries
   /// that are left are its backlog: `poll` is due at once, and works it off. Ignored unless the
   /// core `tells_leadership`. Not zero.
   std::uint64_t max_apply_entries = ~std::uint64_t{0};

@@ -33,7 +33,7 @@ class pending_queries {
   explicit pending_queries(replica_options const& o) noexcept
       : budget_(o.max_waiting_bytes), longest_hold_{o.answer_timeout.ns / 2} {}
 
-  /// False, and without effect, where that would be too much.
+  /// False, and without effect, if that would be too much.
   bool add(requester const& who, std::span<std::byte const> question) {
     if (!budget_.has_room(question.size())) return false;
     SYNOD_MUTANT(reads_join_a_round, waiting_, in_round_.empty() ? waiting_ : in_round_)
@@ -73,7 +73,7 @@ class pending_queries {
     }
   }
 
-  /// Hands out what is confirmed, and what is held where more was applied: `each(who, question)`
+  /// Hands out what is confirmed, and what is held if more was applied: `each(who, question)`
   /// says whether there is an answer.
   template <class Each>
   void serve(log_index applied, instant now, Each&& each) {

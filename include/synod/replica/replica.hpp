@@ -46,10 +46,10 @@ namespace synod::inline SYNOD_ABI {
 /// handler, which gets the answers, must outlive the replica. Steady work allocates nothing once
 /// its queues have grown to what they need.
 ///
-/// What it does beyond that depends on its types: it collects commands into batches where the core
-/// tells who leads, answers questions where core and machine do, takes and installs snapshots where
-/// store and machine do, moves the machine's time on where the machine keeps one, and forwards to
-/// the leader what only a leader can do where the transport carries such requests.
+/// What it does beyond that depends on its types: it collects commands into batches if the core
+/// tells who leads, answers questions if core and machine do, takes and installs snapshots if
+/// store and machine do, moves the machine's time on if the machine keeps one, and forwards to
+/// the leader what only a leader can do if the transport carries such requests.
 ///
 /// A handler may observe the node as well, by any of `stepped(core)`, after every step of the core,
 /// `applied(index, command, machine)` and `restored(index, machine)`; see `applier`.
@@ -70,7 +70,7 @@ class replica {
   static constexpr bool forwards = forwards_requests<Transport>;
 
   /// Recovers the store and starts on it. The machine is in its initial state: the snapshot of the
-  /// store is restored into it, where there is one, and committed entries are applied from there
+  /// store is restored into it, if there is one, and committed entries are applied from there
   /// on. Errors: those of the options, of the store, of the core, of the snapshot; bad_recovered
   /// for a store whose first entries are compacted and in no snapshot.
   static result<replica> start(typename Core::options const& options, store_type& store,
@@ -176,7 +176,7 @@ class replica {
   }
 
   /// Takes completed writes to the core, sends what waited for them, and fires the timers that are
-  /// due. `time_passes` is false where messages are still unread that arrived while the loop stood
+  /// due. `time_passes` is false if messages are still unread that arrived while the loop stood
   /// still (`stall_watch`): then the core's timer does not fire, and no forwarded request times
   /// out.
   void poll(instant now, bool time_passes = true) noexcept {
@@ -300,7 +300,7 @@ class replica {
     settle(now);
     return refused;
   }
-  /// Another voter is to lead, `to` or, where that is 0, the one with the longest log; at the
+  /// Another voter is to lead, `to` or, if that is 0, the one with the longest log; at the
   /// leader, elsewhere without effect.
   void transfer_leadership(node_id to, instant now) noexcept
     requires reconfigurable<Core>
@@ -311,7 +311,7 @@ class replica {
     settle(now);
   }
 
-  /// An orderly end: what waits is answered, with `unknown` where it is in the log, refused where
+  /// An orderly end: what waits is answered, with `unknown` if it is in the log, refused if
   /// it is not. A replica that is destroyed without it answers nobody, as a process that is killed.
   /// Afterwards, call only const members and `take_snapshot`.
   void abandon() noexcept {
@@ -319,7 +319,7 @@ class replica {
     end_all();
   }
 
-  /// When to poll next at the latest, where nothing else happens; empty: never.
+  /// When to poll next at the latest, if nothing else happens; empty: never.
   std::optional<instant> next_deadline() const noexcept {
     if (!is_running()) return std::nullopt;
     if (backlog_ != 0) return instant{};
@@ -706,7 +706,7 @@ class replica {
 
   // --- snapshots ---
 
-  /// Where a follower is being sent the last snapshot, a new one waits a while.
+  /// If a follower is being sent the last snapshot, a new one waits a while.
   bool snapshot_is_due() const noexcept
     requires takes_snapshots
   {

@@ -38,7 +38,7 @@ std::vector<std::byte> snapshot_of(Machine const& machine) {
 }
 
 /// The machine in the bytes of a snapshot, with the limits (such as a maximum size) that `like` was
-/// set up with. Errors: those of `read_frame`; `bad_input` where bytes follow the frame; those of
+/// set up with. Errors: those of `read_frame`; `bad_input` if bytes follow the frame; those of
 /// `like.restored`, which carry an offset into what was saved.
 template <saveable Machine>
 result<Machine> machine_of(std::span<std::byte const> bytes, Machine const& like) {
@@ -50,7 +50,7 @@ result<Machine> machine_of(std::span<std::byte const> bytes, Machine const& like
   return like.restored(whole->payload);
 }
 
-/// The machine of the snapshot that a store has. Errors: as of `machine_of`; `corrupt` where the
+/// The machine of the snapshot that a store has. Errors: as of `machine_of`; `corrupt` if the
 /// store does not give the bytes (with their offset).
 template <saveable Machine, snapshot_store Store>
 result<Machine> machine_in(Store const& store, snapshot_info const& info, Machine const& like) {
@@ -116,7 +116,7 @@ class snapshot_watch {
     awaits_bytes_ = added_ < total;
     return before;
   }
-  /// The machine is that of a snapshot in the store, of so many bytes.
+  /// The machine is that of a snapshot in the store, of this many bytes.
   void restored(log_index at, std::uint64_t size) noexcept {
     at_ = at;
     bytes_ = size;

@@ -13,8 +13,8 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// A proposal has succeeded only where the entry of its index *and ballot* is applied. Proposals
-/// wait in the order of their indices. Where this node leads again and uses indices anew for which
+/// A proposal has succeeded only if the entry of its index *and ballot* is applied. Proposals
+/// wait in the order of their indices. If this node leads again and uses indices anew for which
 /// older proposals wait, those move to `displaced_`: another leader may still commit them.
 ///
 /// Once an entry of a later ballot is applied, older proposals at higher indices are superseded:
