@@ -1,4 +1,4 @@
-# What makes the compiler faster and leaves its output the same. A launcher of the user's goes before all of it.
+# What makes the compiler faster and leaves its output the same. A launcher of the user's replaces all of it.
 option(SYNOD_WITH_CCACHE "Compile through ccache where it is installed" ON)
 option(SYNOD_HUGE_PAGES "On Linux, the compiler asks for huge pages" OFF)
 if(CMAKE_CXX_COMPILER_LAUNCHER)

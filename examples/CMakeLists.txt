@@ -26,7 +26,11 @@ synod_example(synod-example-invoices invoices.cpp)
 # The bank is a service: it needs a network, a disk and somebody who pays.
 if(TARGET synod::asio)
   add_executable(synod-example-bank bank.cpp)
-  target_link_libraries(synod-example-bank PRIVATE synod-service-node)
+  if(SYNOD_BUILD_PROGRAMS) # header-only, as README shows it
+    target_link_libraries(synod-example-bank PRIVATE synod::asio)
+  else()
+    target_link_libraries(synod-example-bank PRIVATE synod-service-node)
+  endif()
   add_test(NAME examples.synod-example-bank COMMAND sh -c
     "rm -rf bank && printf -- '- ann 100\nann bob 30\n' | $<TARGET_FILE:synod-example-bank> 1 1=127.0.0.1:0 bank")
   set_tests_properties(examples.synod-example-bank PROPERTIES TIMEOUT 120

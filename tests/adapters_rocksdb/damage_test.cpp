@@ -13,8 +13,9 @@ using namespace synod::test;
 namespace {
 
 std::string slurp(fs::path const& file) {
-  std::ifstream in(file, std::ios::binary);
-  return {std::istreambuf_iterator<char>(in), {}};
+  std::string bytes(fs::file_size(file), '\0');
+  std::ifstream(file, std::ios::binary).read(bytes.data(), std::ssize(bytes));
+  return bytes;
 }
 void spill(fs::path const& file, std::string const& bytes) {
   std::ofstream(file, std::ios::binary | std::ios::trunc)

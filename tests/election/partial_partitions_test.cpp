@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "tests/election/group.hpp"
+#include "tests/support/repetitions.hpp"
 
 using namespace synod;
 using test::election::group;
@@ -64,7 +65,7 @@ TEST_CASE("whatever becomes of the links: one leads if any node reaches a quorum
   std::size_t not_one = 0;
   std::size_t unstable = 0;
   splitmix64 random(16);
-  for (int run = 0; run < 1000; ++run) {
+  for (std::uint64_t run = 0; run < synod::test::repetitions(1000); ++run) {
     group g(5, lease);
     for (std::uint64_t changes = random.below(6); changes > 0; --changes) {
       g.cut_at_random(random());

@@ -10,12 +10,13 @@
 
 #include "tests/machine/kv_draw.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/repetitions.hpp"
 
 using namespace synod::test;
 using namespace synod::machine;
 
 TEST_CASE("a kv answers and holds what the plain model does", "[machine][kv][model]") {
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+  for (std::uint64_t seed = 1; seed <= synod::test::repetitions(40); ++seed) {
     CAPTURE(seed);
     kv_draw draw{seed};
     store kv{kv_draw::limits(), seed};

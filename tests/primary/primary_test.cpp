@@ -7,6 +7,7 @@
 #include "tests/primary/primary.hpp"
 #include "tests/sim/protocols.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/repetitions.hpp"
 
 using namespace synod;
 
@@ -48,7 +49,7 @@ TEST_CASE("replicas of a fixed leader hold under faults") {
   replica_model<primary_observer, test::adding> model;
   sim simulator{model};
   sim_summary summary;
-  for (std::uint64_t seed = 0; seed < 100; ++seed) {
+  for (std::uint64_t seed = 0; seed < test::repetitions(100); ++seed) {
     sim_setup setup;
     setup.seed = seed;
     sim_report const report = simulator.run(setup);
@@ -57,7 +58,7 @@ TEST_CASE("replicas of a fixed leader hold under faults") {
     summary.add(report);
   }
   INFO(summary.text());
-  CHECK(summary.committed() >= 100 * 100);
+  CHECK(summary.committed() >= summary.runs() * 100);
   CHECK(summary.elections_median() >= 1);
-  CHECK(summary.history().reads > 100 * 10);
+  CHECK(summary.history().reads > summary.runs() * 10);
 }

@@ -11,6 +11,7 @@
 
 #include "synod/base/random.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/repetitions.hpp"
 #include "tests/support/violation.hpp"
 
 using namespace synod;
@@ -141,7 +142,8 @@ TEST_CASE("a node off the network answers nobody with what is old") {
 
 TEST_CASE("nodes die and are cut off at random: each command counts once, in order") {
   std::uint64_t done = 0;
-  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+  std::uint64_t const seeds = synod::test::repetitions(20);
+  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
     INFO("seed " << seed);
     splitmix64 random{seed};
     local_cluster<notebook> five{5};
@@ -178,7 +180,7 @@ TEST_CASE("nodes die and are cut off at random: each command counts once, in ord
     five.pass(seconds(2));
     for (std::size_t id = 1; id <= 5; ++id) CHECK(five.state(id).numbers == held);
   }
-  CHECK(done > 200);
+  CHECK(done > 10 * seeds);
 }
 
 TEST_CASE("large answers, and too large ones") {

@@ -10,6 +10,7 @@
 #include "synod/machine/sessions.hpp"
 #include "synod/service/call_type.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/repetitions.hpp"
 
 using namespace synod;
 
@@ -203,7 +204,8 @@ TEST_CASE("each command is executed once, whatever the network does",
           "[M14][pitfall-17][calls_forget_attempts]") {
   std::uint64_t done = 0;
   std::uint64_t unknown = 0;
-  for (std::uint64_t seed = 0; seed < 25; ++seed) {
+  std::uint64_t const seeds = synod::test::repetitions(25);
+  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
     INFO("seed " << seed);
     splitmix64 random{seed};
     caller program;
@@ -237,8 +239,8 @@ TEST_CASE("each command is executed once, whatever the network does",
       if (!right) FAIL("call " << i << ": " << name_of(program.became[i]) << ", and " << executed);
     }
   }
-  CHECK(done > 20'000);
-  CHECK(unknown > 50);
+  CHECK(done > 800 * seeds);
+  CHECK(unknown > 2 * seeds);
 }
 
 TEST_CASE("what is unknown is settled before anything else is answered",

@@ -11,22 +11,21 @@ using namespace synod::test;
 
 TEST_CASE("Raft holds under faults where no two or three entries stand together",
           "[T2-21][heavy]") {
-  auto model = chunked_raft_under_test::make();
-  sim simulator{model};
   sim_summary summary;
+  sim_summary usual;
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
     sim_setup setup;
     setup.seed = seed;
     setup.check_all_every = 200;
-    sim_report const report = simulator.run(setup);
+    sim_report const report = simulator_of<chunked_raft_under_test>().run(setup);
     INFO(describe(report));
     REQUIRE_FALSE(report.verdict.broken());
     summary.add(report);
+    usual.add(simulator_of<raft_under_test>().run(setup));
   }
   INFO(summary.text());
   for (std::string const& what : summary.unmet(chunked_raft_under_test::demands)) FAIL_CHECK(what);
 
-  // The ends of chunks did cut messages short.
-  raft_under_test::model usual;
-  CHECK(sim{usual}.run({}).trace_hash != simulator.run({}).trace_hash);
+  // The ends of chunks did cut messages short, so that many more were needed.
+  CHECK(summary.steps() > usual.steps() + usual.steps() / 4);
 }

@@ -170,8 +170,7 @@ double cpu_seconds() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC
 
 template <class Protocol>
 struct bench {
-  typename Protocol::model model;
-  sim<typename Protocol::model> simulator{model};
+  sim<typename Protocol::model>& simulator = test::simulator_of<Protocol>();
   static constexpr std::uint64_t seeds = 1000;  // that the right rules must pass too
 
   sim_report run(std::uint64_t seed, char const* only_oracle = nullptr) {

@@ -296,4 +296,18 @@ struct election_under_test {
   static constexpr sim_demands demands{1, 1, 50, logless};
 };
 
+/// The one simulator of a protocol under test.
+template <class Protocol>
+auto& simulator_of() {
+  static auto model = [] {
+    if constexpr (requires { Protocol::make(); }) {
+      return Protocol::make();
+    } else {
+      return typename Protocol::model{};
+    }
+  }();
+  static sim simulator{model};
+  return simulator;
+}
+
 }  // namespace synod::test

@@ -8,6 +8,7 @@
 
 #include "synod/simulate.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/repetitions.hpp"
 
 namespace {
 
@@ -53,9 +54,9 @@ std::variant<push, pop, draw> any(synod::splitmix64& random) {
 std::variant<push, pop, draw> only_pushes(synod::splitmix64&) { return push{}; }
 bool is_low(stack const& s) { return s.height < 1000; }
 
-std::string schedule_of(mistake one) {
+std::string schedule_of(mistake one, std::uint64_t seeds = 20) {
   made = one;
-  return synod::simulate<stack, right_stack>(20, any, is_low).schedule();
+  return synod::simulate<stack, right_stack>(seeds, any, is_low).schedule();
 }
 
 std::size_t count(std::string const& text, std::string const& what) {
@@ -66,7 +67,9 @@ std::size_t count(std::string const& text, std::string const& what) {
 
 }  // namespace
 
-TEST_CASE("a right machine has no schedule") { CHECK(schedule_of(mistake::none).empty()); }
+TEST_CASE("a right machine has no schedule") {
+  CHECK(schedule_of(mistake::none, synod::test::repetitions(20)).empty());
+}
 
 TEST_CASE("a schedule has the commands that matter, and no others") {
   std::string const text = schedule_of(mistake::in_state);
@@ -97,6 +100,7 @@ TEST_CASE("a wrong answer is shown with all that led to it") {
   std::string const text = schedule_of(mistake::in_answer);
   INFO(text);
   CHECK(count(text, "O-LIN") == 1);
+  CHECK(count(text, "-> 3   the model says: push{} -> 4\n") >= 1);
   std::size_t const verdict = text.find("O-LIN");
   // Whoever the verdict speaks of has asked above it, by the same name.
   std::size_t operations = 0;

@@ -5,7 +5,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,9 +20,6 @@ constexpr char const* usage =
     "    searches N seeds from S on (default: 1000 from 0), for at most T seconds\n"
     "synod-sim --protocol P --seed K\n"
     "    runs one seed and prints its trace\n"
-    "P: raft, changing-raft, raft-by-place, plain-raft, chunked-raft,\n"
-    "   multi-paxos, changing-paxos, flexible-paxos, zab, changing-zab, zab-with-observers,\n"
-    "   paxos, caspaxos or election\n"
     "Exit: 0 all oracles hold, 1 a violation, 2 usage, 3 a batch in which too little happened\n";
 
 struct request {
@@ -43,12 +39,6 @@ std::optional<request> parse(int argc, char** argv) {
     std::uint64_t const n = std::strtoull(argv[i + 1], &end, 10);
     if (option == "--protocol") {
       r.protocol = argv[i + 1];
-      constexpr std::string_view known[] = {
-          "raft",         "changing-raft", "raft-by-place",      "plain-raft",
-          "chunked-raft", "multi-paxos",   "changing-paxos",     "flexible-paxos",
-          "zab",          "changing-zab",  "zab-with-observers", "paxos",
-          "caspaxos",     "election"};
-      if (std::count(std::begin(known), std::end(known), r.protocol) == 0) return std::nullopt;
       continue;
     }
     if (*end != '\0' || end == argv[i + 1]) return std::nullopt;
@@ -71,20 +61,8 @@ std::optional<request> parse(int argc, char** argv) {
 double cpu_seconds() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
 
 template <class Protocol>
-auto& simulator_of() {
-  static auto model = [] {
-    if constexpr (requires { Protocol::make(); })
-      return Protocol::make();
-    else
-      return typename Protocol::model{};
-  }();
-  static sim simulator{model};
-  return simulator;
-}
-
-template <class Protocol>
 bool show(std::uint64_t seed) {
-  auto& simulator = simulator_of<Protocol>();
+  auto& simulator = test::simulator_of<Protocol>();
   sim_setup setup;
   setup.seed = seed;
   setup.trace.line = [](void*, std::string const& text) { std::puts(text.c_str()); };
@@ -96,7 +74,7 @@ bool show(std::uint64_t seed) {
 
 template <class Protocol>
 void explain(sim_report const& found) {
-  auto& simulator = simulator_of<Protocol>();
+  auto& simulator = test::simulator_of<Protocol>();
   last_lines tail{40};
   sim_setup setup;
   setup.seed = found.seed;
@@ -112,7 +90,7 @@ enum class finding { holds, too_little_happened, broken };
 
 template <class Protocol>
 finding search(request const& r) {
-  auto& simulator = simulator_of<Protocol>();
+  auto& simulator = test::simulator_of<Protocol>();
   sim_summary summary;
   double const begin = cpu_seconds();
   double said = begin;
@@ -148,29 +126,24 @@ finding serve(request const& r) {
   return search<Protocol>(r);
 }
 
+template <class... Protocols>
+int run(std::optional<request> const& r) {
+  if (!r || !(r->protocol.empty() || ... || (r->protocol == Protocols::name))) {
+    std::fprintf(stderr, "%sP:\n", usage);
+    for (char const* name : {Protocols::name...}) std::fprintf(stderr, "    %s\n", name);
+    return 2;
+  }
+  finding const worst = std::max({serve<Protocols>(*r)...});
+  return worst == finding::holds ? 0 : worst == finding::broken ? 1 : 3;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
-  auto const r = parse(argc, argv);
-  if (!r) {
-    std::fputs(usage, stderr);
-    return 2;
-  }
-  finding const worst = std::max({
-      serve<test::paxos_under_test>(*r),
-      serve<test::caspaxos_under_test>(*r),
-      serve<test::election_under_test>(*r),
-      serve<test::raft_under_test>(*r),
-      serve<test::changing_raft_under_test>(*r),
-      serve<test::raft_by_place_under_test>(*r),
-      serve<test::plain_raft_under_test>(*r),
-      serve<test::chunked_raft_under_test>(*r),
-      serve<test::multi_paxos_under_test>(*r),
-      serve<test::changing_paxos_under_test>(*r),
-      serve<test::flexible_paxos_under_test>(*r),
-      serve<test::zab_under_test>(*r),
-      serve<test::changing_zab_under_test>(*r),
-      serve<test::observed_zab_under_test>(*r),
-  });
-  return worst == finding::holds ? 0 : worst == finding::broken ? 1 : 3;
+  using namespace test;
+  return run<paxos_under_test, caspaxos_under_test, election_under_test, raft_under_test,
+             changing_raft_under_test, raft_by_place_under_test, plain_raft_under_test,
+             chunked_raft_under_test, multi_paxos_under_test, changing_paxos_under_test,
+             flexible_paxos_under_test, zab_under_test, changing_zab_under_test,
+             observed_zab_under_test>(parse(argc, argv));
 }

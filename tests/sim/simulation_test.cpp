@@ -5,6 +5,7 @@
 
 #include "tests/sim/protocols.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/repetitions.hpp"
 
 using namespace synod;
 using namespace synod::test;
@@ -14,13 +15,11 @@ namespace {
 template <class Protocol>
 sim_report run_seed(std::uint64_t seed, std::uint64_t check_all_every = 1000,
                     std::optional<fault_mix> faults = {}) {
-  static typename Protocol::model model;
-  static sim simulator{model};
   sim_setup setup;
   setup.seed = seed;
   setup.check_all_every = check_all_every;
   setup.faults = faults;
-  return simulator.run(setup);
+  return simulator_of<Protocol>().run(setup);
 }
 
 template <class Protocol>
@@ -73,8 +72,7 @@ TEST_CASE("the histories of clients hold reads and additions of unknown fate") {
 }
 
 TEST_CASE("who listens to one oracle hears no other") {
-  static raft_under_test::model model;
-  static sim simulator{model};
+  auto& simulator = simulator_of<raft_under_test>();
   sim_setup setup;
   setup.steps_most = 500;
   setup.only_oracle = "O-LIN";
@@ -123,6 +121,7 @@ TEST_CASE("single-decree Paxos holds under faults, and the faults strike") {
 }
 
 TEST_CASE("a seed is a run, byte for byte", "[heavy]") {
+  int told_apart = 0;
   for (std::uint64_t seed = 10; seed < 20; ++seed) {
     sim_report const first = run_seed<raft_under_test>(seed);
     run_seed<raft_under_test>(seed + 1000);  // what ran in between leaves nothing behind
@@ -131,7 +130,9 @@ TEST_CASE("a seed is a run, byte for byte", "[heavy]") {
     CHECK(first.steps == second.steps);
     CHECK(first.ended == second.ended);
     CHECK(first.trace_hash != run_seed<raft_under_test>(seed + 1).trace_hash);
+    told_apart += first.trace_hash != run_seed<chunked_raft_under_test>(seed).trace_hash;
   }
+  CHECK(told_apart > 5);  // the hash is of the run, not of the seed; chunks do not change every run
 }
 
 // These are the values, so that a change of what a seed means is a decision and no accident. They
@@ -169,7 +170,7 @@ TEST_CASE("oracles that look at what changed agree with those that look at every
 
 TEST_CASE("without faults there is one leader, and nothing is lost") {
   fault_mix const calm = fault_mix::none(raft_under_test::model::election_timeout);
-  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+  for (std::uint64_t seed = 0; seed < repetitions(20); ++seed) {
     sim_report const report = run_seed<raft_under_test>(seed, 1000, calm);
     INFO(describe(report));
     CHECK_FALSE(report.verdict.broken());
@@ -180,8 +181,7 @@ TEST_CASE("without faults there is one leader, and nothing is lost") {
 }
 
 TEST_CASE("a run that cannot end is called stuck") {
-  static raft_under_test::model model;
-  static sim simulator{model};
+  auto& simulator = simulator_of<raft_under_test>();
   sim_setup setup;
   setup.steps_most = 500;
   sim_report const report = simulator.run(setup);
