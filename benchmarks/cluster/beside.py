@@ -26,6 +26,8 @@ def measure(run, servers, turns, chance):
             runs[side].append(figures_of(run(servers[side])))
     rows = []
     for cell in runs[0][0]:
+        if cell not in runs[1][0]:  # an older server cannot do it
+            continue
         ours, theirs = ([figures[cell] for figures in side] for side in runs)
         row = {"row": cell[0], "figure": cell[1].replace("_", " "),
                "this": statistics.median(ours), "other": statistics.median(theirs)}

@@ -6,6 +6,7 @@ import time
 
 from harness.cluster import Cluster, Node
 from harness.outcome import say
+from harness.resp import Refusal
 from pauses import Watcher
 
 # What happens to the leader, what brings it back, and the share of --kills.
@@ -37,5 +38,12 @@ def waits_by(fault, times, cluster, chance):
 def measure(options, folder, chance):
     with Cluster(options.server, folder) as cluster:
         cluster.start()
-        return [waits_by(fault, max(1, round(options.kills * share)), cluster, chance)
-                for fault, (_, _, share) in FAULTS.items()]
+        rows = []
+        for fault, (_, _, share) in FAULTS.items():
+            try:
+                rows.append(waits_by(fault, max(1, round(options.kills * share)), cluster, chance))
+            except Refusal as refusal:
+                if "SYNOD knows" not in str(refusal):
+                    raise
+                say(f"SKIPPED: failover: {options.server} does not know {fault}")
+        return rows
