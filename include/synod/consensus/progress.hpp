@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// What a leader knows of one follower's log, and how it sends entries to it.
+// A leader's view of one follower's log, and flow control for replication to that follower.
 #pragma once
 
 #include <cstdint>
@@ -11,27 +11,27 @@
 namespace synod::inline SYNOD_ABI {
 
 enum class replication_state : std::uint8_t {
-  probe,      ///< looking for where the logs agree: one message at a time
-  replicate,  ///< they agree up to `match_index`: entries are sent ahead of their acknowledgements
-  snapshot,   ///< what it lacks is compacted: chunks of a snapshot are sent, one at a time
+  probe,      ///< searching for the last matching entry, one message at a time
+  replicate,  ///< the logs match up to `match_index`; appends are pipelined
+  snapshot,   ///< the needed entries were compacted; sending a snapshot, one chunk at a time
 };
 constexpr char const* name_of(replication_state how) noexcept {
   constexpr char const* names[] = {"probe", "replicate", "snapshot"};
   return names[static_cast<int>(how)];
 }
 
-/// Invariant: match_index < next_index, except in `snapshot`, where `next_index` counts the bytes
-/// of the snapshot that it has. In `replicate`, entries (match_index, next_index) are in flight: a
-/// count of its own, which could drift, is not kept.
+/// Invariant: match_index < next_index, except in `snapshot`, where `next_index` counts the
+/// snapshot bytes that the follower has received. In `replicate`, entries (match_index, next_index)
+/// are in flight. There is no separate in-flight counter, which could drift.
 struct progress {
-  log_index match_index;    ///< the last entry known to be durable there
+  log_index match_index;    ///< the last entry known to be durable on the follower
   log_index next_index{1};  ///< the next entry to send
   synod::replication_state state = replication_state::probe;
-  bool probe_sent = false;     ///< a probe is out; only a heartbeat sends another
-  std::uint8_t confirmed = 0;  ///< of the reads that wait, it has confirmed so many, oldest first
+  bool probe_sent = false;         ///< a probe is outstanding; only a heartbeat sends another
+  std::uint8_t confirmed = 0;      ///< number of pending reads the follower confirmed, oldest first
   std::uint8_t chunk_elapsed = 0;  ///< heartbeats since a chunk of a snapshot was sent
-  std::uint8_t chunk_timeout = 5;  ///< after so many without an answer it counts as lost
-  bool has_replied = false;        ///< to this leader, and since its connection last broke
+  std::uint8_t chunk_timeout = 5;  ///< heartbeats until an unanswered chunk is presumed lost
+  bool has_replied = false;        ///< replied to this leader, with no disconnect since
 
   static constexpr progress after(log_index last) noexcept {
     return {{}, next(last), replication_state::probe, false, 0, 0, 5, false};
@@ -54,7 +54,7 @@ struct progress {
     }
   }
 
-  /// The follower holds everything up to `upto`. False where that is no news.
+  /// Records that the follower's log matches up to `upto`. Returns false if nothing changed.
   constexpr bool acknowledged(log_index upto) noexcept {
     bool const found = state == replication_state::probe && upto >= previous(next_index);
     if (found) {
@@ -67,9 +67,9 @@ struct progress {
     return true;
   }
 
-  /// The follower rejected an append after `probed`, and agrees at most up to `hint`. Only the
-  /// answer to what is outstanding counts; `next_index` then falls strictly, and stays above
-  /// match_index. False where it is an old answer.
+  /// Records that the follower rejected the append with prevLogIndex `probed`, and matches at most
+  /// up to `hint`. Returns false if the rejection is stale (not for an outstanding append).
+  /// Otherwise `next_index` strictly decreases, but stays above `match_index`.
   constexpr bool rejected(log_index probed, log_index hint) noexcept {
     bool const stale = probed <= match_index ||
                        (state == replication_state::probe && probed != previous(next_index));
@@ -81,16 +81,15 @@ struct progress {
     return true;
   }
 
-  /// Only a snapshot can bring the follower up to date: sends it from `offset` on.
+  /// Enters the `snapshot` state. The next chunk to send starts at byte `offset`.
   constexpr void become_snapshot(std::uint64_t offset) noexcept {
     state = replication_state::snapshot;
     next_index = {offset};
     probe_sent = false;
     chunk_elapsed = 0;
   }
-  /// A heartbeat has passed. True: the last chunk was not answered for so long that it counts as
-  /// lost. Sending it again loads a slow link further, so the time-out doubles, up to 80
-  /// heartbeats.
+  /// Called on every heartbeat. Returns true if the last chunk has timed out and is presumed lost.
+  /// Resending adds load to a slow link, so the time-out then doubles, up to 80 heartbeats.
   constexpr bool tick_chunk() noexcept {
     if (++chunk_elapsed < chunk_timeout) return false;
     chunk_elapsed = 0;
@@ -98,7 +97,7 @@ struct progress {
     return true;
   }
   constexpr std::uint64_t snapshot_offset() const noexcept { return next_index.value; }
-  /// The follower holds everything up to `upto`, and entries can be sent from there on.
+  /// Enters the `probe` state to resume appends. The follower's log matches up to `upto`.
   constexpr void become_probe(log_index upto) noexcept {
     state = replication_state::probe;
     next_index = next(upto < match_index ? match_index : upto);

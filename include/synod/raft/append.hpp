@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// AppendEntries (Raft, section 5.3): a leader replicates its log, and commits what a quorum holds.
+// AppendEntries (Raft, section 5.3): a leader replicates entries and commits those on a quorum.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +22,7 @@ namespace synod::inline SYNOD_ABI::raft {
 
 // --- sending the request ---
 
-/// What an append carries: `count` entries of one term and kind, or none.
+/// The content of an append message: `count` entries (possibly 0) of the same term and kind.
 struct append_content {
   log_position previous;
   ballot entry_term;
@@ -32,9 +32,9 @@ struct append_content {
   log_index last() const noexcept { return {previous.index.value + count}; }
 };
 
-/// Fills `content` with the next append for the follower at `place`: the entries from its
-/// `next_index` on that are of one run and fit into one message, or none. Returns false if the
-/// entries, or the term of the one before them, are lost to compaction: it needs a snapshot.
+/// Fills `content` with the next append for the follower at `place` (its member index): any entries
+/// from `next_index` on that form one run (same term and kind) and fit into one message. Returns
+/// false if a snapshot is needed: the entries, or the preceding entry's term, were compacted.
 [[gnu::always_inline]] inline bool next_append(auto const& node, std::size_t place,
                                                bool with_entries,
                                                append_content& content) noexcept {
@@ -71,14 +71,14 @@ struct append_content {
   log_index const match = probing ? content.previous.index : peer.match_index;
   if (log_index const window{match.value + s.options.max_in_flight}; window < last) last = window;
   if (content.kind == entry_kind::payload && last != first) {
-    // `fits` gives the last entry that can be read in one piece of at most this many bytes.
+    // `fits` returns the last entry covered by a single read of at most this many bytes.
     last = storage.fits(first, last, s.options.max_message_bytes);
   }
   content.count = static_cast<std::uint32_t>(last.value - content.previous.index.value);
   return true;
 }
 
-/// Sends an append. If what the follower lacks is compacted: a snapshot, and returns false.
+/// Sends an append. If the needed entries were compacted, starts a snapshot and returns false.
 inline bool send_append(auto& node, std::size_t place, bool with_entries) noexcept {
   append_content next;
   if (!next_append(node, place, with_entries, next)) {
@@ -129,7 +129,7 @@ inline bool has_room_in_flight(auto const& node, progress const& peer) noexcept 
                       false);
 }
 
-/// Sends what the follower lacks, as far as its window allows.
+/// Sends the follower its missing entries, up to the in-flight limits.
 [[gnu::always_inline]] inline void replicate_to(auto& node, std::size_t place) noexcept {
   auto const& s = node.state;
   progress const& peer = s.peers[place];
@@ -144,18 +144,18 @@ inline void replicate_to_all(auto& node) noexcept {
 
 // --- receiving the request ---
 
-/// How an append compares with a follower's log.
+/// The result of comparing an append with a follower's log.
 struct verification {
   bool matches = false;
-  log_position reject_hint;                    ///< no match: the logs agree at most up to here
-  log_index match;                             ///< the last entry known to be the leader's
-  std::uint32_t already_in_log = 0;            ///< match: this many of its entries are in the log
-  std::optional<log_position> truncate_after;  ///< match: what follows conflicts with the leader's
+  log_position reject_hint;                    ///< on mismatch: logs agree at most up to here
+  log_index match;                             ///< the last entry known to match the leader's
+  std::uint32_t already_in_log = 0;            ///< on match: count of entries already stored
+  std::optional<log_position> truncate_after;  ///< on match: the entries after this one conflict
 };
 
-/// Compares the log with an append of the current term. What is committed agrees by definition
-/// (the leader completeness property, section 5.4), so no entry at or below the commit index is
-/// ever replaced. Entries after the append's end stay: a short message is no reason to drop them.
+/// Compares the log with an append of the current term. Committed entries always match (the leader
+/// completeness property, section 5.4), so no entry at or below the commit index is ever replaced.
+/// Entries past the end of the append are kept unless an earlier entry conflicts.
 template <class System, class View>
 [[gnu::noinline]] verification compare_logs(state<System> const& s, View const& log,
                                             message const& request) noexcept {
@@ -163,7 +163,7 @@ template <class System, class View>
   log_index const end{previous.index.value + request.count};
   verification v;
   if (previous.index > s.commit && !log.holds(previous)) {
-    // The last entry whose index and term are both at most these (etcd's findConflictByTerm).
+    // The last entry with index and term at most those of `previous` (etcd's findConflictByTerm).
     v.reject_hint = log.last_at_most(previous);
     // Everything up to the commit index agrees. The hint's term is prevLogTerm, an upper bound.
     if (v.reject_hint.index < s.commit) v.reject_hint = {s.commit, previous.ballot};
@@ -183,7 +183,7 @@ template <class System, class View>
   log_index const last = s.log.last_index();
   if (same < end && same < last) {
     log_position const first_new{next(same), request.entry_term};
-    // The last entry from there on that has their term; `same` if the first one conflicts.
+    // The last entry from `first_new` on with term `entry_term`; `same` if `first_new` conflicts.
     log_index const last_matching = SYNOD_MUTANT(R07, log.last_of_ballot(first_new), last);
     same = last_matching < end ? last_matching : end;
     if (same < end && same < last) {
@@ -194,7 +194,7 @@ template <class System, class View>
   return v;
 }
 
-/// The same; in the usual case the entries follow the end of this log, and nothing is compared.
+/// Like `compare_logs`, with a fast path for the usual case: an append at the end of the log.
 template <class System, class View>
 inline verification verify(state<System> const& s, View const& log,
                            message const& request) noexcept {
@@ -212,7 +212,7 @@ inline void truncate_after(auto& node, log_position kept) noexcept {
   }
 }
 
-/// Writes the entries that the log lacks, in place of those that conflict with them.
+/// Writes the entries that the log lacks, replacing any conflicting entries.
 [[gnu::always_inline]] inline void append_missing(auto& node, message const& request,
                                                   verification const& v) noexcept {
   if (v.already_in_log == request.count) return node.write_term_if_new();
@@ -225,7 +225,7 @@ inline void truncate_after(auto& node, log_position kept) noexcept {
                            request.entry_term};
   b.entries.emplace() = {first, entries_of(request).last, request.kind};
   node.state.log.append(*b.entries);
-  b.skip = v.already_in_log;  // the store leaves out the message's first entries
+  b.skip = v.already_in_log;  // the store skips this many of the message's entries
   if (request.kind == entry_kind::configuration) {
     if (SYNOD_MUTANT(R16, true, request.commit >= first.index)) {
       node.state.adopt({b.entries->first, *request.who});
@@ -245,7 +245,7 @@ inline void reject_append(auto& node, node_id to, message const& request,
 
 [[gnu::noinline]] void handle_append(auto& node, node_id from, message const& request) noexcept {
   auto& s = node.state;
-  if (request.term < s.term) [[unlikely]] {  // the reply only tells the sender the newer term
+  if (request.term < s.term) [[unlikely]] {  // the reply only reports the newer term
     return node.send(from, node.needs_term(), message_type::append_reply, [](message&) {});
   }
   if (!follow_leader(node, from)) return;
@@ -269,9 +269,9 @@ inline void reject_append(auto& node, node_id to, message const& request,
 
 // --- receiving the reply ---
 
-/// Raises a leader's commit index to what a quorum holds durably, itself included; only entries of
-/// its own term commit by counting, older ones follow with them (section 5.4.2). `match` is a
-/// member's new match index. True if the commit index rose.
+/// Advances the commit index to the last entry that is durable on a quorum, counting the leader.
+/// Only entries of the current term commit by counting replicas; older entries commit with them
+/// (section 5.4.2). `match` is a member's new match index. Returns true if `commit` advanced.
 template <class System>
 [[gnu::always_inline]] inline bool advance_commit(state<System>& s, log_index match) noexcept {
   if (match <= s.commit) return false;
@@ -301,7 +301,7 @@ inline void handle_append_reply(auto& node, std::size_t place, message const& re
     }
   } else if (match <= s.log.last_index() && peer.acknowledged(match)) {
     bool const can_take_over = node.peer(place) == s.successor && match == s.log.last_index();
-    if (can_take_over) heartbeat_at_once(s, node.now);  // sends timeout_now
+    if (can_take_over) heartbeat_at_once(s, node.now);  // the heartbeat sends timeout_now
     bool const rose = advance_commit(s, match);
     if (SYNOD_MUTANT(Z06, false, match == s.term_start)) peer.sent(s.log.last_index());
     replicate_to(node, place);

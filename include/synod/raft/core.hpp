@@ -2,22 +2,23 @@
 // The Raft core: events in, effects out.
 //
 // Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014; the section
-// numbers are those of the extended version), and Ongaro's dissertation. This file tells where each
-// event goes. The data stand in with.hpp (`Config`), options.hpp, hard_state.hpp, message.hpp,
-// quorums.hpp, state.hpp, step_context.hpp and consensus/progress.hpp; the rules, to be read in
-// this order, in failover.hpp, role.hpp, lease.hpp, removal.hpp, snapshot.hpp, append.hpp,
-// vote.hpp, read_index.hpp, transfer.hpp, members.hpp (after quorum/membership.hpp) and
-// heartbeat.hpp. A start is in recovery.hpp; invariants.hpp, print.hpp and description.hpp only
-// look at a state or a message. What follows from an event is emitted in the order of
-// docs/contract.md: a write, answers to requests, messages, decisions (a new commit index). Words
-// are explained in docs/glossary.md.
+// numbers are those of the extended version), and Ongaro's dissertation. This file dispatches
+// events. The data types are defined in with.hpp (`Config`), options.hpp, hard_state.hpp,
+// message.hpp, quorums.hpp, state.hpp, step_context.hpp and consensus/progress.hpp; the rules, to
+// be read in this order, in failover.hpp, role.hpp, lease.hpp, removal.hpp, snapshot.hpp,
+// append.hpp, vote.hpp, read_index.hpp, transfer.hpp, members.hpp (after quorum/membership.hpp) and
+// heartbeat.hpp. Startup is in recovery.hpp; invariants.hpp, print.hpp and description.hpp only
+// inspect a state or a message. An event's effects are emitted in the order of docs/contract.md: a
+// write, answers to requests, messages, decisions (a new commit index). Words are explained in
+// docs/glossary.md.
 //
 // `SYNOD_MUTANT(name, a, b)` is `a`; `b` is a known wrong rule, which the tests must notice. A name
 // such as R01, Z04 or OM03 is only the label by which tests/CMakeLists.txt picks it.
 //
 // Short names in all these files: `s` is the state, `node` a `step_context` (or a `node_id`, where
 // declared so), `f` a message, `who` a membership or a set of voters, and `System` the quorum
-// system, pair or rule (by default the majority).
+// system, pair or rule (by default the majority). `place` is an index into the member list; `life`
+// numbers the starts of a node on its disk.
 #pragma once
 
 #include <concepts>
@@ -65,9 +66,9 @@ class core {
   /// The election rules: Raft's (vote.hpp), or those of Paxos or Zab, which share this core.
   using elections = typename Config::elections;
   /// A group with a `quorum_pair` (Flexible Paxos) cannot change its members. Its election quorums
-  /// need not intersect: a ballot has one leader only because the ballots are dealt out to the
-  /// members in turn, by their places in the member list (paxos/phase_one.hpp), and a change moves
-  /// these places.
+  /// need not intersect: a ballot has one leader only because the ballots are assigned to the
+  /// members round-robin, by their index in the member list (paxos/phase_one.hpp), and a change
+  /// shifts these indexes.
   static constexpr bool changes_members = !quorum_pair<typename Config::quorum>;
 
  public:
@@ -78,10 +79,10 @@ class core {
   using batch = log_batch;
   using decision = log_index;
   using request = propose;
-  /// Of the protocol: nodes of another one cannot be in the same group.
+  /// The protocol's name. All nodes of a group must run the same protocol.
   static constexpr char const* name = elections::name;
 
-  /// A node that has not started: it has no deadline, and must not be stepped.
+  /// Constructs a node that has not started: it has no deadline, and must not be stepped.
   core() = default;
 
   /// Starts as a follower, from the recovered state. Errors: bad_option, also if the quorums of the
@@ -118,8 +119,8 @@ class core {
     }
   }
 
-  /// A message of any age, from anybody, any number of times. What would need a write is dropped
-  /// while 64 writes are outstanding, as if lost.
+  /// Handles a message, which may be stale, duplicated or from any sender. While 64 writes are
+  /// outstanding, a message that would need a write is dropped, as if lost.
   template <log_host<core> Host>
   void step(received<message> const& event, instant now, Host& host) noexcept {
     if (!is_running()) [[unlikely]]
@@ -143,7 +144,8 @@ class core {
     handle_request(node, event.from, f);
   }
 
-  /// A write is on disk: it counts as this node's own acknowledgement, or as its own vote.
+  /// Handles a completed write, which counts as this node's own acknowledgement, or as its own
+  /// vote.
   template <log_host<core> Host>
   void step(persisted const& event, instant now, Host& host) noexcept {
     if (!is_running() || !s_.writes.persisted(event.done)) return;
@@ -160,7 +162,7 @@ class core {
     }
   }
 
-  /// The node stops, for good: its memory is no longer what its disk holds.
+  /// Stops the node permanently: its in-memory state no longer matches its disk.
   template <log_host<core> Host>
   void step(write_failed const& event, instant now, Host& host) noexcept {
     if (!is_running() || event.which.life != s_.writes.latest().life) return;
@@ -168,10 +170,10 @@ class core {
         {errc::write_failed, "raft: a write failed (its number)", event.which.sequence});
   }
 
-  /// If the connection was to its leader, a follower does not wait for a time-out: it asks at once
-  /// whether the others have lost the leader, too. Only a pre-vote can ask that without disturbing
-  /// anybody, so without pre-votes the follower waits. A leader does not count on that node for a
-  /// change of members until it replies again.
+  /// A follower that loses the connection to its leader starts a pre-vote without waiting for the
+  /// election time-out. If pre-vote is disabled it waits, since a real election could disrupt the
+  /// group. A leader does not count the disconnected node as live for a membership change until
+  /// that node replies again.
   template <log_host<core> Host>
   void step(connection_lost const& event, instant now, Host&) noexcept {
     std::size_t const place = s_.in_force.who.place_of(event.with);
@@ -183,7 +185,7 @@ class core {
     }
   }
 
-  /// A leader appends the entries; anybody else refuses, with the leader it knows.
+  /// A leader appends the entries; any other node refuses and reports the leader, if known.
   template <log_host<core> Host>
   void step(propose const& proposal, instant now, Host& host) noexcept {
     SYNOD_EXPECTS(proposal.count != 0, "raft: a proposal of no entries");
@@ -201,7 +203,7 @@ class core {
   /// newcomers of an earlier change are still catching up, the two changes are merged. Refusals:
   /// - `full`: the current configuration is uncommitted, or joint and the change does not leave it;
   ///   no entry of this term is committed yet; or 64 writes are outstanding;
-  /// - `no_quorum`: the future voters are silent or have not caught up;
+  /// - `no_quorum`: the future voters have not replied recently or have not caught up;
   /// - `impossible`: `first_configuration` fails, or the new quorums would not be safe.
   template <log_host<core> Host>
     requires changes_members
@@ -218,8 +220,8 @@ class core {
     replicate_to_all(node);
   }
 
-  /// A leader hands over to that voter, or, if it names nobody, to the one with the longest log
-  /// of those that answer.
+  /// A leader starts a leadership transfer to the voter `order.to` or, if that is 0, to the
+  /// responsive voter with the longest log.
   template <log_host<core> Host>
     requires changes_members
   void step(transfer_leadership const& order, instant now, Host&) noexcept {
@@ -230,8 +232,8 @@ class core {
     if (s_.successor != node_id{}) heartbeat_at_once(s_, now);
   }
 
-  /// A leader returns the read index, once a quorum has confirmed that it led when the read came.
-  /// At most 8 reads wait.
+  /// A leader reports the read index once a quorum has confirmed that it was still leader when the
+  /// read arrived. At most 8 reads can be pending.
   template <log_host<core> Host>
     requires read_host<Host>
   void step(read_index const& read, instant now, Host& host) noexcept {
@@ -244,9 +246,9 @@ class core {
 
   std::optional<instant> next_deadline() const noexcept { return s_.deadline; }
 
-  /// A hash of the state. It leaves out the options other than `self`, the random generator, all
-  /// times, who has replied and the number of the read round, and counts writes from the oldest
-  /// outstanding one.
+  /// Returns a hash of the state. It omits the options other than `self`, the random generator, all
+  /// times, the `has_replied` flags and the ReadIndex round number, and counts writes from the
+  /// oldest outstanding one.
   std::uint64_t fingerprint() const noexcept {
     fingerprint_visitor visitor;
     visit(s_, visitor);
@@ -259,20 +261,20 @@ class core {
 
   log_index commit() const noexcept { return s_.commit; }
   bool leads() const noexcept { return s_.role == role::leader; }
-  /// Whether it asks for votes or pre-votes.
+  /// Whether this node is a candidate or pre-candidate.
   bool campaigns() const noexcept { return !leads() && s_.role != role::follower; }
-  /// Who belongs to the group as of the last entry that says so, committed or not.
+  /// Returns the latest configuration in the log, committed or not.
   configuration const& members() const noexcept { return s_.in_force; }
-  /// Whom this leader hands over to; 0: nobody.
+  /// Returns the target of this leader's leadership transfer, or 0 if there is none.
   node_id successor() const noexcept { return leads() ? s_.successor : node_id{}; }
-  /// Whether this node leads, had a reply from that member within an election time-out, and has
-  /// sent it all that is committed.
+  /// Whether this node leads, had a reply from `node` within an election time-out, and has sent it
+  /// all committed entries.
   bool keeps_up(node_id node, instant now) const noexcept {
     std::size_t const place = s_.in_force.who.place_of(node);
     return leads() && place < s_.member_count() && is_heard(s_, place, now) &&
            has_caught_up(s_, place);
   }
-  /// Whether this node leads, and cannot commit with the members that it `reaches(node)`.
+  /// Whether this node leads but lacks a commit quorum of members for which `reaches(node)` holds.
   bool is_cut_off(auto const& reaches) const noexcept {
     return leads() && reached_by_quorum(s_, log_index{1}, [&](std::size_t place) {
                         return log_index{reaches(s_.in_force.who.members[place].node) ? 1u : 0u};
@@ -287,10 +289,10 @@ class core {
     }
     return false;
   }
-  /// Everything there is to know, for observers and people.
+  /// Returns the full state, for observers and debugging.
   state<system> const& observe() const noexcept { return s_; }
 
-  /// The run whose payload goes with a message.
+  /// Returns the run of entries whose payload must be sent with `m`, if any.
   static std::optional<entry_run> payload_of(message const& m) noexcept {
     auto const& read = messages::read(m);
     if (!read || (read->type != message_type::append && read->type != elections::entries_also_in) ||
@@ -300,15 +302,15 @@ class core {
     return entries_of(*read);
   }
 
-  /// The chunk of a snapshot whose bytes go with a message.
+  /// Returns the snapshot chunk whose bytes must be sent with `m`, if any.
   static std::optional<snapshot_chunk> chunk_of(message const& m) noexcept {
     auto const& read = messages::read(m);
     if (!read || read->type != message_type::snapshot) return std::nullopt;
     return chunk_in(*read);
   }
 
-  /// For a forced recovery (service/go_on_alone.hpp): the next term of a stopped node,
-  /// and its hard state, without a vote.
+  /// For a forced recovery (service/go_on_alone.hpp): returns a stopped node's next term, and a
+  /// hard state with that term and no vote.
   static entered_ballot next_ballot(hard_state const& stored) noexcept {
     ballot const term = next(term_and_vote::of(stored).term);
     return {term, term_and_vote{term, std::nullopt}.to_hard_state()};
@@ -329,15 +331,15 @@ class core {
     return s_.deadline.has_value();
   }
 
-  /// Whether handling it may write, even if it does not raise the term. A pre-vote does not, but
-  /// it counts: a node that could not write its vote should not promise it.
+  /// Whether handling this message type may write even if the term is unchanged. Pre-votes never
+  /// write, but are included: a node that could not persist a vote should not promise one.
   bool needs_write(message_type type) const noexcept {
     if (type == message_type::confirm) return !s_.vote;  // `follow_leader` records one
     return type != message_type::append_reply && type != message_type::confirm_reply &&
            type != message_type::snapshot_reply;
   }
 
-  /// All requests but appends. They are rare, so they are kept off the hot path.
+  /// Handles all requests except appends. They are rare, so they are kept off the hot path.
   [[gnu::noinline]] void handle_request(auto& node, node_id from, raft::message const& f) noexcept {
     switch (f.type) {
       case message_type::pre_vote: return elections_.on_pre_vote(node, from, f);
@@ -348,10 +350,10 @@ class core {
     }
   }
 
-  /// A reply of a later term only makes this node step down. A leader handles those of its own
-  /// term, from members; late replies to requests for votes do not count for check-quorum.
+  /// A reply with a higher term only makes this node step down. A leader handles only current-term
+  /// replies from members; late vote and pre-vote replies do not count for check-quorum.
   void handle_reply(auto& node, node_id from, raft::message const& f) noexcept {
-    if (node.hard_state_dirty) return node.write_hard_state();  // it had a later term
+    if (node.hard_state_dirty) return node.write_hard_state();  // the reply had a higher term
     if (s_.role != role::leader) [[unlikely]] {
       if (!tells_of_removal(node, f)) return elections_.on_reply(node, from, f);
       return node.stop(
@@ -370,7 +372,7 @@ class core {
     handle_confirm_reply(node, place, f);
   }
 
-  /// Whom to ask instead: nobody yet, if a leader refuses because it hands over.
+  /// Returns the leader hint for a refusal; nullopt if a leadership transfer caused the refusal.
   std::optional<node_id> whom_to_ask(refusal reason) const noexcept {
     if (reason == refusal::not_leader && leads()) return std::nullopt;
     return s_.leader;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// Raft's messages described once, for the codec, printing and relabelling (renaming node ids). Not
-// in raft.hpp, so that the core needs no reflection.
+// Reflection for Raft's messages, used by the codec, printing and relabelling (renaming node ids).
+// Not in raft.hpp, so that the core needs no reflection.
 #pragma once
 
 #include "synod/consensus/log.hpp"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
-// Fail-over without an election time-out: the connection to the leader broke, so it may be gone.
-// The followers start pre-votes in turn, so that they do not split the vote. A node that still
-// hears the leader refuses, and nothing changes. Each follower retries after pauses of 1, 2, 4, 8
-// and 16 rounds, in each of which every member has one turn. With five members the last pause is
-// about a third of an election time-out.
+// Fail-over without an election time-out: the connection to the leader broke, so it may be down.
+// Followers start pre-votes one after another, so that they do not split the vote. A node that
+// still hears from the leader refuses, and nothing changes. A fail-over round has one turn (time
+// slot) per member. Each follower retries after pauses of 1, 2, 4, 8 and 16 such rounds. With five
+// members the last pause is about a third of an election time-out.
 #pragma once
 
 #include <cstddef>
@@ -18,14 +18,14 @@ namespace synod::inline SYNOD_ABI::raft {
 
 inline constexpr std::uint8_t max_quick_elections = 5;
 
-/// A round has one turn for each member. A turn lasts 1/256 of an election time-out.
+/// Returns the length of a fail-over round: one turn per member, 1/256 election time-out each.
 template <class System>
 duration failover_round(state<System> const& s) noexcept {
   return {s.options.election_timeout.ns / 256 * s.member_count()};
 }
 
-/// The connection to the leader has ended. The first to ask is the member whose place follows the
-/// leader's.
+/// Schedules this node's pre-vote after the connection to the leader broke. Members take turns in
+/// order of place (index in the member list), starting after the leader.
 template <class System>
 void start_failover(state<System>& s, instant now) noexcept {
   std::size_t const after =
@@ -37,8 +37,8 @@ void start_failover(state<System>& s, instant now) noexcept {
   s.quick_elections = max_quick_elections;
 }
 
-/// This node has granted a pre-vote: its own waits until at least a round from now, so the other
-/// can win.
+/// Called when this node grants a pre-vote. In a fail-over, delays its own pre-vote until at least
+/// one fail-over round from now, so that the other node can win.
 template <class System>
 void skip_failover_round(state<System>& s, instant now) noexcept {
   if (s.quick_elections == 0) return;
@@ -47,7 +47,7 @@ void skip_failover_round(state<System>& s, instant now) noexcept {
   if (*s.deadline < next) s.deadline = next;
 }
 
-/// In a fail-over, sets when a pre-candidate asks again if too few say yes.
+/// In a fail-over, schedules a retry of the pre-vote, in case too few voters grant it.
 template <class System>
 void plan_quick_retry(state<System>& s, instant now) noexcept {
   if (s.quick_elections == 0) return;
@@ -55,8 +55,8 @@ void plan_quick_retry(state<System>& s, instant now) noexcept {
   --s.quick_elections;
 }
 
-/// In a fail-over a candidate waits an eighth of its time-out: time for voters to write their
-/// votes.
+/// In a fail-over, cuts a candidate's election time-out to an eighth, which leaves the voters time
+/// to persist their votes.
 template <class System>
 void shorten_election(state<System>& s, instant now) noexcept {
   if (s.quick_elections == 0) return;

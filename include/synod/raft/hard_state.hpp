@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// What a node must remember beside its log (figure 2 of the paper), and how a store holds it.
+// The state a node persists besides its log (figure 2 of the paper), and its stored form.
 #pragma once
 
 #include <optional>

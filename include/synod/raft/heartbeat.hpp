@@ -19,9 +19,9 @@
 
 namespace synod::inline SYNOD_ABI::raft {
 
-/// Sends an empty append, which also repeats a lost probe. A follower that is getting a snapshot is
-/// sent `confirm` instead. One that was silent since the last heartbeat is sent both: its disk may
-/// hang, and `confirm` can be answered without waiting for log writes.
+/// Sends an empty append, which also retries a lost probe, to the follower at `place` (its member
+/// index). A follower receiving a snapshot gets `confirm` instead. A follower silent since the last
+/// heartbeat gets both: its disk may be hung, and a `confirm` reply does not wait for log writes.
 inline void send_heartbeat(auto& node, std::size_t place) noexcept {
   auto& s = node.state;
   bool const gets_snapshot = s.peers[place].state == replication_state::snapshot;
@@ -30,13 +30,13 @@ inline void send_heartbeat(auto& node, std::size_t place) noexcept {
   }
   if (!gets_snapshot) {
     send_append(node, place, false);
-  } else if (s.peers[place].tick_chunk()) {  // unanswered for so long that it counts as lost
+  } else if (s.peers[place].tick_chunk()) {  // the last chunk timed out and is presumed lost
     send_snapshot(node, place);
   }
 }
 
-/// A leader that has lost its quorum, or whose disk hangs, steps down instead, and stays in its
-/// term.
+/// Sends a heartbeat to every follower. With check-quorum, a leader that has lost its quorum or
+/// whose disk hangs steps down instead, without changing its term.
 template <class Config, class Host>
 inline void send_heartbeats(step_context<Config, Host>& node) noexcept {
   auto& s = node.state;
@@ -52,7 +52,7 @@ inline void send_heartbeats(step_context<Config, Host>& node) noexcept {
   // A new configuration may have shrunk the quorum.
   if (!s.reads.waiting.empty()) answer_reads(node);
   node.for_each_peer([&](std::size_t place) { send_heartbeat(node, place); });
-  replicate_to_all(node);  // the configuration, if there is a new one
+  replicate_to_all(node);  // sends the new configuration, if any
   if (!s.reads.waiting.empty()) request_confirmations(node);
   continue_transfer(node);
 }

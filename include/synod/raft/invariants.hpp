@@ -13,7 +13,7 @@
 
 namespace synod::inline SYNOD_ABI::raft {
 
-/// Null, or the name of the first invariant that does not hold.
+/// Returns the name of the first violated invariant, or null if all hold.
 template <class System>
 char const* broken_invariant(state<System> const& s) noexcept {
   log_index const last = s.log.last_index();
@@ -38,7 +38,7 @@ char const* broken_invariant(state<System> const& s) noexcept {
   return nullptr;
 }
 
-/// Visits the abstract state once, by name: fingerprints come from it.
+/// Calls `visitor(name, value)` once for each part of the state that goes into a fingerprint.
 template <class System, class Visitor>
 void visit(state<System> const& s, Visitor& visitor) {
   visitor("self", std::optional{s.options.self});

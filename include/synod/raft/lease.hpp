@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
-// When a leader counts as alive. This is not a read lease: see read_index.hpp. A leader without a
-// quorum steps down (check-quorum, Raft dissertation, section 6.2), and a node with a live leader
-// votes for nobody else (section 4.2.3).
+// Decides whether a leader counts as alive. This is not a read lease: see read_index.hpp. A leader
+// without a quorum steps down (check-quorum, Raft dissertation, section 6.2), and a node with a
+// live leader votes for no other node (section 4.2.3).
 #pragma once
 
 #include <cstddef>
@@ -24,18 +24,19 @@ bool is_quorum_active(state<System> const& s, instant now) noexcept {
   return silence <= s.options.election_timeout;
 }
 
-/// Whether this leader's own disk, if it has something to write, has written within the last
-/// election time-out: a leader that only sends heartbeats keeps the others from electing one that
-/// works.
+/// Whether this leader's disk is idle or has completed a write within the last election time-out. A
+/// leader with a hung disk must step down, or its heartbeats would keep the other nodes from
+/// electing a working leader.
 template <class System>
 bool is_disk_active(state<System> const& s, instant now) noexcept {
   return s.writes.outstanding() == 0 || is_heard(s, s.own_place(), now);
 }
 
-/// Whether this node knows of a leader that works: itself, in touch with a quorum, or one whose
-/// last request came less than an election time-out ago (its timer was last reset then). It then
-/// refuses whoever asks for votes, and does not enter its term. So does a node that restarted
-/// less than an election time-out ago: it may have had a live leader.
+/// Whether this node assumes a live leader, and so refuses vote requests without adopting their
+/// term. Returns true if it is the leader and has an active quorum, or if the leader's last request
+/// (which reset the election timer) arrived less than an election time-out ago. Also returns true
+/// for one election time-out after a restart, since the node may have had a live leader before.
+/// The leader's case needs check-quorum; the others need check-quorum or pre-vote.
 template <class Config, class Host>
 inline bool in_lease(step_context<Config, Host> const& node) noexcept {
   auto const& s = node.state;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
-// Membership changes (Raft, section 6; dissertation, chapter 4), by way of a joint configuration.
+// Membership changes (Raft, section 6; dissertation, chapter 4), using joint consensus.
 //
-// A change is a sequence of configurations, each an entry of the log (`basic_membership::toward`,
-// `following`). Whoever leads appends the next one as soon as the last is committed, so that a
-// change goes on when its leader is gone. Newcomers are learners until they have caught up. Until
-// then, or until they are removed again, no voter leaves, even by a later change. A
-// leader that is to leave hands over first, so that nobody ever leads a group that it is not in.
+// A change is a sequence of configurations, each a log entry (`basic_membership::toward`,
+// `following`). The current leader appends each as soon as the previous one is committed, so a
+// change survives the loss of its leader. New members are learners until they have caught up. Until
+// then, or until they are removed again, no voter is removed, even by a later change. A departing
+// leader first transfers leadership, so a node never leads a group that it is not in.
 #pragma once
 
 #include <array>
@@ -28,7 +28,8 @@
 
 namespace synod::inline SYNOD_ABI::raft {
 
-/// Moves each peer's progress to its index in `next`. New members count as heard just now.
+/// Moves each peer's progress to its place (member index) in `next`. New members are treated as
+/// having just replied.
 template <class System>
 void rearrange_peers(state<System>& s, membership const& next, instant now) noexcept {
   auto const peers = s.peers;
@@ -42,11 +43,11 @@ void rearrange_peers(state<System>& s, membership const& next, instant now) noex
   }
 }
 
-/// The first configuration of a change. An explicit joint configuration is one that stays until the
+/// Returns the first configuration of a change. An explicit joint configuration lasts until the
 /// caller ends it with an empty change (etcd's ConfChangeTransitionJointExplicit). That change only
-/// sets `auto_leave`, so that a departing leader hands over first, as in any other change. Errors:
-/// those of `membership::toward` and `entered`; `bad_input` if there is no joint configuration to
-/// leave, a witness is added, or newcomers of another change are catching up.
+/// sets `auto_leave`, so that a departing leader first transfers leadership, as in other changes.
+/// Errors: those of `membership::toward` and `entered`; `bad_input` if there is no joint
+/// configuration to leave, a witness is added, or members added by another change are catching up.
 inline result<membership> first_configuration(membership who,
                                               change_members const& asked) noexcept {
   std::span const changes{asked.changes.begin(), asked.changes.size()};
@@ -63,7 +64,7 @@ inline result<membership> first_configuration(membership who,
   return who.entered(changes, SYNOD_MUTANT(leaves_joint_unasked, false, true));
 }
 
-/// A leader appends a configuration, which is in force at once.
+/// Leader only: appends a configuration, which takes effect immediately.
 inline void configure(auto& node, membership const& who) noexcept {
   auto& s = node.state;
   log_position const at{next(s.log.last_index()), s.term};
@@ -72,9 +73,9 @@ inline void configure(auto& node, membership const& who) noexcept {
   node.append({at, at.index, entry_kind::configuration}, &who);
 }
 
-/// One change at a time: the last configuration is committed (dissertation, section 4.1). So is an
-/// entry of this term, or a change of an earlier leader might still come into force beside this
-/// one.
+/// Whether the leader may append a configuration. The previous one must be committed (one change at
+/// a time: dissertation, section 4.1). An entry of this term must be committed too; otherwise an
+/// earlier leader's change could still take effect alongside the new change.
 template <class System>
 bool may_configure(state<System> const& s) noexcept {
   bool const is_committed = SYNOD_MUTANT(R17, s.commit >= s.in_force.at.index, true) &&
@@ -82,9 +83,9 @@ bool may_configure(state<System> const& s) noexcept {
   return SYNOD_MUTANT(configures_twice, is_committed, true) && !s.writes.full();
 }
 
-/// Whether the voters of `next` that were heard within the last election time-out are a quorum of
-/// each half of it: otherwise the group would stand still. `is_heard` alone is not enough: it holds
-/// for everybody just after an election, and for a while after a node has died.
+/// Whether the voters that replied within the last election time-out form a quorum of `next` (of
+/// both voter sets, if joint). If not, `next` would stall the group. `is_heard` alone is too weak:
+/// it is true for all members just after an election, and for a while after a node has died.
 template <class System>
 bool has_live_quorum(state<System> const& s, membership const& next, instant now) noexcept {
   auto heard = tally{commit_quorum<System>(next)};
@@ -102,8 +103,8 @@ bool has_live_quorum(state<System> const& s, membership const& next, instant now
 }
 
 /// Whether all committed entries have been sent to this member, so that it is at most
-/// `max_in_flight` behind a quorum. (Under load nobody has been sent the whole log.) It must also
-/// have acknowledged an entry: with an empty log it cannot vote.
+/// `max_in_flight` behind a quorum. (Under load, no follower has been sent the whole log.) The
+/// member must also have acknowledged an entry: with an empty log it cannot vote.
 template <class System>
 bool has_caught_up(state<System> const& s, std::size_t place) noexcept {
   progress const& peer = s.peers[place];
@@ -133,7 +134,7 @@ bool new_voters_caught_up(state<System> const& s, membership const& joint) noexc
   return true;
 }
 
-/// The next configuration of the change that is under way, if its time has come.
+/// Returns the next configuration of the change in progress, or nullopt if none is ready.
 template <class System>
 [[gnu::noinline]] std::optional<membership> next_configuration(state<System> const& s,
                                                                instant now) noexcept {
@@ -143,7 +144,8 @@ template <class System>
                                                                                : std::nullopt;
 }
 
-/// With every heartbeat. A leader that would not be in the next configuration hands over instead.
+/// Called on every heartbeat. Appends the next configuration if it is ready. A leader that would
+/// not be a voter in that configuration transfers leadership instead.
 inline void continue_change(auto& node) noexcept {
   auto& s = node.state;
   if (s.all_vote) return;
@@ -155,14 +157,14 @@ inline void continue_change(auto& node) noexcept {
   start_transfer(s, {}, node.now);
 }
 
-/// If the next configuration can be appended, makes the heartbeat due now, which does it. This step
-/// cannot: it may have sent messages already, and a step must write before it sends.
+/// If the next configuration is ready, schedules an immediate heartbeat to append it. The current
+/// step cannot append: it may already have sent messages, and a step must write before it sends.
 inline void schedule_change(auto& node) noexcept {
   auto& s = node.state;
   if (s.all_vote) return;
   std::optional<membership> const next = next_configuration(s, node.now);
   if (!next) return;
-  // With nobody to hand over to, replies and heartbeats would cause each other without end.
+  // Without a possible successor, replies and heartbeats would trigger each other forever.
   bool const can_go_on = votes_in(*next, s.options.self) ||
                          best_successor(s, node.now, s.options.election_timeout) != node_id{};
   if (SYNOD_MUTANT(hastens_in_vain, can_go_on, true)) heartbeat_at_once(s, node.now);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The messages: RequestVote, AppendEntries and InstallSnapshot with their replies (Raft, figures 2
-// and 13), the pre-vote, the confirmation and the transfer of a leadership (Raft dissertation,
-// sections 9.6, 6.4 and 3.10), as one small trivially copyable struct.
+// and 13), pre-vote, leadership confirmation (ReadIndex) and leadership transfer (Raft
+// dissertation, sections 9.6, 6.4 and 3.10), as one small trivially copyable struct.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,7 @@ constexpr char const* name_of(message_type type) noexcept {
   return names[static_cast<int>(type)];
 }
 using synod::operator<<;
-/// Each reply follows its request in the list.
+/// Each reply follows its request in `message_type`.
 constexpr bool is_reply(message_type type) noexcept { return static_cast<int>(type) % 2 == 1; }
 static_assert(!is_reply(message_type::vote) && is_reply(message_type::vote_reply) &&
               !is_reply(message_type::append) && is_reply(message_type::append_reply) &&
@@ -42,31 +42,31 @@ static_assert(!is_reply(message_type::vote) && is_reply(message_type::vote_reply
               !is_reply(message_type::snapshot) && is_reply(message_type::snapshot_reply) &&
               !is_reply(message_type::timeout_now));
 
-/// A ballot is what Raft calls a term. `term` is the sender's, in all but pre-votes: `pre_vote` and
-/// a reply that says yes name the term to come. What else each message uses:
+/// A ballot is what Raft calls a term. `term` is the sender's term, except that `pre_vote` and a
+/// granted `pre_vote_reply` carry the proposed next term. The other fields, by message type:
 ///
 /// | message        | fields                                                                      |
 /// |----------------|-----------------------------------------------------------------------------|
 /// | vote, pre_vote | position: the candidate's last entry (lastLogIndex, lastLogTerm)            |
-/// | vote           | number: 1 if the leader hands over to the candidate                      |
+/// | vote           | number: 1 if the election is part of a leadership transfer                  |
 /// | their replies  | yes: granted; position: 0, or that of a committed configuration without the |
-/// |                | asker, which may mean that it was removed (removal.hpp)                     |
+/// |                | candidate, which may mean that it was removed (removal.hpp)                 |
 /// | append         | position: the entry before the new ones (prevLogIndex, prevLogTerm);        |
-/// |                | commit: the leader's                                                        |
-/// |                | entry_term, kind, count: the new ones; who: the members, if a configuration |
+/// |                | commit: the leader's commit index                                           |
+/// |                | entry_term, kind, count: the new entries; who: a configuration's members    |
 /// |                | number, total: with a quorum_rule, hashes of the members and of the quorums |
 /// | append_reply   | if yes, position: the log matches up to this index                          |
 /// |                | if not, position: the logs agree at most up to here; number: the index of   |
-/// |                | the position that is rejected                                               |
+/// |                | the rejected append's position                                              |
 /// | snapshot       | position: its last entry (lastIncludedIndex, lastIncludedTerm); who: its    |
 /// |                | members                                                                     |
-/// |                | number, count: offset and bytes of this chunk; total: bytes of the whole    |
-/// | snapshot_reply | position: the same; number: the offset it expects                           |
-/// | confirm        | number: the round                                                           |
-/// | confirm_reply  | number: the same; 0 if the request was of an older term                     |
+/// |                | number, count: offset and size of this chunk; total: snapshot size (bytes)  |
+/// | snapshot_reply | position: as in the request; number: the next offset expected               |
+/// | confirm        | number: the ReadIndex round                                                 |
+/// | confirm_reply  | number: as in the request; 0 if the request had an older term               |
 /// | timeout_now    | nothing: a leader tells its successor to start an election at once          |
 ///
-/// The last chunk of a snapshot, and any of one that is not needed, is answered by an append_reply.
+/// An append_reply answers a snapshot's last chunk, and any chunk of an unneeded snapshot.
 struct message {
   message_type type = message_type::vote;
   bool yes = false;
@@ -78,7 +78,7 @@ struct message {
   log_index commit;
   std::uint64_t number = 0;
   std::uint64_t total = 0;
-  std::optional<membership> who;  ///< of a configuration, a snapshot, and a vote in Paxos
+  std::optional<membership> who;  ///< set for configurations, snapshots and Paxos votes
 
   // Neither an aggregate nor constexpr: g++ 12 would clear every byte before it sets the few in
   // use.
@@ -86,22 +86,22 @@ struct message {
   friend constexpr bool operator==(message const&, message const&) = default;
 };
 
-/// Whether its term is one that the asker has not entered yet: of a pre-vote, and of a yes to it.
+/// Whether `f.term` is a term the candidate has not entered yet: in a pre-vote or its grant.
 constexpr bool names_next_term(message const& f) noexcept {
   return f.type == message_type::pre_vote || (f.type == message_type::pre_vote_reply && f.yes);
 }
 
-/// The run of entries that an append carries; `count` is not 0.
+/// Returns the run of entries that an append carries. Requires `count` != 0.
 constexpr entry_run entries_of(message const& f) noexcept {
   return {{{f.position.index.value + 1}, f.entry_term}, {f.position.index.value + f.count}, f.kind};
 }
 
-/// The chunk that a `snapshot` brings.
+/// Returns the chunk that a `snapshot` message carries.
 constexpr snapshot_chunk chunk_in(message const& f) noexcept {
   return {f.position, f.number, f.count, f.total};
 }
 
-/// Snapshots from outside are at most this long, so that sums of offsets never overflow.
+/// Maximum size of a received snapshot, so that sums of offsets never overflow.
 inline constexpr std::uint64_t max_snapshot_bytes = (std::uint64_t{1} << 60) - 1;
 
 /// Whether `who` is a valid membership that is not empty.
@@ -109,16 +109,15 @@ inline constexpr std::uint64_t max_snapshot_bytes = (std::uint64_t{1} << 60) - 1
   return who && !who->members.empty() && who->check().code == errc::ok;
 }
 
-/// Whether a `snapshot` brings a chunk of one, with this many bytes beside it.
+/// Whether a `snapshot` message describes a valid chunk, given `bytes` bytes of attached data.
 constexpr bool plausible_chunk(message const& f, std::uint64_t bytes) noexcept {
   return f.count != 0 && f.count == bytes && f.total <= max_snapshot_bytes && f.count <= f.total &&
          f.number <= f.total - f.count && f.position.index != log_index{} && is_group(f.who);
 }
 
-/// Whether some node could have sent this message with this many payload entries, or this many
-/// bytes of a snapshot, beside them. What is refused here is dropped, as if lost.
-/// `entries_also_in`: the other message type that may bring entries (in Paxos `vote_reply`);
-/// `append` if there is none.
+/// Whether `f` is well-formed, given the number of payload entries or snapshot bytes attached to
+/// it. The core drops a message that fails this check, as if lost. `entries_also_in`: the other
+/// message type that may carry entries (in Paxos `vote_reply`); `append` if there is none.
 [[gnu::always_inline]] constexpr bool plausible(
     message const& f, std::uint32_t payload_entries, std::uint64_t bytes = 0,
     message_type entries_also_in = message_type::append) noexcept {

@@ -12,33 +12,33 @@
 namespace synod::inline SYNOD_ABI::raft {
 
 struct options {
-  /// Who this node is. A new node needs an id that its group has never had: it replays the old
-  /// configurations, and would take the votes of an earlier node of its id for its own.
+  /// This node's id. A new node needs an id that its group has never used: it replays the old
+  /// configurations, and would mistake the votes of an earlier node with that id for its own.
   node_id self;
   /// Seeds the random election time-outs. Give each node a different seed.
   std::uint64_t seed = 0;
   /// Allows a start with an empty log: this node joins a group, whose leader will fill the log.
   bool joins = false;
-  /// A follower without a leader for a time drawn from [this, twice this) starts an election
+  /// A follower without a leader for a time drawn from [1, 2) times this value starts an election
   /// (Raft, section 5.2). At least twice the heartbeat; ten times is usual.
   duration election_timeout = milliseconds(1000);
   /// A leader sends to every follower at least this often. Not zero.
   duration heartbeat = milliseconds(100);
-  /// Framed payload bytes in one message, and so in one proposal. Not zero.
+  /// Maximum payload bytes per message, and so per proposal, including length prefixes. Not zero.
   std::uint64_t max_message_bytes = std::uint64_t{1} << 20;
-  /// Entries sent to one follower ahead of its acknowledgements. Not zero.
+  /// Maximum number of unacknowledged entries per follower. Not zero.
   std::uint32_t max_in_flight = 8192;
-  /// Entries a leader holds that are not yet committed; beyond, proposals are refused. Not zero.
+  /// Maximum number of uncommitted entries on a leader; further proposals are refused. Not zero.
   std::uint32_t max_uncommitted = 65536;
-  /// Once this many framed bytes are in flight to a follower, it gets no more entries; the last
-  /// message may exceed the limit. Ignored if the storage has no `bytes_of` (synod's all do). Not
-  /// zero.
+  /// Once this many bytes (including length prefixes) are in flight to a follower, it gets no more
+  /// entries; the last message may exceed the limit. Ignored if the storage has no `bytes_of`
+  /// (synod's all do). Not zero.
   std::uint64_t max_in_flight_bytes = std::uint64_t{4} << 20;
 
   friend constexpr bool operator==(options const&, options const&) = default;
 };
 
-/// `errc::ok`, or which option is out of its range.
+/// Returns `errc::ok`, or an error that names the option that is out of range.
 constexpr error check(options const& o) noexcept {
   auto const bad = [](char const* what) { return error{errc::bad_option, what}; };
   if (o.self == node_id{}) return bad("raft: self is zero: ids begin at 1");

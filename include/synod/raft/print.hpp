@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// What people see of Raft: a node, its options, its messages.
+// Human-readable output for a Raft node, its options and its messages.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@
 
 namespace synod::inline SYNOD_ABI::raft {
 
-/// `id 2, election timeout 1 s, heartbeat 100 ms`, and the limits.
+/// Prints `id 2, election timeout 1 s, heartbeat 100 ms`, and the limits.
 template <text_stream Stream>
 Stream& operator<<(Stream& out, options const& o) {
   out << "id " << o.self.value << ", election timeout " << o.election_timeout << ", heartbeat "
@@ -25,7 +25,7 @@ Stream& operator<<(Stream& out, options const& o) {
   return out;
 }
 
-/// `term 5, voted for node 2`: what a store holds for a core of Raft, Paxos or Zab.
+/// Prints the hard state of a Raft, Paxos or Zab core: `term 5, voted for node 2`.
 template <text_stream Stream>
 void print_hard_state(Stream& out, hard_state const& held) {
   auto const [term, vote] = term_and_vote::of(held);
@@ -37,8 +37,8 @@ void print_hard_state(Stream& out, hard_state const& held) {
   }
 }
 
-/// `id 2, follower of 1, term 5, log 3..17, commit 12`. The log begins with the oldest entry that
-/// the core keeps in mind; the storage may know older ones.
+/// Prints `id 2, follower of 1, term 5, log 3..17, commit 12`. The range begins with the oldest
+/// entry that the core keeps in memory; the storage may have older ones.
 template <text_stream Stream, class System>
 Stream& operator<<(Stream& out, state<System> const& s) {
   if (s.options.self == node_id{}) return out << "not started", out;
@@ -74,7 +74,7 @@ void print_append(Stream& out, message const& m) {
   out << ", commit " << m.commit.value;
 }
 
-/// What matters of each kind of message:
+/// Prints the main fields of each message type:
 ///
 ///     append in term 5 after index 7 of term 4: 3 entries of term 5, commit 6
 ///     append_reply in term 5: yes, up to index 10

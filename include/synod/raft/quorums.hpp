@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// Who elects and who commits in a configuration. A joint configuration needs a quorum of each half,
-// and each half has a quorum system of its own (Raft, section 6).
+// Election and commit quorums of a configuration. A joint configuration needs a quorum of each half
+// (the old and the new voters), and each half has its own quorum system (Raft, section 6).
 #pragma once
 
 #include <array>
@@ -31,10 +31,10 @@ using synod::election_quorum;
 /// A quorum system as a truth table: for each set of voters, whether it is a quorum.
 using quorum_table = basic_truth_table<max_group_size>;
 
-// --- if only the number of voters counts ---
+// --- quorums that depend only on the number of voters ---
 
-/// The joint system of the old and the new voters. `of(n)` makes the system of one half of n
-/// voters.
+/// Returns the joint quorum system of the old and the new voters. `of(n)` builds the system for a
+/// half with n voters.
 template <class Half>
 constexpr joint<Half, Half> of_both(membership const& who, Half (*of)(std::size_t)) noexcept {
   auto const [outgoing, incoming, both] = who.counts();
@@ -50,9 +50,9 @@ constexpr auto commit_quorum(membership const& who) noexcept {
   return of_both(who, +[](std::size_t voters) { return commit_quorum<System>(voters); });
 }
 
-// --- if it matters who they are ---
+// --- quorums that depend on the voters' ids ---
 
-/// A system whose slot `rank[i]` is slot i here.
+/// A view of `system` with permuted slots (voter indexes): slot i maps to its slot `rank[i]`.
 template <class System>
 struct reordered {
   System const* system = nullptr;
@@ -69,8 +69,8 @@ struct reordered {
   friend constexpr bool operator==(reordered const&, reordered const&) = default;
 };
 
-/// The quorums that a rule gives for these voters; none if the rule fails. The rule sees the voters
-/// sorted by id, so that they get the same system in a joint configuration, too.
+/// Returns the quorums that `Rule` defines for `voters`, or no quorums if it fails. The rule sees
+/// the voters sorted by id, so that they get the same system in a joint configuration, too.
 template <quorum_rule Rule, bool Elects>
 constexpr quorum_table table_by_rule(std::span<node_id const> voters) noexcept {
   quorum_table const none{voters.size()};
@@ -119,13 +119,13 @@ constexpr auto commit_quorum(membership const& who) noexcept {
   return both_by_rule<Rule, false>(who);
 }
 
-// --- what must hold of them ---
+// --- safety conditions ---
 
 /// Whether every election quorum intersects every commit quorum and, if `elections_must_meet`,
 /// every other election quorum.
 constexpr bool quorums_meet(quorum_table const& elect, quorum_table const& commit,
                             bool elections_must_meet) noexcept {
-  // `of_complements`: the sets that leave out a whole quorum. No such set may elect.
+  // `of_complements`: the sets that are disjoint from some quorum. None may win an election.
   return (elect & commit.of_complements()).none() &&
          (!elections_must_meet || (elect & elect.of_complements()).none());
 }
@@ -159,7 +159,7 @@ constexpr bool all_steps_are_safe(membership const& next, bool elections_must_me
   return true;
 }
 
-/// Of a system in which only the number of voters counts: whether its quorums meet in every group.
+/// Whether `quorums_meet` holds for every group size. `System` depends only on the voter count.
 template <class System>
 constexpr bool meets_in_all_groups(bool elections_must_meet) noexcept {
   for (std::size_t voters = 1; voters <= max_group_size; ++voters) {
@@ -171,19 +171,19 @@ constexpr bool meets_in_all_groups(bool elections_must_meet) noexcept {
   return true;
 }
 
-// --- what a node keeps of them ---
+// --- quorum state kept by a node ---
 
-/// The quorums that commit in the configuration in force. If only the number of voters counts,
-/// they are made when asked for, which costs less than to keep them.
+/// The commit quorums of the current configuration. If they depend only on the number of voters,
+/// they are computed on demand, which is cheaper than storing them.
 template <class System>
 struct quorums_in_force {
   static void adopt(membership const&) noexcept {}
-  /// Of a group that is not joint, and has no learners: the usual case, and a shorter way.
+  /// Fast path for the usual case: the configuration is not joint and has no learners.
   static auto when_all_vote(std::size_t voters) noexcept { return commit_quorum<System>(voters); }
   static auto of(membership const& who) noexcept { return commit_quorum<System>(who); }
 
   static void add_hashes(message&) noexcept {}
-  /// Whether its sender has a `quorum_rule`, while this node has none.
+  /// Whether the sender of `append` has a `quorum_rule`, while this node has none.
   static constexpr bool contradicts(message const& append) noexcept { return append.total != 0; }
 
   friend constexpr bool operator==(quorums_in_force, quorums_in_force) = default;
@@ -207,7 +207,7 @@ class quorums_in_force<Rule> {
     for (auto const& both : {elect, commit_}) add(both.old_half()), add(both.new_half());
     quorums_hash_ = tables.value();
   }
-  /// If all members vote, their number does not matter.
+  /// Returns the precomputed table; the voter count is not needed.
   quorum_table const& when_all_vote(std::size_t) const noexcept { return commit_.new_half(); }
   auto const& of(membership const&) const noexcept { return commit_; }
 
@@ -215,7 +215,7 @@ class quorums_in_force<Rule> {
     append.number = members_hash_;
     append.total = quorums_hash_;
   }
-  /// Whether its sender, in the same configuration, has other quorums, or no rule at all.
+  /// Whether the sender of `append` has no rule, or different quorums for the same configuration.
   bool contradicts(message const& append) const noexcept {
     return append.number == 0 || (append.number == members_hash_ && append.total != quorums_hash_);
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // ReadIndex: linearizable reads without a log entry (Raft dissertation, section 6.4). A read waits
-// for a round of confirmations that began after it came: then nobody had been elected in between,
-// and what this leader had committed was all there was.
+// until a quorum answers a read round (a `confirm` broadcast) started after the read arrived. This
+// proves that no newer leader had been elected by then, so this leader had every committed entry.
 #pragma once
 
 #include <cstddef>
@@ -46,8 +46,8 @@ inline void answer_reads(step_context<Config, Host>& node) noexcept {
   }
 }
 
-/// Each read begins a round. A new leader's commit index may be stale until an entry of its own
-/// term commits, so the read index is at least `term_start`.
+/// Queues a read and starts a new read round. A new leader's commit index may be stale until an
+/// entry of its own term commits, so the read index is at least `term_start`.
 inline void start_read(auto& node, ticket read) noexcept {
   auto& s = node.state;
   s.reads.waiting.push_back(read);
@@ -59,8 +59,8 @@ inline void start_read(auto& node, ticket read) noexcept {
 
 // --- receiving the request ---
 
-/// A leader of an older term learns the newer term from the reply, and gets round 0. Rounds begin
-/// anew after a restart, so echoing an old round could confirm a read of a later leadership.
+/// Echoes the read round. A stale leader instead gets round 0 and the newer term: round numbers are
+/// reset by a restart, so echoing an old number could confirm a read of a later term.
 inline void handle_confirm(auto& node, node_id from, message const& request) noexcept {
   if (request.term == node.state.term && !follow_leader(node, from)) return;
   node.write_term_if_new();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// From what storage holds to the state of a follower.
+// Restores a follower's state from storage.
 #pragma once
 
 #include "synod/base/abi.hpp"
@@ -13,7 +13,7 @@
 
 namespace synod::inline SYNOD_ABI::raft {
 
-/// Checks recovered state. An error names something that no core would have written, and its index.
+/// Checks recovered state. Returns an error, with a log index, if no core could have written it.
 constexpr error check(recovered_log const& stored, bool joins = false) noexcept {
   auto const bad = [](char const* what, log_index at) {
     return error{errc::bad_recovered, what, at.value};
@@ -61,9 +61,9 @@ constexpr error check(recovered_log const& stored, bool joins = false) noexcept 
   return {};
 }
 
-/// A follower with the term, the vote and the log that it had written. `stored` has passed its
-/// check. A store is allowed to leave out older runs. Then the first run that it gives serves only
-/// as the base of `s.log`.
+/// Returns a follower with the stored term, vote and log. `stored` must have passed `check`. A
+/// store may omit older runs of entries; the first run it returns then serves only as the base of
+/// `s.log`.
 template <class System>
 state<System> restore(options const& chosen, recovered_log const& stored) noexcept {
   state<System> s;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// How a node learns that it was removed. Its group sends it nothing any more. A voter then times
-// out and asks for votes, and is told in the reply.
+// How a node learns that it was removed. The group stops sending to it, so a removed voter times
+// out and requests votes. The replies report the removal.
 #pragma once
 
 #include "synod/base/abi.hpp"
@@ -11,7 +11,7 @@
 
 namespace synod::inline SYNOD_ABI::raft {
 
-/// The position of the current configuration, if it is committed and lacks `node`; otherwise 0.
+/// Returns the position of the current configuration if it is committed and lacks `node`, else 0.
 template <class System>
 log_position removed_by(state<System> const& s, node_id node) noexcept {
   bool const is_out = s.in_force.who.find(node) == nullptr && s.commit >= s.in_force.at.index;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// How a node becomes a follower, a candidate, a leader (Raft, figure 4), and its election timer.
+// Transitions between follower, candidate and leader (Raft, figure 4), and the election timer.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@
 
 namespace synod::inline SYNOD_ABI::raft {
 
-/// Draws from [election_timeout, twice that), so that votes are seldom split.
+/// Picks a time-out in [election_timeout, 2 * election_timeout), so that split votes are rare.
 template <class System>
 void randomize_election_timeout(state<System>& s) noexcept {
   std::uint64_t const least = s.options.election_timeout.ns;
@@ -35,13 +35,13 @@ bool is_timer_fresh(state<System> const& s, instant now) noexcept {
   return now + s.randomized_election_timeout < *s.deadline + s.options.election_timeout;
 }
 
-/// A leader's timer is that of its heartbeats.
+/// Leader only: makes the next heartbeat due now. On a leader, `deadline` is the heartbeat timer.
 template <class System>
 void heartbeat_at_once(state<System>& s, instant now) noexcept {
   s.deadline = now;
 }
 
-/// Stays in its term, and keeps its vote: only a new term clears it. `leader` stays, too.
+/// Becomes a follower, keeping `term`, `leader` and `vote`. Only a new term clears the vote.
 template <class System>
 void become_follower(state<System>& s, instant now) noexcept {
   s.role = role::follower;
@@ -57,8 +57,8 @@ void forget_leader(state<System>& s, instant now) noexcept {
   become_follower(s, now);
 }
 
-/// Draws a new time-out when the leader changes. The old time-out tends to be long, since another
-/// node's expired first.
+/// Becomes a follower of `leader`. Picks a new random time-out if the leader changed: the old
+/// time-out tends to be long, since another node timed out first.
 template <class System>
 [[gnu::always_inline]] inline void follow(state<System>& s, node_id leader, instant now) noexcept {
   if (s.leader != leader) {
@@ -68,8 +68,8 @@ template <class System>
   become_follower(s, now);
 }
 
-/// Enters a higher term, in which nobody has this node's vote. A leader or candidate steps down. An
-/// election timer runs on, since a message of a new term need not be from its leader.
+/// Enters a higher term and clears the vote. A leader or candidate steps down. A running election
+/// timer is not reset, since a message with a new term need not come from that term's leader.
 inline void enter_term(auto& node, ballot term) noexcept {
   auto& s = node.state;
   s.term = term;
@@ -82,9 +82,9 @@ inline void enter_term(auto& node, ballot term) noexcept {
 }
 
 /// Accepts `from` as the leader of this term, and records a vote for it if none was cast. This
-/// limits the harm of an id that is used again (see `options::self`): the earlier node may have
-/// voted in this term, so this one must not help to elect a second leader. Returns false if this
-/// node leads the term itself; if `from` is a member, there are two leaders, and this node stops.
+/// limits the harm of a reused node id (see `options::self`): its previous owner may have voted in
+/// this term, so this node must not help to elect a second leader. Returns false if this node leads
+/// the term itself; if `from` is a member, there are then two leaders, and this node stops.
 [[gnu::always_inline]] inline bool follow_leader(auto& node, node_id from) noexcept {
   if (node.state.role != role::leader) {
     follow(node.state, from, node.now);
@@ -101,8 +101,8 @@ inline void enter_term(auto& node, ballot term) noexcept {
   return false;
 }
 
-/// No votes yet, and a new time-out. The node forgets its leader, so that it does not stand in the
-/// way of other candidates.
+/// Clears the vote tally and restarts the election timer with a new random time-out. Also forgets
+/// the leader, so that `in_lease` does not make this node refuse other candidates.
 template <class System>
 void reset_election(state<System>& s, instant now) noexcept {
   s.leader.reset();
@@ -112,7 +112,7 @@ void reset_election(state<System>& s, instant now) noexcept {
   reset_election_timer(s, now);
 }
 
-/// Stays in its term.
+/// Becomes a pre-candidate without changing the term.
 template <class System>
 void become_pre_candidate(state<System>& s, instant now) noexcept {
   s.role = role::pre_candidate;
@@ -129,8 +129,8 @@ inline void become_candidate(auto& node, ballot term) noexcept {
   shorten_election(node.state, node.now);
 }
 
-/// Every follower is probed from the end of the log on. Gives the entry that the leader adds there:
-/// only through one of its own term do older entries commit (sections 5.4.2 and 8).
+/// Becomes leader; followers are probed starting at the end of the log. Returns the no-op entry to
+/// append: older entries commit only through an entry of the current term (sections 5.4.2 and 8).
 template <class System>
 entry_run become_leader(state<System>& s, instant now) noexcept {
   s.role = role::leader;

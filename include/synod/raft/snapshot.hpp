@@ -34,7 +34,7 @@ inline std::optional<snapshot_info> newest_snapshot(
   }
 }
 
-/// The chunk from `offset` on that fits into one message.
+/// Returns the largest chunk that starts at `offset` and fits into one message.
 constexpr snapshot_chunk chunk_at(std::uint64_t offset, snapshot_info const& whole,
                                   std::uint64_t max_message_bytes) noexcept {
   std::uint64_t count = std::numeric_limits<std::uint32_t>::max();
@@ -43,8 +43,8 @@ constexpr snapshot_chunk chunk_at(std::uint64_t offset, snapshot_info const& who
   return {whole.at, offset, static_cast<std::uint32_t>(count), whole.bytes};
 }
 
-/// Sends the next chunk of the newest snapshot. If that is a new one, the follower answers with
-/// offset 0, and the snapshot is sent anew.
+/// Sends the next chunk of the newest snapshot to the follower at `place` (its member index). If
+/// the snapshot has changed, the follower replies with offset 0 and the transfer restarts.
 inline void send_snapshot(auto& node, std::size_t place) noexcept {
   std::optional<snapshot_info> const whole = newest_snapshot(node);
   if (!whole) return;
@@ -61,7 +61,7 @@ inline void send_snapshot(auto& node, std::size_t place) noexcept {
   });
 }
 
-/// What the follower lacks is compacted. Without a snapshot nothing can be done for it.
+/// Starts sending the snapshot, if there is one, to a follower that needs compacted entries.
 inline void start_snapshot(auto& node, std::size_t place) noexcept {
   if (!newest_snapshot(node)) return;
   node.state.peers[place].become_snapshot(0);
@@ -70,7 +70,7 @@ inline void start_snapshot(auto& node, std::size_t place) noexcept {
 
 // --- receiving the request ---
 
-/// Begins anew if a chunk is of another snapshot than the one that this follower receives.
+/// Restarts at offset 0 if `chunk` does not belong to the snapshot being received.
 template <class System>
 void follow_snapshot(state<System>& s, snapshot_chunk const& chunk) noexcept {
   if (s.receiving.at != chunk.at || s.receiving.total != chunk.total) {
@@ -85,8 +85,8 @@ bool is_next_chunk(state<System> const& s, snapshot_chunk const& chunk) noexcept
                       chunk.offset >= s.receiving.received);
 }
 
-/// Entries after the snapshot stay only if the log `holds` the snapshot's last entry. No committed
-/// entry is lost.
+/// Updates the state for a fully received snapshot. Later entries are kept only if the log contains
+/// the snapshot's last entry (`holds`). No committed entry is lost.
 template <class System>
 void install_snapshot(state<System>& s, log_position at, membership const& who,
                       bool holds) noexcept {
@@ -101,7 +101,7 @@ void install_snapshot(state<System>& s, log_position at, membership const& who,
   s.commit = at.index;
 }
 
-/// The reply tells which byte is next.
+/// Replies with the byte offset that this follower expects next.
 inline void acknowledge_chunk(auto& node, node_id leader, log_position of,
                               write_id needs) noexcept {
   node.send(leader, needs, message_type::snapshot_reply, [&](message& reply) {
@@ -140,7 +140,7 @@ inline void handle_snapshot(auto& node, node_id from, message const& request) no
 
 // --- receiving the reply ---
 
-/// A duplicate of the latest reply sends nothing: heartbeats repeat what is lost.
+/// Sends the requested chunk. Ignores a duplicate of the last reply: heartbeats resend lost chunks.
 inline void handle_snapshot_reply(auto& node, std::size_t place, message const& reply) noexcept {
   progress& peer = node.state.peers[place];
   std::optional<snapshot_info> const whole = newest_snapshot(node);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The state of a Raft node: figure 2 of the paper, and what durability adds to it.
+// The state of a Raft node: figure 2 of the paper, plus the tracking of asynchronous writes.
 #pragma once
 
 #include <array>
@@ -33,9 +33,9 @@ constexpr char const* name_of(role r) noexcept {
   return names[static_cast<int>(r)];
 }
 
-/// Reads that wait until a quorum has confirmed the leader. Each read raises `round`; a follower
-/// that confirms a round confirms all earlier ones too. All waiting reads get `at`, the read index
-/// of the newest: a higher index is always safe.
+/// Reads that wait until a quorum has confirmed the leader. Each read increments the ReadIndex
+/// `round`; a follower that confirms a round confirms all earlier ones too. All waiting reads get
+/// `at`, the read index of the newest: a higher index is always safe.
 struct pending_reads {
   fixed_vector<ticket, 8> waiting;  ///< oldest first
   log_index at;
@@ -44,7 +44,7 @@ struct pending_reads {
   friend bool operator==(pending_reads const&, pending_reads const&) = default;
 };
 
-/// How much of the leader's snapshot a follower has received. `total` is 0 if none is coming in.
+/// How much of the leader's snapshot a follower has received. `total` is 0 if none is in progress.
 struct incoming_snapshot {
   log_position at;
   std::uint64_t total = 0;
@@ -61,7 +61,7 @@ constexpr bool votes_in(membership const& who, node_id node) noexcept {
   return member != nullptr && member->votes();
 }
 
-/// Invariants: commit <= log.last; on_disk.last <= log.last; of a leader, for every peer
+/// Invariants: commit <= log.last; on_disk.last <= log.last; on a leader, for every peer
 /// match_index < next_index <= log.last + 1 (except in `snapshot`, where next_index counts bytes),
 /// and term_start <= log.last.
 template <class System>
@@ -69,7 +69,7 @@ struct state {
   raft::options options;
   splitmix64 random;
 
-  // Persistent: as of the last of `writes`.
+  // Persistent: as of the last write issued. A `life` lasts from one node start to the next.
   write_ledger writes;
   ballot term;
   std::optional<node_id> vote;
@@ -87,7 +87,7 @@ struct state {
 
   // Volatile.
   raft::role role = role::follower;
-  /// The node has restarted and heard no leader since. There may be one: see `in_lease`.
+  /// The node has restarted and not heard from a leader since, though one may exist (`in_lease`).
   bool has_restarted = false;
   /// How many early retries of the pre-vote are left (failover.hpp).
   std::uint8_t quick_elections = 0;
@@ -98,22 +98,22 @@ struct state {
   log_index commit;
   duration randomized_election_timeout;
   std::optional<instant> deadline;  ///< next election or heartbeat; empty: not started, or stopped
-  incoming_snapshot receiving;      ///< of a follower
+  incoming_snapshot receiving;      ///< follower only
   tally<decltype(election_quorum<System>(membership{}))>
-      votes;  ///< of a candidate or pre-candidate
+      votes;  ///< candidate and pre-candidate only
 
-  // Of a leader; `peers` and `last_contact` by place among the members.
-  log_index term_start;  ///< its first entry
+  // Leader only. `peers` and `last_contact` are indexed by place.
+  log_index term_start;  ///< index of the leader's first entry in this term
   std::array<progress, max_group_size> peers{};
   std::array<instant, max_group_size>
       last_contact{};  ///< each peer's last reply; at own_place(), the last completed write
   pending_reads reads;
-  node_id successor;  ///< whom it hands over to; 0: nobody
+  node_id successor;  ///< target of the leadership transfer; 0 if none
 
   std::size_t member_count() const noexcept { return in_force.who.members.size(); }
   std::size_t own_place() const noexcept { return place_of_self; }
   bool is_voter() const noexcept { return all_vote || votes_in(in_force.who, options.self); }
-  /// Nobody has voted yet.
+  /// Returns an empty vote tally for the current configuration.
   auto new_votes() const noexcept { return tally{election_quorum<System>(in_force.who)}; }
 
   verdict count_vote(node_id voter, bool yes) noexcept {
@@ -121,7 +121,7 @@ struct state {
     return votes.vote(SYNOD_MUTANT(R03, slot, votes.heard().size()), yes);
   }
 
-  /// A configuration is in force from the moment it is in the log.
+  /// Switches to `next`. A configuration takes effect as soon as it is in the log.
   void adopt(configuration const& next) noexcept {
     in_force = next;
     quorums.adopt(next.who);
@@ -129,8 +129,8 @@ struct state {
     all_vote = next.who.all_vote() && own_place() < member_count();
   }
 
-  /// Whether the current term is on disk, and a candidate's vote for itself. A vote for another
-  /// node may be in a later write.
+  /// Whether the current term and, on a candidate, its vote for itself are on disk. A vote for
+  /// another node may be in a later write.
   bool term_is_durable() const noexcept {
     return writes.upto().covers({writes.latest().life, term_write});
   }
@@ -138,15 +138,15 @@ struct state {
   friend bool operator==(state const&, state const&) = default;
 };
 
-/// Whether this member has replied to the leader within the last election time-out; the election
-/// counts as a reply of all. For the leader itself: whether its disk has completed a write, or was
-/// found idle, in that time.
+/// Whether the member at `place` has replied to the leader within the last election time-out;
+/// winning the election counts as a reply from every member. For the leader itself: whether its
+/// disk has completed a write, or was found idle, in that time.
 template <class System>
 bool is_heard(state<System> const& s, std::size_t place, instant now) noexcept {
   return now - s.last_contact[place] <= s.options.election_timeout;
 }
 
-/// As `reached_by_quorum`, if some members do not vote, or the configuration is joint.
+/// Slow path of `reached_by_quorum`: some members do not vote, or the configuration is joint.
 template <class Value, class System, class Has>
 [[gnu::noinline]] Value reached_by_voters(state<System> const& s, Has has) noexcept {
   // 9, not 7, only to silence a false warning of g++ about bounds in `commit_index`.
@@ -160,7 +160,7 @@ template <class Value, class System, class Has>
                       std::span<Value const>{reached.data(), voters.size()});
 }
 
-/// The greatest value that a quorum has reached, where a peer has `of(place)` and this node `own`.
+/// Returns the highest value reached by a commit quorum; peers are at `of(place)`, self at `own`.
 template <class Value, class System, class Of>
 inline Value reached_by_quorum(state<System> const& s, Value own, Of of) noexcept {
   auto const has = [own, of, self = s.own_place()](std::size_t place) {

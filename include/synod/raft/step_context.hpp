@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSL-1.0
-// A node during one step: its state, and the ways to write and to send.
+// A node during one step: its state, and helpers that issue writes and send messages.
 //
-// The rules of Raft are free functions on it, a file for each request: vote.hpp, append.hpp,
-// snapshot.hpp, read_index.hpp, transfer.hpp. Each sends the request, handles it, and handles the
-// reply.
-// They are `inline`, as members would be: a hint to the compiler that saves 1 % of instructions.
+// The rules of Raft are free functions on this context, one file per request type: vote.hpp,
+// append.hpp, snapshot.hpp, read_index.hpp, transfer.hpp. Each sends the request, handles it, and
+// handles the reply. They are `inline`, as member functions would be: a hint to the compiler that
+// saves 1 % of instructions.
 #pragma once
 
 #include <concepts>
@@ -49,7 +49,7 @@ struct step_context {
 
   // --- writes ---
 
-  /// Term and vote go with every write.
+  /// Issues `b` as one write. Every write includes the term and the vote.
   [[gnu::always_inline]] void write(log_batch& b) noexcept {
     b.hard = term_and_vote{state.term, state.vote}.to_hard_state();
     write_id const id = state.writes.issue();
@@ -81,9 +81,9 @@ struct step_context {
 
   // --- messages ---
 
-  // Which write must be on disk before a message leaves.
+  // The `needs_*` functions return the write that must be on disk before a message is sent.
 
-  /// For votes and acknowledgements: what they promise may be in any write issued so far.
+  /// For votes and acknowledgements: the state they promise may be in any write issued so far.
   write_id needs_all_writes() const noexcept { return state.writes.latest(); }
   /// For messages that promise only their term.
   write_id needs_term() const noexcept {
@@ -92,8 +92,8 @@ struct step_context {
   /// For a leader's requests: its term is already durable.
   write_id needs_nothing() const noexcept { return state.writes.nothing(); }
 
-  /// Sends a message of this term, with the fields that `fill` sets; it leaves once `needs` is
-  /// durable.
+  /// Sends a message in the current term, with the fields that `fill` sets. The message is held
+  /// back until the write `needs` is durable.
   template <class Fill>
   void send(node_id to, write_id needs, message_type type, Fill&& fill) const noexcept {
     auto const build = [&] {
@@ -109,7 +109,7 @@ struct step_context {
       host.send(to, sealed<message>{messages::make(build()), needs});
     }
   }
-  /// The log matches the leader's up to `last`: the answer to an append, and to a whole snapshot.
+  /// Acknowledges an append or a complete snapshot: the log matches the leader's up to `last`.
   void acknowledge(node_id to, log_index last) const noexcept {
     send(to, SYNOD_MUTANT(Z01, needs_all_writes(), needs_term()), message_type::append_reply,
          [&](raft::message& reply) {
@@ -120,7 +120,7 @@ struct step_context {
 
   // --- the end of leadership ---
 
-  /// A node that leads no more, or has stopped, cannot answer the reads that wait.
+  /// Fails all pending reads if this node has stopped or is no longer leader.
   [[gnu::noinline]] void fail_reads() noexcept {
     if constexpr (read_host<Host>) {
       if (SYNOD_MUTANT(R21, state.role == role::leader, true)) return;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
-// Leadership transfer (Raft dissertation, section 3.10): a leader that is to stop, or to leave the
-// group, accepts nothing more, waits until its successor has its whole log, and tells it to start
-// an election at once. The others vote although they hear a leader.
+// Leadership transfer (Raft dissertation, section 3.10): a leader that is about to stop or leave
+// the group refuses proposals, waits until its successor has the whole log, and tells it to start
+// an election at once. The other nodes vote in that election even though they have a live leader.
 #pragma once
 
 #include <cstddef>
@@ -20,8 +20,8 @@
 
 namespace synod::inline SYNOD_ABI::raft {
 
-/// The voter with the highest match index, among the others that stay in the group and were heard
-/// `within` that time. The first wins a tie; 0 if there is none.
+/// Returns the voter with the highest match index among the peers that stay in the group and last
+/// replied at most `within` ago, or 0 if there is none. Ties go to the lowest place (member index).
 template <class System>
 node_id best_successor(state<System> const& s, instant now, duration within) noexcept {
   node_id best;
@@ -41,10 +41,11 @@ node_id best_successor(state<System> const& s, instant now, duration within) noe
 
 // --- sending the request ---
 
-/// If nobody has taken over after this many heartbeats, the leader gives up the transfer.
+/// The leader aborts a transfer that has not completed after this many heartbeats.
 inline constexpr std::uint8_t max_transfer_heartbeats = 10;
 
-/// From now on this leader refuses proposals. If `to` is 0 it chooses, if anybody is there.
+/// Starts a transfer to `to`, during which the leader refuses proposals. If `to` is 0, uses
+/// `best_successor`; if that finds no voter, no transfer starts.
 template <class System>
 void start_transfer(state<System>& s, node_id to, instant now) noexcept {
   s.chose_successor = to == node_id{};
@@ -60,9 +61,9 @@ bool successor_has_all(state<System> const& s) noexcept {
   return SYNOD_MUTANT(hands_over_early, has_all, true);
 }
 
-/// A successor that has been silent for more than two heartbeats may be down, as when several nodes
-/// are shut down at once. One that answers takes its place. Should both campaign, that is an
-/// election like any other.
+/// Replaces a successor that has not replied for more than two heartbeats with a voter that has, if
+/// any. The old successor may be down, as when several nodes are shut down at once. If both nodes
+/// campaign, the normal election rules apply.
 template <class System>
 void replace_silent_successor(state<System>& s, instant now) noexcept {
   duration const within{2 * s.options.heartbeat.ns};
@@ -70,7 +71,7 @@ void replace_silent_successor(state<System>& s, instant now) noexcept {
   if (node_id const other = best_successor(s, now, within); other != node_id{}) s.successor = other;
 }
 
-/// With every heartbeat: tells the successor, once it has everything.
+/// Called on every heartbeat. Sends `timeout_now` once the successor has the whole log.
 inline void continue_transfer(auto& node) noexcept {
   auto& s = node.state;
   if (s.successor == node_id{}) [[likely]]
@@ -90,7 +91,7 @@ inline void continue_transfer(auto& node) noexcept {
 
 // --- receiving the request ---
 
-/// Only the leader of this term can say so, to a voter that follows it.
+/// Starts an election, but only if this node is a voter and `from` is its leader in this term.
 inline void handle_timeout_now(auto& node, node_id from, message const& request,
                                auto& elections) noexcept {
   auto& s = node.state;

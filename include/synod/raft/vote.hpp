@@ -42,8 +42,8 @@ inline void request_votes(step_context<Config, Host>& node, message_type type, b
   });
 }
 
-/// Asks for votes in a later term. The requests leave once the node's vote for itself is durable.
-/// `transfer`: this is a leadership transfer. The node stops if `term` exceeds `max_ballot`.
+/// Requests votes for a later term. The requests are sent once the node's own vote is durable.
+/// `transfer` marks a leadership transfer. The node stops if `term` exceeds `max_ballot`.
 inline void campaign(auto& node, ballot term, bool transfer = false) noexcept {
   if (term.value > max_ballot) return node.stop({errc::exhausted, "raft: no term is left"});
   become_candidate(node, term);
@@ -52,7 +52,7 @@ inline void campaign(auto& node, ballot term, bool transfer = false) noexcept {
   request_votes(node, message_type::vote, term, own_vote, transfer);
 }
 
-/// The election timer has expired.
+/// Starts an election, with a pre-vote if enabled. Called when the election timer expires.
 template <class Config, class Host>
 inline void start_election(step_context<Config, Host>& node) noexcept {
   if constexpr (Config::pre_vote) {
@@ -67,16 +67,16 @@ inline void start_election(step_context<Config, Host>& node) noexcept {
 
 // --- receiving the request ---
 
-/// The election restriction: whether a log that ends at `candidate` holds at least what one that
-/// ends at `own` does: a later last term, or the same one and no fewer entries.
+/// The election restriction: whether a log ending at `candidate` is at least as up to date as a log
+/// ending at `own`, that is, has a later last term, or the same last term and no fewer entries.
 constexpr bool up_to_date(log_position candidate, log_position own) noexcept {
   bool const fresh = candidate.ballot > own.ballot ||
                      (candidate.ballot == own.ballot && candidate.index >= own.index);
   return SYNOD_MUTANT(R01, fresh, candidate.index >= own.index);
 }
 
-/// One vote a term; the same candidate gets it as often as it asks. A node that has no
-/// configuration yet does not vote.
+/// Whether this node may vote for `candidate`. A node votes once per term, but grants repeated
+/// requests from the same candidate. A node that has no configuration yet does not vote.
 template <class System>
 bool can_vote_for(state<System> const& s, node_id candidate, ballot term) noexcept {
   return term == s.term && SYNOD_MUTANT(R19, s.member_count() != 0, s.is_voter()) &&
@@ -84,7 +84,7 @@ bool can_vote_for(state<System> const& s, node_id candidate, ballot term) noexce
          (!s.vote || *s.vote == candidate);
 }
 
-/// Gives or refuses the vote for which `from` has asked; `fill` adds to the reply.
+/// Grants or refuses the vote that `from` requested. `fill` sets additional fields of the reply.
 template <class Fill>
 inline void answer_vote(auto& node, node_id from, bool granted, Fill&& fill) noexcept {
   auto& s = node.state;
@@ -104,7 +104,7 @@ inline void answer_vote(auto& node, node_id from, bool granted, Fill&& fill) noe
             });
 }
 
-/// Only a candidate whose log is up to date is voted for.
+/// Handles a vote request. Grants the vote only if the candidate's log is up to date.
 inline void handle_vote(auto& node, node_id from, message const& request) noexcept {
   bool const is_fit = up_to_date(request.position, node.state.log.last());
   bool const granted = can_vote_for(node.state, from, request.term) &&
@@ -112,7 +112,8 @@ inline void handle_vote(auto& node, node_id from, message const& request) noexce
   answer_vote(node, from, granted, [](message&) {});
 }
 
-/// Promises nothing, and changes nothing here but whose turn it is in a fail-over.
+/// Sends a non-binding reply. Changes no state, except that a grant may delay this node's own
+/// pre-vote in a fail-over.
 inline void answer_pre_vote(auto& node, node_id from, message const& request,
                             bool is_candidate_fit) noexcept {
   bool const granted = request.term > node.state.term && is_candidate_fit;
@@ -141,8 +142,8 @@ inline void reject_vote(auto& node, node_id from, message const& request) noexce
 
 // --- receiving the reply ---
 
-/// Whether a reply is to the request that is out now: of that kind and that term. Before its own
-/// vote is durable a candidate has sent none.
+/// Whether `reply` matches the outstanding vote or pre-vote request in type and term. A candidate
+/// has no request outstanding until its own vote is durable.
 template <class System>
 bool answers_request(state<System> const& s, message const& reply) noexcept {
   if (s.role == role::pre_candidate) {
@@ -174,7 +175,7 @@ struct elections {
   static constexpr char const* name = "raft";
 
   static void begin(auto& node) noexcept { start_election(node); }
-  /// The leader hands over to this node.
+  /// Called when the leader transfers leadership to this node.
   static void on_timeout_now(auto& node) noexcept { campaign(node, next(node.state.term), true); }
   static void on_vote(auto& node, node_id from, message const& f) noexcept {
     handle_vote(node, from, f);
@@ -185,10 +186,10 @@ struct elections {
   static void on_reply(auto& node, node_id from, message const& f) noexcept {
     if (answers_request(node.state, f)) count_vote(node, from, f.yes);
   }
-  /// The candidate's own vote is on its disk.
+  /// Called when the candidate's vote for itself is durable.
   static void on_persisted(auto& node) noexcept { count_vote(node, node.state.options.self, true); }
   static constexpr message_type entries_also_in =
-      message_type::append;                     ///< no other message brings entries
+      message_type::append;                     ///< no other message carries entries
   static constexpr bool tells_members = false;  ///< whether vote requests carry the membership
 
   static void visit(auto&) noexcept {}

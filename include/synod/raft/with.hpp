@@ -49,13 +49,13 @@ struct with {
   using messages = given_or<option::message, own_messages, Options...>;
   using quorum = given_or<option::quorum, majority, Options...>;
   using elections = raft::elections;
-  /// Whether no two nodes can ever be elected in the same term, whoever elects them.
+  /// Whether each term is assigned to one node, the only node that can be elected in it.
   static constexpr bool owned_terms = false;
   static constexpr bool pre_vote = switched_on<option::pre_vote, Options...>;
   static constexpr bool check_quorum = switched_on<option::check_quorum, Options...>;
 };
 
-/// What `Config` must offer. Each check has a name, so that a compile error shows which one failed.
+/// Requirements on `Config`. Each check is named, so that a compile error shows which one failed.
 template <class Storage>
 inline constexpr bool storage_is_given = !std::is_same_v<Storage, detail::not_given>;
 template <class Storage>
@@ -84,9 +84,9 @@ inline constexpr bool messages_have_read = requires(typename Messages::message c
   { *Messages::read(m) } noexcept -> std::convertible_to<message const&>;
 };
 
-/// Whether it is known at compile time that `quorums_meet` fails for some group size. Rules, and
-/// systems that are not constexpr, are checked when the core starts. `ElectionsMeet`: any two
-/// election quorums must meet, too.
+/// Whether it is known at compile time that `quorums_meet` fails for some group size. Quorum rules,
+/// and systems that are not constexpr, are checked when the core starts. `ElectionsMeet`: any two
+/// election quorums must also intersect.
 template <class System, bool ElectionsMeet>
 inline constexpr bool has_disjoint_quorums = false;
 template <class System, bool ElectionsMeet>
@@ -96,7 +96,7 @@ template <class System, bool ElectionsMeet>
 inline constexpr bool has_disjoint_quorums<System, ElectionsMeet> =
     !meets_in_all_groups<System>(ElectionsMeet);
 
-/// Instantiated by the core: names the first thing that `Config` lacks.
+/// Instantiated by the core: reports the first requirement that `Config` does not satisfy.
 template <class Config>
 struct checked {
   using storage = typename Config::storage;
@@ -112,11 +112,11 @@ struct checked {
   static constexpr bool has_read = messages_have_read<messages>;
   static constexpr bool has_quorum =
       quorum_system<quorum> || quorum_pair<quorum> || quorum_rule<quorum>;
-  /// Election quorums of a pair need not meet. That is safe only if a term belongs to one node.
+  /// A pair's election quorums need not intersect, which is safe only with `owned_terms`.
   static constexpr bool pair_has_owned_terms = !quorum_pair<quorum> || Config::owned_terms;
-  /// Whether any two election quorums must intersect. With a rule they must, even with
-  /// `owned_terms`: a term belongs to a place in the member list, and membership changes move
-  /// these places.
+  /// Whether any two election quorums must intersect. With a `quorum_rule` they must, even with
+  /// `owned_terms`: terms are assigned by index in the member list, and membership changes shift
+  /// these indexes.
   static constexpr bool elections_meet = quorum_rule<quorum> || !Config::owned_terms;
   static constexpr bool quorums_meet =
       !has_quorum || !pair_has_owned_terms || !has_disjoint_quorums<quorum, elections_meet>;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// What becomes of a proposal, or of a question, and who waits for it.
+// The outcome of a proposal or query, and the requester that waits for it.
 #pragma once
 
 #include <cstddef>
@@ -14,13 +14,13 @@
 namespace synod::inline SYNOD_ABI {
 
 enum class outcome : std::uint8_t {
-  response,    ///< applied: `response` holds what the machine said
-  refused,     ///< certainly in no log; `reason` says why, `leader` whom to ask
-  superseded,  ///< not applied, and never will be: another leader's log has won
-  unknown,     ///< applied or not: the node stopped, a snapshot went past it, or no leader answered
-  /// applied, but what the machine said is longer than max_response_bytes
+  response,    ///< applied: `response` holds the state machine's response
+  refused,     ///< definitely not in any log; `reason` says why, `leader` where to retry
+  superseded,  ///< not applied, and never will be: replaced by another leader's entries
+  unknown,     ///< possibly applied: node stopped, index skipped by a snapshot, or no leader reply
+  /// applied, but the response is longer than max_response_bytes
   response_too_large,
-  pending,  ///< a held question has timed out without an answer: ask again
+  pending,  ///< the query timed out waiting for the machine to have an answer; retry it
 };
 /// The highest valid value; decoding refuses any above it.
 constexpr outcome last_value(outcome) noexcept { return outcome::pending; }
@@ -30,11 +30,11 @@ constexpr char const* name_of(outcome what) noexcept {
   return names[static_cast<int>(what)];
 }
 
-/// One answer per entry; `offset` counts the entries of one proposal. A refusal, and the unknown,
-/// end the whole proposal (or what is left of it) with one answer, whose `offset` means nothing.
+/// A proposal gets one answer per entry; `offset` is the entry's position in the proposal. A single
+/// `refused` or `unknown` answer covers all remaining entries, and its `offset` is meaningless.
 ///
-/// A question gets one answer: a response, `response_too_large`, `pending`, or a refusal, also
-/// if the leader it was forwarded to has gone: it was in no log, and may be asked again.
+/// A query gets one answer: `response`, `response_too_large`, `pending` or `refused`. It is also
+/// refused if the leader it was forwarded to disconnects; it is in no log, so retrying is safe.
 struct answer {
   outcome what = outcome::unknown;
   std::uint32_t offset = 0;
@@ -43,20 +43,20 @@ struct answer {
   std::optional<node_id> leader;
 };
 
-/// To a question that has no answer yet.
+/// Returns the `pending` answer, for a query that the machine cannot answer yet.
 constexpr answer no_answer() noexcept { return {outcome::pending, 0, {}, refusal::stopped, {}}; }
 constexpr answer refused(refusal reason, std::optional<node_id> leader = {}) noexcept {
   return {outcome::refused, 0, {}, reason, leader};
 }
 
-/// Who waits for an answer: a client of this node, by its ticket; or another node on behalf of one
-/// of its own, by the number of the request that it forwarded. Nobody: no answer was asked for, or
-/// that node has gone, which means that the connection to it broke.
+/// The recipient of an answer: a local client, identified by its ticket (a caller-chosen request
+/// id), or a node that forwarded a client's request, identified by the request number. The kind is
+/// `nobody` if no answer was requested or the forwarding node has disconnected.
 struct requester {
   enum class kind : std::uint8_t { client, node, nobody };
 
   std::uint64_t number = 0;
-  node_id from;  ///< of a node
+  node_id from;  ///< the forwarding node; `kind::node` only
   kind is = kind::client;
 
   static constexpr requester client(ticket id) noexcept { return {id.value, {}, kind::client}; }
@@ -64,14 +64,14 @@ struct requester {
     return {number, from, kind::node};
   }
   static constexpr requester nobody() noexcept { return {0, {}, kind::nobody}; }
-  /// Forgets a node that has gone: it is told nothing any more.
+  /// Becomes `nobody` if this requester is the disconnected node `gone`, so no answer is sent.
   constexpr void forget(node_id gone) noexcept {
     if (is == kind::node && from == gone) is = kind::nobody;
   }
 };
 
-/// Who hears the answers: `on_answer(ticket, answer)`. It must not call the replica. To propose
-/// something because of an answer, wait until the call that brought the answer has returned.
+/// Receives answers through `on_answer(ticket, answer)`, which must not call the replica. To
+/// propose in reaction to an answer, wait until the replica call that delivered it has returned.
 template <class H>
 concept answer_handler = requires(H& handler, ticket id, answer const& what) {
   { handler.on_answer(id, what) } noexcept;

@@ -29,14 +29,14 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// Applies each entry once and in order. Whoever waits is told by `tell(who, answer)`. An
-/// `observer` sees the machine after each entry and each snapshot, if it has `applied(index,
-/// command, machine)`, with an empty command for an entry that carries none, and `restored(index,
-/// machine)`.
+/// Applies each entry once, in order, and answers waiting requesters through `tell(who, answer)`.
+/// If an `observer` defines them, `applied(index, command, machine)` is called after each entry
+/// (`command` is empty if the entry has none), and `restored(index, machine)` after each restore
+/// from a snapshot.
 template <log_store Store, state_machine Machine>
 class applier {
  public:
-  /// If store and machine allow it.
+  /// True if both the store and the machine support snapshots.
   static constexpr bool takes_snapshots = snapshot_store<Store> && saveable<Machine>;
 
   applier(Machine initial, replica_options const& o)
@@ -47,12 +47,12 @@ class applier {
 
   Machine const& machine() const noexcept { return machine_; }
   log_index applied() const noexcept { return applied_; }
-  /// Entries that the machine has applied itself, one by one.
+  /// The number of commands applied from the log, excluding those covered by a restored snapshot.
   std::uint64_t commands() const noexcept { return commands_; }
   waiting_list<requester>& waiting() noexcept { return waiting_; }
 
-  /// Applies what the store holds up to `upto`. An error: the machine could not be made of the
-  /// snapshot that the store has in place of what is missing, or has halted.
+  /// Applies stored entries up to `upto`. Returns an error if the machine has halted, or could not
+  /// be restored from the snapshot that replaces compacted entries.
   template <class Tell, class Observer>
   error apply(log_index upto, Store const& store, Tell&& tell, Observer& observer) noexcept {
     while (applied_ < upto) {
@@ -66,7 +66,7 @@ class applier {
         }
       }
       SYNOD_EXPECTS(stored.has_value(), "replica: a decided entry is not in the store");
-      // `one_piece`: as much of the run as the store can give in one read.
+      // `one_piece` limits the run to the entries that the store can return in one read.
       entry_run const piece = one_piece(
           store, {{first, stored->first.ballot}, std::min(stored->last, upto), stored->kind});
       if (piece.kind == entry_kind::payload) {
@@ -83,7 +83,7 @@ class applier {
     return {};
   }
 
-  /// What the machine answers to a question; lives until it is asked again.
+  /// Runs a query on the machine. The response is valid until the next `ask` or `apply`.
   answer ask(std::span<std::byte const> question) noexcept
     requires queryable<Machine>
   {
@@ -93,7 +93,7 @@ class applier {
 
   // --- snapshots ---
 
-  /// At start: the machine is made of the snapshot that the store has, if it has one.
+  /// Restores the machine from the store's snapshot, if there is one. Called at startup.
   template <class Observer>
   error restore(Store const& store, Observer& observer)
     requires takes_snapshots
@@ -109,16 +109,16 @@ class applier {
   {
     return snapshots_.due(applied_, sending) && applied_ >= store.base().index;
   }
-  /// Whether the machine is small enough to be saved in the replica's thread. For a `freezable` one
-  /// (it gives a frozen view) the estimate includes the commands since the last snapshot: saving it
-  /// elsewhere is cheap.
+  /// Whether the machine is small enough to be saved in the replica's thread. A `freezable` machine
+  /// is cheap to save in another thread, so its size estimate also includes the commands applied
+  /// since the last snapshot.
   bool saves_in_place() const noexcept
     requires takes_snapshots
   {
     return snapshots_.bytes() + (freezable<Machine> ? snapshots_.since() : 0) <= in_place_bytes_;
   }
-  /// Begins a snapshot of the current state; `add_to_snapshot` brings its bytes. False: nothing was
-  /// applied since the last one, one is on its way to disk, or one waits to be installed.
+  /// Begins a snapshot; `add_to_snapshot` supplies its bytes. Returns false if nothing was applied
+  /// since the last snapshot, or if another is still being written or waiting to be installed.
   bool begin_snapshot(Store& store) noexcept
     requires takes_snapshots
   {
@@ -128,7 +128,7 @@ class applier {
     snapshots_.began(info_of(applied_, store));
     return true;
   }
-  /// Adds the next bytes of a snapshot of `total` bytes. False: the snapshot is no longer wanted.
+  /// Appends a chunk to a snapshot of `total` bytes. Returns false if the snapshot was cancelled.
   bool add_to_snapshot(std::span<std::byte const> bytes, std::uint64_t total, Store& store) noexcept
     requires takes_snapshots
   {
@@ -144,14 +144,14 @@ class applier {
     }
     return true;
   }
-  /// The machine could not be saved.
+  /// Cancels the snapshot in progress. Called if the machine could not be saved.
   void give_up_snapshot() noexcept
     requires takes_snapshots
   {
     if (snapshots_.awaits_bytes()) snapshots_.ended();
   }
-  /// Once a snapshot is on disk, the log forgets what it covers, but for what slow followers may
-  /// still want.
+  /// Compacts the log once the snapshot in progress is on disk. Keeps a tail of the covered entries
+  /// for slow followers.
   void compact(Store& store) noexcept
     requires takes_snapshots
   {
@@ -163,7 +163,7 @@ class applier {
       store.compact(upto);
     }
   }
-  /// The snapshot that waits to be installed, if it is too large to be restored in this thread.
+  /// Returns the snapshot waiting to be installed, if it is too large to restore in this thread.
   std::optional<snapshot_info> snapshot_to_restore(Store const& store) const noexcept
     requires takes_snapshots
   {
@@ -196,7 +196,7 @@ class applier {
   std::uint64_t snapshots_installed() const noexcept { return installed_; }
 
  private:
-  /// What a snapshot of this machine would be, but for its length.
+  /// Returns the metadata for a snapshot at `applied`, with the length unset.
   static snapshot_info info_of(log_index applied, Store const& store) noexcept {
     std::optional<entry_run> const stored = store.run_at(applied);
     return {{applied, stored ? stored->first.ballot : store.base().ballot},
@@ -237,7 +237,7 @@ class applier {
   static answer superseded(std::uint32_t offset) noexcept {
     return {outcome::superseded, offset, {}, refusal::stopped, {}};
   }
-  /// The machine has written its response, if there was room.
+  /// Builds the answer from `response_`, or `response_too_large` if the response did not fit.
   answer response(std::uint32_t offset, std::size_t bytes) const noexcept {
     answer what;
     what.what = bytes <= response_.size() ? outcome::response : outcome::response_too_large;

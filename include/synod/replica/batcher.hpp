@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: BSL-1.0
-// Group commit: commands that come while a batch is being written go into the log with the next.
+// Group commit: commands that arrive while a batch is being written are appended as the next batch.
 //
-// A disk takes milliseconds to make a write durable, however much is in it. So a leader has one
-// batch under way, and what comes meanwhile is collected for the next. When a batch is committed,
-// its clients ask again within microseconds; a next batch that left without them would split the
-// clients into two groups that wait for each other. So it waits until as many commands are there
-// as were just answered, besides those that waited already, but not for long: a millisecond or, if
-// that is more, a quarter of the time that the last batch took, so that a slow disk waits for
-// clients that are further away.
+// A durable write takes milliseconds regardless of its size, so a leader keeps one batch of
+// commands in flight ("under way") and queues new commands for the next. When a batch commits, its
+// clients send again within microseconds. Proposing the next batch without them would split the
+// clients into two groups that wait for each other. So the batcher waits for as many new proposals
+// as it just answered, in addition to those already queued. This "short wait" is limited to the
+// larger of 1 ms and a quarter of the last batch's latency, so a slower disk leaves time for more
+// distant clients.
 //
-// To answer hundreds of clients and to hear them again takes longer than that. They get a long
-// wait: `client_time` for each, at most the time of the last batch. It does not pay for clients
-// that send at a steady rate without waiting for answers. So if fewer than two thirds of the
-// answered come back during a long wait, the next eight waits are short. No wait is longer than
-// `batch_delay`.
+// Answering hundreds of clients and receiving their next requests takes longer, so large batches
+// get a "long wait": `client_time` per client, capped at the last batch's latency. That time is
+// wasted if clients send at a steady rate without waiting for answers. So if fewer than two thirds
+// of the answered clients send again during a long wait, the next eight waits are short. No wait
+// exceeds `batch_delay`.
 #pragma once
 
 #include <algorithm>
@@ -33,40 +33,40 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// A proposal whose entries have no place in a log yet.
+/// A queued proposal whose entries have not been appended to the log yet.
 struct collected_proposal {
   requester who;
   std::uint32_t entries = 0;
-  std::size_t bytes = 0;  ///< framed
+  std::size_t bytes = 0;  ///< including each entry's length prefix
 };
 
-/// Proposals that go to the core as one, and their entries, one after another.
+/// Proposals that are passed to the core in one call, and their concatenated entries.
 struct command_batch {
   std::span<collected_proposal const> proposals;
   payload entries;
 };
 
-/// Proposals are counted, not their entries: a proposal is a client that waits.
+/// Counts proposals rather than entries, because each proposal represents one waiting client.
 class batcher {
  public:
   explicit batcher(replica_options const& o) noexcept
       : max_bytes_(o.max_waiting_bytes), delay_(o.batch_delay), batching_(o.batching) {}
 
   bool empty() const noexcept { return proposals_.empty(); }
-  /// Whether appended entries are not yet applied, and the last of them.
+  /// Whether a batch is in flight (appended but not yet applied), and its last index.
   bool under_way() const noexcept { return under_way_; }
   log_index last() const noexcept { return last_; }
 
-  /// Until when clients that were answered are waited for; in the past if none are.
+  /// Returns when the wait for just-answered clients ends, or a past time if there is no wait.
   instant waits_until() const noexcept { return batching_ && expected_ > 1 ? until_ : instant{}; }
-  /// Whether a proposal may go to the core at once: batching is off, or no batch is under way or
+  /// Whether a proposal may go to the core at once: batching is off, or no batch is in flight or
   /// being collected.
   bool may_bypass(instant now) const noexcept {
     return !batching_ ||
            (!under_way_ && SYNOD_MUTANT(batch_is_overtaken, proposals_.empty(), true) &&
             now >= waits_until());
   }
-  /// Collects a proposal. False, and without effect, if that would be too much.
+  /// Queues a proposal. Returns false, with no effect, if it would exceed `max_waiting_bytes`.
   bool add(requester const& who, payload entries) {
     std::size_t const bytes = entries.bytes.size();
     if (max_bytes_ - bytes_.size() < bytes || max_bytes_ < bytes) return false;
@@ -78,21 +78,21 @@ class batcher {
     return true;
   }
 
-  /// Whether what is collected is to be proposed now.
+  /// Whether the queued proposals should be proposed now.
   bool ready(instant now) const noexcept {
     return !under_way_ && !proposals_.empty() &&
            (proposals_.size() >= expected_ ||
             SYNOD_MUTANT(batch_waits_for_all, now >= until_, false));
   }
-  /// When the collected batch goes at the latest; empty if there is none, or one is under way.
+  /// Returns the deadline for the next batch; nullopt if nothing is queued or a batch is in flight.
   std::optional<instant> due() const noexcept {
     if (SYNOD_MUTANT(batch_has_no_deadline, under_way_ || proposals_.empty(), true))
       return std::nullopt;
     return until_;
   }
 
-  /// The oldest proposals, of at most `limit` bytes and `entries` entries together, but at least
-  /// one. The spans are valid until the next `add`.
+  /// Returns the oldest proposals, up to a total of `limit` bytes and `entries` entries, but at
+  /// least one proposal. The spans are valid until the next `add`.
   command_batch front(std::size_t limit, std::uint64_t entries = ~std::uint64_t{0}) const noexcept {
     command_batch batch;
     std::size_t n = 0;
@@ -108,20 +108,20 @@ class batcher {
     batch.entries.bytes = {bytes_.data(), bytes};
     return batch;
   }
-  /// Forgets what `front` gave.
+  /// Removes the batch returned by `front` from the queue.
   void drop(command_batch const& batch) noexcept {
     bytes_.drop_front(batch.entries.bytes.size());
     proposals_.drop_front(batch.proposals.size());
   }
 
-  /// This many proposals have their places in the log, up to `last`.
+  /// Records that `proposals` proposals were appended to the log, ending at index `last`.
   void appended(std::size_t proposals, log_index last, instant now) noexcept {
     if (!under_way_) began_ = now;
     under_way_ = true;
     last_ = last;
     count_under_way_ += proposals;
   }
-  /// Everything up to `upto` is applied, and whoever asked for it was answered.
+  /// Records that all entries up to `upto` have been applied and their requesters answered.
   void applied(log_index upto, instant now) noexcept {
     if (!under_way_ || upto < last_) return;
     under_way_ = false;
@@ -129,7 +129,7 @@ class batcher {
     until_ = now + std::min(delay_, choose_wait(now - began_));
     count_under_way_ = 0;
   }
-  /// Stops waiting for the batch under way: the leadership changed, or the node ends.
+  /// Stops waiting for the batch in flight. Called on a leadership change or at shutdown.
   void give_up() noexcept {
     under_way_ = false;
     expected_ = count_under_way_ = min_count_after_long_wait_ = 0;
@@ -146,8 +146,8 @@ class batcher {
   }
 
  private:
-  static constexpr duration least_wait = milliseconds(1);    // clients on a loaded computer need it
-  static constexpr duration client_time = microseconds(40);  // to answer one, and to hear it again
+  static constexpr duration least_wait = milliseconds(1);    // allows for clients under CPU load
+  static constexpr duration client_time = microseconds(40);  // one answer plus the next request
 
   duration choose_wait(duration took) noexcept {
     if (short_waits_ != 0) --short_waits_;
@@ -164,13 +164,13 @@ class batcher {
   std::size_t max_bytes_;
   duration delay_;
   bool batching_;
-  std::size_t count_under_way_ = 0;            // proposals under way
-  std::size_t expected_ = 0;                   // proposals that are waited for, until `until_`
-  std::size_t min_count_after_long_wait_ = 0;  // those that waited, and 2/3 of the answered
-  std::uint32_t short_waits_ = 0;              // before a long one is tried again
+  std::size_t count_under_way_ = 0;            // proposals in flight
+  std::size_t expected_ = 0;                   // queue length to wait for, until `until_`
+  std::size_t min_count_after_long_wait_ = 0;  // proposals already queued + 2/3 of those answered
+  std::uint32_t short_waits_ = 0;              // short waits left before retrying a long wait
   instant until_;
-  instant began_;   // of the batch under way
-  log_index last_;  // of what is under way
+  instant began_;   // when the batch in flight was appended
+  log_index last_;  // last index of the batch in flight
   bool under_way_ = false;
 };
 

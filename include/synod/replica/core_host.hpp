@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Hosts a core: what a step of it asks for is written and sent.
+// Drives a consensus core: performs the writes and sends the messages that each step requests.
 #pragma once
 
 #include <optional>
@@ -18,13 +18,14 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// A core, its store and its transport. Every write goes to the store at once. A message whose
-/// writes are on disk leaves at once, and may overtake held messages. These leave oldest first.
+/// A core, its store and its transport. Writes go to the store immediately. A message is held
+/// (queued in FIFO order) until the writes it depends on are durable. If they already are, it is
+/// sent immediately and may overtake held messages.
 ///
-/// What concerns nobody but the host's owner goes to the `sink` of each step. Of a log protocol:
-/// `appended(first)`, `refused(reason, leader)`, `read_ready(ticket, index)` and
-/// `read_failed(ticket, reason, leader)`. Of any, if the sink has them: `decided(decision)`, and
-/// `stepped()` after each step.
+/// Results are reported to the caller through `sink`, a callback object passed to each step. A log
+/// protocol requires `appended(first)`, `refused(reason, leader)`, `read_ready(ticket, index)` and
+/// `read_failed(ticket, reason, leader)`. Optional for any protocol: `decided(decision)`, and
+/// `stepped()`, which is called after each step.
 template <protocol Core, class Store, transport<typename Core::message> Transport>
 class core_host {
  public:
@@ -32,7 +33,7 @@ class core_host {
   /// Whether the core keeps a log, rather than one record (record_host.hpp).
   static constexpr bool on_log = requires { typename Core::storage; };
 
-  /// The store must outlive the host.
+  /// The store must outlive this object.
   core_host(Core core, Store& store, Transport net)
       : core_(std::move(core)), store_(&store), net_(std::move(net)) {}
 
@@ -41,22 +42,22 @@ class core_host {
   Store const& store() const noexcept { return *store_; }
   Transport& net() noexcept { return net_; }
   bool is_running() const noexcept { return stopped_.code == errc::ok; }
-  /// Why the core stopped; errc::ok while it runs.
+  /// Returns the error that stopped the core, or errc::ok while it is running.
   error const& stopped() const noexcept { return stopped_; }
-  /// The node cannot go on.
+  /// Marks the node as stopped by the fatal error `why`.
   void stop(error why) noexcept { stopped_ = why; }
 
-  /// `content` is what belongs to the event: the entries of a proposal, what came with a message.
+  /// Passes `event` to the core. `content` is a proposal's entries or a message's attached bytes.
   template <class Event, class Sink>
   void step(Event const& event, payload content, instant now, Sink&& sink) noexcept {
     effects<Sink> host{*this, sink, content};
     core_.step(event, now, host);
-    // A store that refuses a chunk of a snapshot stays as it was, and the node must stop at once.
+    // A store that rejects a snapshot chunk is left unchanged, so the node must stop immediately.
     if (host.wrote_chunk) look_for_failure(now, sink);
     if constexpr (requires { sink.stepped(); }) sink.stepped();
   }
 
-  /// Takes completed writes to the core, and sends what waited for them. False: there were none.
+  /// Reports completed writes to the core and calls `release`. Returns false if none completed.
   template <class Sink>
   bool complete_writes(instant now, Sink&& sink) noexcept {
     bool completed = false;
@@ -69,8 +70,8 @@ class core_host {
     return completed;
   }
 
-  /// Sends what waited for writes that the core now knows to be on disk. For an owner that steps
-  /// `persisted` itself.
+  /// Sends the held messages whose writes the core now knows to be durable. Public for callers that
+  /// pass `persisted` events to `step` themselves.
   void release() noexcept {
     while (!held_.empty()) {
       message const* const open = held_.front().what.open(core_.durable_upto());
@@ -80,7 +81,7 @@ class core_host {
     }
   }
 
-  /// Nothing that waits is sent any more.
+  /// Discards all held messages.
   void drop_messages() noexcept { held_.clear(); }
 
  private:
@@ -94,14 +95,14 @@ class core_host {
     core_host& self;
     Sink& sink;
     payload content;
-    bool wrote_chunk = false;  // of a snapshot, in this step
+    bool wrote_chunk = false;  // whether this step wrote a snapshot chunk
 
     void write(typename Core::batch const& batch, write_id id) noexcept {
       self.store_->write(batch, content, id);
       if constexpr (on_log) wrote_chunk = batch.chunk.has_value();
     }
     [[gnu::always_inline]] void send(node_id to, sealed<message> const& m) noexcept {
-      // `open` gives null until the writes that the message depends on are on disk.
+      // `open` returns null until the writes that the message depends on are durable.
       if (message const* const open = m.open(self.core_.durable_upto())) {
         self.transmit(to, *open);
       } else {
@@ -126,7 +127,7 @@ class core_host {
     }
   };
 
-  /// Stops the node if a write of the store has failed.
+  /// Stops the node if a store write has failed.
   template <class Sink>
   void look_for_failure([[maybe_unused]] instant now, [[maybe_unused]] Sink&& sink) noexcept {
     if constexpr (fallible_store<Store>) {
@@ -141,8 +142,8 @@ class core_host {
     stopped_ = failure.why;
   }
 
-  /// The bytes that go with a message are looked up when it leaves. If the store no longer has
-  /// them it is dropped, as if lost.
+  /// Sends a message, reading its entries or snapshot chunk from the store at send time. If the
+  /// store no longer has them, the message is dropped as if lost.
   void transmit(node_id to, message const& m) noexcept {
     payload beside;
     if constexpr (on_log) {
@@ -164,7 +165,7 @@ class core_host {
   Core core_;
   Store* store_;
   Transport net_;
-  array_queue<held_message> held_;  // their writes are not yet on disk; oldest first
+  array_queue<held_message> held_;  // messages waiting for durable writes; oldest first
   error stopped_;
 };
 

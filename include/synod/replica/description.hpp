@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// Forwarded requests described once, for the codec and printing. Kept out of replica.hpp, which
-// needs no reflection.
+// Reflection metadata for `forwarded_request`, used by the codec and for printing. Kept out of
+// replica.hpp, which needs no reflection.
 #pragma once
 
 #include "synod/reflect/base_types.hpp"

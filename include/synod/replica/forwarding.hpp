@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// What was forwarded to a leader, and waits for its answer.
+// Tracks requests that were forwarded to a leader and await its answer.
 #pragma once
 
 #include <algorithm>
@@ -22,21 +22,21 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// A forwarded request ends when it is answered, its connection breaks, or it times out. Without an
-/// answer a command is `unknown`, since it may be in the log; a question is refused. Duplicate,
-/// late and misdirected answers are ignored. An answer that skips an entry makes the rest
-/// `unknown`.
+/// A forwarded request ends when it is answered, its connection breaks, or it times out. An
+/// unanswered command ends as `unknown`, since it may be in the log; an unanswered query is
+/// refused. Duplicate, late and misdirected answers are ignored. If an answer skips an entry, the
+/// proposal's remaining entries end as `unknown`.
 class forwarding {
  public:
-  /// Request numbers include the node's `life`, so that they are not reused after a restart.
+  /// Request numbers include the node's `life` (start count), so a restart does not reuse them.
   forwarding(life of, replica_options const& o) noexcept
       : timeout_(o.answer_timeout),
         budget_(o.max_waiting_bytes),
         front_(SYNOD_MUTANT(forwarding_reuses_numbers, of.value << 40, 0)) {}
 
-  /// Whether this many bytes more may be forwarded.
+  /// Whether another `bytes` bytes may be forwarded.
   bool has_room(std::size_t bytes) const noexcept { return budget_.has_room(bytes); }
-  /// Notes what is forwarded to `leader`, and gives its forwarded request.
+  /// Records a request being forwarded to `leader`, and returns the message to send.
   forwarded_request add(forwarded_type type, ticket id, node_id leader, std::uint32_t entries,
                         std::size_t bytes, instant now) {
     forwarded_request request;
@@ -49,13 +49,13 @@ class forwarding {
     return request;
   }
 
-  /// The forwarded request added last was not sent.
+  /// Undoes the last `add`. Called if the request could not be sent.
   void take_back() noexcept {
     budget_.give_back(requests_.back().bytes);
     requests_.truncate(requests_.size() - 1);
   }
 
-  /// What another node answered: `each(ticket, answer)`, for what waits for it.
+  /// Handles a reply from node `from`: calls `each(ticket, answer)` for the matching request.
   template <class Each>
   void answered(node_id from, forwarded_request const& reply, std::span<std::byte const> response,
                 Each&& each) {
@@ -72,7 +72,7 @@ class forwarding {
     drop_done();
   }
 
-  /// Ends what went to a node that has gone.
+  /// Marks node `gone` as disconnected, and fails the requests that were forwarded to it.
   template <class Each>
   void lost(node_id gone, Each&& each) {
     if (!has_gone(gone)) gone_.push_back(gone);
@@ -81,7 +81,7 @@ class forwarding {
     }
     drop_done();
   }
-  /// Nothing is forwarded to a node that has gone, until it is heard again.
+  /// Whether `node` is disconnected. Nothing is forwarded to it until a message from it arrives.
   bool has_gone(node_id node) const noexcept { return place_among_gone(node) < gone_.size(); }
   void heard(node_id node) noexcept {
     if (!has_gone(node)) return;
@@ -89,9 +89,9 @@ class forwarding {
     gone_.pop_back();
   }
 
-  /// Notes the current leader. Requests to earlier leaders, at the front of the queue, get at
-  /// most a fiftieth of the time-out from now: a leader that handed over answers at once, and one
-  /// that hangs never does.
+  /// Records the current leader. Requests to earlier leaders, at the front of the queue, now expire
+  /// within a fiftieth of the time-out: a node that transferred its leadership answers at once, and
+  /// a hung node never does.
   void follows(node_id leader, instant now) noexcept {
     if (leader_ == leader) return;
     leader_ = leader;
@@ -102,7 +102,7 @@ class forwarding {
     }
   }
 
-  /// Ends what has waited too long.
+  /// Fails the requests that have timed out.
   template <class Each>
   void expire(instant now, Each&& each) {
     for (std::size_t i = 0; i < requests_.size() && requests_[i].until <= now; ++i) {
@@ -115,7 +115,7 @@ class forwarding {
     return requests_.front().until;
   }
 
-  /// Ends everything.
+  /// Fails all outstanding requests.
   template <class Each>
   void abandon(Each&& each) {
     for (std::size_t i = 0; i < requests_.size(); ++i) {
@@ -131,7 +131,7 @@ class forwarding {
     instant until;
     std::size_t bytes = 0;
     std::uint32_t entries = 0;
-    std::uint32_t answered = 0;  // this many entries, from the first on
+    std::uint32_t answered = 0;  // number of leading entries already answered
     bool is_question = false;
     bool done = false;
   };
@@ -204,10 +204,10 @@ class forwarding {
 
   duration timeout_;
   detail::byte_budget<outstanding_request> budget_;
-  std::uint64_t front_;  // the number of the oldest; the others follow it without a gap
+  std::uint64_t front_;  // number of the oldest request; the rest are numbered consecutively
   array_queue<outstanding_request> requests_;
   std::vector<node_id> gone_;
-  node_id leader_;  // the last one that was known
+  node_id leader_;  // the last known leader
 };
 
 }  // namespace synod::inline SYNOD_ABI

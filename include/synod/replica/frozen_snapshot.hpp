@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The bytes of a snapshot from a frozen view, without ever holding all of them.
+// Streams a snapshot from a frozen view of a machine, without buffering all of it in memory.
 #pragma once
 
 #include <array>
@@ -14,9 +14,9 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// Passes what `snapshot_of` would have given when the view was made (`freezable`) to `sink(bytes,
-/// total)`, chunk by chunk, until that returns false. For any thread. The view is read three times,
-/// since length and checksum stand in front; twice if it has `saved_size()`.
+/// Calls `sink(bytes, total)` for each chunk until it returns false. The bytes equal `snapshot_of`
+/// the machine when it was frozen (see `freezable`). May run in any thread. Reads the view three
+/// times, since length and checksum precede the data; twice if the view has `saved_size()`.
 template <class View, class Sink>
 void stream_snapshot(View& view, Sink&& sink) {
   using bytes = std::span<std::byte const>;

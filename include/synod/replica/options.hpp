@@ -12,50 +12,49 @@
 namespace synod::inline SYNOD_ABI {
 
 struct replica_options {
-  /// Framed bytes of one proposal to the core; if the core has a `max_message_bytes` of its own,
-  /// the smaller one counts. A longer proposal of a client is refused as too large. Not zero.
+  /// Maximum bytes per proposal to the core, including length prefixes; capped by the core's
+  /// `max_message_bytes`, if any. A larger client proposal is refused as `too_large`. Must be > 0.
   std::size_t max_batch_bytes = std::size_t{1} << 20;
-  /// Bytes of commands and questions that wait in this replica, and of those forwarded to a
-  /// leader. Commands, questions and forwarded requests may each take this much. Beyond, they are
-  /// refused as full; a question that is longer by itself, as too large. At least max_batch_bytes.
+  /// Maximum bytes of queued commands, of pending queries and of requests forwarded to a leader,
+  /// each counted separately. Further requests are refused as `full`; a query that alone exceeds
+  /// the limit is refused as `too_large`. Must be at least max_batch_bytes.
   std::size_t max_waiting_bytes = std::size_t{16} << 20;
-  /// Whether commands that come while a batch is on its way to the disks wait, to go together.
-  /// False: each goes at once, which suits a store whose writes take no time.
+  /// Whether commands that arrive while a batch is being committed are queued for the next batch.
+  /// If false, each is proposed immediately, which suits a store with instantaneous writes.
   bool batching = true;
-  /// The longest that a leader waits for the clients it has just answered, before it proposes the
-  /// next batch; batcher.hpp tells when it waits less. At most a second; zero: not at all.
+  /// Maximum time a leader delays the next batch, waiting for new commands from clients it has just
+  /// answered; see batcher.hpp for when it waits less. At most one second; zero disables the delay.
   duration batch_delay = milliseconds(5);
-  /// How long one waits for a leader's answer to what was forwarded to it; as a rule a fiftieth of
-  /// it once another node leads. Not zero.
+  /// Time-out for the leader's answer to a forwarded request. When the leader changes, requests
+  /// sent to the old leader normally wait at most a further 1/50 of this. Must be > 0.
   duration answer_timeout = seconds(5);
-  /// The longest response of the machine; a buffer of this size is kept. Not zero.
+  /// Maximum size of a state machine response; a buffer of this size is kept. Must be > 0.
   std::size_t max_response_bytes = std::size_t{64} << 10;
-  /// A snapshot is taken once this many entries, or this many bytes of commands, were applied since
-  /// the last one; but not before those bytes reach half the size of the last snapshot. Neither is
-  /// zero.
+  /// A snapshot is taken once this many entries or command bytes have been applied since the last
+  /// snapshot, but not before the applied bytes reach half that snapshot's size. Both must be > 0.
   std::uint64_t snapshot_entries = 100'000;
   std::uint64_t snapshot_bytes = std::uint64_t{16} << 20;
-  /// A machine that is larger than this is saved and restored by the program around the replica, so
-  /// that the replica does not block. Its size is judged by a snapshot (`applier::saves_in_place`).
-  /// See `replica::snapshot_due`, `snapshot_to_restore`.
+  /// A machine larger than this is saved and restored by the embedding program, so that the replica
+  /// does not block. The size is estimated from a snapshot (`applier::saves_in_place`). See
+  /// `replica::snapshot_due`, `snapshot_to_restore`.
   std::uint64_t snapshot_in_place_bytes = ~std::uint64_t{0};
-  /// A node that does not lead applies this many entries in one step at most. The committed entries
-  /// that are left are its backlog: `poll` is due at once, and works it off. Ignored unless the
-  /// core `tells_leadership`. Not zero.
+  /// Maximum entries that a non-leader applies in one step. The remaining committed entries are its
+  /// backlog: `poll` becomes due immediately and continues applying them. Ignored unless the core
+  /// satisfies `tells_leadership`. Must be > 0.
   std::uint64_t max_apply_entries = ~std::uint64_t{0};
-  /// At most this many entries, and bytes, stay in the log although a snapshot covers them. They
-  /// serve followers that lag a little. A single entry stays however long it is.
+  /// Maximum entries and bytes kept in the log after a snapshot covers them, so that slightly
+  /// lagging followers can catch up. A single entry is kept even if it exceeds `keep_bytes`.
   std::uint64_t keep_entries = 10'000;
   std::uint64_t keep_bytes = std::uint64_t{16} << 20;
-  /// How far replicated time may lag at a query, while the machine has a deadline (something to do
-  /// at a set time, such as a key to expire). It may lag by more while a time entry is on its way
-  /// to the disks, or the leader hands over. Not zero.
+  /// Maximum lag of replicated time (the machine's clock, advanced by log entries) seen by a query
+  /// while the machine has a deadline, such as a key expiry. The lag may be larger while such an
+  /// entry is being committed or during a leadership transfer. Must be > 0.
   duration time_resolution = milliseconds(100);
 
   friend constexpr bool operator==(replica_options const&, replica_options const&) = default;
 };
 
-/// `errc::ok`, or which option is out of its range.
+/// Returns `errc::ok`, or `bad_option` naming the option that is out of range.
 constexpr error check(replica_options const& o) noexcept {
   auto const bad = [](char const* what) { return error{errc::bad_option, what}; };
   if (o.max_batch_bytes == 0) return bad("replica: max_batch_bytes is zero");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Which parts a replica has: what its core, its store, its machine and its transport allow.
+// Helpers that select a replica's optional parts from its core, store, machine and transport types.
 #pragma once
 
 #include <concepts>
@@ -11,8 +11,8 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// A core that tells who leads. Only with such a core does a replica collect commands into batches:
-/// it must know when those that wait have to go elsewhere.
+/// A core that reports the current leader. A replica batches commands only with such a core,
+/// because it must know when to redirect queued commands to another node.
 template <class Core>
 concept tells_leadership = requires(Core const& core) {
   { core.leadership() } noexcept -> std::same_as<leadership>;
@@ -23,7 +23,7 @@ namespace detail {
 template <class Part>
 struct absent {};
 
-/// A part, or nothing in its place.
+/// `Part` if `Is` is true, otherwise an empty placeholder.
 template <bool Is, class Part>
 using part_if = std::conditional_t<Is, Part, absent<Part>>;
 
@@ -37,7 +37,7 @@ Part make_part(Given const&... given) {
   }
 }
 
-/// One call from outside, which no other may interrupt.
+/// Scope guard for the replica's public functions: asserts that they are not re-entered.
 class no_reentry {
  public:
   explicit no_reentry(bool& busy) noexcept : busy_(busy) {

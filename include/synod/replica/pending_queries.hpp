@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
-// Questions that are answered without a log entry, by the ReadIndex rule: a machine may answer
-// once it has applied everything that was committed when the question came, and the leader was
-// still the leader after that (Ongaro's dissertation, section 6.4).
+// Queries that are answered without a log entry, using ReadIndex: the machine may answer once it
+// has applied everything that was committed when the query arrived, and the leader has confirmed
+// its leadership since then (Ongaro's dissertation, section 6.4).
 //
-// If the machine has no answer yet (`no_answer_yet`), the question is held, and asked again
-// whenever more is applied. After at most half of `answer_timeout` the requester gets `pending` and
-// must ask again. So no question stays held for a client that has gone.
+// If the machine returns `no_answer_yet`, the query is "held": it is kept and rerun whenever more
+// entries are applied. After at most half of `answer_timeout` the requester gets `pending` and must
+// retry, so queries of disconnected clients are not held forever.
 #pragma once
 
 #include <cstddef>
@@ -26,14 +26,14 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// Questions go in rounds: those that come while the core confirms one round go with the next. A
-/// question waits, is in the core's round, is confirmed and waits for the machine, or is held.
+/// Queries are confirmed in ReadIndex rounds; those that arrive during a round join the next. A
+/// query is waiting for a round, in the current round, confirmed but not yet run, or held.
 class pending_queries {
  public:
   explicit pending_queries(replica_options const& o) noexcept
       : budget_(o.max_waiting_bytes), longest_hold_{o.answer_timeout.ns / 2} {}
 
-  /// False, and without effect, if that would be too much.
+  /// Queues a query. Returns false, with no effect, if it would exceed `max_waiting_bytes`.
   bool add(requester const& who, std::span<std::byte const> question) {
     if (!budget_.has_room(question.size())) return false;
     SYNOD_MUTANT(reads_join_a_round, waiting_, in_round_.empty() ? waiting_ : in_round_)
@@ -45,7 +45,8 @@ class pending_queries {
   std::size_t max_bytes() const noexcept { return budget_.limit(); }
 
   bool wants_round() const noexcept { return in_round_.empty() && !waiting_.empty(); }
-  /// All that wait begin a round under this ticket. None is answered until `at_least` is applied.
+  /// Starts a read round for all waiting queries, and returns its ticket. They are not answered
+  /// until `at_least` is applied.
   ticket begin_round(log_index at_least) noexcept {
     std::swap(in_round_, waiting_);
     at_least_ = at_least;
@@ -53,7 +54,7 @@ class pending_queries {
     return {++round_};
   }
 
-  /// The core has confirmed a round: answers are due once the machine has applied `index`.
+  /// Marks a read round as confirmed. Its queries may run once the machine has applied `index`.
   void ready(ticket round, log_index index) {
     if (round.value != round_ || in_round_.empty()) return;
     if (SYNOD_MUTANT(reads_before_the_time, index < at_least_, false)) index = at_least_;
@@ -65,7 +66,7 @@ class pending_queries {
       if (index_ < index) index_ = index;
     }
   }
-  /// The core could not confirm the round.
+  /// Records that the core could not confirm the read round.
   void failed(ticket round, refusal reason, std::optional<node_id> leader) noexcept {
     if (SYNOD_MUTANT(reads_forget_a_failed_round, round.value == round_, false) &&
         !in_round_.empty()) {
@@ -73,8 +74,8 @@ class pending_queries {
     }
   }
 
-  /// Hands out what is confirmed, and what is held if more was applied: `each(who, question)`
-  /// says whether there is an answer.
+  /// Runs confirmed queries whose read index is applied, and reruns held queries if `applied` has
+  /// advanced. `each(who, question)` returns true if it answered the query, or false to hold it.
   template <class Each>
   void serve(log_index applied, instant now, Each&& each) {
     auto const answer_or_hold = [&](requester const& who, std::span<std::byte const> question) {
@@ -96,9 +97,9 @@ class pending_queries {
       held_until_ = now + longest_hold_;
     }
   }
-  /// When what is held has to be told that there is no answer yet.
+  /// Returns when the held queries must be answered with `pending`.
   std::optional<instant> held_until() const noexcept { return held_until_; }
-  /// Once `held_until` has come, drops all held questions and calls `each(who)` for them.
+  /// Once `held_until` is reached, drops all held queries and calls `each(who)` for them.
   template <class Each>
   void release(instant now, Each&& each) {
     if (!held_until_ || now < *held_until_) return;
@@ -107,7 +108,7 @@ class pending_queries {
   }
 
   bool has_failed() const noexcept { return failure_.has_value(); }
-  /// Hands out the round that failed: `each(who, question, why, leader)`.
+  /// Removes the failed read round's queries, calling `each(who, question, why, leader)` for them.
   template <class Each>
   void take_failed(Each&& each) {
     failure const f = *failure_;
@@ -117,21 +118,21 @@ class pending_queries {
     });
   }
 
-  /// This node no longer leads: confirmed and held questions wait for a new round.
+  /// Requeues confirmed and held queries for a new read round. Called on losing the leadership.
   void ask_again() {
     append(waiting_, confirmed_);
     append(waiting_, held_);
     held_until_.reset();
   }
 
-  /// Forgets a node that has gone: its questions are answered to nobody.
+  /// Detaches a disconnected node from its queries, so that their answers are discarded.
   void forget(node_id gone) noexcept {
     for (queue* const q : {&waiting_, &in_round_, &confirmed_, &held_}) {
       q->for_each_head([&](requester& who) { who.forget(gone); });
     }
   }
 
-  /// Ends everything: `each(who)`.
+  /// Drops all queries and calls `each(who)` for them.
   template <class Each>
   void abandon(Each&& each) {
     auto const only_who = [&](requester const& who, std::span<std::byte const>) { each(who); };
@@ -164,17 +165,17 @@ class pending_queries {
     }
   }
 
-  queue waiting_;     // for the next round
-  queue in_round_;    // which the core confirms with a quorum
-  queue confirmed_;   // until the machine has applied `index_`
+  queue waiting_;     // waiting for the next read round
+  queue in_round_;    // in the read round that the core is confirming with a quorum
+  queue confirmed_;   // waiting for the machine to apply `index_`
   queue held_;        // the machine has no answer yet
-  queue asked_anew_;  // empty, except while those that were held are asked
+  queue asked_anew_;  // empty, except while held queries are being rerun
   detail::byte_budget<requester> budget_;
   duration longest_hold_;
   std::uint64_t round_ = 0;
   log_index at_least_;
-  log_index index_;    // of confirmed_
-  log_index held_at_;  // applied when those in held_ were asked
+  log_index index_;    // read index of the queries in confirmed_
+  log_index held_at_;  // applied index when the queries in held_ last ran
   std::optional<instant> held_until_;
   std::optional<failure> failure_;
 };

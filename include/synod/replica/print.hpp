@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// What people see of a replica's answers, options and counters.
+// Human-readable output for a replica's answers, options and counters.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,8 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// `refused: not the leader, ask 2`, `response of 17 bytes`, `superseded: another entry stands in
-/// its place`. The bytes of a response are the machine's business and do not show.
+/// Prints e.g. `refused: not the leader, ask 2`, `response of 17 bytes` or `superseded: another
+/// entry stands in its place`. Response bytes are opaque to the replica and are not printed.
 template <text_stream Stream>
 Stream& operator<<(Stream& out, answer const& one) {
   switch (one.what) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// Hosts a core that has no log: over a transport and a store of one record. The record is all that
-// the core keeps on disk, such as a Paxos acceptor's state; each write replaces it.
+// Drives a core that has no log, using a transport and a single-record store. The record is the
+// core's entire persistent state, such as a Paxos acceptor's; each write replaces it.
 #pragma once
 
 #include <optional>
@@ -18,23 +18,23 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// `send(to, message)`, to other nodes, copies the message before it returns. It may lose,
-/// delay, reorder and repeat messages; it never alters them and never blocks.
+/// `send(to, message)` sends a copy of the message to another node and never blocks. Messages may
+/// be lost, delayed, reordered or duplicated, but never corrupted.
 template <class T, class Message>
 concept message_transport = requires(T& net, node_id to, Message const& what) {
   { net.send(to, what) } noexcept;
 };
 
-/// A core, its store and its transport; what the node says to itself stays inside. No thread and no
-/// clock: its owner passes in events and the time. `decided(decision)` of the sink is called within
-/// these calls, and must not make another one.
+/// A core, its store and its transport. Messages from the node to itself bypass the transport.
+/// There is no thread or clock: the caller passes in events and the time. `sink.decided(decision)`
+/// is called from within `step` and `poll`, and must not re-enter them.
 template <protocol Core, record_store<typename Core::batch> Store,
           message_transport<typename Core::message> Transport>
 class record_host {
  public:
   using message = typename Core::message;
 
-  /// The store must outlive the host. Errors: those of the store, and of `Core::start`.
+  /// The store must outlive this object. Returns any error from the store or `Core::start`.
   static result<record_host> start(typename Core::options const& o, Store& store, Transport net,
                                    instant now) {
     result<recovered_record<typename Core::batch>> const stored = store.recover();
@@ -44,13 +44,13 @@ class record_host {
     return record_host{{std::move(made).value(), store, {o.self, std::move(net), {}}}};
   }
 
-  /// A request, or `received<message>` from another node.
+  /// Handles a local request, or a `received<message>` from another node.
   template <class Event, class Sink>
   void step(Event const& event, instant now, Sink&& sink) {
     host_.step(event, {}, now, sink);
     settle(now, sink);
   }
-  /// At `next_deadline()`, and when the store may have written.
+  /// Call at the core's `next_deadline()`, and whenever the store may have completed a write.
   template <class Sink>
   void poll(instant now, Sink&& sink) {
     settle(now, sink);
@@ -60,11 +60,11 @@ class record_host {
   }
 
   Core const& core() const noexcept { return host_.core(); }
-  /// Why it has stopped; errc::ok while it runs. It stops when its store fails.
+  /// Returns the error that stopped the node, such as a store failure; errc::ok while it runs.
   error const& stopped() const noexcept { return host_.stopped(); }
 
  private:
-  /// Keeps what the node sends to itself.
+  /// Wraps the transport, and queues the node's messages to itself in `own`.
   struct own_transport {
     node_id self;
     Transport net;
@@ -77,7 +77,7 @@ class record_host {
 
   explicit record_host(core_host<Core, Store, own_transport> made) : host_(std::move(made)) {}
 
-  // Until there is nothing left to do but wait.
+  // Processes completed writes and the node's messages to itself until none are left.
   template <class Sink>
   void settle(instant now, Sink&& sink) {
     own_transport& net = host_.net();

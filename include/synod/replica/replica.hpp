@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
-// A running node: a core, its store, a transport and a machine.
+// A running node: a consensus core, its log store, a transport and a state machine.
 //
-// Each part stands in a file of its own, to be read in this order: options, answer, transport,
-// parts, core_host, waiting_list, snapshots, applier, forwarded_request, forwarding, batcher,
-// pending_queries, replicated_time. For the program around a replica there are stall_watch and
-// frozen_snapshot; for cores without a log, record_host; for people and the codec, counters, print
-// and description.
+// Each part is defined in its own file. Read them in this order: options, answer, transport, parts,
+// core_host, waiting_list, snapshots, applier, forwarded_request, forwarding, batcher,
+// pending_queries, replicated_time. The embedding program can use stall_watch and frozen_snapshot.
+// record_host runs cores without a log. Statistics, printing and serialization are in counters,
+// print and description.
 //
 // long because it puts all parts together (other files have at most 500 lines)
 #pragma once
@@ -40,19 +40,20 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// Single-threaded; driven by any loop: `receive` what arrives, `propose` and `query` what clients
-/// ask, and `poll` when `next_deadline` is due or the store may have completed a write. Entries are
-/// applied in order, once; what a node promises leaves only when it is durable. The store and the
-/// handler, which gets the answers, must outlive the replica. Steady work allocates nothing once
-/// its queues have grown to what they need.
+/// Single-threaded; driven by any event loop. Call `receive` for incoming messages, `propose` and
+/// `query` for client requests, and `poll` at `next_deadline` or when the store may have completed
+/// a write. Entries are applied once, in order. A message is sent only after the writes it depends
+/// on are durable. The store and the answer handler must outlive the replica. In steady state, once
+/// its queues have grown, the replica does not allocate.
 ///
-/// What it does beyond that depends on its types: it collects commands into batches if the core
-/// tells who leads, answers questions if core and machine do, takes and installs snapshots if
-/// store and machine do, moves the machine's time on if the machine keeps one, and forwards to
-/// the leader what only a leader can do if the transport carries such requests.
+/// Other features depend on the template arguments. The replica batches commands if the core
+/// reports the leader, serves queries ("questions" in identifiers) if core and machine support
+/// them, takes and installs snapshots if store and machine support them, and forwards requests to
+/// the leader if the transport can carry them. If the machine keeps time, the replica proposes time
+/// entries: log entries that only advance that replicated time.
 ///
-/// A handler may observe the node as well, by any of `stepped(core)`, after every step of the core,
-/// `applied(index, command, machine)` and `restored(index, machine)`; see `applier`.
+/// The handler may also observe the node by defining any of `stepped(core)` (called after each core
+/// step), `applied(index, command, machine)` and `restored(index, machine)`; see `applier`.
 template <log_protocol Core, class Transport, state_machine Machine, answer_handler Handler>
 class replica {
   using host_type = core_host<Core, typename Core::storage, Transport>;
@@ -69,10 +70,10 @@ class replica {
   static constexpr bool moves_time = collects && keeps_time<Machine>;
   static constexpr bool forwards = forwards_requests<Transport>;
 
-  /// Recovers the store and starts on it. The machine is in its initial state: the snapshot of the
-  /// store is restored into it, if there is one, and committed entries are applied from there
-  /// on. Errors: those of the options, of the store, of the core, of the snapshot; bad_recovered
-  /// for a store whose first entries are compacted and in no snapshot.
+  /// Recovers the store and starts a replica on it. `initial` is the machine in its initial state;
+  /// it is restored from the store's snapshot, if any, and later committed entries are applied.
+  /// Returns any error from the options, store, core or snapshot, or bad_recovered if the store has
+  /// compacted entries that no snapshot covers.
   static result<replica> start(typename Core::options const& options, store_type& store,
                                Transport net, Machine initial, Handler& handler, instant now,
                                replica_options const& chosen = {}) {
@@ -98,22 +99,22 @@ class replica {
     return started;
   }
 
-  /// Appends entries, framed one after another; the answers come by `on_answer(id, ...)`.
+  /// Proposes a sequence of length-prefixed entries. Answers arrive through `on_answer(id, ...)`.
   void propose(ticket id, payload entries, instant now) noexcept {
     detail::no_reentry const in(busy_);
     propose_for(requester::client(id), entries, now);
     settle(now);
   }
 
-  /// Proposes without asking for an answer. If this node does not lead, or refuses, the proposal is
-  /// dropped and nobody is told.
+  /// Proposes without requesting an answer. The proposal is silently dropped if this node is not
+  /// the leader or refuses it.
   void propose(payload entries, instant now) noexcept {
     detail::no_reentry const in(busy_);
     propose_for(requester::nobody(), entries, now);
     settle(now);
   }
 
-  /// Asks the machine a question; the answer is linearizable.
+  /// Runs a linearizable read-only query on the machine.
   void query(ticket id, std::span<std::byte const> question, instant now) noexcept
     requires answers_questions
   {
@@ -122,8 +123,8 @@ class replica {
     settle(now);
   }
 
-  /// A message arrived. `beside` are the bytes that came with it: framed entries, or a chunk of a
-  /// snapshot.
+  /// Handles an incoming message. `beside` holds the bytes attached to it: length-prefixed entries
+  /// or a snapshot chunk.
   void receive(node_id from, message const& m, payload beside, instant now) noexcept {
     detail::no_reentry const in(busy_);
     if (!is_running()) return;
@@ -132,7 +133,7 @@ class replica {
     settle(now);
   }
 
-  /// A forwarded request arrived. A malformed one is dropped, and its sender times out.
+  /// Handles a forwarded request or its answer. A malformed request is dropped and times out.
   void receive(node_id from, forwarded_request const& what, std::span<std::byte const> bytes,
                instant now) noexcept
     requires forwards
@@ -159,9 +160,9 @@ class replica {
     settle(now);
   }
 
-  /// The connection to a node broke. Requests that it forwarded here get no answer. Commands
-  /// forwarded to it end as `unknown`, questions as refused. If it led, a fail-over begins.
-  /// (Without a transport that forwards, a lost leader is noticed by the election time-out.)
+  /// Handles a broken connection to node `gone`. Requests it forwarded here get no answer. Commands
+  /// forwarded to it end as `unknown`; queries are refused. If it was the leader, fail-over begins.
+  /// (Without a forwarding transport, the election time-out detects a lost leader.)
   void disconnected(node_id gone, instant now) noexcept
     requires forwards
   {
@@ -175,10 +176,10 @@ class replica {
     settle(now);
   }
 
-  /// Takes completed writes to the core, sends what waited for them, and fires the timers that are
-  /// due. `time_passes` is false if messages are still unread that arrived while the loop stood
-  /// still (`stall_watch`): then the core's timer does not fire, and no forwarded request times
-  /// out.
+  /// Reports completed writes to the core, sends the messages that waited for them, and fires due
+  /// timers. Pass false for `time_passes` while messages that arrived during an event loop stall
+  /// are still unread (see `stall_watch`): the core's timer then does not fire, and no forwarded
+  /// request times out.
   void poll(instant now, bool time_passes = true) noexcept {
     detail::no_reentry const in(busy_);
     if (is_running() && backlog_ != 0) apply();
@@ -195,7 +196,7 @@ class replica {
     settle(now);
   }
 
-  /// A write of the store failed: the node stops.
+  /// Reports a failed store write to the core, which stops the node.
   void fail(write_id which, instant now) noexcept {
     detail::no_reentry const in(busy_);
     if (!is_running()) return;
@@ -203,15 +204,15 @@ class replica {
     settle(now);
   }
 
-  /// The program knows that the node cannot go on.
+  /// Stops the node because of a fatal error that the embedding program detected.
   void stop(error why, instant now) noexcept {
     detail::no_reentry const in(busy_);
     if (is_running()) host_.stop(why);
     settle(now);
   }
 
-  /// Takes a snapshot now, whatever the limits say. False: nothing was applied since the last one,
-  /// one is on its way to disk or waits to be installed, or the node has stopped.
+  /// Takes a snapshot now, ignoring the thresholds. Returns false if nothing was applied since the
+  /// last snapshot, a snapshot is being written or awaits installation, or the node has stopped.
   bool take_snapshot(instant) noexcept
     requires takes_snapshots
   {
@@ -219,12 +220,12 @@ class replica {
     return is_running() && take_snapshot_now();
   }
 
-  // A machine that is larger than `replica_options::snapshot_in_place_bytes` is saved and restored
-  // by the program, in another process or thread, while everything else goes on.
+  // A machine larger than `replica_options::snapshot_in_place_bytes` is saved and restored by the
+  // embedding program, in another process or thread, while the replica keeps running.
 
-  /// Whether a snapshot is due that the program is to take, one at a time. It calls
-  /// `begin_snapshot`, and, before anything else of the replica, begins to save `machine()` as
-  /// `snapshot_of` does. The bytes come with `add_to_snapshot`, in chunks of any length.
+  /// Returns whether the embedding program should take a snapshot (one at a time). If so, call
+  /// `begin_snapshot` and, before any other call to the replica, start saving `machine()` as
+  /// `snapshot_of` does. Pass the bytes to `add_to_snapshot`, in chunks of any length.
   bool snapshot_due() const noexcept
     requires takes_snapshots
   {
@@ -242,15 +243,15 @@ class replica {
     detail::no_reentry const in(busy_);
     return is_running() && applier_.begin_snapshot(host_.store());
   }
-  /// Adds the next bytes of a snapshot of `total` bytes. False: the snapshot is no longer wanted.
+  /// Appends to a snapshot of `total` bytes. Returns false if the snapshot is no longer needed.
   bool add_to_snapshot(std::span<std::byte const> bytes, std::uint64_t total) noexcept
     requires takes_snapshots
   {
     detail::no_reentry const in(busy_);
     return is_running() && applier_.add_to_snapshot(bytes, total, host_.store());
   }
-  /// Saving failed. The snapshot counts as taken: the next is due when a limit is reached again,
-  /// and none can be begun until more is applied.
+  /// Aborts a snapshot that could not be saved. It still counts as taken: the next snapshot is due
+  /// when a threshold is reached again, and cannot begin until more entries are applied.
   void give_up_snapshot() noexcept
     requires takes_snapshots
   {
@@ -258,16 +259,16 @@ class replica {
     applier_.give_up_snapshot();
   }
 
-  /// The snapshot in the store that the machine waits for: the program makes a machine of its bytes
-  /// (`machine_of`), and calls `install_machine`. Empty: none.
+  /// Returns the stored snapshot that the machine must be restored from, or nullopt if none. The
+  /// embedding program decodes it with `machine_of` and calls `install_machine`.
   std::optional<snapshot_info> snapshot_to_restore() const noexcept
     requires takes_snapshots
   {
     return is_running() ? applier_.snapshot_to_restore(host_.store()) : std::nullopt;
   }
   /// Replaces the machine with `saved`, or stops the node if `saved` is an error. Does neither if
-  /// the snapshot's index is applied already. Returns the machine that is left over, so that the
-  /// caller can destroy it elsewhere: that is slow for a large one.
+  /// the snapshot's index is already applied. Returns whichever machine is now unused, so that the
+  /// caller can destroy it elsewhere: destroying a large machine is slow.
   result<Machine> install_machine(result<Machine> saved, snapshot_info const& info,
                                   instant now) noexcept
     requires takes_snapshots
@@ -284,8 +285,8 @@ class replica {
     return saved;
   }
 
-  /// Changes who belongs to the group; at the leader. Empty: it is under way, and
-  /// `core().members()` tells how far; otherwise why not.
+  /// Leader only: starts a membership change. Returns nullopt if the change was accepted (follow
+  /// its progress in `core().members()`), or else the reason it was refused.
   std::optional<refusal> change_members(std::span<membership_change const> changes, instant now,
                                         leave_joint leave = leave_joint::automatically) noexcept
     requires reconfigurable<Core>
@@ -300,8 +301,8 @@ class replica {
     settle(now);
     return refused;
   }
-  /// Another voter is to lead, `to` or, if that is 0, the one with the longest log; at the
-  /// leader, elsewhere without effect.
+  /// Transfers leadership to voter `to` or, if `to` is 0, to the other voter with the longest log.
+  /// Has no effect unless this node is the leader.
   void transfer_leadership(node_id to, instant now) noexcept
     requires reconfigurable<Core>
   {
@@ -311,15 +312,15 @@ class replica {
     settle(now);
   }
 
-  /// An orderly end: what waits is answered, with `unknown` if it is in the log, refused if
-  /// it is not. A replica that is destroyed without it answers nobody, as a process that is killed.
-  /// Afterwards, call only const members and `take_snapshot`.
+  /// Shuts down cleanly: outstanding requests end as `unknown` if they may be in a log, and are
+  /// refused otherwise. A replica destroyed without this call answers no requests, like a killed
+  /// process. Afterwards, call only const members and `take_snapshot`.
   void abandon() noexcept {
     detail::no_reentry const in(busy_);
     end_all();
   }
 
-  /// When to poll next at the latest, if nothing else happens; empty: never.
+  /// Returns the time by which `poll` must next be called, or nullopt if there is no deadline.
   std::optional<instant> next_deadline() const noexcept {
     if (!is_running()) return std::nullopt;
     if (backlog_ != 0) return instant{};
@@ -340,7 +341,7 @@ class replica {
   Core const& core() const noexcept { return host_.core(); }
   Machine const& machine() const noexcept { return applier_.machine(); }
   log_index applied() const noexcept { return applier_.applied(); }
-  /// Why the node stopped; errc::ok while it runs.
+  /// Returns the error that stopped the node, or errc::ok while it is running.
   error const& stopped() const noexcept { return host_.stopped(); }
   replica_counters counters() const noexcept {
     replica_counters all = counters_;
@@ -353,18 +354,18 @@ class replica {
  private:
   // Used instead of an empty optional, which g++ copies slowly (a store-forwarding stall).
   static constexpr instant never{~std::uint64_t{0}};
-  // A core has room for 64 outstanding writes, and a batch with its time entry may need two. A
-  // quarter stays free for writes that are outstanding already.
+  // A core allows 64 outstanding writes, and a command batch with its time entry may need two. A
+  // quarter of the 64 is reserved for writes that are already outstanding.
   static constexpr int max_batches_per_flush = 24;
 
-  /// The entries of a step, who proposed them, and the time entry before them, if any.
+  /// The entries passed to a core step, their requesters, and the leading time entry, if any.
   struct proposal_source {
     std::span<collected_proposal const> proposals;
     payload entries;
-    std::uint32_t time_entries = 0;  // in front of them
+    std::uint32_t time_entries = 0;  // at the front of `entries`
     std::size_t time_bytes = 0;
   };
-  /// Receives from the core what became of proposals and reads.
+  /// Receives the outcomes of proposals and ReadIndex requests from the core.
   struct sink {
     replica& self;
     proposal_source const& source;
@@ -437,8 +438,8 @@ class replica {
       apply(SYNOD_MUTANT(every_step_applies_the_backlog, backlog_, 0));
     }
   }
-  /// Leaves at least `keep_backlog` committed entries for later, unless this node leads. A leader's
-  /// machine must be current, since time entries go on from the machine's time.
+  /// Applies committed entries; a non-leader leaves at least `keep_backlog` of them for later. A
+  /// leader's machine must be up to date, since time entries continue from the machine's time.
   void apply(std::uint64_t keep_backlog = 0) noexcept {
     log_index upto = core().commit();
     if constexpr (collects) {
@@ -457,7 +458,7 @@ class replica {
     }
   }
 
-  /// Proposes, answers questions and takes snapshots until nothing is left to do.
+  /// Proposes commands, serves queries and takes snapshots until no work is left.
   void settle(instant now) noexcept {
     for (bool more = true; more && is_running();) {
       more = false;
@@ -506,7 +507,7 @@ class replica {
   void propose_for(requester const& who, payload entries, instant now) noexcept {
     if (!is_running()) return refuse(who, refusal::stopped);
     if (entries.entries == 0) return refuse(who, refusal::impossible);
-    // A time entry may go in front.
+    // Reserve room for a leading time entry.
     if (entries.bytes.size() > max_batch_bytes_ ||
         entries.entries > max_uncommitted_ - (moves_time ? 1 : 0)) {
       return refuse(who, refusal::too_large);
@@ -524,8 +525,8 @@ class replica {
     propose_batch({{&one, 1}, entries}, now);
   }
 
-  /// Proposes what is collected; what would overrun the core's limits waits for the next batch. If
-  /// the core is full all the same, as when its own disk lags by 64 writes, commands are refused.
+  /// Proposes the queued commands; any that would exceed the core's limits wait for the next batch.
+  /// If the core is full anyway (e.g. the local disk lags by 64 writes), commands are refused.
   void flush(instant now) noexcept
     requires collects
   {
@@ -544,7 +545,7 @@ class replica {
     }
   }
 
-  /// Proposes a batch, after a time entry if replicated time would advance by
+  /// Proposes a command batch, preceded by a time entry if replicated time would advance by
   /// `replicated_clock::granularity` (1 ms) or more.
   void propose_batch(command_batch const& batch, instant now) noexcept {
     if constexpr (moves_time) {
@@ -586,8 +587,8 @@ class replica {
     }
   }
 
-  /// Whether this node knows that it does not lead: then it has forwarded the request, or refused
-  /// it.
+  /// If the core reports that this node is not the leader, forwards or refuses the request and
+  /// returns true.
   bool forward_unless_leader(forwarded_type type, requester const& who, std::uint32_t entries,
                              std::span<std::byte const> bytes, instant now) noexcept {
     if constexpr (collects) {
@@ -599,7 +600,7 @@ class replica {
     return false;
   }
 
-  /// The core has refused: each proposal is forwarded to the leader, or whoever asked is told.
+  /// Handles a refusal by the core: forwards each proposal to the leader or reports the refusal.
   void forward_or_refuse(proposal_source const& source, refusal reason,
                          std::optional<node_id> leader, instant now) noexcept {
     if constexpr (moves_time) {
@@ -632,7 +633,7 @@ class replica {
     refuse(who, reason, leader);
   }
 
-  // --- questions ---
+  // --- queries ---
 
   void query_for(requester const& who, std::span<std::byte const> question, instant now) noexcept
     requires answers_questions
@@ -643,7 +644,7 @@ class replica {
     if (!queries_.add(who, question)) refuse(who, refusal::full);
   }
 
-  /// Whether there may be more to do.
+  /// Answers ready queries. Returns true if it started a ReadIndex round, so more work may follow.
   bool serve_questions(instant now) noexcept
     requires answers_questions
   {
@@ -671,9 +672,9 @@ class replica {
 
   // --- time ---
 
-  /// When to propose a time entry, so that the machine reaches its next deadline; or `never`.
-  /// Not while the batcher waits for clients: alone, the entry would hold them up for a whole
-  /// write.
+  /// Returns when to propose a time entry so that the machine reaches its next deadline, or
+  /// `never`. The entry is postponed while the batcher waits for client commands: proposed alone,
+  /// it would delay them by a whole disk write.
   instant time_due() const noexcept
     requires moves_time
   {
@@ -687,10 +688,10 @@ class replica {
     instant const due = time_.clock.due(deadline).value_or(never);
     return SYNOD_MUTANT(time_splits_batches, std::max(due, batcher_.waits_until()), due);
   }
-  /// Before a read: if the machine has a deadline and the latest proposed time lags by
-  /// `time_resolution` or more, proposes a time entry. Returns the index that the read must wait
-  /// for, or 0. While one such entry is not applied, reads share it: with a new one for each,
-  /// commits that are slower than the resolution would never catch up.
+  /// Called before a read. Proposes a time entry if the machine has a deadline and the latest
+  /// proposed time lags by `time_resolution` or more. Returns the index that the read must wait
+  /// for, or 0. Reads share that entry until it is applied: with a new entry per read, commits
+  /// slower than the resolution would never catch up.
   log_index refresh_time(instant now) noexcept
     requires moves_time
   {
@@ -706,7 +707,7 @@ class replica {
 
   // --- snapshots ---
 
-  /// If a follower is being sent the last snapshot, a new one waits a while.
+  /// Returns whether a snapshot is due. Thresholds are higher while sending one to a follower.
   bool snapshot_is_due() const noexcept
     requires takes_snapshots
   {
@@ -746,7 +747,7 @@ class replica {
     return [this](ticket id, answer const& a) { tell(requester::client(id), a); };
   }
 
-  // --- the end ---
+  // --- shutdown ---
 
   void end_all() noexcept {
     auto const stop = [&](requester const& who) { refuse(who, refusal::stopped); };
@@ -769,7 +770,7 @@ class replica {
   Handler* handler_;
   bool busy_ = false;
   bool leads_ = false;
-  std::uint64_t backlog_ = 0;  // committed entries that `max_apply_entries` has put off
+  std::uint64_t backlog_ = 0;  // committed entries deferred because of `max_apply_entries`
   replica_counters counters_;
   std::size_t max_batch_bytes_;
   std::uint64_t max_uncommitted_ = 0;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
-// How a leader moves the time of the machines on.
+// How a leader advances the state machines' replicated time.
 //
-// Replicated time is what the log says. A leader goes on from the last it finds there and adds the
-// time that has passed on its own monotonic clock since; no clock is ever compared with another
-// node's, and the time in which there is no leader does not count.
+// Replicated time is the time recorded in the log. A leader starts from the last recorded value and
+// adds the time elapsed on its own monotonic clock. Clocks of different nodes are never compared,
+// and periods without a leader do not count.
 #pragma once
 
 #include <algorithm>
@@ -26,18 +26,18 @@ namespace synod::inline SYNOD_ABI {
 /// A leader's estimate of the replicated time.
 class replicated_clock {
  public:
-  /// A batch gets a time entry only if replicated time would advance by at least this much.
+  /// A command batch gets a time entry only if replicated time would advance by at least this much.
   static constexpr duration granularity = milliseconds(1);
-  /// Delay of the next time entry, if the last was refused or the machine's deadline is still past.
+  /// Delay before the next time entry if the last was refused or the machine is still overdue.
   static constexpr duration retry_pause = milliseconds(10);
 
-  /// This node leads from now on; its machine's time is `machine`.
+  /// Starts the clock at `machine`, the machine's time. Called when this node becomes leader.
   void begin(instant machine, instant now) noexcept {
     base_ = proposed_ = SYNOD_MUTANT(time_of_the_own_clock, machine, now);
     since_ = now;
     not_before_ = now;
   }
-  /// Catches up with the machine's time, which an earlier leader's entry may have put ahead.
+  /// Catches up with the machine's time, which an earlier leader's entry may have advanced.
   void observe(instant machine, instant now) noexcept {
     if (machine > estimate(now)) {
       base_ = machine;
@@ -52,12 +52,12 @@ class replicated_clock {
   void proposed(instant to) noexcept {
     proposed_ = SYNOD_MUTANT(time_counts_twice, to, base_ = to);
   }
-  /// A time entry was refused: `due` does not ask for another one for `retry_pause`.
+  /// Records that a time entry was refused. `due` then postpones the next by `retry_pause`.
   void refused(instant now) noexcept { not_before_ = now + retry_pause; }
 
-  /// The local time at which the next time entry on the way to `deadline` is due; empty if one that
-  /// reaches it has been proposed already. The next leader knows only the time in the log, so a
-  /// long way is gone in steps: each a 32nd of what is left, and at least a second.
+  /// Returns the local time at which to propose the next time entry, or nullopt if a proposed entry
+  /// already reaches `deadline`. The next leader knows only the time in the log, so a distant
+  /// deadline is approached in steps of 1/32 of the remaining time, but at least a second.
   std::optional<instant> due(instant deadline) const noexcept {
     if (proposed_ >= deadline) return std::nullopt;
     duration const left = deadline - proposed_;
@@ -67,20 +67,20 @@ class replicated_clock {
   }
 
  private:
-  instant base_;      // the time that was replicated …
-  instant since_;     // … at this moment of the own clock
+  instant base_;      // the replicated time at `since_`
+  instant since_;     // a reading of the local clock
   instant proposed_;  // the latest time that was applied or proposed
   instant not_before_;
 };
 
-/// The entries that tell the machines the time. One at a time is being proposed: `make` it, then
-/// say whether it was `appended`.
+/// Builds time entries (log entries that advance replicated time), one at a time: call `make`,
+/// propose the entry, then call `appended` if the core accepted it.
 class time_entries {
  public:
   replicated_clock clock;
-  log_index for_reads;  ///< of the last one that this leader has proposed because of a read
+  log_index for_reads;  ///< index of the last time entry that this leader proposed for a read
 
-  /// Encodes a time entry for `now`, and returns its framed size.
+  /// Encodes a time entry for `now`, and returns its size including the length prefix.
   template <keeps_time Machine>
   std::size_t make(instant now) {
     to_ = clock.estimate(now);
@@ -93,7 +93,7 @@ class time_entries {
     return framed_;
   }
   payload alone() const noexcept { return {{bytes_.data(), framed_}, 1}; }
-  /// The time entry, followed by `entries`.
+  /// Returns the time entry followed by `entries`.
   payload before(payload entries) {
     std::size_t const size = framed_ + entries.bytes.size();
     if (bytes_.size() < size) bytes_.resize(size);
@@ -105,7 +105,7 @@ class time_entries {
  private:
   instant to_;
   std::size_t framed_ = 0;
-  std::vector<std::byte> bytes_;  // the entry, and what follows it
+  std::vector<std::byte> bytes_;  // the time entry, then the entries passed to `before`
 };
 
 }  // namespace synod::inline SYNOD_ABI

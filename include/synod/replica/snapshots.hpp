@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSL-1.0
-// When a replica takes a snapshot, what its bytes are, and how a machine is restored from them.
+// When a replica takes a snapshot, how it is encoded, and how a machine is restored from it.
 //
-// The bytes that a store keeps are a frame (reflect/frame_bytes.hpp) of what the machine saves:
-// a header with version, length and checksum comes first. (A framed entry has only its length.)
+// A stored snapshot is a frame (reflect/frame_bytes.hpp): a header with version, length and
+// checksum, then the machine's saved state. (A "framed" log entry has only a length prefix.)
 #pragma once
 
 #include <algorithm>
@@ -23,10 +23,10 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// The version of the frame around what a machine saves.
+/// The format version in the snapshot's frame header.
 inline constexpr std::uint32_t snapshot_version = 1;
 
-/// The bytes that a store keeps of a machine.
+/// Serializes `machine` as a snapshot, including the frame header.
 template <saveable Machine>
 std::vector<std::byte> snapshot_of(Machine const& machine) {
   std::vector<std::byte> bytes;
@@ -37,9 +37,9 @@ std::vector<std::byte> snapshot_of(Machine const& machine) {
   return bytes;
 }
 
-/// The machine in the bytes of a snapshot, with the limits (such as a maximum size) that `like` was
-/// set up with. Errors: those of `read_frame`; `bad_input` if bytes follow the frame; those of
-/// `like.restored`, which carry an offset into what was saved.
+/// Restores a machine from snapshot bytes, with the same limits (such as a maximum size) as `like`.
+/// Errors: those of `read_frame`; `bad_input` if bytes follow the frame; those of `like.restored`,
+/// which carry an offset into the saved state.
 template <saveable Machine>
 result<Machine> machine_of(std::span<std::byte const> bytes, Machine const& like) {
   auto const whole = read_frame(snapshot_version, bytes, bytes.size());
@@ -50,8 +50,8 @@ result<Machine> machine_of(std::span<std::byte const> bytes, Machine const& like
   return like.restored(whole->payload);
 }
 
-/// The machine of the snapshot that a store has. Errors: as of `machine_of`; `corrupt` if the
-/// store does not give the bytes (with their offset).
+/// Restores a machine from the store's snapshot. Errors: those of `machine_of`; `corrupt`, with the
+/// chunk's offset, if a chunk cannot be read from the store.
 template <saveable Machine, snapshot_store Store>
 result<Machine> machine_in(Store const& store, snapshot_info const& info, Machine const& like) {
   constexpr std::uint64_t chunk = std::uint64_t{1} << 20;
@@ -69,7 +69,7 @@ result<Machine> machine_in(Store const& store, snapshot_info const& info, Machin
   return machine_of(bytes, like);
 }
 
-/// Counts what was applied since the last snapshot, and knows of one that is on its way to disk.
+/// Tracks the entries and bytes applied since the last snapshot, and any snapshot in progress.
 class snapshot_watch {
  public:
   explicit snapshot_watch(replica_options const& o) noexcept
@@ -80,9 +80,9 @@ class snapshot_watch {
 
   void applied(std::size_t bytes) noexcept { since_ += bytes; }
 
-  /// Whether a snapshot is due: a limit is reached, and the bytes applied since the last one are at
-  /// least half its size. A new snapshot would have to be sent to a follower anew, so while
-  /// `sending` it is due only at four times a limit, and at twice that size.
+  /// Whether a snapshot is due: the entry or byte limit is reached, and the bytes applied since the
+  /// last snapshot are at least half its size. While `sending` a snapshot to a follower, all these
+  /// thresholds are four times as high, because a new snapshot would restart the transfer.
   bool due(log_index applied, bool sending) const noexcept {
     std::uint64_t const entries = applied.value - at_.value;
     if ((entries < entry_limit_ && since_ < byte_limit_) || in_progress_ || since_ < bytes_ / 2)
@@ -92,11 +92,11 @@ class snapshot_watch {
            SYNOD_MUTANT(transfers_pin_the_log,
                         entries / 4 >= entry_limit_ || since_ / 4 >= byte_limit_, false);
   }
-  /// One is being taken, or on its way to disk.
+  /// Whether a snapshot is being taken or written to disk.
   bool in_progress() const noexcept { return in_progress_; }
   log_index at() const noexcept { return at_; }
   std::uint64_t bytes() const noexcept { return bytes_; }
-  /// Bytes of commands that were applied since.
+  /// Bytes of commands applied since the last snapshot.
   std::uint64_t since() const noexcept { return since_; }
 
   void began(snapshot_info const& info) noexcept {
@@ -116,16 +116,16 @@ class snapshot_watch {
     awaits_bytes_ = added_ < total;
     return before;
   }
-  /// The machine is that of a snapshot in the store, of this many bytes.
+  /// Records that the machine's state matches a snapshot of `size` bytes at index `at`.
   void restored(log_index at, std::uint64_t size) noexcept {
     at_ = at;
     bytes_ = size;
     since_ = 0;
     ended();
   }
-  /// It is on disk, or has been given up.
+  /// Records that the snapshot in progress is on disk or was cancelled.
   void ended() noexcept { in_progress_ = awaits_bytes_ = false; }
-  /// Up to where the log need not keep what the snapshot covers. O(log^2 n).
+  /// Returns the index to compact the log up to, given `keep_entries` and `keep_bytes`. O(log^2 n).
   template <snapshot_store Log>
   log_index compaction_index(Log const& log) const noexcept {
     std::uint64_t low = log.base().index.value;
@@ -150,12 +150,12 @@ class snapshot_watch {
   std::uint64_t keep_entries_;
   std::uint64_t keep_bytes_;
   log_index at_;
-  std::uint64_t bytes_ = 0;  // of the last snapshot
+  std::uint64_t bytes_ = 0;  // size of the last snapshot
   std::uint64_t since_ = 0;  // bytes applied since at_
   bool in_progress_ = false;
   bool awaits_bytes_ = false;
   snapshot_info taken_;
-  std::uint64_t added_ = 0;  // of its bytes
+  std::uint64_t added_ = 0;  // bytes added so far to the snapshot in progress
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// What a replica sends with.
+// The interface through which a replica sends messages.
 #pragma once
 
 #include <concepts>
@@ -10,8 +10,8 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// `send(to, message, payload)` copies both before it returns. It may lose, delay, reorder and
-/// duplicate them; it never alters them (frames have checksums) and never blocks.
+/// `send(to, message, payload)` copies the message and payload and never blocks. Messages may be
+/// lost, delayed, reordered or duplicated, but never corrupted (network frames have checksums).
 template <class T, class Message>
 concept transport = requires(T& net, node_id to, Message const& message, payload entries) {
   { net.send(to, message, entries) } noexcept;

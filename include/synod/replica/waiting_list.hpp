@@ -13,12 +13,12 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// A proposal has succeeded only if the entry of its index *and ballot* is applied. Proposals
-/// wait in the order of their indices. If this node leads again and uses indices anew for which
-/// older proposals wait, those move to `displaced_`: another leader may still commit them.
+/// A proposal succeeds only if the entry with its index *and ballot* (term) is applied. Proposals
+/// wait in index order. If this node becomes leader again and reuses the indices of older waiting
+/// proposals, those move to `displaced_`: another leader may still commit them.
 ///
 /// Once an entry of a later ballot is applied, older proposals at higher indices are superseded:
-/// ballots never fall along a log, and every later leader has that entry.
+/// ballots never decrease along a log, and every later leader has that entry.
 template <class Who>
 class waiting_list {
  public:
@@ -35,8 +35,8 @@ class waiting_list {
     added.count = count;
   }
 
-  /// Tells `each(who, offset, same_entry)` who waited for the index that was applied, and forgets
-  /// those that waited for nothing more.
+  /// Calls `each(who, offset, same_entry)` for every proposal waiting on the applied index, and
+  /// removes completed proposals. `same_entry` is false if the proposed entry was superseded.
   template <class Each>
   void applied(log_position at, Each&& each) {
     while (!in_order_.empty() && in_order_.front().first.index <= at.index) {
@@ -57,8 +57,8 @@ class waiting_list {
     if (SYNOD_MUTANT(waits_for_the_impossible, true, false)) end_older(at, each);
   }
 
-  /// A snapshot covers everything up to `at`. Proposals that begin there or before get
-  /// `unknown(who)`; later ones of an older ballot are reported to `each` as superseded. O(n).
+  /// Handles a snapshot up to `at`: calls `unknown(who)` for proposals that start at or before it,
+  /// and reports later proposals of an older ballot to `each` as superseded. O(n).
   template <class Unknown, class Each>
   void skipped(log_position at, Unknown&& unknown, Each&& each) {
     while (!in_order_.empty() && in_order_.front().first.index <= at.index) {
@@ -73,7 +73,7 @@ class waiting_list {
     end_older(at, each);
   }
 
-  /// Ends everything: `each(who)`.
+  /// Drops all proposals and calls `each(who)` for them.
   template <class Each>
   void abandon(Each&& each) {
     for_each(each);
