@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Who belongs to a group and how that changes: values that a log can carry.
+// A group's members and changes to them, as values that can be stored in a log.
 #pragma once
 
 #include <cstddef>
@@ -18,20 +18,20 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// What one node is in a group. Of `incoming` and `outgoing` both are set for a voter that stays
-/// while the group changes; outside of a joint change all voters are incoming.
+/// A node's role in a group. In a joint configuration a voter that stays is both `incoming` and
+/// `outgoing`; in any other configuration all voters are only `incoming`.
 struct group_member {
   node_id node;
-  bool incoming = false;      ///< votes in the configuration in force, or coming into force
-  bool outgoing = false;      ///< votes in the one that is being left
-  bool learner = false;       ///< learns and does not vote
+  bool incoming = false;      ///< a voter; if joint, one of the new voters
+  bool outgoing = false;      ///< if joint, one of the old voters
+  bool learner = false;       ///< receives the log but does not vote
   bool learner_next = false;  ///< will be a learner when the old configuration is left
   bool witness = false;       ///< votes and stores no payload
-  bool joining = false;       ///< learns, and will vote once it has caught up
-  bool retiring = false;      ///< votes until those who join do
+  bool joining = false;       ///< a learner that is promoted once it has caught up
+  bool retiring = false;      ///< a voter that is removed when `joining` members are promoted
 
   constexpr bool votes() const noexcept { return incoming || outgoing; }
-  /// What it is in bits, `incoming` in the lowest and the others in their order: for stored formats
+  /// Returns the flags as bits, in declaration order from the lowest bit: for stored formats
   /// and fingerprints.
   constexpr std::uint64_t bits() const noexcept {
     std::uint64_t all = 0;
@@ -40,7 +40,7 @@ struct group_member {
     }
     return all;
   }
-  /// Bits that say something else are lost: compare with `bits()`.
+  /// The inverse of `bits()`. Ignores unknown bits; compare with `bits()` to detect them.
   static constexpr group_member of(node_id node, std::uint64_t bits) noexcept {
     auto const is_set = [bits](int place) { return (bits >> place & 1) != 0; };
     return {node, is_set(0), is_set(1), is_set(2), is_set(3), is_set(4), is_set(5), is_set(6)};
@@ -48,16 +48,16 @@ struct group_member {
   friend constexpr bool operator==(group_member const&, group_member const&) = default;
 };
 
-/// What is to become of a node.
+/// A node's requested role.
 enum class role_change : std::uint8_t {
   voter,
   learner,
   witness,  ///< a voter that stores no payload
   removed,
-  updated,  ///< changes nothing here: for what hosts keep beside a node
+  updated,  ///< keeps the role; for changes to the embedding program's data about a node
 };
 
-/// One change. Changes are idempotent; one of node 0 is ignored.
+/// One change. Changes are idempotent; a change that names node 0 is ignored.
 struct membership_change {
   node_id node;
   role_change role = role_change::voter;
@@ -65,24 +65,24 @@ struct membership_change {
   friend constexpr bool operator==(membership_change, membership_change) = default;
 };
 
-/// A configuration of up to `Capacity` nodes, ordered by node, and the two ways to the next one: a
-/// single step, in which at most one voter changes, so that majorities before and after meet; or by
-/// way of a joint configuration, in which a majority of the old and one of the new voters must
-/// agree (Raft dissertation, sections 4.1 and 4.3). Whoever uses it sees to it that there is one
+/// A configuration of up to `Capacity` nodes, sorted by id. It changes either in a single step, in
+/// which at most one voter changes, so that the old and new majorities intersect; or through a
+/// joint configuration, which needs a majority of each half: the old and the new voters (Raft
+/// dissertation, sections 4.1 and 4.3). The caller must ensure that there is at most one
 /// uncommitted configuration at a time and that a joint one is committed before it is left.
 ///
-/// A demoted voter learns only when the old configuration, in which it still votes, is left. A
-/// witness stays one until it is removed and comes back under a new name: it has positions without
+/// A demoted voter becomes a learner only when the joint configuration is left. A witness stays a
+/// witness until it is removed and returns under a new id: its log has entries without
 /// payload, which no other member may have. 16 bytes a node; nothing allocates.
 template <std::size_t Capacity>
 struct basic_membership {
   static_assert(Capacity <= voter_set::max_slots, "membership: at most 64 nodes");
 
   fixed_vector<group_member, Capacity> members;
-  bool auto_leave = false;  ///< while joint: whether the leader leaves unasked; only recorded here
+  bool auto_leave = false;  ///< if joint: whether to leave automatically; only recorded here
 
-  /// A founding configuration. Errors: `empty` (no voters), `too_large`, `unknown` (node 0) and
-  /// `duplicate`, place: the number in the list.
+  /// An initial configuration. Errors: `empty` (no voters), `too_large`, `unknown` (node 0) and
+  /// `duplicate`; the error's place is the index in the list.
   static constexpr result<basic_membership> make(std::span<node_id const> voters) noexcept {
     basic_membership made;
     for (std::size_t i = 0; i < voters.size(); ++i) {
@@ -98,7 +98,7 @@ struct basic_membership {
     return made;
   }
 
-  /// One more voter, in a configuration that nobody has entered yet. It is there once at most.
+  /// Adds a voter to a configuration that is not in use yet. The node must not be a member already.
   constexpr void add_voter(node_id node,
                            std::source_location by = std::source_location::current()) noexcept {
     SYNOD_EXPECTS_OF(by, node != node_id{}, "membership: no node is 0");
@@ -127,8 +127,8 @@ struct basic_membership {
     return next;
   }
 
-  /// The joint configuration between this one and the one that the changes lead to. Errors: those
-  /// of `changed` but for the number of voters; `bad_input` where nobody votes as yet.
+  /// Returns the joint configuration between this one and the result of the changes. Errors: those
+  /// of `changed`, except that several voters may change; `bad_input` if there are no voters yet.
   constexpr result<basic_membership> entered(std::span<membership_change const> changes,
                                              bool leave_unasked) const noexcept {
     if (is_joint()) return error{errc::bad_input, "membership: joint already", 0};
@@ -160,12 +160,12 @@ struct basic_membership {
     return next;
   }
 
-  /// The first configuration on the way to what the changes ask for; `following` gives those after
-  /// it. Nobody votes who has not caught up: a new voter is a learner first. A voter that is to
-  /// leave votes until then, and stays if all newcomers are removed again before their promotion.
-  /// Where there are no newcomers, it is the joint one, or, where no voter changes, the last.
-  /// Errors: those of `entered`; `bad_input` where a voter is to become a learner, or a witness is
-  /// added, for which `entered` is the way.
+  /// Returns the first configuration of a multi-step change; `following` returns the later ones. A
+  /// new voter is first a `joining` learner, until it has caught up. A voter to be removed keeps
+  /// its vote until then, and stays if all joining members are removed before their promotion.
+  /// Without joining members the result is joint or, if no voter changes, already final.
+  /// Errors: those of `entered`; `bad_input` if a voter is demoted to learner or a witness is
+  /// added (use `entered` for those).
   constexpr result<basic_membership> toward(
       std::span<membership_change const> changes) const noexcept {
     if (is_joint()) return error{errc::bad_input, "membership: joint already", 0};
@@ -178,15 +178,15 @@ struct basic_membership {
     result<basic_membership> const both = next.as_planned();
     return both && next.awaits_anybody() ? result<basic_membership>{next} : both;
   }
-  /// The configuration after this one on the way that `toward` began; empty where it has ended. Not
-  /// before this one is committed, and those that it `awaits_anybody` for have caught up.
+  /// Returns the next configuration of a change begun by `toward`, or nullopt if it is complete.
+  /// Use it only once this one is committed and all `joining` members have caught up.
   constexpr std::optional<basic_membership> following() const noexcept {
     if (is_joint() && !auto_leave) return std::nullopt;
     if (!is_joint() && !awaits_anybody()) return std::nullopt;
     result<basic_membership> const next = is_joint() ? left() : as_planned();
     return next ? std::optional{*next} : std::nullopt;
   }
-  /// Whether somebody learns who is to vote.
+  /// Whether any member is `joining`.
   constexpr bool awaits_anybody() const noexcept {
     for (group_member const& one : members) {
       if (one.joining) return true;
@@ -200,7 +200,7 @@ struct basic_membership {
     }
     return false;
   }
-  /// Null for a stranger.
+  /// Returns null for a non-member.
   constexpr group_member const* find(node_id node) const noexcept {
     for (group_member const& one : members) {
       if (one.node == node) return &one;
@@ -208,13 +208,13 @@ struct basic_membership {
     return nullptr;
   }
 
-  /// The place of a node in `members`; their number for a stranger.
+  /// Returns the node's index in `members`, or `members.size()` for a non-member.
   constexpr std::size_t place_of(node_id node) const noexcept {
     std::size_t place = 0;
     while (place < members.size() && members[place].node != node) ++place;
     return place;
   }
-  /// The slot of a node in `quorum()`; for whoever does not vote, the number of voters.
+  /// Returns the node's slot (voter index) in `quorum()`, or the voter count for a non-voter.
   constexpr std::size_t slot_of(node_id node) const noexcept {
     std::size_t slot = 0;
     std::size_t found = 0;
@@ -225,7 +225,7 @@ struct basic_membership {
     });
     return votes ? found : slot;
   }
-  /// Whether all are voters and nothing is under way. Then a member's place is its slot.
+  /// Whether all members vote and no change is in progress. Then a member's place is its slot.
   constexpr bool all_vote() const noexcept {
     node_id last;
     for (group_member const& one : members) {
@@ -235,8 +235,8 @@ struct basic_membership {
     return !members.empty();
   }
 
-  /// What a configuration from outside (bytes of a log) must fulfil; `ok`, or what is wrong.
-  /// `bad_input` (nodes out of order, or a member that cannot be; place: its number), `empty`
+  /// Validates a decoded configuration. Returns `ok`, or one of these errors:
+  /// `bad_input` (unsorted ids, or an invalid member; place: its index), `empty`
   /// (nobody votes, or only witnesses).
   constexpr error check() const noexcept {
     bool const joint = is_joint();
@@ -262,8 +262,8 @@ struct basic_membership {
     return joint ? somebody_votes(&group_member::outgoing) : error{};
   }
 
-  /// The voters in the order of the slots of `quorum()`: those that leave, those that stay, those
-  /// that come, each by node.
+  /// Returns the voters in the slot order of `quorum()`: outgoing only, then those in both halves,
+  /// then incoming only; each sorted by id.
   constexpr fixed_vector<node_id, Capacity> voters() const noexcept {
     fixed_vector<node_id, Capacity> slots;
     for_each_voter([&](group_member const& one) { slots.push_back(one.node); });
@@ -284,15 +284,15 @@ struct basic_membership {
     return sums;
   }
 
-  /// Who elects: a majority, of both halves while joint. Of nobody: no quorum.
+  /// The election quorums: a majority, of each half if joint. Without voters there is no quorum.
   constexpr joint<majority, majority> quorum() const noexcept {
     auto const [outgoing, incoming, both] = counts();
     auto const made = joint<majority, majority>::make(majority{outgoing}, majority{incoming}, both);
     return made ? *made : joint<majority, majority>{};
   }
 
-  /// Who commits: the same with at least one member of each half that stores what is committed.
-  /// Every such quorum is one that elects.
+  /// The commit quorums: as `quorum()`, but with at least one non-witness from each half.
+  /// Every commit quorum is also an election quorum.
   constexpr joint<witnessed<majority>, witnessed<majority>> commit_quorum() const noexcept {
     auto const [outgoing, incoming, both] = counts();
     voter_set witnesses;
@@ -351,7 +351,7 @@ struct basic_membership {
     return moved;
   }
 
-  // A new member in its place; null where there is no room.
+  // Inserts a new member in id order. Returns null if there is no room.
   constexpr group_member* insert(node_id node) noexcept {
     if (members.full()) return nullptr;
     members.push_back({});
@@ -365,7 +365,7 @@ struct basic_membership {
     members.pop_back();
   }
 
-  // What is to become of one node, once those who join have caught up.
+  // Records a node's change, to be completed once the joining members have caught up.
   constexpr error plan(membership_change change, std::size_t place) noexcept {
     group_member* one = const_cast<group_member*>(find(change.node));
     bool const comes = change.role == role_change::voter || change.role == role_change::learner;
@@ -384,8 +384,8 @@ struct basic_membership {
     one->retiring = change.role == role_change::removed;
     return {};
   }
-  // The newcomers are removed before their promotion: voters that were to leave for them stay,
-  // unless their removal is asked for anew.
+  // Called if all joining members are removed before their promotion: retiring voters then stay,
+  // unless their removal is requested again.
   constexpr void keep_who_retired_for_them(std::span<membership_change const> changes) noexcept {
     for (group_member& one : members) {
       one.retiring = false;
@@ -394,7 +394,7 @@ struct basic_membership {
       }
     }
   }
-  // With all that is planned, by way of a joint configuration where voters change.
+  // Applies all planned changes; the result is joint if any voter changes.
   constexpr result<basic_membership> as_planned() const noexcept {
     fixed_vector<membership_change, Capacity> changes;
     for (group_member const& one : members) {

@@ -61,7 +61,7 @@ struct step_context {
       hard_state_dirty = false;
     }
     host.write(b, id);
-    // A leader that has just stepped down writes its new term here.
+    // A leader deposed by a higher term has just written that term; now fail its pending reads.
     if (!state.reads.waiting.empty()) fail_reads();
   }
   void write_hard_state() noexcept {

@@ -11,7 +11,7 @@ namespace synod::inline SYNOD_ABI {
 struct replica_counters {
   std::uint64_t batches = 0;       ///< proposals that the core appended
   std::uint64_t commands = 0;      ///< client entries in those proposals
-  std::uint64_t applied = 0;       ///< entries applied, as leader or not, including time entries
+  std::uint64_t applied = 0;       ///< commands and time entries applied, as leader or not
   std::uint64_t time_entries = 0;  ///< entries that only advance the machine's time
   std::uint64_t syncs = 0;         ///< polls that found completed store writes
   std::uint64_t questions = 0;     ///< queries answered (without a log entry)

@@ -301,7 +301,7 @@ class replica {
     settle(now);
     return refused;
   }
-  /// Transfers leadership to voter `to` or, if `to` is 0, to the other voter with the longest log.
+  /// Transfers leadership to voter `to` or, if 0, to the `best_successor` (raft/transfer.hpp).
   /// Has no effect unless this node is the leader.
   void transfer_leadership(node_id to, instant now) noexcept
     requires reconfigurable<Core>
@@ -432,8 +432,8 @@ class replica {
 
   void stepped() noexcept {
     if constexpr (requires { handler_->stepped(core()); }) handler_->stepped(core());
-    // A step applies as many entries as it has committed. The backlog is left to `poll`: otherwise
-    // a burst of messages would apply all of it.
+    // A non-leader applies no more than this step committed, and leaves the backlog to `poll`:
+    // otherwise a burst of messages would apply all of it.
     if (is_running() && applied() < core().commit()) {
       apply(SYNOD_MUTANT(every_step_applies_the_backlog, backlog_, 0));
     }

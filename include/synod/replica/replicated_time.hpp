@@ -28,7 +28,7 @@ class replicated_clock {
  public:
   /// A command batch gets a time entry only if replicated time would advance by at least this much.
   static constexpr duration granularity = milliseconds(1);
-  /// Delay before the next time entry if the last was refused or the machine is still overdue.
+  /// Delay before the next time entry if the last was refused or a machine deadline has passed.
   static constexpr duration retry_pause = milliseconds(10);
 
   /// Starts the clock at `machine`, the machine's time. Called when this node becomes leader.
