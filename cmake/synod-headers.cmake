@@ -34,7 +34,12 @@ set(SYNOD_HEADERS
   synod/base/call_outcome.hpp
   synod/base/call_permit.hpp
   synod/base/chrono.hpp
+  synod/base/compiler.hpp
   synod/base/contract.hpp
+  synod/base/detail/portable_integers.hpp
+  synod/base/detail/portable_uint128.hpp
+  synod/base/detail/type_name.hpp
+  synod/base/detail/uint128.hpp
   synod/base/error.hpp
   synod/base/fixed_vector.hpp
   synod/base/heap_array.hpp
@@ -109,6 +114,7 @@ set(SYNOD_HEADERS
   synod/ring/detail/anchor_table.hpp
   synod/ring/detail/bucket_cursor.hpp
   synod/ring/detail/flat_points.hpp
+  synod/ring/detail/ieee_double.hpp
   synod/ring/detail/line.hpp
   synod/ring/detail/line_batch.hpp
   synod/ring/detail/line_cursor.hpp
@@ -347,6 +353,8 @@ set(SYNOD_HEADERS
   # adapters that need no more than the system
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
+  synod/adapters/detail/posix.hpp
+  synod/adapters/detail/supported_system.hpp
   synod/adapters/files/direct_writes.hpp
   synod/adapters/files/file_log.hpp
   synod/adapters/files/file_record.hpp

@@ -6,6 +6,7 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/rfc7230.hpp>
+#include <boost/version.hpp>
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
@@ -122,6 +123,9 @@ class message final : public http::basic_parser<IsRequest> {
       default: line(std_view(text), std_view(value));
     }
   }
+#if BOOST_VERSION >= 109000
+  void on_trailer_field_impl(http::field, string_view, string_view, error_code&) override {}
+#endif
   void on_header_impl(error_code&) override {
     for (auto const option : http::token_list{options_}) remove_field(std_view(option));
     if (this->chunked() && !without_chunks) line("Transfer-Encoding", encoding_);

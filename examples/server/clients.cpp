@@ -295,8 +295,8 @@ void clients::on_end(synod::service_error const* failed) noexcept {
   draining_ = true;
   error_code ignored;
   acceptor_.close(ignored);
-  sweeper_.cancel(ignored);
-  acceptor_pause_.cancel(ignored);
+  sweeper_.cancel();
+  acceptor_pause_.cancel();
   on_turn();
   for (std::size_t i = 0; i < seats_.size(); ++i) {
     if (auto const who = seats_[i].who) who->drop();

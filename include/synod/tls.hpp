@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "synod/adapters/asio/encryption.hpp"
+#include "synod/adapters/detail/posix.hpp"
 #include "synod/adapters/openssl/certificates.hpp"
 #include "synod/adapters/openssl/tls_stream.hpp"
 #include "synod/base/abi.hpp"
@@ -70,8 +71,9 @@ class tls_encryption final : public encryption {
     for (std::size_t i = 0; i < names.size(); ++i) {
       struct stat found{};
       if (stat(names[i]->c_str(), &found) != 0) continue;
-      all[i] = {static_cast<std::int64_t>(found.st_ino), found.st_size, found.st_mtim.tv_sec,
-                found.st_mtim.tv_nsec};
+      auto const modified = adapters::detail::modification_time(found);
+      all[i] = {static_cast<std::int64_t>(found.st_ino), found.st_size, modified.tv_sec,
+                modified.tv_nsec};
     }
     return all;
   }

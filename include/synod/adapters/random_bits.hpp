@@ -2,7 +2,12 @@
 // Random bits of the system, for seeds and for what must differ between processes.
 #pragma once
 
+#if defined(__linux__) || defined(__APPLE__)
 #include <sys/random.h>
+#include <unistd.h>
+#else
+#include <random>
+#endif
 
 #include <cstdint>
 
@@ -13,10 +18,15 @@ namespace synod::inline SYNOD_ABI::adapters {
 
 /// 64 of them; takes microseconds.
 inline std::uint64_t random_bits() {
+#if defined(__linux__) || defined(__APPLE__)
   std::uint64_t bits = 0;
   int const failed = ::getentropy(&bits, sizeof bits);
   SYNOD_EXPECTS(failed == 0, "random_bits: the system has none");
   return bits;
+#else
+  std::random_device device;
+  return std::uniform_int_distribution<std::uint64_t>{}(device);
+#endif
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters

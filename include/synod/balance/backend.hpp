@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -50,9 +51,9 @@ struct backend_state {
 
 /// By bits, so that -ffast-math cannot reason NaN away.
 constexpr bool is_backend_weight(double weight) noexcept {
-  auto const bits = __builtin_bit_cast(std::uint64_t, weight);
-  return bits >= __builtin_bit_cast(std::uint64_t, min_backend_weight) &&
-         bits <= __builtin_bit_cast(std::uint64_t, max_backend_weight);
+  auto const bits = SYNOD_BIT_CAST(std::uint64_t, weight);
+  return bits >= SYNOD_BIT_CAST(std::uint64_t, min_backend_weight) &&
+         bits <= SYNOD_BIT_CAST(std::uint64_t, max_backend_weight);
 }
 
 }  // namespace synod::inline SYNOD_ABI

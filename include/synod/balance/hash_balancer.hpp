@@ -11,6 +11,7 @@
 #include "synod/balance/detail/pool_owner.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/call_permit.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/random.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
@@ -94,7 +95,7 @@ class alignas(64) hashed_calls : public permit_pool<hashed_calls<Loads>> {
     }
   }
 
-  [[gnu::cold, gnu::noinline]] void reopen() noexcept {
+  SYNOD_COLD SYNOD_NOINLINE void reopen() noexcept {
     std::size_t left = 0;
     std::size_t ejected = 0;
     for (host const& one : hosts()) {

@@ -10,6 +10,7 @@
 #include "synod/balance/policy.hpp"
 #include "synod/balance/slow_start.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/min_max.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -25,7 +26,7 @@ class least_request : public plain_policy {
     return [this, now](backend_state const& one) {
       double const requests = one.active + 1.0;
       double const weight = slow_start_.weight_of(one, now);
-      return weight / (bias_ == 1.0 ? requests : __builtin_pow(requests, bias_));
+      return weight / (bias_ == 1.0 ? requests : SYNOD_STD(pow)(requests, bias_));
     };
   }
 

@@ -16,6 +16,7 @@
 #include "synod/balance/zone_load.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/call_permit.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/min_max.hpp"
 #include "synod/base/random.hpp"
 #include "synod/base/result.hpp"
@@ -78,7 +79,7 @@ class load_balancer {
 
   /// A permit for a request to the backend that is next; one without a backend where there is none
   /// to pick.
-  [[gnu::always_inline]] permit pick(instant now, splitmix64& random) noexcept {
+  SYNOD_ALWAYS_INLINE permit pick(instant now, splitmix64& random) noexcept {
     return pool_ ? pool_->pick(now, random) : permit{};
   }
   /// For a retry or a second copy: none of those that were `tried`, as long as another one may be

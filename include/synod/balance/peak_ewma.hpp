@@ -10,6 +10,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
 #include "synod/base/call_outcome.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/min_max.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/ring/detail/shared_array.hpp"
@@ -97,7 +98,7 @@ class peak_ewma : public plain_policy {
   // e^(-span / decay). Up to 2^-10, which is the usual case, the series is exact to the last bit.
   double decayed(duration span) const noexcept {
     double const x = static_cast<double>(span.ns) * per_ns_;
-    if (x > 0x1p-10) return __builtin_exp(-x);
+    if (x > 0x1p-10) return SYNOD_STD(exp)(-x);
     return 1 - x * (1 - x * (1.0 / 2) * (1 - x * (1.0 / 3) * (1 - x * (1.0 / 4))));
   }
 

@@ -5,6 +5,7 @@
 #include "synod/balance/backend.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/error.hpp"
 #include "synod/base/min_max.hpp"
 #include "synod/base/mutant.hpp"
@@ -45,7 +46,7 @@ struct slow_start {
     double part =
         static_cast<double>(detail::max<duration>(age, step).ns) / static_cast<double>(window.ns);
     if (part >= 1.0) return 1.0;
-    if (aggression != 1.0) part = __builtin_pow(part, 1.0 / aggression);
+    if (aggression != 1.0) part = SYNOD_STD(pow)(part, 1.0 / aggression);
     return SYNOD_MUTANT(lb_new_ones_starve, detail::max(part, min_weight), part);
   }
 

@@ -8,6 +8,7 @@
 
 #include "synod/balance/policy.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/min_max.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/ring/detail/shared_array.hpp"
@@ -91,7 +92,7 @@ class static_stride : public plain_policy {
 
   // Half away from zero; never above what fits, nor below 0.
   static std::uint16_t whole(double x) noexcept {
-    return static_cast<std::uint16_t>(detail::min(65535L, __builtin_lround(x)));
+    return static_cast<std::uint16_t>(detail::min(65535L, SYNOD_STD(lround)(x)));
   }
 
   detail::shared_array<std::uint16_t> strides_;  // of all groups

@@ -45,23 +45,23 @@ class weighted_random : public plain_policy {
 
     // Each has a part of the table in cells: those below 1 wait at the front, the others at the
     // back.
-    std::uint32_t small = 0;
-    std::uint32_t large = size;
+    std::uint32_t light = 0;
+    std::uint32_t heavy = size;
     for (std::uint32_t i = 0; i < size; ++i) {
       std::uint32_t const owner = group.numbers[i < group.size ? i : 0];
       cells[i] = {owner, owner, 0};
       parts[i] = i < group.size ? group.backends[owner].weight * size / sum : 0;
-      waiting[parts[i] < 1 ? small++ : --large] = i;
+      waiting[parts[i] < 1 ? light++ : --heavy] = i;
     }
-    while (small > 0 && large < size) {
-      std::uint32_t const poor = waiting[--small];
-      std::uint32_t const rich = waiting[large];
+    while (light > 0 && heavy < size) {
+      std::uint32_t const poor = waiting[--light];
+      std::uint32_t const rich = waiting[heavy];
       cells[poor].other = group.numbers[rich];
       cells[poor].own = static_cast<std::uint32_t>(parts[poor] * 0x1p32);
       parts[rich] -= 1 - parts[poor];
       if (parts[rich] < 1) {
-        ++large;
-        waiting[small++] = rich;
+        ++heavy;
+        waiting[light++] = rich;
       }
     }
     // What rounding leaves waiting has its cell to itself.

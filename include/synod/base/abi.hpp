@@ -6,14 +6,17 @@
 // different flags link safely side by side instead of silently sharing one of two definitions.
 #pragma once
 
-#if __cplusplus < 202002L
+// MSVC reports the standard in __cplusplus only with /Zc:__cplusplus.
+#if __cplusplus < 202002L && !(defined(_MSVC_LANG) && _MSVC_LANG >= 202002L)
 #error "synod needs C++20: compile with -std=c++20"
 #endif
 
 #include "synod/version.hpp"
 
-#define SYNOD_ABI_PASTE_(major, minor, isa, mutants) v##major##_##minor##isa##mutants
-#define SYNOD_ABI_PASTE(major, minor, isa, mutants) SYNOD_ABI_PASTE_(major, minor, isa, mutants)
+#define SYNOD_ABI_PASTE_(major, minor, isa, mutants, portable) \
+  v##major##_##minor##isa##mutants##portable
+#define SYNOD_ABI_PASTE(major, minor, isa, mutants, portable) \
+  SYNOD_ABI_PASTE_(major, minor, isa, mutants, portable)
 
 #if defined(__AVX512F__)
 #define SYNOD_ABI_ISA _avx512
@@ -33,6 +36,13 @@
 #define SYNOD_ABI_MUTANTS
 #endif
 
+#if defined(SYNOD_PORTABLE)
+#define SYNOD_ABI_PORTABLE _portable
+#else
+#define SYNOD_ABI_PORTABLE
+#endif
+
 // Opened as `namespace synod::inline SYNOD_ABI { ... }`.
-#define SYNOD_ABI \
-  SYNOD_ABI_PASTE(SYNOD_VERSION_MAJOR, SYNOD_VERSION_MINOR, SYNOD_ABI_ISA, SYNOD_ABI_MUTANTS)
+#define SYNOD_ABI                                                                             \
+  SYNOD_ABI_PASTE(SYNOD_VERSION_MAJOR, SYNOD_VERSION_MINOR, SYNOD_ABI_ISA, SYNOD_ABI_MUTANTS, \
+                  SYNOD_ABI_PORTABLE)

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -49,7 +50,7 @@ class array_queue {
   void clear() noexcept { head_ = tail_ = 0; }
 
  private:
-  [[gnu::noinline]] void make_room(std::size_t n) {
+  SYNOD_NOINLINE void make_room(std::size_t n) {
     if (head_ >= memory_.size() / 2 && size() + n <= memory_.size()) {
       return slide();
     }
@@ -59,7 +60,7 @@ class array_queue {
     tail_ = size();
     head_ = 0;
   }
-  [[gnu::noinline]] void slide() noexcept {
+  SYNOD_NOINLINE void slide() noexcept {
     std::move(data(), data() + size(), memory_.data());
     tail_ = size();
     head_ = 0;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -72,7 +73,7 @@ class byte_queue {
     return *std::launder(reinterpret_cast<record const*>(memory_.data() + read_));
   }
   /// Moves what is left to the front where that frees half of the memory, else grows twofold.
-  [[gnu::noinline]] void make_room(std::size_t needed) {
+  SYNOD_NOINLINE void make_room(std::size_t needed) {
     std::size_t const kept = write_ - read_;
     if (read_ >= memory_.size() / 2 && kept + needed <= memory_.size()) {
       std::memmove(memory_.data(), memory_.data() + read_, kept);

@@ -9,15 +9,16 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/call_outcome.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 
 // Where the compiler tells of one that nobody keeps: at the caller's own line.
-#define SYNOD_KEEP_PERMIT                                                   \
-  __attribute__((                                                           \
-      unavailable("nobody keeps this permit, so it is given back at once: " \
-                  "write `if (auto permit = ...)` or `auto permit = ...;`")))
+#define SYNOD_KEEP_PERMIT                                       \
+  SYNOD_DELETED(                                                \
+      "nobody keeps this permit, so it is given back at once: " \
+      "write `if (auto permit = ...)` or `auto permit = ...;`")
 
 namespace synod::inline SYNOD_ABI {
 
@@ -49,14 +50,14 @@ class [[nodiscard]] call_permit {
 
   /// Whether the call may begin; false, too, once it is over.
   constexpr explicit operator bool() const& noexcept { return giver_ != nullptr; }
-  SYNOD_KEEP_PERMIT explicit operator bool() && noexcept;
+  explicit operator bool() && noexcept SYNOD_KEEP_PERMIT;
 
   /// The number of the backend. Only where one was picked.
   std::uint32_t backend(std::source_location by = std::source_location::current()) const& noexcept {
     SYNOD_EXPECTS_OF(by, giver_ != nullptr, "load balancer: no backend was picked");
     return giver_->backend(ticket_);
   }
-  SYNOD_KEEP_PERMIT std::uint32_t backend() && noexcept;
+  std::uint32_t backend() && noexcept SYNOD_KEEP_PERMIT;
 
   /// The call is over; a time-out is a failure. True where that counted: false for the second time,
   /// and where the backend has left meanwhile. A clock that went back makes a latency of 0.

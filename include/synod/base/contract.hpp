@@ -11,6 +11,7 @@
 #include <source_location>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/error.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -53,12 +54,12 @@ inline void print_violation(contract_violation const& one) noexcept {
 
 inline contract_handler installed_contract_handler = print_violation;
 
-[[noreturn, gnu::cold, gnu::noinline]] inline void violated(error const& what,
+[[noreturn]] SYNOD_COLD SYNOD_NOINLINE inline void violated(error const& what,
                                                             std::source_location by) {
   installed_contract_handler(contract_violation{what, by.file_name(), by.line()});
-  __builtin_abort();
+  SYNOD_STD(abort)();
 }
-[[noreturn, gnu::cold, gnu::noinline]] inline void violated(char const* what,
+[[noreturn]] SYNOD_COLD SYNOD_NOINLINE inline void violated(char const* what,
                                                             std::source_location by) {
   violated(error{errc::misuse, what, 0}, by);
 }

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 
 #if defined(SYNOD_MUTANTS)
 
@@ -34,7 +35,7 @@ inline std::uint64_t chosen = 0;
 inline std::uint64_t reached = 0;
 
 constexpr bool active(std::uint64_t which) noexcept {
-  if (__builtin_is_constant_evaluated()) return false;
+  if (SYNOD_STD(is_constant_evaluated)()) return false;
   bool const is = chosen == which;
   reached += is ? 1 : 0;
   return is;

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/uint128.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -30,7 +31,7 @@ class splitmix64 {
   /// A number below `bound` (> 0), by the high half of a 128-bit product: the bias is below
   /// bound / 2^64.
   constexpr std::uint64_t below(std::uint64_t bound) noexcept {
-    __extension__ using wide = unsigned __int128;
+    using wide = detail::uint128;
     return static_cast<std::uint64_t>((static_cast<wide>((*this)()) * bound) >> 64);
   }
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "synod/base/compiler.hpp"
 #include "synod/check/history.hpp"
 #include "synod/hash/xxh3.hpp"
 #include "synod/reflect/print.hpp"
@@ -137,7 +138,7 @@ struct kv_model {
         if (!answered || !answered->done) return {};
         kv_model const sum{std::to_string(answered->number)};
         // 0 is what nothing counts as, too.
-        if (__builtin_sub_overflow(answered->number, asked.by, &before) || before == 0) {
+        if (SYNOD_SUB_OVERFLOW(answered->number, asked.by, &before) || before == 0) {
           return {.after = sum};
         }
         return {.before = kv_model{std::to_string(before)}, .after = sum};
@@ -208,7 +209,7 @@ struct kv_model {
       auto const [stopped, failure] = std::from_chars(value->data(), end, now);
       if (failure != std::errc{} || stopped != end || std::to_string(now) != *value) return false;
     }
-    return !__builtin_add_overflow(now, by, &sum);
+    return !SYNOD_ADD_OVERFLOW(now, by, &sum);
   }
 };
 

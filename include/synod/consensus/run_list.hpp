@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/fixed_vector.hpp"
 #include "synod/base/ids.hpp"
@@ -56,7 +57,7 @@ class run_list {
   }
 
   /// Adds what follows the last entry.
-  [[gnu::always_inline]] constexpr void append(entry_run const& added) noexcept {
+  SYNOD_ALWAYS_INLINE constexpr void append(entry_run const& added) noexcept {
     SYNOD_EXPECTS(added.first.index == next(last_), "run_list: a gap");
     if (kept_.empty() || added.kind == entry_kind::configuration ||
         !kept_.back().same_kind_as(added)) {
@@ -103,7 +104,7 @@ class run_list {
     while (kept_[n].first > i) --n;
     return n;
   }
-  [[gnu::noinline]] constexpr void begin_run(packed added) noexcept {
+  SYNOD_NOINLINE constexpr void begin_run(packed added) noexcept {
     if (kept_.full()) forget_oldest();
     kept_.push_back(added);
   }

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/uint128.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -31,7 +32,7 @@ constexpr std::uint64_t load64(char const* p) noexcept {
 
 /// The halves of the 128-bit product, one upon the other.
 constexpr std::uint64_t multiply_and_fold(std::uint64_t a, std::uint64_t b) noexcept {
-  __extension__ using wide = unsigned __int128;
+  using wide = detail::uint128;
   wide const product = wide{a} * b;
   return static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64);
 }

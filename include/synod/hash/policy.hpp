@@ -15,6 +15,7 @@
 #include <type_traits>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -71,7 +72,7 @@ constexpr std::uint64_t hash_key(Key const& key, std::uint64_t seed = 0) noexcep
     // In one store: bytes stored singly would hold up the wider loads of the hash, and with them
     // all the look-ups behind.
     auto value = static_cast<std::uint64_t>(key);
-    if constexpr (std::endian::native == std::endian::big) value = __builtin_bswap64(value);
+    if constexpr (std::endian::native == std::endian::big) value = SYNOD_BYTESWAP64(value);
     auto const bytes = std::bit_cast<std::array<char, sizeof value>>(value);
     return Hash::hash({bytes.data(), bytes.size()}, seed);
   }

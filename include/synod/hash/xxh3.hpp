@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "synod/base/compiler.hpp"
 #include "synod/hash/policy.hpp"
 #include "synod/hash/xxh3_constexpr.hpp"
 #include "synod/hash/xxhash.hpp"
@@ -15,7 +16,7 @@ namespace synod::inline SYNOD_ABI {
 /// without a seed). The fastest of the policies, most of all for short keys. Also while compiling.
 struct xxh3 {
   static constexpr std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept {
-    if (__builtin_is_constant_evaluated()) return detail::constexpr_xxh3(bytes, seed);
+    if (SYNOD_STD(is_constant_evaluated)()) return detail::constexpr_xxh3(bytes, seed);
     if (seed == 0) return XXH3_64bits(bytes.data(), bytes.size());  // keys: shorter
     return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
   }

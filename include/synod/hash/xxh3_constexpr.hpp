@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/hash/little_endian.hpp"
 #include "synod/hash/xxh64_constexpr.hpp"
 
@@ -65,7 +66,7 @@ constexpr std::uint64_t xxh3_9_to_16(char const* p, std::size_t size, std::uint6
   constexpr std::uint64_t last_key = xxh3_key(40) ^ xxh3_key(48);
   std::uint64_t const first = load64(p) ^ (first_key + seed);
   std::uint64_t const last = load64(p + size - 8) ^ (last_key - seed);
-  return xxh3_avalanche(size + __builtin_bswap64(first) + last + multiply_and_fold(first, last));
+  return xxh3_avalanche(size + SYNOD_BYTESWAP64(first) + last + multiply_and_fold(first, last));
 }
 
 /// Sixteen bytes under sixteen bytes of the secret.

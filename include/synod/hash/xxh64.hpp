@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "synod/base/compiler.hpp"
 #include "synod/hash/policy.hpp"
 #include "synod/hash/xxh64_constexpr.hpp"
 #include "synod/hash/xxhash.hpp"
@@ -14,7 +15,7 @@ namespace synod::inline SYNOD_ABI {
 /// XXH64 of xxHash. Also while compiling.
 struct xxh64 {
   static constexpr std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept {
-    if (__builtin_is_constant_evaluated()) return detail::constexpr_xxh64(bytes, seed);
+    if (SYNOD_STD(is_constant_evaluated)()) return detail::constexpr_xxh64(bytes, seed);
     return XXH64(bytes.data(), bytes.size(), seed);
   }
 };

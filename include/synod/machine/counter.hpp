@@ -2,6 +2,7 @@
 // A replicated counter.
 #pragma once
 
+#include "synod/base/compiler.hpp"
 #include "synod/base/random.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/machine/respond.hpp"
@@ -82,7 +83,7 @@ class counter {
     std::int64_t const before = value_;
     if (!command) return {counter_status::bad_command, before, before};
     if (command->what == counter_verb::read) return {counter_status::ok, before, before};
-    if (__builtin_add_overflow(before, command->amount, &value_)) {
+    if (SYNOD_ADD_OVERFLOW(before, command->amount, &value_)) {
       value_ = before;
       return {counter_status::overflow, before, before};
     }

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/hash/little_endian.hpp"
 #include "synod/machine/detail/decimal.hpp"
@@ -170,8 +171,8 @@ class kv {
     return command ? self.run(*command, out) : say(out, kv_status::bad_command);
   }
   // All questions but a well-formed `get`.
-  [[gnu::noinline]] std::size_t dispatch(bytes_view question,
-                                         std::span<std::byte> out) const noexcept {
+  SYNOD_NOINLINE std::size_t dispatch(bytes_view question,
+                                      std::span<std::byte> out) const noexcept {
     if (question.empty()) return say(out, kv_status::bad_command);
     auto const body = question.subspan(1);
     switch (static_cast<kv_verb>(question.front())) {
@@ -183,7 +184,7 @@ class kv {
       default: return say(out, kv_status::bad_command);
     }
   }
-  [[gnu::flatten]] std::size_t set(bytes_view body, std::span<std::byte> out) noexcept {
+  SYNOD_FLATTEN std::size_t set(bytes_view body, std::span<std::byte> out) noexcept {
     return on<kv_set>(*this, body, out);
   }
 
@@ -258,7 +259,7 @@ class kv {
       if (!read) return say(out, kv_status::not_a_number);
       number = *read;
     }
-    bool const overflow = __builtin_add_overflow(number, command.amount, &number);
+    bool const overflow = SYNOD_ADD_OVERFLOW(number, command.amount, &number);
     if (SYNOD_MUTANT(kv_overflow_wraps, overflow, false)) return say(out, kv_status::overflow);
     detail::decimal const sum{number};
     if (sum.text().size() > limits_.max_value_bytes) return say(out, kv_status::value_too_large);
@@ -393,15 +394,15 @@ class kv {
 
   // So few instructions that the next look-ups begin while this one waits for memory. Measure
   // before adding any: see decision 0021.
-  [[gnu::flatten, gnu::noinline]] std::size_t get(bytes_view key,
-                                                  std::span<std::byte> out) const noexcept {
+  SYNOD_FLATTEN SYNOD_NOINLINE std::size_t get(bytes_view key,
+                                               std::span<std::byte> out) const noexcept {
     record const* const found = table_.try_find(key);
     if (found == nullptr || found->head()->deadline <= now_) [[unlikely]]
       return get_any(key, out);
     return detail::respond_with(found->value(), out);
   }
-  [[gnu::flatten, gnu::noinline]] std::size_t get_any(bytes_view key,
-                                                      std::span<std::byte> out) const noexcept {
+  SYNOD_FLATTEN SYNOD_NOINLINE std::size_t get_any(bytes_view key,
+                                                   std::span<std::byte> out) const noexcept {
     auto* const found = find(key);
     if (found == nullptr) return say(out, kv_status::absent);
     return detail::respond_with(found->value(), out);

@@ -10,11 +10,14 @@
 #include <exception>
 #include <optional>
 #include <span>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
 
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/base/detail/type_name.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/machine/agreed_version.hpp"
@@ -128,21 +131,14 @@ consteval bool expect_call() {
   return true;
 }
 
-/// Ends in `= Call]`.
-template <class Call>
-char const* signature_with() noexcept {
-  return __PRETTY_FUNCTION__;
-}
-
 /// Ends the program: a command has thrown, and would do so on every node.
-[[noreturn, gnu::cold, gnu::noinline]] inline void thrown_at(log_index index, char const* signature,
+[[noreturn]] SYNOD_COLD SYNOD_NOINLINE inline void thrown_at(log_index index, std::string_view call,
                                                              char const* what) noexcept {
   static char text[512];
-  char const* const call = __builtin_strchr(signature, '=') + 2;
   std::snprintf(text, sizeof text,
                 "machine: apply(%.*s) threw %.200s. That ends each node, now and after a restart, "
                 "until its program does not throw at this entry of the log",
-                static_cast<int>(__builtin_strlen(call) - 1), call, what);
+                static_cast<int>(call.size()), call.data(), what);
   violated(error{errc::broken_invariant, text, index.value}, {});
 }
 
@@ -384,9 +380,11 @@ class typed_machine {
         try {
           return execute(self.machine_, in, *call, out);
         } catch (std::exception const& wrong) {
-          if (Commands) detail::thrown_at(in.index, detail::signature_with<Call>(), wrong.what());
+          if (Commands)
+            detail::thrown_at(in.index, synod::detail::qualified_type_name<Call>(), wrong.what());
         } catch (...) {
-          if (Commands) detail::thrown_at(in.index, detail::signature_with<Call>(), "something");
+          if (Commands)
+            detail::thrown_at(in.index, synod::detail::qualified_type_name<Call>(), "something");
         }
         if (out.size() >= 2) out[0] = std::byte{0}, out[1] = std::byte{1};
         return 2;

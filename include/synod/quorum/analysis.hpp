@@ -54,10 +54,10 @@ constexpr truth_table avoiding(truth_table const& quorums, std::size_t shared) n
 
 constexpr std::size_t shared_by_table(truth_table const& a, truth_table const& b) noexcept {
   if (a.none() || b.none()) return a.size();
-  truth_table near = avoiding(b, 0);
+  truth_table within = avoiding(b, 0);
   std::size_t shared = 0;
-  while ((a & near).none()) {
-    near = near.with_one_more();
+  while ((a & within).none()) {
+    within = within.with_one_more();
     ++shared;
   }
   return shared;

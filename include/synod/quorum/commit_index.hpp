@@ -8,6 +8,7 @@
 #include <span>
 #include <type_traits>
 
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/quorum/detail/selection.hpp"
@@ -60,8 +61,8 @@ inline constexpr bool is_joint<joint<Old, New, Set>> = true;
 // The greatest key that a quorum has reached; `none` where not even all members are a quorum, and
 // `if_empty` where there are none.
 template <class Set, class Key, class System, class At, class IfEmpty>
-[[gnu::always_inline]] constexpr Key reached_by_quorum(System const& system, std::size_t n, At at,
-                                                       Key none, IfEmpty if_empty) noexcept {
+SYNOD_ALWAYS_INLINE constexpr Key reached_by_quorum(System const& system, std::size_t n, At at,
+                                                    Key none, IfEmpty if_empty) noexcept {
   if constexpr (is_joint<System>) {
     // What both halves have reached is the less of what each has. One half without members is
     // neutral: it has reached everything.
@@ -110,7 +111,7 @@ template <class Set, class Key, class System, class At, class IfEmpty>
 /// `commit_index<voter_set_for<n>>(system, values)`.
 template <class Set = voter_set, class System>
   requires quorum_system<System, Set>
-[[gnu::always_inline]] constexpr log_index commit_index(
+SYNOD_ALWAYS_INLINE constexpr log_index commit_index(
     System const& system, std::span<log_index const> acknowledged,
     std::source_location by = std::source_location::current()) noexcept {
   std::size_t const n = acknowledged.size();
@@ -123,7 +124,7 @@ template <class Set = voter_set, class System>
 /// \overload For the other numbers, in anything contiguous.
 template <class Set = voter_set, class System, class Values>
   requires quorum_system<System, Set> && requires(Values const& values) { std::span{values}; }
-[[gnu::always_inline]] constexpr auto commit_index(
+SYNOD_ALWAYS_INLINE constexpr auto commit_index(
     System const& system, Values const& reached,
     std::source_location by = std::source_location::current()) noexcept {
   std::span const values{reached};

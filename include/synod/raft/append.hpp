@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/consensus/log.hpp"
@@ -35,9 +36,8 @@ struct append_content {
 /// Fills `content` with the next append for the follower at `place` (its member index): any entries
 /// from `next_index` on that form one run (same term and kind) and fit into one message. Returns
 /// false if a snapshot is needed: the entries, or the preceding entry's term, were compacted.
-[[gnu::always_inline]] inline bool next_append(auto const& node, std::size_t place,
-                                               bool with_entries,
-                                               append_content& content) noexcept {
+SYNOD_ALWAYS_INLINE inline bool next_append(auto const& node, std::size_t place, bool with_entries,
+                                            append_content& content) noexcept {
   auto const& s = node.state;
   auto const& storage = node.host.storage();
   auto const log = node.log();
@@ -121,7 +121,7 @@ inline bool has_room_in_flight(auto const& node, progress const& peer) noexcept 
 /// entries until the commit. Otherwise the group could get stuck: voters that lose the
 /// configuration in a crash need the member's vote again, but the member would refuse their shorter
 /// logs, and as a learner would not campaign itself.
-[[gnu::noinline]] bool is_losing_its_vote(auto const& node, std::size_t place) noexcept {
+SYNOD_NOINLINE bool is_losing_its_vote(auto const& node, std::size_t place) noexcept {
   configuration const& last = node.state.in_force;
   if (node.state.commit >= last.at.index || last.who.members[place].votes()) return false;
   auto const before = node.host.storage().configuration_before(last.at.index);
@@ -130,7 +130,7 @@ inline bool has_room_in_flight(auto const& node, progress const& peer) noexcept 
 }
 
 /// Sends the follower its missing entries, up to the in-flight limits.
-[[gnu::always_inline]] inline void replicate_to(auto& node, std::size_t place) noexcept {
+SYNOD_ALWAYS_INLINE inline void replicate_to(auto& node, std::size_t place) noexcept {
   auto const& s = node.state;
   progress const& peer = s.peers[place];
   if (!s.all_vote && is_losing_its_vote(node, place)) return;
@@ -157,8 +157,8 @@ struct verification {
 /// completeness property, section 5.4), so no entry at or below the commit index is ever replaced.
 /// Entries past the end of the append are kept unless an earlier entry conflicts.
 template <class System, class View>
-[[gnu::noinline]] verification compare_logs(state<System> const& s, View const& log,
-                                            message const& request) noexcept {
+SYNOD_NOINLINE verification compare_logs(state<System> const& s, View const& log,
+                                         message const& request) noexcept {
   log_position const previous = request.position;
   log_index const end{previous.index.value + request.count};
   verification v;
@@ -213,8 +213,8 @@ inline void truncate_after(auto& node, log_position kept) noexcept {
 }
 
 /// Writes the entries that the log lacks, replacing any conflicting entries.
-[[gnu::always_inline]] inline void append_missing(auto& node, message const& request,
-                                                  verification const& v) noexcept {
+SYNOD_ALWAYS_INLINE inline void append_missing(auto& node, message const& request,
+                                               verification const& v) noexcept {
   if (v.already_in_log == request.count) return node.write_term_if_new();
   log_batch b;
   if (v.truncate_after) {
@@ -243,7 +243,7 @@ inline void reject_append(auto& node, node_id to, message const& request,
   });
 }
 
-[[gnu::noinline]] void handle_append(auto& node, node_id from, message const& request) noexcept {
+SYNOD_NOINLINE void handle_append(auto& node, node_id from, message const& request) noexcept {
   auto& s = node.state;
   if (request.term < s.term) [[unlikely]] {  // the reply only reports the newer term
     return node.send(from, node.needs_term(), message_type::append_reply, [](message&) {});
@@ -273,7 +273,7 @@ inline void reject_append(auto& node, node_id to, message const& request,
 /// Only entries of the current term commit by counting replicas; older entries commit with them
 /// (section 5.4.2). `match` is a member's new match index. Returns true if `commit` advanced.
 template <class System>
-[[gnu::always_inline]] inline bool advance_commit(state<System>& s, log_index match) noexcept {
+SYNOD_ALWAYS_INLINE inline bool advance_commit(state<System>& s, log_index match) noexcept {
   if (match <= s.commit) return false;
   log_index const quorum_match = reached_by_quorum(
       s, s.on_disk.last(), [&](std::size_t place) { return s.peers[place].match_index; });

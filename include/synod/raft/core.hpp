@@ -27,6 +27,7 @@
 #include <optional>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
@@ -340,7 +341,7 @@ class core {
   }
 
   /// Handles all requests except appends. They are rare, so they are kept off the hot path.
-  [[gnu::noinline]] void handle_request(auto& node, node_id from, raft::message const& f) noexcept {
+  SYNOD_NOINLINE void handle_request(auto& node, node_id from, raft::message const& f) noexcept {
     switch (f.type) {
       case message_type::pre_vote: return elections_.on_pre_vote(node, from, f);
       case message_type::vote: return elections_.on_vote(node, from, f);

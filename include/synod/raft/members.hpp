@@ -14,6 +14,7 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
@@ -136,8 +137,8 @@ bool new_voters_caught_up(state<System> const& s, membership const& joint) noexc
 
 /// Returns the next configuration of the change in progress, or nullopt if none is ready.
 template <class System>
-[[gnu::noinline]] std::optional<membership> next_configuration(state<System> const& s,
-                                                               instant now) noexcept {
+SYNOD_NOINLINE std::optional<membership> next_configuration(state<System> const& s,
+                                                            instant now) noexcept {
   if (s.successor != node_id{} || !may_configure(s) || !joiners_caught_up(s)) return std::nullopt;
   std::optional<membership> const next = s.in_force.who.following();
   return next && (s.in_force.who.is_joint() || has_live_quorum(s, *next, now)) ? next

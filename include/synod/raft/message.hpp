@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/consensus/log.hpp"
 
@@ -105,7 +106,7 @@ constexpr snapshot_chunk chunk_in(message const& f) noexcept {
 inline constexpr std::uint64_t max_snapshot_bytes = (std::uint64_t{1} << 60) - 1;
 
 /// Whether `who` is a valid membership that is not empty.
-[[gnu::noinline]] constexpr bool is_group(std::optional<membership> const& who) noexcept {
+SYNOD_NOINLINE constexpr bool is_group(std::optional<membership> const& who) noexcept {
   return who && !who->members.empty() && who->check().code == errc::ok;
 }
 
@@ -118,7 +119,7 @@ constexpr bool plausible_chunk(message const& f, std::uint64_t bytes) noexcept {
 /// Whether `f` is well-formed, given the number of payload entries or snapshot bytes attached to
 /// it. The core drops a message that fails this check, as if lost. `entries_also_in`: the other
 /// message type that may carry entries (in Paxos `vote_reply`); `append` if there is none.
-[[gnu::always_inline]] constexpr bool plausible(
+SYNOD_ALWAYS_INLINE constexpr bool plausible(
     message const& f, std::uint32_t payload_entries, std::uint64_t bytes = 0,
     message_type entries_also_in = message_type::append) noexcept {
   if (f.type > message_type::timeout_now || f.kind > entry_kind::configuration) return false;

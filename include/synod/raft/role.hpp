@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
@@ -60,7 +61,7 @@ void forget_leader(state<System>& s, instant now) noexcept {
 /// Becomes a follower of `leader`. Picks a new random time-out if the leader changed: the old
 /// time-out tends to be long, since another node timed out first.
 template <class System>
-[[gnu::always_inline]] inline void follow(state<System>& s, node_id leader, instant now) noexcept {
+SYNOD_ALWAYS_INLINE inline void follow(state<System>& s, node_id leader, instant now) noexcept {
   if (s.leader != leader) {
     s.leader = leader;
     randomize_election_timeout(s);
@@ -85,7 +86,7 @@ inline void enter_term(auto& node, ballot term) noexcept {
 /// limits the harm of a reused node id (see `options::self`): its previous owner may have voted in
 /// this term, so this node must not help to elect a second leader. Returns false if this node leads
 /// the term itself; if `from` is a member, there are then two leaders, and this node stops.
-[[gnu::always_inline]] inline bool follow_leader(auto& node, node_id from) noexcept {
+SYNOD_ALWAYS_INLINE inline bool follow_leader(auto& node, node_id from) noexcept {
   if (node.state.role != role::leader) {
     follow(node.state, from, node.now);
     if (!node.state.vote) {

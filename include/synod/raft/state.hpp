@@ -9,6 +9,7 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/fixed_vector.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
@@ -148,7 +149,7 @@ bool is_heard(state<System> const& s, std::size_t place, instant now) noexcept {
 
 /// Slow path of `reached_by_quorum`: some members do not vote, or the configuration is joint.
 template <class Value, class System, class Has>
-[[gnu::noinline]] Value reached_by_voters(state<System> const& s, Has has) noexcept {
+SYNOD_NOINLINE Value reached_by_voters(state<System> const& s, Has has) noexcept {
   // 9, not 7, only to silence a false warning of g++ about bounds in `commit_index`.
   std::array<Value, 9> reached;
   static_assert(max_group_size <= 9);

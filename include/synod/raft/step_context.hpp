@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
@@ -41,7 +42,7 @@ struct step_context {
   auto log() const noexcept { return log_view{state.log, host.storage()}; }
 
   template <class Do>
-  [[gnu::always_inline]] void for_each_peer(Do&& act) const noexcept {
+  SYNOD_ALWAYS_INLINE void for_each_peer(Do&& act) const noexcept {
     for (std::size_t place = 0; place < state.member_count(); ++place) {
       if (place != state.own_place()) act(place);
     }
@@ -50,7 +51,7 @@ struct step_context {
   // --- writes ---
 
   /// Issues `b` as one write. Every write includes the term and the vote.
-  [[gnu::always_inline]] void write(log_batch& b) noexcept {
+  SYNOD_ALWAYS_INLINE void write(log_batch& b) noexcept {
     b.hard = term_and_vote{state.term, state.vote}.to_hard_state();
     write_id const id = state.writes.issue();
     if (b.entries || b.truncate_from || (b.chunk && b.chunk->is_last())) {
@@ -71,7 +72,7 @@ struct step_context {
   void write_term_if_new() noexcept {
     if (hard_state_dirty) write_hard_state();
   }
-  [[gnu::always_inline]] void append(entry_run added, membership const* who = nullptr) noexcept {
+  SYNOD_ALWAYS_INLINE void append(entry_run added, membership const* who = nullptr) noexcept {
     state.log.append(added);
     log_batch b;
     b.entries = added;
@@ -121,7 +122,7 @@ struct step_context {
   // --- the end of leadership ---
 
   /// Fails all pending reads if this node has stopped or is no longer leader.
-  [[gnu::noinline]] void fail_reads() noexcept {
+  SYNOD_NOINLINE void fail_reads() noexcept {
     if constexpr (read_host<Host>) {
       if (SYNOD_MUTANT(R21, state.role == role::leader, true)) return;
       refusal const reason = state.deadline ? refusal::not_leader : refusal::stopped;
@@ -130,7 +131,7 @@ struct step_context {
     }
   }
 
-  [[gnu::cold]] void stop(error why) noexcept {
+  SYNOD_COLD void stop(error why) noexcept {
     state.role = role::follower;
     state.leader.reset();
     state.deadline.reset();

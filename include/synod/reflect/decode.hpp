@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "synod/base/compiler.hpp"
 #include "synod/base/result.hpp"
 #include "synod/reflect/encode.hpp"
 
@@ -71,7 +72,7 @@ class byte_reader {
       std::uint64_t raw = 0;
       if (!number(raw, sizeof(T))) return false;
       using bits = std::conditional_t<sizeof(T) == 8, std::uint64_t, std::uint32_t>;
-      value = __builtin_bit_cast(T, static_cast<bits>(raw));
+      value = SYNOD_BIT_CAST(T, static_cast<bits>(raw));
       return true;
     } else if constexpr (kind == shape::pair) {
       return get(value.first) && get(value.second);
@@ -120,8 +121,8 @@ class byte_reader {
   constexpr bool number(std::uint64_t& value, std::size_t bytes) noexcept {
     if (in_.size() - at_ < bytes) return refuse(errc::bad_input, "decode: cut short", at_);
     value = 0;
-    if (has_order_of_codec && !__builtin_is_constant_evaluated()) {
-      __builtin_memcpy(&value, in_.data() + at_, bytes);
+    if (has_order_of_codec && !SYNOD_STD(is_constant_evaluated)()) {
+      SYNOD_STD(memcpy)(&value, in_.data() + at_, bytes);
       at_ += bytes;
       return true;
     }

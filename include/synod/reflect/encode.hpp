@@ -25,6 +25,7 @@
 
 #include <cstdlib>
 
+#include "synod/base/compiler.hpp"
 #include "synod/base/result.hpp"
 #include "synod/reflect/shape.hpp"
 
@@ -36,7 +37,7 @@ using length_field = std::uint32_t;
 inline constexpr length_field max_length = ~length_field{0};
 
 // Whether numbers lie in memory as they are encoded.
-inline constexpr bool has_order_of_codec = __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__;
+inline constexpr bool has_order_of_codec = SYNOD_LITTLE_ENDIAN;
 
 template <class T>
 constexpr std::size_t size_of_encoding(T const& value) noexcept {
@@ -75,7 +76,7 @@ constexpr std::size_t size_of_encoding(T const& value) noexcept {
 
 // As memcmp, for two encodings of one type. Neither is the beginning of a longer one.
 inline int compare_encodings(std::span<std::byte const> a, std::span<std::byte const> b) noexcept {
-  return __builtin_memcmp(a.data(), b.data(), a.size() < b.size() ? a.size() : b.size());
+  return SYNOD_STD(memcmp)(a.data(), b.data(), a.size() < b.size() ? a.size() : b.size());
 }
 
 // Writes where there is room for certain: the size was computed before.
@@ -144,8 +145,8 @@ class byte_writer {
     delete[] unsorted;
   }
   constexpr void number(std::uint64_t value, std::size_t bytes) noexcept {
-    if (has_order_of_codec && !__builtin_is_constant_evaluated()) {
-      __builtin_memcpy(at_, &value, bytes);
+    if (has_order_of_codec && !SYNOD_STD(is_constant_evaluated)()) {
+      SYNOD_STD(memcpy)(at_, &value, bytes);
       at_ += bytes;
       return;
     }
@@ -153,8 +154,8 @@ class byte_writer {
   }
   template <class Byte>
   constexpr void copy(Byte const* from, std::size_t n) noexcept {
-    if (!__builtin_is_constant_evaluated()) {
-      if (n != 0) __builtin_memcpy(at_, from, n);
+    if (!SYNOD_STD(is_constant_evaluated)()) {
+      if (n != 0) SYNOD_STD(memcpy)(at_, from, n);
       at_ += n;
       return;
     }

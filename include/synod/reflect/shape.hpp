@@ -12,6 +12,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "synod/base/compiler.hpp"
 #include "synod/base/fixed_vector.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/reflect/members.hpp"
@@ -211,10 +212,10 @@ inline constexpr bool is_byte_like =
     (std::is_integral_v<T> && sizeof(T) == 1 && !std::same_as<T, bool>);
 
 constexpr std::uint64_t bits_of(double value) noexcept {
-  return __builtin_bit_cast(std::uint64_t, value);
+  return SYNOD_BIT_CAST(std::uint64_t, value);
 }
 constexpr std::uint64_t bits_of(float value) noexcept {
-  return __builtin_bit_cast(std::uint32_t, value);
+  return SYNOD_BIT_CAST(std::uint32_t, value);
 }
 
 // What an integer-like value is worth as a number.

@@ -7,6 +7,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/array_queue.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
@@ -101,7 +102,7 @@ class core_host {
       self.store_->write(batch, content, id);
       if constexpr (on_log) wrote_chunk = batch.chunk.has_value();
     }
-    [[gnu::always_inline]] void send(node_id to, sealed<message> const& m) noexcept {
+    SYNOD_ALWAYS_INLINE void send(node_id to, sealed<message> const& m) noexcept {
       // `open` returns null until the writes that the message depends on are durable.
       if (message const* const open = m.open(self.core_.durable_upto())) {
         self.transmit(to, *open);
@@ -135,7 +136,7 @@ class core_host {
     }
   }
   template <class Sink>
-  [[gnu::cold, gnu::noinline]] void fail(instant now, Sink& sink) noexcept {
+  SYNOD_COLD SYNOD_NOINLINE void fail(instant now, Sink& sink) noexcept {
     failed_write const failure = *store_->failure();
     effects<Sink> host{*this, sink, {}};
     core_.step(write_failed{failure.which}, now, host);

@@ -7,6 +7,7 @@
 
 #include "synod/base/any_duration.hpp"
 #include "synod/base/call_permit.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/random.hpp"
 #include "synod/base/result.hpp"
@@ -131,7 +132,7 @@ class envoy_gradient_limit {
     double const ratio = unloaded / static_cast<double>(latency.ns);
     double const gradient = ratio < 0.5 ? 0.5 : ratio > 2 ? 2 : ratio;
     double const limit = limit_ * gradient;
-    double const next = limit + __builtin_sqrt(limit);  // room for bursts
+    double const next = limit + SYNOD_STD(sqrt)(limit);  // room for bursts
     if (next >= options_.max_limit) return options_.max_limit;
     if (next <= options_.min_limit) return options_.min_limit;
     return static_cast<std::uint32_t>(next);

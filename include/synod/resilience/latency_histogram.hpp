@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "synod/base/compiler.hpp"
 #include "synod/base/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -58,7 +59,7 @@ class latency_histogram {
   static constexpr std::size_t step_of(std::uint64_t ns) noexcept {
     if (ns >> least_bits == 0) return 0;
     if (ns >> most_bits != 0) return steps - 1;
-    int const bits = 63 - __builtin_clzll(ns);
+    int const bits = 63 - SYNOD_COUNTL_ZERO64(ns);
     std::size_t const within = (ns >> (bits - 4)) & 15;
     return 16 * static_cast<std::size_t>(bits - least_bits) + within;
   }

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "synod/base/any_duration.hpp"
+#include "synod/base/detail/uint128.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
@@ -54,7 +55,7 @@ class leaky_bucket {
   }
 
  private:
-  __extension__ using wide = unsigned __int128;
+  using wide = detail::uint128;
 
   constexpr explicit leaky_bucket(leaky_bucket_options const& options) noexcept
       : options_(options) {}

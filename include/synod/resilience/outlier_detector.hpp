@@ -7,6 +7,7 @@
 #include <source_location>
 
 #include "synod/base/any_duration.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/random.hpp"
 #include "synod/base/result.hpp"
@@ -174,7 +175,7 @@ class outlier_detector {
       double const off = host.success_percent() - mean;
       squares += off * off;
     }
-    double const deviation = __builtin_sqrt(squares / static_cast<double>(judged));
+    double const deviation = SYNOD_STD(sqrt)(squares / static_cast<double>(judged));
     double const least = mean - options_.deviations * deviation;
     for (outlier_host& host : hosts) {
       if (!host.ejected_ && is_judged(host) && host.success_percent() < least) {

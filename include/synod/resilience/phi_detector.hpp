@@ -7,6 +7,8 @@
 #include <cstdint>
 
 #include "synod/base/any_duration.hpp"
+#include "synod/base/compiler.hpp"
+#include "synod/base/detail/uint128.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
@@ -95,10 +97,10 @@ class basic_phi_detector {
     double const y = (silence - mean) / deviation;
     double const z = y * (1.5976 + 0.070566 * y * y);
     if (SYNOD_MUTANT(phi_is_infinite, false, true)) {
-      double const e = __builtin_exp(-z);
-      return -__builtin_log10(e / (1 + e));
+      double const e = SYNOD_STD(exp)(-z);
+      return -SYNOD_STD(log10)(e / (1 + e));
     }
-    return ((z > 0 ? z : 0) + __builtin_log1p(__builtin_exp(z > 0 ? -z : z))) / ln10;
+    return ((z > 0 ? z : 0) + SYNOD_STD(log1p)(SYNOD_STD(exp)(z > 0 ? -z : z))) / ln10;
   }
 
   /// Of the intervals, in ns; zero before the first heartbeat.
@@ -110,15 +112,15 @@ class basic_phi_detector {
     // n Σx² − (Σx)² in whole numbers is never below zero, as a difference of averages can be.
     wide const spread = squares_ * count_ - static_cast<wide>(sum_) * sum_;
     double const n = static_cast<double>(count_);
-    return __builtin_sqrt(SYNOD_MUTANT(variance_is_negative, static_cast<double>(spread) / (n * n),
-                                       static_cast<double>(squares_) / n - mean() * mean()));
+    return SYNOD_STD(sqrt)(SYNOD_MUTANT(variance_is_negative, static_cast<double>(spread) / (n * n),
+                                        static_cast<double>(squares_) / n - mean() * mean()));
   }
 
   friend bool operator==(basic_phi_detector const&, basic_phi_detector const&) = default;
 
  private:
   static_assert(Samples >= 2 && Samples <= 8192, "phi_detector: 2 to 8192 samples");
-  __extension__ using wide = unsigned __int128;
+  using wide = detail::uint128;
   static constexpr std::uint64_t longest = std::uint64_t{1} << 50;
 
   constexpr void add(std::uint64_t interval) noexcept {

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "synod/base/any_duration.hpp"
+#include "synod/base/detail/uint128.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
@@ -56,7 +57,7 @@ class token_bucket {
   }
 
  private:
-  __extension__ using wide = unsigned __int128;
+  using wide = detail::uint128;
 
   constexpr explicit token_bucket(token_bucket_options const& options) noexcept
       : options_(options), tokens_(options.capacity) {}

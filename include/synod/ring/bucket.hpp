@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/uint128.hpp"
 #include "synod/base/random.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -28,7 +29,7 @@ constexpr std::uint64_t chained_hash(std::uint64_t hash, std::uint64_t i) noexce
 
 /// A number below n from 64 random bits, by the high half of their product.
 constexpr std::uint32_t scaled_to(std::uint64_t random, std::uint32_t n) noexcept {
-  __extension__ using wide = unsigned __int128;
+  using wide = detail::uint128;
   return static_cast<std::uint32_t>((static_cast<wide>(random) * n) >> 64);
 }
 

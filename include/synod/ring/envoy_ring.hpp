@@ -9,8 +9,10 @@
 #include <string_view>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/result.hpp"
 #include "synod/hash/xxh64.hpp"
+#include "synod/ring/detail/ieee_double.hpp"
 #include "synod/ring/layout_ring.hpp"
 #include "synod/ring/node.hpp"
 #include "synod/ring/normal_weights.hpp"
@@ -49,14 +51,14 @@ struct envoy_layout {
     normal_weights weights;
     auto const wrong = weights.take(nodes, wanted.normalised);
     if (wrong.code != errc::ok) return wrong;
-    double const fewest =
-        __builtin_ceil(rounded(weights.min() * static_cast<double>(wanted.min_ring_size)));
-    double const scale =
-        std::min(rounded(fewest / weights.min()), static_cast<double>(wanted.max_ring_size));
+    double const fewest = SYNOD_STD(ceil)(
+        rounded(ieee_product(weights.min(), static_cast<double>(wanted.min_ring_size))));
+    double const scale = std::min(rounded(ieee_quotient(fewest, weights.min())),
+                                  static_cast<double>(wanted.max_ring_size));
     double current = 0;
     double target = 0;
     for (std::size_t i = 0; i < nodes.size(); ++i) {
-      target = rounded(target + rounded(scale * weights[i]));
+      target = rounded(ieee_sum(target, rounded(ieee_product(scale, weights[i]))));
       if (!(target <= static_cast<double>(2 * options::max_size))) {
         return {errc::bad_input, "envoy: normalised weights that add up to more than 1", i};
       }

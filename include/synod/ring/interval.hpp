@@ -6,12 +6,13 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/uint128.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
 /// A share of the hash space, exact: so many of the 2^64 hashes. Shares add up without rounding.
 struct ring_share {
-  __extension__ using count = unsigned __int128;  // the whole is one more than 64 bits hold
+  using count = detail::uint128;  // the whole is one more than 64 bits hold
 
   count hashes = 0;
 

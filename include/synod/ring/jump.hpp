@@ -7,12 +7,15 @@
 #include <string_view>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/base/detail/uint128.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/hash/xxh3.hpp"
 #include "synod/ring/bucket.hpp"
 #include "synod/ring/bucket_placement.hpp"
+#include "synod/ring/detail/ieee_double.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -27,11 +30,12 @@ constexpr std::uint32_t jump_bucket(
     std::uint64_t hash, std::uint32_t buckets,
     std::source_location by = std::source_location::current()) noexcept {
   SYNOD_EXPECTS_OF(by, buckets - 1 < max_buckets, "jump: no buckets, or more than 2^31 - 1");
-  __extension__ using wide = unsigned __int128;
+  using wide = detail::uint128;
   // `power` over a random number from 1 to 2^31. Signed numbers are converted faster.
   auto const draw = [&hash](double power) {
     hash = hash * 2862933555777941757u + 1;
-    return power / static_cast<double>(static_cast<std::int64_t>((hash >> 33) + 1));
+    return detail::ieee_quotient(power,
+                                 static_cast<double>(static_cast<std::int64_t>((hash >> 33) + 1)));
   };
   auto const whole = [](double x) {
     return static_cast<std::uint64_t>(static_cast<std::int64_t>(x));
@@ -49,9 +53,9 @@ constexpr std::uint32_t jump_bucket(
     constexpr std::uint64_t rounding = std::uint64_t{1} << 43;  // at most: 2^31 in 53 bits
     if (to_next_whole < times + rounding) [[unlikely]] {
 #if defined(__FAST_MATH__)  // which would multiply first and divide then
-      if (!__builtin_is_constant_evaluated()) __asm__("" : "+m"(part));
+      if (!SYNOD_STD(is_constant_evaluated)()) part = detail::rounded(part);
 #endif
-      next = whole((bucket + 1.0) * (part * 0x1p-31));
+      next = whole(detail::ieee_product(bucket + 1.0, part * 0x1p-31));
     }
   }
   return bucket;

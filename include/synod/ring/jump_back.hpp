@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
@@ -30,8 +31,7 @@ constexpr std::uint32_t either(bool first, std::uint32_t a, std::uint32_t b) noe
 /// These are the bits of the proposal in the highest: from the lower half of `random` if the number
 /// of set bits is even, from the upper if it is odd.
 constexpr std::uint32_t jump_back_bits(std::uint64_t random, std::uint32_t ranges) noexcept {
-  return static_cast<std::uint32_t>(random >>
-                                    (static_cast<unsigned>(__builtin_parity(ranges)) << 5));
+  return static_cast<std::uint32_t>(random >> (static_cast<unsigned>(SYNOD_PARITY32(ranges)) << 5));
 }
 /// The proposal that counts, that of the highest range; 0 without one.
 constexpr std::uint32_t jump_back_proposal(std::uint64_t random, std::uint32_t ranges) noexcept {
@@ -43,9 +43,9 @@ constexpr std::uint32_t jump_back_proposal(std::uint64_t random, std::uint32_t r
 /// The bucket where the last range may propose one beyond the end: then one draws on, until one is
 /// before the end. If that is before the last range too, the proposal of the next lower range
 /// stands. The first of these draws is made for all, and no branch goes now this way, now that.
-[[gnu::noinline]] constexpr std::uint32_t jump_back_draws(splitmix64 draw, std::uint64_t first,
-                                                          std::uint32_t ranges, std::uint32_t all,
-                                                          std::uint32_t buckets) noexcept {
+SYNOD_NOINLINE constexpr std::uint32_t jump_back_draws(splitmix64 draw, std::uint64_t first,
+                                                       std::uint32_t ranges, std::uint32_t all,
+                                                       std::uint32_t buckets) noexcept {
   std::uint32_t const below = all >> 1;
   std::uint32_t const proposed = (ranges & ~below) | (jump_back_bits(first, ranges) & below);
   std::uint32_t const lower = jump_back_proposal(first, ranges & below);

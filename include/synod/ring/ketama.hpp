@@ -15,6 +15,7 @@
 #include "synod/hash/md5.hpp"
 #include "synod/hash/one_at_a_time.hpp"
 #include "synod/hash/policy.hpp"
+#include "synod/ring/detail/ieee_double.hpp"
 #include "synod/ring/detail/node_table.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/layout_ring.hpp"

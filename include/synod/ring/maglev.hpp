@@ -10,9 +10,11 @@
 #include <string_view>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/uint128.hpp"
 #include "synod/base/result.hpp"
 #include "synod/hash/xxh3.hpp"
 #include "synod/hash/xxh64.hpp"
+#include "synod/ring/detail/ieee_double.hpp"
 #include "synod/ring/detail/node_table.hpp"
 #include "synod/ring/detail/remade_placement.hpp"
 #include "synod/ring/detail/shared_array.hpp"
@@ -46,7 +48,7 @@ class fixed_modulus {
       : modulus_(modulus), inverse_(~std::uint64_t{0} / modulus) {}
 
   constexpr std::uint64_t rest(std::uint64_t x) const noexcept {
-    __extension__ using wide = unsigned __int128;
+    using wide = detail::uint128;
     // The quotient, or one less: the inverse is short of 2^64 / modulus by at most one.
     auto const quotient = static_cast<std::uint64_t>(wide{x} * inverse_ >> 64);
     std::uint64_t const rest = x - quotient * modulus_;
@@ -101,7 +103,7 @@ class maglev_filler {
       slots[here.next] = static_cast<Slot>(its.node);
       here.next = after(here);
       count(its.node);
-      here.target = rounded(here.target + weights_.max());
+      here.target = rounded(ieee_sum(here.target, weights_.max()));
       its.number = turn_after(its.number, here.target, weights_[its.node]);
       return ++filled < slots_;
     };
@@ -147,10 +149,13 @@ class maglev_filler {
 
   // The first turn behind this one with turn x weight >= target, as doubles multiply and compare.
   static std::uint32_t turn_after(std::uint32_t number, double target, double weight) noexcept {
-    auto const reached = [&](std::uint32_t t) { return !(rounded(t * weight) < target); };
+    auto const reached = [&](std::uint32_t t) {
+      return !(rounded(ieee_product(t, weight)) < target);
+    };
     if (reached(number + 1)) return number + 1;
     if (!reached(maglev_options::max_slots)) return never;
-    auto t = std::max(number + 1, static_cast<std::uint32_t>(rounded(target / weight)));
+    auto t =
+        std::max(number + 1, static_cast<std::uint32_t>(rounded(ieee_quotient(target, weight))));
     while (!reached(t)) ++t;  // the quotient may be rounded, by far less than a turn
     return t;
   }

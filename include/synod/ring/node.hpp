@@ -9,8 +9,10 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/hash/policy.hpp"
+#include "synod/ring/detail/ieee_double.hpp"
 #include "synod/ring/node_text.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -70,7 +72,7 @@ inline constexpr std::uint32_t no_node = 0xffffffff;
 /// Finite and above zero. By bits, so that -ffast-math cannot reason it away.
 constexpr bool is_valid_weight(double weight) noexcept {
   // Not std::bit_cast: unless inlined, units for different instruction sets would share that.
-  auto const bits = __builtin_bit_cast(std::uint64_t, weight);
+  auto const bits = SYNOD_BIT_CAST(std::uint64_t, weight);
   return bits != 0 && bits < 0x7ff0'0000'0000'0000;  // neither sign bit, infinity nor NaN
 }
 
@@ -78,7 +80,7 @@ constexpr bool is_valid_weight(double weight) noexcept {
 /// than a ring holds. The product is rounded to double on its own, also where the compiler may fuse
 /// (-ffp-contract): the count is the same on every platform.
 constexpr std::uint64_t points_of_weight(double weight) noexcept {
-  double const product = static_cast<double>(points_per_weight) * weight;
+  double const product = detail::ieee_product(static_cast<double>(points_per_weight), weight);
   if (!(product < static_cast<double>(max_ring_points) + 0.5)) return max_ring_points + 1;
   auto const whole = static_cast<std::uint64_t>(product);
   std::uint64_t const rounded = product >= static_cast<double>(whole) + 0.5 ? whole + 1 : whole;

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -31,7 +32,7 @@ class node_text {
     if constexpr (std::is_pointer_v<Text>)
       SYNOD_EXPECTS(text != nullptr, "ring: a name that is null");
     std::string_view const given = text;
-    if (__builtin_is_constant_evaluated() && std::is_trivially_copyable_v<Text>) {
+    if (SYNOD_STD(is_constant_evaluated)() && std::is_trivially_copyable_v<Text>) {
       text_.size = given.size();
       text_.elsewhere = given.data();
     } else {

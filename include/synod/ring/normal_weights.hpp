@@ -9,21 +9,13 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/result.hpp"
+#include "synod/ring/detail/ieee_double.hpp"
 #include "synod/ring/detail/node_list.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/node.hpp"
 
 namespace synod::inline SYNOD_ABI {
 namespace detail {
-
-/// A product, sum or quotient rounded to its type on its own: the compiler may neither fuse it with
-/// the next operation (-ffp-contract) nor reorder it. Other systems' layouts depend on each
-/// rounding.
-template <class Float>
-inline Float rounded(Float x) noexcept {
-  asm("" : "+m"(x));
-  return x;
-}
 
 /// The weights of nodes, each divided by the sum of all.
 class normal_weights {
@@ -36,11 +28,11 @@ class normal_weights {
     if (!all_) return ring_out_of_memory;
     double sum = already ? 1 : 0;
     for (std::size_t i = 0; i < nodes.size() && !already; ++i) {
-      sum = rounded(sum + nodes[i].weight);
+      sum = rounded(ieee_sum(sum, nodes[i].weight));
       if (!is_valid_weight(sum)) return {errc::too_large, "ring: the sum of weights overflows", i};
     }
     for (std::size_t i = 0; i < nodes.size(); ++i) {
-      double const part = rounded(nodes[i].weight / sum);
+      double const part = rounded(ieee_quotient(nodes[i].weight, sum));
       if (!is_valid_weight(part)) return {errc::bad_input, "ring: weights too far apart", i};
       all_[i] = part;
       min_ = i == 0 ? part : std::min(min_, part);
@@ -66,8 +58,9 @@ class normal_weights {
 /// node's weight to a ring or table whose options say `normalised`. All are above zero.
 inline double envoy_locality_weight(std::uint32_t host, std::uint32_t hosts, std::uint32_t locality,
                                     std::uint32_t localities) noexcept {
-  double const part = detail::rounded(static_cast<double>(locality) / localities);
-  return detail::rounded(detail::rounded(host * part) / hosts);
+  double const part = detail::rounded(detail::ieee_quotient(locality, localities));
+  return detail::rounded(
+      detail::ieee_quotient(detail::rounded(detail::ieee_product(host, part)), hosts));
 }
 
 }  // namespace synod::inline SYNOD_ABI

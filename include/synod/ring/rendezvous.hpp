@@ -13,6 +13,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/hash/xxh3.hpp"
+#include "synod/ring/detail/ieee_double.hpp"
 #include "synod/ring/detail/node_table.hpp"
 #include "synod/ring/detail/remade_placement.hpp"
 #include "synod/ring/detail/rendezvous_scores.hpp"
@@ -99,7 +100,8 @@ class basic_rendezvous : public detail::remade_placement<basic_rendezvous<Hash, 
     if (std::none_of(all.begin(), all.end(), differs)) return true;
     per_weight_ = detail::shared_array<double>::allocate(all.size());
     if (!per_weight_) return false;
-    for (std::size_t i = 0; i < all.size(); ++i) per_weight_[i] = 1 / all[i].weight;
+    for (std::size_t i = 0; i < all.size(); ++i)
+      per_weight_[i] = detail::ieee_quotient(1, all[i].weight);
     return true;
   }
 

@@ -12,6 +12,7 @@
 #include <type_traits>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/type_name.hpp"
 #include "synod/base/time.hpp"
 #include "synod/machine/blocking.hpp"
 #include "synod/machine/calls.hpp"
@@ -27,9 +28,7 @@ namespace detail {
 /// The name of a type as the compiler writes it, without its namespaces.
 template <class T>
 std::string_view type_name() {
-  std::string_view name = __PRETTY_FUNCTION__;
-  std::size_t const begin = name.find("T = ") + 4;
-  name = name.substr(begin, name.find_first_of(";]", begin) - begin);
+  std::string_view const name = synod::detail::qualified_type_name<T>();
   std::size_t const scope = name.rfind("::");
   return scope == std::string_view::npos ? name : name.substr(scope + 2);
 }

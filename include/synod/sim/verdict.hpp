@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -19,7 +20,7 @@ class sim_verdict {
   std::string const& what() const noexcept { return what_; }
 
   /// The first one counts: what follows is its consequence.
-  [[gnu::noinline]] void report(char const* oracle, std::string what) {
+  SYNOD_NOINLINE void report(char const* oracle, std::string what) {
     if (broken() || (only_ != nullptr && std::string_view(only_) != oracle)) return;
     oracle_ = oracle;
     what_ = std::move(what);

@@ -12,6 +12,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/array_queue.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/consensus/payload.hpp"
@@ -88,7 +89,7 @@ class entry_table {
   }
   /// The bytes of [first, last], which are in the table; empty unless one chunk holds them all.
   /// O(log chunks), of the newest O(1).
-  [[gnu::always_inline]] std::optional<std::span<std::byte const>> read(
+  SYNOD_ALWAYS_INLINE std::optional<std::span<std::byte const>> read(
       log_index first, log_index last) const noexcept {
     entry_chunk const& chunk = holding(first);
     if (last > chunk.last()) return std::nullopt;
@@ -114,7 +115,7 @@ class entry_table {
   entry_chunk const& holding(log_index i) const noexcept {
     return i > newest_.before() ? newest_ : older_holding(i);
   }
-  [[gnu::noinline]] entry_chunk const& older_holding(log_index i) const noexcept {
+  SYNOD_NOINLINE entry_chunk const& older_holding(log_index i) const noexcept {
     entry_chunk const* const begin = older_.data();
     return *(std::partition_point(begin, begin + older_.size(),
                                   [i](entry_chunk const& c) { return c.before() < i; }) -
@@ -122,7 +123,7 @@ class entry_table {
   }
 
   // The next entry is of so many framed bytes.
-  [[gnu::noinline]] void begin_chunk(std::size_t bytes) {
+  SYNOD_NOINLINE void begin_chunk(std::size_t bytes) {
     SYNOD_EXPECTS(bytes <= UINT32_MAX, "log: an entry of 4 GiB or more");
     log_index const before = newest_.last();
     std::uint64_t const offset = newest_.end();

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/consensus/log.hpp"
@@ -64,7 +65,7 @@ class log_table {
     }
     return std::nullopt;
   }
-  [[gnu::always_inline]] std::optional<payload> read(entry_run const& which) const noexcept {
+  SYNOD_ALWAYS_INLINE std::optional<payload> read(entry_run const& which) const noexcept {
     entry_run const* const held = find_run(which.first.index);
     if (held == nullptr || held->first.ballot != which.first.ballot || held->kind != which.kind ||
         which.last > held->last) {
@@ -141,7 +142,7 @@ class log_table {
     if (i <= base_.index || runs_.empty() || i > runs_.back().last) return nullptr;
     return runs_.back().first.index <= i ? &runs_.back() : find_older_run(i);
   }
-  [[gnu::noinline]] entry_run const* find_older_run(log_index i) const noexcept {
+  SYNOD_NOINLINE entry_run const* find_older_run(log_index i) const noexcept {
     auto const begins_after = [](log_index at, entry_run const& r) { return at < r.first.index; };
     return std::upper_bound(runs_.data(), runs_.data() + runs_.size(), i, begins_after) - 1;
   }
@@ -150,7 +151,7 @@ class log_table {
     return !runs_.empty() && added.kind != entry_kind::configuration &&
            runs_.back().first.ballot == added.first.ballot && runs_.back().kind == added.kind;
   }
-  [[gnu::noinline]] void begin_run(entry_run const& added, std::optional<membership> const& who) {
+  SYNOD_NOINLINE void begin_run(entry_run const& added, std::optional<membership> const& who) {
     if (added.kind == entry_kind::configuration) {
       SYNOD_EXPECTS(who.has_value(), "log: a configuration without members");
       configurations_.push_back({added.first, *who});

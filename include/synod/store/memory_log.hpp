@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
@@ -116,7 +117,7 @@ class memory_log : public completes_writes {
   std::optional<configuration> configuration_before(log_index i) const noexcept {
     return log_.configuration_before(i);
   }
-  [[gnu::always_inline]] std::optional<payload> read(entry_run const& which) const noexcept {
+  SYNOD_ALWAYS_INLINE std::optional<payload> read(entry_run const& which) const noexcept {
     return log_.read(which);
   }
 

@@ -3,7 +3,6 @@
 // a child process, which has the memory as it was when it began.
 #pragma once
 
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -18,13 +17,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <limits>
 #include <memory>
 #include <span>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/detail/posix.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
@@ -61,7 +60,7 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
   template <class Machine>
   void begin(Machine const& machine) {
     std::array<int, 2> ends{};
-    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return end();
+    if (!detail::open_socket_pair(ends)) return end();
     from_.assign(ends[0]);
     if constexpr (freezable<Machine>) {
       if (begin_thread(machine.freeze(), ends[1])) return;
@@ -104,8 +103,6 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
     }
     return true;
   }
-  /// Of the calling thread alone, on Linux. Beside a busy thread it still gets a tenth of a core.
-  static void lower_priority() noexcept { [[maybe_unused]] int const now = ::nice(10); }
   /// False: it threw. The reader sees that by bytes that end too early.
   static bool succeeds(auto&& act) noexcept {
     try {
@@ -117,7 +114,7 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
   template <class View>
   bool begin_thread(View view, int to) noexcept {
     auto save = [this, to, view = std::move(view)]() mutable {
-      lower_priority();
+      detail::lower_thread_priority();
       succeeds([&] {
         View last = std::move(view);  // whose end may take long
         stream_snapshot(last, [&](auto bytes, std::uint64_t) { return send(to, bytes); });
@@ -129,10 +126,9 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
   }
   template <class Machine>
   [[noreturn]] static void save_in_child(Machine const& machine, int to) noexcept {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    lower_priority();
-    ::close_range(3, static_cast<unsigned>(to) - 1, 0);
-    ::close_range(static_cast<unsigned>(to) + 1, std::numeric_limits<unsigned>::max(), 0);
+    detail::exit_with_parent();
+    detail::lower_thread_priority();
+    detail::close_other_descriptors(to);
     ::_exit(succeeds([&] { send(to, snapshot_of(machine)); }) ? 0 : 1);
   }
 

@@ -21,6 +21,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/detail/posix.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
@@ -65,8 +66,7 @@ class posix_files {
     error read(std::uint64_t offset, std::span<std::byte> to) const noexcept {
       if (to.empty()) return {};
       auto const count = static_cast<::off_t>(to.size());
-      (void)::posix_fadvise(at_.get(), static_cast<::off_t>(offset), 4 * count,
-                            POSIX_FADV_WILLNEED);
+      detail::advise_read_ahead(at_.get(), static_cast<::off_t>(offset), 4 * count);
       while (!to.empty()) {
         ::ssize_t const n = ::pread(at_.get(), to.data(), to.size(), static_cast<::off_t>(offset));
         if (n < 0 && errno == EINTR) continue;
@@ -88,10 +88,10 @@ class posix_files {
       }
       return {};
     }
-    error sync() noexcept { return ::fdatasync(at_.get()) == 0 ? error{} : system_error(); }
+    error sync() noexcept { return detail::sync_file(at_.get()) ? error{} : system_error(); }
     error settle() noexcept {
       error const bad = sync();
-      (void)::posix_fadvise(at_.get(), 0, 0, POSIX_FADV_DONTNEED);
+      detail::advise_drop_cache(at_.get());
       return bad;
     }
 
@@ -148,9 +148,10 @@ class posix_files {
   /// For writes around the system's memory that are on disk when they are done. Offsets, lengths
   /// and addresses are multiples of 4096.
   result<owned_descriptor> open_direct(std::string const& name) const {
-    owned_descriptor at{::openat(
-        directory_.get(), name.c_str(),
-        O_WRONLY | O_DIRECT | O_CLOEXEC | SYNOD_MUTANT(file_log_writes_past_the_sync, O_DSYNC, 0))};
+    if constexpr (detail::direct_io_flag == 0) return system_error(ENOTSUP);
+    owned_descriptor at{::openat(directory_.get(), name.c_str(),
+                                 O_WRONLY | detail::direct_io_flag | O_CLOEXEC |
+                                     SYNOD_MUTANT(file_log_writes_past_the_sync, O_DSYNC, 0))};
     if (!at) return system_error();
     return at;
   }
@@ -171,7 +172,7 @@ class posix_files {
       if (bad.code != errc::ok) return bad;
       done += part.size();
     }
-    if (::fsync(directory_.get()) != 0) return system_error();
+    if (!detail::sync_directory(directory_.get())) return system_error();
     return made;
   }
   /// To free the blocks of a large file takes up to a second for each GiB, and happens when it is
@@ -205,7 +206,8 @@ class posix_files {
     file made{std::move(opened)};
     if (error const bad = made.write(0, bytes); bad.code != errc::ok) return bad;
     if (error const bad = made.sync(); bad.code != errc::ok) return bad;
-    bool const done = ::renameat(at, next.c_str(), at, name.c_str()) == 0 && ::fsync(at) == 0;
+    bool const done =
+        ::renameat(at, next.c_str(), at, name.c_str()) == 0 && detail::sync_directory(at);
     return done ? error{} : system_error();
   }
   std::string explain(error const& what) const { return text_of(what); }
@@ -232,7 +234,7 @@ class posix_files {
     }
     std::string const above = path + "/..";
     owned_descriptor const parent{::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (!parent || ::fsync(parent.get()) != 0) return system_error();
+    if (!parent || !detail::sync_directory(parent.get())) return system_error();
     return {};
   }
 

@@ -103,10 +103,10 @@ inline std::shared_ptr<SSL_CTX> read_certificates(certificate_files const& files
     return refuse("authorities", files.authorities, detail::openssl_error());
   }
   X509* const own = SSL_CTX_get0_certificate(c);
-  if (X509_cmp_current_time(X509_get0_notAfter(own)) < 0) {
+  if (ASN1_TIME_cmp_time_t(X509_get0_notAfter(own), std::time(nullptr)) < 0) {
     return refuse("certificate", files.certificate, "has expired");
   }
-  if (X509_cmp_current_time(X509_get0_notBefore(own)) > 0) {
+  if (ASN1_TIME_cmp_time_t(X509_get0_notBefore(own), std::time(nullptr)) > 0) {
     return refuse("certificate", files.certificate, "is not valid yet");
   }
   if (std::string const why = is_node ? detail::why_no_node(c) : ""; !why.empty()) {

@@ -13,6 +13,7 @@
 #include "synod/balance/zone_load.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/call_permit.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/error.hpp"
 #include "synod/base/min_max.hpp"
 #include "synod/base/mutant.hpp"
@@ -100,8 +101,8 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
     mark_changed();
     return true;
   }
-  [[gnu::cold, gnu::noinline]] bool uneject(std::uint32_t number, instant began,
-                                            instant now) noexcept {
+  SYNOD_COLD SYNOD_NOINLINE bool uneject(std::uint32_t number, instant began,
+                                         instant now) noexcept {
     if (!is_there(number)) return false;
     if (outlier_detector::uneject(hosts_[number], began, now)) follow_detector(number, now);
     return true;
@@ -119,7 +120,7 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
   }
 
   // Inline, since a permit that is returned through memory costs as much as the pick.
-  [[gnu::always_inline]] call_permit<backend_pool> pick(instant now, splitmix64& random) noexcept {
+  SYNOD_ALWAYS_INLINE call_permit<backend_pool> pick(instant now, splitmix64& random) noexcept {
     backend_group const* const group = next_group(now, random);
     if (group == nullptr) return {};
     return start(policy_.pick(*group, now, random), now);
@@ -219,7 +220,7 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
   };
   all_hosts hosts() noexcept { return {hosts_.data(), capacity(), size_}; }
 
-  [[gnu::cold, gnu::noinline]] void failed(std::uint32_t number, instant now) noexcept {
+  SYNOD_COLD SYNOD_NOINLINE void failed(std::uint32_t number, instant now) noexcept {
     if (detector_.failed(hosts(), hosts_[number], now, random_)) follow_detector(number, now);
   }
   void follow_detector(std::uint32_t number, instant now) noexcept {
@@ -236,7 +237,7 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
   }
 
   // What time and changes have brought since the last pick.
-  [[gnu::cold, gnu::noinline]] void look(instant now) noexcept {
+  SYNOD_COLD SYNOD_NOINLINE void look(instant now) noexcept {
     if (detector_.is_sweep_due(swept_at_, now)) {
       swept_at_ = now;
       detector_.sweep(hosts(), now, random_);

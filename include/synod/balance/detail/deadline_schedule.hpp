@@ -9,6 +9,7 @@
 #include "synod/balance/detail/tournament.hpp"
 #include "synod/balance/policy.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/min_max.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/ring/detail/shared_array.hpp"
@@ -80,8 +81,7 @@ class deadline_schedule {
   }
 
   template <class WeightOf>
-  [[gnu::always_inline]] std::uint32_t pick(backend_group const& group,
-                                            WeightOf weight_of) noexcept {
+  SYNOD_ALWAYS_INLINE std::uint32_t pick(backend_group const& group, WeightOf weight_of) noexcept {
     queue& own = queues_[group.zone];
     entry const waiting = known_[own.last];
     if (waiting < own.others.least()) [[unlikely]] {
@@ -107,18 +107,18 @@ class deadline_schedule {
   static constexpr std::uint64_t most_picks = 429'496'729;  // to begin with, as in Envoy
 
   static double deadline_of(entry which) noexcept {
-    return __builtin_bit_cast(double, static_cast<std::uint64_t>(which >> 64));
+    return SYNOD_BIT_CAST(double, static_cast<std::uint64_t>(which >> 64));
   }
   entry make(double deadline) noexcept {
     std::uint32_t const order = SYNOD_MUTANT(lb_ties_last_first, order_++, --order_);
     std::uint64_t const rest = std::uint64_t{order} << 32;
-    return entry{__builtin_bit_cast(std::uint64_t, deadline)} << 64 | rest;
+    return entry{SYNOD_BIT_CAST(std::uint64_t, deadline)} << 64 | rest;
   }
 
   // The time becomes the deadline that was due, and its backend gets the next one.
   template <class WeightOf>
-  [[gnu::always_inline]] std::uint32_t advance(backend_group const& group, std::uint32_t number,
-                                               entry due, WeightOf weight_of) noexcept {
+  SYNOD_ALWAYS_INLINE std::uint32_t advance(backend_group const& group, std::uint32_t number,
+                                            entry due, WeightOf weight_of) noexcept {
     double const now = time_[group.zone] = deadline_of(due);
     known_[number] = make(now + 1 / weight_of(group.backends[number]));
     return number;

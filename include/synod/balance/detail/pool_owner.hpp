@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -30,7 +31,7 @@ class permit_pool {
   }
 
  private:
-  [[gnu::cold, gnu::noinline]] void end_orphan() noexcept {
+  SYNOD_COLD SYNOD_NOINLINE void end_orphan() noexcept {
     if (--orphans_ == 0) delete static_cast<Pool*>(this);
   }
 

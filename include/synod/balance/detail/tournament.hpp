@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/uint128.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -14,7 +15,7 @@ namespace synod::inline SYNOD_ABI::detail {
 class tournament {
  public:
   /// Its low 32 bits must be 0: the tree keeps the number of the leaf there.
-  __extension__ using key = unsigned __int128;
+  using key = detail::uint128;
 
   tournament() noexcept = default;
   /// Of `key_of(leaf)` for one leaf or more, in the caller's memory for twice as many keys. O(n).

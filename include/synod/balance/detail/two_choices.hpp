@@ -6,6 +6,7 @@
 
 #include "synod/balance/policy.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -13,9 +14,9 @@ namespace synod::inline SYNOD_ABI::detail {
 /// Draws two different backends, each pair as likely as the others, and takes the one with less
 /// load, then the first drawn. In a panic, one that is well comes before one that is not.
 template <class LoadOf>
-[[gnu::always_inline]] inline std::uint32_t better_of_two(backend_group const& group,
-                                                          splitmix64& random,
-                                                          LoadOf load_of) noexcept {
+SYNOD_ALWAYS_INLINE inline std::uint32_t better_of_two(backend_group const& group,
+                                                       splitmix64& random,
+                                                       LoadOf load_of) noexcept {
   if (group.size == 1) return group.numbers[0];
   std::uint64_t const first = random.below(group.size);
   std::uint64_t second = random.below(group.size - SYNOD_MUTANT(lb_two_may_be_one, 1u, 0u));

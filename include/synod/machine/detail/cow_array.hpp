@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
@@ -15,13 +16,13 @@ namespace synod::inline SYNOD_ABI::machine::detail {
 /// How many own a block of memory, in whatever threads. Only a sole owner writes to the block.
 class owner_count {
  public:
-  void add() noexcept { __atomic_add_fetch(&count_, 1, __ATOMIC_RELAXED); }
+  void add() noexcept { SYNOD_REFCOUNT_INCREMENT(count_); }
   /// True: that was the last one.
-  bool drop() noexcept { return is_one() || __atomic_sub_fetch(&count_, 1, __ATOMIC_ACQ_REL) == 0; }
-  bool is_one() const noexcept { return __atomic_load_n(&count_, __ATOMIC_ACQUIRE) == 1; }
+  bool drop() noexcept { return is_one() || SYNOD_REFCOUNT_DECREMENT(count_) == 0; }
+  bool is_one() const noexcept { return SYNOD_REFCOUNT_LOAD(count_) == 1; }
 
  private:
-  std::uint32_t count_ = 1;
+  mutable std::uint32_t count_ = 1;
 };
 
 /// A copy is O(1), and may be read and ended by another thread.
@@ -62,9 +63,9 @@ class cow_array {
   std::size_t size() const noexcept { return size_; }
   T const& operator[](std::size_t i) const noexcept { return first_[i]; }
   /// What writing to element i will touch.
-  [[gnu::always_inline]] void prefetch(std::size_t i) const noexcept {
-    __builtin_prefetch(&owners());
-    __builtin_prefetch(first_ + i);
+  SYNOD_ALWAYS_INLINE void prefetch(std::size_t i) const noexcept {
+    SYNOD_PREFETCH(&owners());
+    SYNOD_PREFETCH(first_ + i);
   }
   /// The elements, which are copied first where another array has them too.
   T* writable() {
@@ -88,7 +89,7 @@ class cow_array {
     owner_count owners;
     void* block;
   };
-  [[gnu::noinline]] void unshare() {
+  SYNOD_NOINLINE void unshare() {
     cow_array own{size_};
     for (std::size_t i = 0; i < size_; ++i) own.first_[i] = first_[i];
     *this = std::move(own);

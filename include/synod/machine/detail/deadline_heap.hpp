@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/base/compiler.hpp"
 #include "synod/base/min_max.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
@@ -125,7 +126,7 @@ class deadline_heap {
       std::size_t const end = synod::detail::min(child + arity, entries_.size());
       // The next level, whichever child it is below. Four entries are a cache line.
       for (std::size_t i = arity * child + 1; i <= arity * end + 1 && i < entries_.size(); i += 4)
-        __builtin_prefetch(&entries_[i]);
+        SYNOD_PREFETCH(&entries_[i]);
       entry least = entries_[child];
       for (std::size_t other = child + 1; other < end; ++other) {
         if (before(entries_[other], least, owner)) least = entries_[child = other];

@@ -9,6 +9,7 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 
@@ -22,8 +23,8 @@ constexpr std::optional<std::int64_t> read_decimal(std::span<std::byte const> te
   std::int64_t number = 0;
   for (std::byte const each : digits) {
     int const digit = std::to_integer<int>(each) - '0';
-    if (digit < 0 || digit > 9 || __builtin_mul_overflow(number, 10, &number) ||
-        __builtin_add_overflow(number, negative ? -digit : digit, &number)) {
+    if (digit < 0 || digit > 9 || SYNOD_MUL_OVERFLOW(number, 10, &number) ||
+        SYNOD_ADD_OVERFLOW(number, negative ? -digit : digit, &number)) {
       return std::nullopt;
     }
   }

@@ -7,6 +7,7 @@
 #include <cstring>
 #include <span>
 
+#include "synod/base/compiler.hpp"
 #include "synod/base/random.hpp"
 #include "synod/hash/xxh3.hpp"
 
@@ -39,8 +40,7 @@ inline bool comes_before(std::span<std::byte const> a, std::span<std::byte const
     std::uint64_t const x = word_at(a, at);
     std::uint64_t const y = word_at(b, at);
     if (x == y) continue;
-    return __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? x < y
-                                                  : __builtin_bswap64(x) < __builtin_bswap64(y);
+    return !SYNOD_LITTLE_ENDIAN ? x < y : SYNOD_BYTESWAP64(x) < SYNOD_BYTESWAP64(y);
   }
   int const order = common == 0 ? 0 : std::memcmp(a.data(), b.data(), common);
   return order < 0 || (order == 0 && a.size() < b.size());

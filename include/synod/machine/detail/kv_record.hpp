@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 #include "synod/machine/detail/cow_array.hpp"
@@ -42,11 +43,11 @@ struct kv_head {
 };
 
 /// The first two cache lines of a block, together. There need not be one.
-[[gnu::always_inline]] inline void prefetch_block(kv_head const* head) noexcept {
+SYNOD_ALWAYS_INLINE inline void prefetch_block(kv_head const* head) noexcept {
   auto const at = reinterpret_cast<std::uintptr_t>(head);
-  __builtin_prefetch(head);
+  SYNOD_PREFETCH(head);
   // NOLINTNEXTLINE(performance-no-int-to-ptr): that address may be in no object
-  __builtin_prefetch(reinterpret_cast<void const*>(at + 64));
+  SYNOD_PREFETCH(reinterpret_cast<void const*>(at + 64));
 }
 
 /// An owner of a block, which is at most four times as large as what is in it (or 64 bytes). Copies
@@ -79,7 +80,7 @@ class kv_record {
   std::span<std::byte const> key() const noexcept { return std::as_const(*head_).key(); }
   std::span<std::byte const> value() const noexcept { return std::as_const(*head_).value(); }
   std::optional<instant> deadline() const noexcept { return unless_never(head_->deadline); }
-  [[gnu::always_inline]] void prefetch() const noexcept { prefetch_block(head_); }
+  SYNOD_ALWAYS_INLINE void prefetch() const noexcept { prefetch_block(head_); }
 
   /// `value` does not lie in this record. True: it took another block, as its own was shared, too
   /// small or far too large.
@@ -99,7 +100,7 @@ class kv_record {
   }
 
  private:
-  [[gnu::noinline]] void move_to_new_block(std::span<std::byte const> value) {
+  SYNOD_NOINLINE void move_to_new_block(std::span<std::byte const> value) {
     kv_record other{key(), value};
     other.head_->deadline = head_->deadline;
     other.head_->place = head_->place;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 
+#include "synod/base/compiler.hpp"
 #include "synod/machine/kv_commands.hpp"
 #include "synod/machine/respond.hpp"
 
@@ -30,8 +31,8 @@ std::size_t respond_in_place(std::span<std::byte> out, std::int64_t number, std:
 }
 
 // Not inlined, so that the caller needs no stack frame.
-[[gnu::noinline]] inline std::size_t respond_with_long(std::span<std::byte const> value,
-                                                       std::span<std::byte> out) noexcept {
+SYNOD_NOINLINE inline std::size_t respond_with_long(std::span<std::byte const> value,
+                                                    std::span<std::byte> out) noexcept {
   return respond_in_place(out, 0, value.size(),
                           [&](std::byte* to) { std::memcpy(to, value.data(), value.size()); });
 }

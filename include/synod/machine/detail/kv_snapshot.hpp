@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/machine/detail/kv_table.hpp"
@@ -87,12 +88,12 @@ class frozen_kv {
     if (next == 0)
       append(out, kv_snapshot_head{.now = now_, .count = static_cast<std::uint32_t>(count)});
     for (; next < count && out.size() < enough; ++next) {
-      if (next + 24 < count) __builtin_prefetch(order_[next + 24].record);
+      if (next + 24 < count) SYNOD_PREFETCH(order_[next + 24].record);
       if (next + 12 < count) {
         kv_head const& soon = *order_[next + 12].record;
         std::size_t const bytes = soon.key_size + soon.value_size;
-        __builtin_prefetch(soon.bytes() + bytes / 2);
-        __builtin_prefetch(soon.bytes() + bytes);
+        SYNOD_PREFETCH(soon.bytes() + bytes / 2);
+        SYNOD_PREFETCH(soon.bytes() + bytes);
       }
       kv_head const& each = *order_[next].record;
       append(out, kv_snapshot_record{each.key(), each.value(), unless_never(each.deadline)});

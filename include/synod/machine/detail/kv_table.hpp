@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "synod/base/compiler.hpp"
 #include "synod/machine/detail/deadline_heap.hpp"
 #include "synod/machine/detail/kv_key.hpp"
 #include "synod/machine/detail/kv_record.hpp"
@@ -113,8 +114,7 @@ class kv_table {
   }
 
   /// The key is not there yet. Expected O(1).
-  [[gnu::noinline]] kv_record& add(std::span<std::byte const> key,
-                                   std::span<std::byte const> value) {
+  SYNOD_NOINLINE kv_record& add(std::span<std::byte const> key, std::span<std::byte const> value) {
     bytes_ += key.size() + value.size();
     return records_.add(hash_(key), kv_record{key, value}, hash_of{*this});
   }

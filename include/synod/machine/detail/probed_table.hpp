@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/machine/detail/cow_array.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
@@ -54,7 +55,7 @@ class probed_table {
   }
 
   /// What adding or removing under this hash will touch first.
-  [[gnu::always_inline]] void prefetch(std::uint64_t hash) const noexcept {
+  SYNOD_ALWAYS_INLINE void prefetch(std::uint64_t hash) const noexcept {
     if (buckets_.size() != 0) buckets_.prefetch(index(hash));
   }
 
@@ -107,7 +108,7 @@ class probed_table {
   using slot_set = std::uint64_t;  // the highest bit of byte i stands for slot i
   static constexpr slot_set all_slots = 0x80'8080'8080'8080;
   static unsigned first(slot_set of) noexcept {
-    return static_cast<unsigned>(__builtin_ctzll(of)) / 8;
+    return static_cast<unsigned>(SYNOD_COUNTR_ZERO64(of)) / 8;
   }
   static std::uint64_t tag(std::uint64_t hash) noexcept { return hash >> 57 | 0x80; }
 
@@ -117,16 +118,22 @@ class probed_table {
 
     slot_set taken() const noexcept { return tags & all_slots; }
     slot_set matching(std::uint64_t hash) const noexcept {
-      using bytes [[gnu::vector_size(8)]] = std::uint8_t;
-      auto const equal = __builtin_bit_cast(bytes, tags) == static_cast<std::uint8_t>(tag(hash));
-      return __builtin_bit_cast(slot_set, equal) & all_slots;
+#if defined(SYNOD_VECTOR)
+      using bytes SYNOD_VECTOR(8) = std::uint8_t;
+      auto const equal = SYNOD_BIT_CAST(bytes, tags) == static_cast<std::uint8_t>(tag(hash));
+      return SYNOD_BIT_CAST(slot_set, equal) & all_slots;
+#else
+      constexpr std::uint64_t low_bits = 0x7f7f'7f7f'7f7f'7f7f;
+      std::uint64_t const difference = tags ^ tag(hash) * 0x0101'0101'0101'0101;
+      return ~(((difference & low_bits) + low_bits) | difference) & all_slots;  // its zero bytes
+#endif
     }
     // How many values found this bucket full and stand further on. At 255 it stays.
     std::uint64_t overflows() const noexcept { return tags >> 56; }
     void count_overflow(int change) noexcept {
       if (overflows() != 255) tags += static_cast<std::uint64_t>(change) << 56;
     }
-    [[gnu::always_inline]] void prefetch() const noexcept {
+    SYNOD_ALWAYS_INLINE void prefetch() const noexcept {
       if constexpr (requires { values[0].prefetch(); }) {
         for (slot_set s = taken(); s != 0; s &= s - 1) values[first(s)].prefetch();
       }
@@ -139,8 +146,8 @@ class probed_table {
 
   // Into new buckets with room for `count`; values whose hash has the bit go to `other`.
   template <class HashOf>
-  [[gnu::noinline]] void rehash(std::size_t count, std::uint64_t bit, probed_table& other,
-                                HashOf const& hash_of) {
+  SYNOD_NOINLINE void rehash(std::size_t count, std::uint64_t bit, probed_table& other,
+                             HashOf const& hash_of) {
     std::size_t size = 1;
     while (count > max_load * size) size *= 2;
     probed_table kept;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/machine/detail/cow_array.hpp"
 #include "synod/machine/detail/probed_table.hpp"
 
@@ -37,7 +38,7 @@ class segmented_table {
   Value* find_writable(std::uint64_t hash, Is&& is) {
     return count_ == 0 ? nullptr : segments_[segment_of(hash)].find_writable(hash, is);
   }
-  [[gnu::always_inline]] void prefetch(std::uint64_t hash) const noexcept {
+  SYNOD_ALWAYS_INLINE void prefetch(std::uint64_t hash) const noexcept {
     if (count_ != 0) segments_[segment_of(hash)].prefetch(hash);
   }
   template <class HashOf>
@@ -67,7 +68,8 @@ class segmented_table {
   void split_for(std::size_t count, HashOf const& hash_of) {
     if (segments_.size() == 0) segments_.push_back({});
     while (count > mean_values * segments_.size()) {
-      segments_.push_back(segments_[segments_.size() - round_].split_off(round_ << 32, hash_of));
+      segments_.push_back(
+          segments_[segments_.size() - round_].split_off(std::uint64_t{round_} << 32, hash_of));
       if (segments_.size() == 2 * round_) round_ *= 2;
       mask_ = 2 * round_ - 1;
     }

@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/random.hpp"
 #include "synod/ring/bucket.hpp"
@@ -60,8 +61,8 @@ struct anchor_view {
   constexpr std::uint32_t first_draw(std::uint64_t hash) const noexcept {
     return anchored ? scaled_to(chained_hash(hash, 1), count) : bucket_of(hash);
   }
-  [[gnu::noinline]] constexpr std::uint32_t find_from(std::uint32_t removed,
-                                                      std::uint64_t hash) const noexcept {
+  SYNOD_NOINLINE constexpr std::uint32_t find_from(std::uint32_t removed,
+                                                   std::uint64_t hash) const noexcept {
     std::uint32_t at = removed;
     for (std::uint64_t i = 2; !works(at); ++i) {
       std::uint32_t const left = buckets[at].left;

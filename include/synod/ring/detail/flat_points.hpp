@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/interval.hpp"
 #include "synod/ring/point.hpp"
@@ -60,7 +61,7 @@ class flat_points {
 
   /// Begins to fetch what `find` will read first.
   void prefetch(std::uint64_t hash) const noexcept {
-    __builtin_prefetch(starts_.data() + bucket_of(hash));
+    SYNOD_PREFETCH(starts_.data() + bucket_of(hash));
   }
 
   /// What point i owns: from behind the point before it up to itself.

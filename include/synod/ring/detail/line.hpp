@@ -15,6 +15,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -86,37 +87,38 @@ constexpr void fill_line(Line& line, std::uint64_t const* points, std::uint32_t 
   }
 }
 
+#if defined(SYNOD_VECTOR)
 namespace vector {
 
-using bytes16 [[gnu::vector_size(16)]] = char;
-using suffixes8 [[gnu::vector_size(16)]] = std::int16_t;
+using bytes16 SYNOD_VECTOR(16) = char;
+using suffixes8 SYNOD_VECTOR(16) = std::int16_t;
 #if defined(__AVX2__)
-using bytes32 [[gnu::vector_size(32)]] = char;
-using suffixes16 [[gnu::vector_size(32)]] = std::int16_t;
+using bytes32 SYNOD_VECTOR(32) = char;
+using suffixes16 SYNOD_VECTOR(32) = std::int16_t;
 #endif
 
 /// How many of the line's suffixes are smaller. They stand in order, so that the comparison's bits
 /// are ones up to the answer.
 template <class Line>
-[[gnu::always_inline]] inline unsigned count_below(Line const& line, std::int16_t suffix) noexcept {
+SYNOD_ALWAYS_INLINE inline unsigned count_below(Line const& line, std::int16_t suffix) noexcept {
 #if defined(__AVX2__)
   suffixes16 all;  // of a wide line the last four are none
-  __builtin_memcpy(&all, __builtin_assume_aligned(&line, 64), sizeof all);
+  SYNOD_STD(memcpy)(&all, SYNOD_ASSUME_ALIGNED(&line, 64), sizeof all);
   auto const below = reinterpret_cast<bytes32>(all < suffixes16{} + suffix);
   auto const ones =
-      static_cast<std::uint64_t>(static_cast<std::uint32_t>(__builtin_ia32_pmovmskb256(below)));
+      static_cast<std::uint64_t>(static_cast<std::uint32_t>(SYNOD_X86(pmovmskb256)(below)));
   return static_cast<unsigned>(std::countr_zero(~ones | std::uint64_t{1} << 2 * Line::room)) / 2;
 #else
   suffixes8 first;
   suffixes8 second = suffixes8{} + greatest_suffix;
-  __builtin_memcpy(&first, __builtin_assume_aligned(line.suffixes, 64), sizeof first);
-  __builtin_memcpy(&second, __builtin_assume_aligned(line.suffixes + 8, 16),
-                   sizeof line.suffixes - sizeof first);
+  SYNOD_STD(memcpy)(&first, SYNOD_ASSUME_ALIGNED(line.suffixes, 64), sizeof first);
+  SYNOD_STD(memcpy)(&second, SYNOD_ASSUME_ALIGNED(line.suffixes + 8, 16),
+                    sizeof line.suffixes - sizeof first);
   auto const sought = suffixes8{} + suffix;
-#if defined(__SSE2__)
-  auto const below = __builtin_ia32_packsswb128(first < sought, second < sought);
-  auto const ones = static_cast<std::uint32_t>(__builtin_ia32_pmovmskb128(below));
-  return static_cast<unsigned>(__builtin_ctz(~ones));
+#if defined(SYNOD_X86)
+  auto const below = SYNOD_X86(packsswb128)(first < sought, second < sought);
+  auto const ones = static_cast<std::uint32_t>(SYNOD_X86(pmovmskb128)(below));
+  return static_cast<unsigned>(SYNOD_COUNTR_ZERO32(~ones));
 #else
   // Ones in all lanes, added up: within 64 bits by a product.
   auto const below =
@@ -127,13 +129,15 @@ template <class Line>
 }
 
 }  // namespace vector
+#endif
 
 /// How many of the line's suffixes are smaller: the place of the owner, unless that place is the
 /// line's end or its suffix is equal.
 template <class Line>
-[[gnu::always_inline]] constexpr unsigned count_below(Line const& line,
-                                                      std::int16_t suffix) noexcept {
-  if (!__builtin_is_constant_evaluated()) return vector::count_below(line, suffix);
+SYNOD_ALWAYS_INLINE constexpr unsigned count_below(Line const& line, std::int16_t suffix) noexcept {
+#if defined(SYNOD_VECTOR)
+  if (!SYNOD_STD(is_constant_evaluated)()) return vector::count_below(line, suffix);
+#endif
   unsigned count = 0;
   while (count < Line::room && line.suffixes[count] < suffix) ++count;
   return count;
@@ -144,8 +148,8 @@ inline constexpr std::uint32_t not_in_line = 0xffffffff;
 
 /// The owner of a hash by its bucket's line, or `not_in_line`.
 template <class Line>
-[[gnu::always_inline]] constexpr std::uint32_t owner_in(Line const& line,
-                                                        std::int16_t suffix) noexcept {
+SYNOD_ALWAYS_INLINE constexpr std::uint32_t owner_in(Line const& line,
+                                                     std::int16_t suffix) noexcept {
   unsigned const at = count_below(line, suffix);
   bool const tied =
       at < Line::room && SYNOD_MUTANT(ring_ignores_ties, line.suffixes[at] == suffix, false);

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/ring/detail/line.hpp"
 #include "synod/ring/detail/point_store.hpp"
 
@@ -60,7 +61,7 @@ class line_cursor {
   bool is_beyond() const noexcept { return lines_[bucket_].suffixes[at_] == greatest_suffix; }
 
   // Point at_ of the bucket, or the first one beyond it.
-  [[gnu::noinline]] void find_point() noexcept {
+  SYNOD_NOINLINE void find_point() noexcept {
     for (;;) {
       auto const [first, last] = point_store::bucket(starts_, bucket_);
       if (at_ < last - first) return take(slots_[first + at_]);

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/ring/detail/line.hpp"
 #include "synod/ring/detail/line_batch.hpp"
@@ -76,7 +77,7 @@ class line_table {
 
   /// The node that owns a hash; `no_node` where there are no points. Expected O(1), at worst
   /// O(log points).
-  [[gnu::always_inline]] std::uint32_t owner(std::uint64_t hash) const noexcept {
+  SYNOD_ALWAYS_INLINE std::uint32_t owner(std::uint64_t hash) const noexcept {
     if (!narrow_) [[unlikely]] {
       return owner_by_wide_line(hash);
     }
@@ -98,8 +99,8 @@ class line_table {
   void prefetch(std::uint64_t hash) const noexcept {
     if (size() == 0) return;
     std::size_t const bucket = place_of(hash, store_.bits()).bucket;
-    __builtin_prefetch(narrow_ ? static_cast<void const*>(narrow_.data() + bucket)
-                               : static_cast<void const*>(wide_.data() + bucket));
+    SYNOD_PREFETCH(narrow_ ? static_cast<void const*>(narrow_.data() + bucket)
+                           : static_cast<void const*>(wide_.data() + bucket));
   }
 
   line_cursor cursor_from(std::uint64_t hash) const noexcept {
@@ -157,7 +158,7 @@ class line_table {
     }
   }
 
-  [[gnu::noinline]] std::uint32_t owner_by_wide_line(std::uint64_t hash) const noexcept {
+  SYNOD_NOINLINE std::uint32_t owner_by_wide_line(std::uint64_t hash) const noexcept {
     if (!wide_) return no_node;
     auto const [bucket, suffix] = place_of(hash, store_.bits());
     std::uint32_t const slot = owner_in(wide_[bucket], suffix);
@@ -165,7 +166,7 @@ class line_table {
   }
 
   // By the whole points. Beyond the bucket's last, the next line begins with the owner.
-  [[gnu::noinline, gnu::cold]] std::uint32_t exact_slot(std::uint64_t hash) const noexcept {
+  SYNOD_NOINLINE SYNOD_COLD std::uint32_t exact_slot(std::uint64_t hash) const noexcept {
     std::size_t const b = store_.bucket_of(hash);
     std::uint32_t const at = store_.lower_bound(b, hash);
     if (at < store_.bucket(b).last) return store_.slots()[at];

@@ -9,10 +9,11 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/uint128.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
-__extension__ using wide_uint = unsigned __int128;
+using wide_uint = detail::uint128;
 
 /// 2 atanh(z) in units of 2^-58, for z in units of 2^-64, by the first terms of its series.
 constexpr std::uint64_t twice_atanh(std::uint64_t z, unsigned terms) noexcept {

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/node.hpp"
 
@@ -87,8 +88,8 @@ constexpr error count_points(std::span<Node const> nodes, std::uint64_t& points)
 /// Writes the indices of the nodes in order of their names; equal names in order of the list. Not
 /// inlined: where g++ 12 sees that `order` has less than 16 elements, it warns of std::sort.
 template <class Name>
-[[gnu::noinline]] constexpr void order_by_name(std::span<basic_ring_node<Name> const> given,
-                                               std::uint32_t* order) noexcept {
+SYNOD_NOINLINE constexpr void order_by_name(std::span<basic_ring_node<Name> const> given,
+                                            std::uint32_t* order) noexcept {
   for (std::uint32_t i = 0; i < given.size(); ++i) order[i] = i;
   std::sort(order, order + given.size(), [&](std::uint32_t a, std::uint32_t b) {
     return given[a].name != given[b].name ? given[a].name < given[b].name : a < b;

@@ -10,6 +10,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/random.hpp"
+#include "synod/ring/detail/ieee_double.hpp"
 #include "synod/ring/detail/negative_log.hpp"
 #include "synod/ring/node.hpp"
 
@@ -45,12 +46,13 @@ struct rendezvous_nodes {
   }
   constexpr rendezvous_distance distance(std::uint64_t plain, std::uint32_t node) const noexcept {
     if (per_weight == nullptr) return {0, plain, node};
-    return {static_cast<double>(negative_log(plain)) * per_weight[node], plain, node};
+    return {ieee_product(static_cast<double>(negative_log(plain)), per_weight[node]), plain, node};
   }
   /// At most the weighted distance, without a logarithm: -ln(1 - x) is at least x. As both are
   /// products with the same factor, that holds for the rounded numbers too.
   constexpr double at_least(std::uint64_t plain, std::uint32_t node) const noexcept {
-    return static_cast<double>(static_cast<std::int64_t>(plain)) * 32 * per_weight[node];
+    return ieee_product(static_cast<double>(static_cast<std::int64_t>(plain)) * 32,
+                        per_weight[node]);
   }
 
   /// The nearest node; there is one. O(nodes), with one logarithm as a rule.

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -27,7 +28,7 @@ class shared_array {
  public:
   constexpr shared_array() = default;
   shared_array(shared_array const& other) noexcept : first_(other.first_), size_(other.size_) {
-    if (first_ != nullptr) __atomic_add_fetch(&header()->owners, 1, __ATOMIC_RELAXED);
+    if (first_ != nullptr) SYNOD_REFCOUNT_INCREMENT(header()->owners);
   }
   shared_array(shared_array&& other) noexcept
       : first_(std::exchange(other.first_, nullptr)), size_(std::exchange(other.size_, 0)) {}
@@ -42,7 +43,7 @@ class shared_array {
     return *this;
   }
   ~shared_array() {
-    if (first_ != nullptr && __atomic_sub_fetch(&header()->owners, 1, __ATOMIC_ACQ_REL) == 0) {
+    if (first_ != nullptr && SYNOD_REFCOUNT_DECREMENT(header()->owners) == 0) {
       ::operator delete(header(), alignment);
     }
   }
@@ -64,14 +65,14 @@ class shared_array {
   shared_array clone() const noexcept {
     if (first_ == nullptr) return {};
     shared_array made = allocate(size_);
-    if (made) __builtin_memcpy(made.first_, first_, size_ * sizeof(T));
+    if (made) SYNOD_STD(memcpy)(made.first_, first_, size_ * sizeof(T));
     return made;
   }
 
   /// Whether there is no other: what was read through former copies has been read, and none can
   /// come, for this is the one to copy. True where there are no elements.
   bool sole_owner() const noexcept {
-    return first_ == nullptr || __atomic_load_n(&header()->owners, __ATOMIC_ACQUIRE) == 1;
+    return first_ == nullptr || SYNOD_REFCOUNT_LOAD(header()->owners) == 1;
   }
 
   explicit operator bool() const noexcept { return first_ != nullptr; }

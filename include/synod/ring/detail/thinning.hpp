@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/random.hpp"
 #include "synod/ring/detail/flat_points.hpp"
@@ -34,9 +35,6 @@ class sight {
                 "thinned_ring: a key sees one point in 2, 4, 8 ... 1024");
 
  public:
-  /// Halves of eight marks at once, where the compiler has a vector for them.
-  using halves = std::uint16_t __attribute__((vector_size(16)));
-
   constexpr sight() = default;
   constexpr explicit sight(std::uint64_t hash) noexcept {
     std::uint64_t const drawn = mix64(hash + 0x9e3779b97f4a7c15);
@@ -52,12 +50,16 @@ class sight {
     x = static_cast<std::uint16_t>(x ^ x >> 8);
     return static_cast<std::uint16_t>(x * std::uint32_t{last_}) >> unseen_bits == 0;
   }
+#if defined(SYNOD_VECTOR)
+  /// Halves of eight marks at once.
+  using halves SYNOD_VECTOR(16) = std::uint16_t;
   /// All ones where a mark is seen, else 0.
   halves seen(halves low, halves high) const noexcept {
     halves x = (low ^ shift_) * low_ + high * high_;
     x = (x ^ (x >> 8)) * last_;
     return static_cast<halves>((x >> unseen_bits) == 0);
   }
+#endif
 
  private:
   static constexpr int unseen_bits = 16 - std::countr_zero(OneIn);
@@ -90,12 +92,15 @@ class point_marks {
   /// The first point from `at` on, before `end`, that is seen; else `end`.
   template <unsigned OneIn>
   std::uint32_t first_seen(sight<OneIn> eye, std::uint32_t at, std::uint32_t end) const noexcept {
+#if defined(SYNOD_VECTOR)
     while (end - at >= 16 && !any_of_8(eye, at) && !any_of_8(eye, at + 8)) at += 16;
+#endif
     while (at < end && !eye.sees({low_[at], high_[at]})) ++at;
     return at;
   }
 
  private:
+#if defined(SYNOD_VECTOR)
   template <unsigned OneIn>
   bool any_of_8(sight<OneIn> eye, std::size_t at) const noexcept {
     typename sight<OneIn>::halves low, high;
@@ -108,6 +113,7 @@ class point_marks {
     std::uint64_t first;
     std::uint64_t second;
   };
+#endif
 
   shared_array<std::uint16_t> low_;
   shared_array<std::uint16_t> high_;

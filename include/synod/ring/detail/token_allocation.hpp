@@ -21,7 +21,6 @@ namespace synod::inline SYNOD_ABI::detail {
 /// have quota 0 and no tokens.
 class token_allocation {
   using wide = ring_share::count;
-  __extension__ using signed_wide = __int128;
 
   struct arc {
     wide length;
@@ -29,7 +28,7 @@ class token_allocation {
     std::uint32_t token;
   };
   struct giver {
-    signed_wide kept;  // in the middle of the next cut
+    wide kept;  // in the middle of the next cut; two's complement
     std::uint32_t node;
     bool sorted;  // its arcs are a heap
   };
@@ -88,15 +87,16 @@ class token_allocation {
     auto givers = shared_array<giver>::allocate(nodes());
     if (!arcs || !ends || !givers) return false;
     group_arcs(arcs, ends);
-    auto const half = static_cast<signed_wide>(wish(most) / 2);
+    auto const half = wish(most) / 2;
     std::uint32_t count = 0;
     for (std::uint32_t i = 0; i < nodes(); ++i) {
       if (i == node || counts_[i] == 0) continue;
-      givers[count++] = {static_cast<signed_wide>(owned_[i]) - half, i, false};
+      givers[count++] = {owned_[i] - half, i, false};
     }
     auto const gives_later = [this](giver const& a, giver const& b) {
-      auto const left = a.kept * quotas_[b.node];
-      auto const right = b.kept * quotas_[a.node];
+      constexpr wide sign = wide{1} << 127;  // flipped, so that unsigned order is signed order
+      auto const left = (a.kept * quotas_[b.node]) ^ sign;
+      auto const right = (b.kept * quotas_[a.node]) ^ sign;
       return left != right ? left < right : a.node > b.node;
     };
     std::make_heap(givers.data(), givers.data() + count, gives_later);
@@ -119,7 +119,7 @@ class token_allocation {
       longest.length -= taken;
       append({longest.end - static_cast<std::uint64_t>(longest.length), node});
       std::push_heap(first, last, shorter);
-      from.kept -= static_cast<signed_wide>(taken);
+      from.kept -= taken;
       std::push_heap(givers.data(), givers.data() + count, gives_later);
       needed -= taken;
       --most;

@@ -8,6 +8,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cstddef>
+#include <functional>
 #include <new>
 #include <type_traits>
 #include <utility>
@@ -25,7 +26,7 @@ class any_handler {
   template <class F>
     requires(!std::is_same_v<F, any_handler>)
   any_handler(F function) : held_(::new(room_) holder<F>(function)) {
-    static_assert(sizeof(holder<F>) <= sizeof room_ && alignof(F) <= alignof(void*),
+    static_assert(sizeof(holder<F>) <= sizeof room_ && alignof(F) <= alignof(std::max_align_t),
                   "any_handler: the function captures too much");
   }
   any_handler(any_handler&& other) noexcept : held_(other.held_->move_to(room_)) {}
@@ -56,7 +57,8 @@ class any_handler {
     F function;
   };
 
-  alignas(void*) std::byte room_[64];
+  // Fits a std::function, whose size depends on the standard library, and a few pointers.
+  alignas(std::max_align_t) std::byte room_[sizeof(std::function<void()>) + 40];
   base* held_;
 };
 

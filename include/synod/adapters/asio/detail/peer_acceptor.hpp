@@ -79,7 +79,7 @@ class peer_acceptor {
   void stop() {
     error_code ignored;
     acceptor_.close(ignored);
-    pause_.cancel(ignored);
+    pause_.cancel();
   }
 
  private:

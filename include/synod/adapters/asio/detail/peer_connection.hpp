@@ -63,7 +63,7 @@ class peer_connection : public std::enable_shared_from_this<peer_connection<Owne
     error_code ignored;
     socket_.set_option(tcp::no_delay(true), ignored);
     tcp::endpoint const remote = socket_.remote_endpoint(ignored);
-    address = remote.address().to_string(ignored);
+    address = remote.address().to_string();
     port = remote.port();
   }
 
@@ -133,7 +133,7 @@ class peer_connection : public std::enable_shared_from_this<peer_connection<Owne
     if (stage == link_stage::closed) return;
     stage = link_stage::closed;
     error_code ignored;
-    timer_.cancel(ignored);
+    timer_.cancel();
     socket_.shutdown(tcp::socket::shutdown_both, ignored);
     socket_.close(ignored);
     out_.release();

@@ -99,8 +99,7 @@ class peer_dialer {
   }
   void stop_waiting() {
     ++waits_;
-    error_code ignored;
-    timer_.cancel(ignored);
+    timer_.cancel();
   }
 
   void give_up() {

@@ -97,8 +97,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
   void stop() {
     is_stopped_ = true;
     acceptor_.stop();
-    boost::system::error_code ignored;
-    unmet_timer_.cancel(ignored);
+    unmet_timer_.cancel();
     for (peer& p : peers_) {
       p.dialer->stop();
       if (p.link)
