@@ -38,6 +38,8 @@ set(SYNOD_HEADERS
   synod/base/contract.hpp
   synod/base/detail/portable_integers.hpp
   synod/base/detail/portable_uint128.hpp
+  synod/base/detail/restore_macros.inc
+  synod/base/detail/suspend_macros.inc
   synod/base/detail/type_name.hpp
   synod/base/detail/uint128.hpp
   synod/base/error.hpp

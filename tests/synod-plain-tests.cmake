@@ -18,6 +18,7 @@ endforeach()
 # but for the one that passes on those of its user.
 set(includes "")
 set(plain_headers ${SYNOD_HEADERS})
+list(FILTER plain_headers INCLUDE REGEX "\\.hpp$")
 list(REMOVE_ITEM plain_headers include/synod/resilient_caller.hpp)
 foreach(header IN LISTS plain_headers)
   cmake_path(RELATIVE_PATH header BASE_DIRECTORY include)

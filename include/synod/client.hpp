@@ -2,6 +2,11 @@
 // A service's machine, called from a program that is no node of it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
+#include "synod/adapters/detail/supported_system.hpp"
+#if SYNOD_SUPPORTED_SYSTEM
+
 #include <boost/asio/io_context.hpp>
 #include <concepts>
 #include <memory>
@@ -77,3 +82,7 @@ class client : private adapters::running_host, public replicated<Machine> {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -4,6 +4,11 @@
 // service_implementation.hpp says how the node is compiled in a unit of its own.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
+#include "synod/adapters/detail/supported_system.hpp"
+#if SYNOD_SUPPORTED_SYSTEM
+
 #include <boost/asio/io_context.hpp>
 #include <memory>
 #include <string>
@@ -128,3 +133,7 @@ class service<Machine, Core> : public basic_service<Machine>, public replicated<
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,9 @@
 // defines SYNOD_SEPARATE_COMPILATION: the others then compile their machines alone.
 #pragma once
 
+#include "synod/adapters/detail/supported_system.hpp"
+#if SYNOD_SUPPORTED_SYSTEM
+
 #include "synod/adapters/asio/client_host.hpp"
 #include "synod/adapters/asio/service_host.hpp"
 #include "synod/service.hpp"
@@ -18,3 +21,5 @@ template std::shared_ptr<call_host> start_client<client_host>(
     client_options const&);
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#endif

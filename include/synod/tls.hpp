@@ -2,6 +2,9 @@
 // TLS for services, their clients and servers. Needs OpenSSL; what does not include it, does not.
 #pragma once
 
+#include "synod/adapters/detail/supported_system.hpp"
+#if SYNOD_SUPPORTED_SYSTEM
+
 #include <sys/stat.h>
 
 #include <array>
@@ -127,3 +130,5 @@ struct tls {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#endif

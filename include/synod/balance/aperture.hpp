@@ -3,6 +3,8 @@
 // (Finagle).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 
 #include "synod/balance/backend.hpp"
@@ -91,3 +93,5 @@ class aperture {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

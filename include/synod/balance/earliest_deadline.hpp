@@ -2,6 +2,8 @@
 // Weighted round robin by earliest deadline first, in the order of Envoy.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 
 #include "synod/balance/detail/deadline_schedule.hpp"
@@ -49,3 +51,5 @@ class earliest_deadline : public plain_policy {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

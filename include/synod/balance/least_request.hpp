@@ -2,6 +2,8 @@
 // Fewest requests under way, with weights, by Envoy's formula.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstdint>
 
@@ -78,3 +80,5 @@ class least_request : public plain_policy {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Picks a backend for each request, by a policy, among those that are there and healthy.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -166,3 +168,5 @@ class load_balancer {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The faster of two, by an average of latencies that follows peaks at once (Finagle).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <utility>
 
@@ -118,3 +120,5 @@ class peak_ewma : public plain_policy {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

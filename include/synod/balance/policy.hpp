@@ -2,6 +2,8 @@
 // What a policy is: the rule by which a load balancer picks one of those that may be picked.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstdint>
 
@@ -74,3 +76,5 @@ struct plain_policy {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

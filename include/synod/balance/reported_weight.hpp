@@ -2,6 +2,8 @@
 // A backend's weight from what it says of its load, by the rules of gRPC (A58).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 
 #include "synod/balance/backend.hpp"
@@ -77,3 +79,5 @@ class reported_weight {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

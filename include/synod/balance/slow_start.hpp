@@ -2,6 +2,8 @@
 // Slow start: a backend that has just come gets its full weight little by little (Envoy).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/balance/backend.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
@@ -58,3 +60,5 @@ struct slow_start {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

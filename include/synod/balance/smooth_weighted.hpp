@@ -2,6 +2,8 @@
 // Smooth weighted round robin, in the order of nginx.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstdint>
 #include <utility>
@@ -163,3 +165,5 @@ class smooth_weighted : public plain_policy {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Weighted round robin in the order of gRPC.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstdint>
 #include <utility>
@@ -100,3 +102,5 @@ class static_stride : public plain_policy {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

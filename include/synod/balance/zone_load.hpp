@@ -3,6 +3,8 @@
 // by the rules of Envoy's priority levels.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -100,3 +102,5 @@ constexpr void share_zones(std::span<zone_backends const> zones, zone_rules rule
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A contiguous queue: grows at the back, shrinks at both ends.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <utility>
@@ -72,3 +74,5 @@ class array_queue {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A first-in, first-out queue of a fixed head and some bytes, in one piece of memory.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstring>
@@ -92,3 +94,5 @@ class byte_queue {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

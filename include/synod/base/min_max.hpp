@@ -2,6 +2,8 @@
 // std::min and std::max, whose header costs a unit more than <vector> does.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -16,3 +18,5 @@ constexpr T const& max(T const& a, T const& b) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -14,6 +14,8 @@
 // How the acceptors change, and how a register is erased, is told in configuration.hpp.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -466,3 +468,5 @@ class core {
 };
 
 }  // namespace synod::inline SYNOD_ABI::caspaxos
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A CASPaxos register as a program uses it: the core over a transport and a store.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -194,3 +196,5 @@ class replicated_register {
 };
 
 }  // namespace synod::inline SYNOD_ABI::caspaxos
+
+#include "synod/base/detail/restore_macros.inc"

@@ -9,6 +9,8 @@
 // quorum is enough, whichever pairs of the others have lost each other.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -367,3 +369,5 @@ class ballot_leader {
 };
 
 }  // namespace synod::inline SYNOD_ABI::election
+
+#include "synod/base/detail/restore_macros.inc"

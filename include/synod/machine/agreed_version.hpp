@@ -2,6 +2,8 @@
 // Which version of a machine all nodes of a service have, as they tell each other through the log.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -112,3 +114,5 @@ struct agreed_version {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A replicated key-value store with lifetimes.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstring>
 #include <string_view>
 #include <utility>
@@ -486,3 +488,5 @@ static_assert(freezable<kv>);
 static_assert(keeps_time<kv>);
 
 }  // namespace synod::inline SYNOD_ABI::machine
+
+#include "synod/base/detail/restore_macros.inc"

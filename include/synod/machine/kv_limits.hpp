@@ -2,6 +2,8 @@
 // How much a `kv` may hold.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 
 #include "synod/base/result.hpp"
@@ -33,3 +35,5 @@ constexpr error check(kv_limits const& limits) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::machine
+
+#include "synod/base/detail/restore_macros.inc"

@@ -17,6 +17,8 @@
 // |                 | an append; commit: the index after which                                   |
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -227,3 +229,5 @@ class phase_one {
 };
 
 }  // namespace synod::inline SYNOD_ABI::paxos
+
+#include "synod/base/detail/restore_macros.inc"

@@ -15,6 +15,8 @@
 // |       | chosen   | any                      | has the value that is chosen                 |
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -258,3 +260,5 @@ class single_decree {
 };
 
 }  // namespace synod::inline SYNOD_ABI::paxos
+
+#include "synod/base/detail/restore_macros.inc"

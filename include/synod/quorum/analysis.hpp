@@ -5,6 +5,8 @@
 // rest, at run time.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <optional>
 
@@ -216,3 +218,5 @@ constexpr bool is_masking(System const& system, std::size_t faulty) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

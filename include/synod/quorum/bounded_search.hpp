@@ -5,6 +5,8 @@
 // search cut branches off; an error, instead of no end, beyond.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -335,3 +337,5 @@ result<std::optional<two_quorums>> find_disjoint(First const& first, Second cons
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Several quorum systems over common slots: of named members by their names, else slot by slot.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -93,3 +95,5 @@ constexpr truth_table table_of_system(System const& system) noexcept {
 }  // namespace detail
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -5,6 +5,8 @@
 // plain types. Only declarations of Hana are included: who makes a tuple includes it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/hana/fwd/string.hpp>
 #include <boost/hana/fwd/tuple.hpp>
 #include <cstddef>
@@ -217,3 +219,5 @@ constexpr auto operator|(quorum_formula<A>, quorum_formula<B>) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

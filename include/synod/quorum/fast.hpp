@@ -2,6 +2,8 @@
 // Classic and fast quorums (Fast Paxos, Lamport 2006).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <initializer_list>
 
@@ -66,3 +68,5 @@ class fast_quorums {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

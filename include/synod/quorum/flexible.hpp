@@ -2,6 +2,8 @@
 // Two sizes instead of one majority (Flexible Paxos).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <initializer_list>
 
@@ -72,3 +74,5 @@ class writes_by {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // least latency, exact, each with its proof.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -275,3 +277,5 @@ result<rational> find_load(System const& system) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A group's members and changes to them, as values that can be stored in a log.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -449,3 +451,5 @@ struct basic_membership {
 using membership = basic_membership<7>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // together; otherwise an error that names quorums which are not.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -173,3 +175,5 @@ inline constexpr bool must_intersect =
     detail::intersection_proof<decltype(detail::judge<Least, Systems...>())>::holds;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

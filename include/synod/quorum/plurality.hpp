@@ -2,6 +2,8 @@
 // Counting votes for one of several candidates.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -169,3 +171,5 @@ class plurality {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

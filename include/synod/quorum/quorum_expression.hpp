@@ -2,6 +2,8 @@
 // Quorum systems as text: parsed, evaluated, turned into their dual, printed.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -185,3 +187,5 @@ class quorum_expression {
 static_assert(quorum_system<quorum_expression>);
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Quorum systems that are types: expressions known while compiling, whatever they were written as.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -161,3 +163,5 @@ constexpr auto dual(quorum_formula<Tree> formula) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

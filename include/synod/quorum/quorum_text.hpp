@@ -3,6 +3,8 @@
 // time.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -83,3 +85,5 @@ inline constexpr typename detail::formula_of_text<decltype(detail::judge_text<Te
     quorum_text{};
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Exact fractions, and how numbers from outside become some.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/multiprecision/cpp_int.hpp>
 #include <cmath>
 #include <cstddef>
@@ -73,3 +75,5 @@ inline result<rational> parse_rational(std::string_view text) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

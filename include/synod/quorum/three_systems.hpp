@@ -3,6 +3,8 @@
 // any two fast ones.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <optional>
 
@@ -73,3 +75,5 @@ constexpr bool intersects(A const& a, B const& b, C const& c) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Any k of n.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <source_location>
@@ -59,3 +61,5 @@ class threshold {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

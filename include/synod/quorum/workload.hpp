@@ -3,6 +3,8 @@
 // measured by.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -319,3 +321,5 @@ inline quorum_strategy uniform_strategy(read_write_quorums const& quorums) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

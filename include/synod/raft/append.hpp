@@ -2,6 +2,8 @@
 // AppendEntries (Raft, section 5.3): a leader replicates entries and commits those on a quorum.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -310,3 +312,5 @@ inline void handle_append_reply(auto& node, std::size_t place, message const& re
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft
+
+#include "synod/base/detail/restore_macros.inc"

@@ -21,6 +21,8 @@
 // numbers the starts of a node on its disk.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -413,3 +415,5 @@ class core {
 };
 
 }  // namespace synod::inline SYNOD_ABI::raft
+
+#include "synod/base/detail/restore_macros.inc"

@@ -4,6 +4,8 @@
 // dissertation, sections 9.6, 6.4 and 3.10), as one small trivially copyable struct.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <optional>
 
@@ -146,3 +148,5 @@ struct own_messages {
 };
 
 }  // namespace synod::inline SYNOD_ABI::raft
+
+#include "synod/base/detail/restore_macros.inc"

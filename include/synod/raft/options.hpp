@@ -2,6 +2,8 @@
 // The options of a Raft node, checked when it starts.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
@@ -57,3 +59,5 @@ constexpr error check(options const& o) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft
+
+#include "synod/base/detail/restore_macros.inc"

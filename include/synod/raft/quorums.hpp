@@ -3,6 +3,8 @@
 // (the old and the new voters), and each half has its own quorum system (Raft, section 6).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <concepts>
 #include <cstddef>
@@ -229,3 +231,5 @@ class quorums_in_force<Rule> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::raft
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Restores a follower's state from storage.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/random.hpp"
@@ -89,3 +91,5 @@ state<System> restore(options const& chosen, recovered_log const& stored) noexce
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // chunk at a time.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -152,3 +154,5 @@ inline void handle_snapshot_reply(auto& node, std::size_t place, message const& 
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The options of a replica, checked when it starts.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 
@@ -72,3 +74,5 @@ constexpr error check(replica_options const& o) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -10,6 +10,8 @@
 // long because it puts all parts together (other files have at most 500 lines)
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -783,3 +785,5 @@ class replica {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

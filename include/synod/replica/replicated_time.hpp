@@ -6,6 +6,8 @@
 // and periods without a leader do not count.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -109,3 +111,5 @@ class time_entries {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -5,6 +5,8 @@
 // checksum, then the machine's saved state. (A "framed" log entry has only a length prefix.)
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -159,3 +161,5 @@ class snapshot_watch {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

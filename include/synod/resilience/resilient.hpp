@@ -2,6 +2,8 @@
 // One call through several policies, as a state machine.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -356,3 +358,5 @@ constexpr resilient_call<Policies...> resilient(call_seed seed, Policies&... pol
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Trying again: how often, when, and never beyond the caller's deadline.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <limits>
 #include <optional>
@@ -109,3 +111,5 @@ class retried_call {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -53,7 +53,7 @@ class token_bucket {
     if (n <= tokens_) return now;
     wide const missing = static_cast<wide>(n - tokens_) * options_.per.ns - part_;
     wide const wait = (missing + options_.tokens - 1) / options_.tokens;
-    return now + duration{wait >> 64 != 0 ? ~std::uint64_t{0} : static_cast<std::uint64_t>(wait)};
+    return now + duration{(wait >> 64) != 0 ? ~std::uint64_t{0} : static_cast<std::uint64_t>(wait)};
   }
 
  private:
@@ -71,7 +71,7 @@ class token_bucket {
         SYNOD_MUTANT(bucket_overflows, static_cast<wide>(elapsed) * options_.tokens,
                      static_cast<wide>(static_cast<std::uint64_t>(elapsed * options_.tokens))) +
         part_;
-    if (come >> 64 == 0) [[likely]] {  // a division of 128 bits takes ten times as long
+    if ((come >> 64) == 0) [[likely]] {  // a division of 128 bits takes ten times as long
       add(static_cast<std::uint64_t>(come) / options_.per.ns,
           static_cast<std::uint64_t>(come) % options_.per.ns, room);
     } else {

@@ -3,6 +3,8 @@
 // any placement: no node gets more than c times its part of what is there.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <bit>
 #include <cstddef>
@@ -242,3 +244,5 @@ class bounded_loads {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What to copy where when one ring follows another and every key has several replicas.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -237,3 +239,5 @@ copy_plan<Before, After> copies(Before&& before, After&& after, std::size_t coun
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

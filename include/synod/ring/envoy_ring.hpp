@@ -2,6 +2,8 @@
 // The ring hash balancer of Envoy, point for point.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -113,3 +115,5 @@ std::string_view envoy_retry_owner(basic_envoy_ring<Hash> const& ring, std::uint
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The consistent hash ring (Karger et al., STOC 1997) with virtual nodes and weights.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -369,3 +371,5 @@ using hash_ring = basic_hash_ring<>;
 using numbered_hash_ring = basic_hash_ring<xxh3, node_id>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // How far above its part a node's load may go, and weights as whole numbers.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <bit>
 #include <cstdint>
@@ -91,3 +93,5 @@ class whole_weights {
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Maglev hashing (Eisenbud et al., NSDI 2016, section 3.4), weighted as in Envoy.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -349,3 +351,5 @@ Name envoy_retry_owner(basic_maglev<Hash, Name> const& table, std::uint64_t hash
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

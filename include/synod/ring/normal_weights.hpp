@@ -2,6 +2,8 @@
 // Weights as parts of their sum, rounded as Envoy rounds them.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -64,3 +66,5 @@ inline double envoy_locality_weight(std::uint32_t host, std::uint32_t hosts, std
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What every placement of keys on nodes offers, whatever its algorithm.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -273,3 +275,5 @@ class placement_base {
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What moves when one ring follows another: the intervals that change hands, exactly.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -270,3 +272,5 @@ ring_plan<Before, After> plan(Before&& before, After&& after) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // members here, so that every placement prints itself, whatever its algorithm.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -273,3 +275,5 @@ Stream& operator<<(Stream& out, Movement const& all) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -5,6 +5,8 @@
 // what is here picks from them. So distinctness, zones and the shortfall are the same for all.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -227,3 +229,5 @@ constexpr void fill_replicas(replica_picker<Cursor> picker, replica_count count,
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

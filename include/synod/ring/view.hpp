@@ -5,6 +5,8 @@
 //     as_view(plan(before, after))   | std::views::transform(...)
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <range/v3/range_fwd.hpp>
 #include <ranges>
 #include <type_traits>
@@ -56,3 +58,5 @@ walk_view<Walk> as_view(Walk walk) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

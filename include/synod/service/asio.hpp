@@ -2,6 +2,11 @@
 // `submit` with the completion tokens of Boost.Asio: use_awaitable, use_future, bind_executor ...
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
+#include "synod/adapters/detail/supported_system.hpp"
+#if SYNOD_SUPPORTED_SYSTEM
+
 #include <boost/asio/associated_executor.hpp>
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/executor_work_guard.hpp>
@@ -50,3 +55,7 @@ struct call_for_token {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#endif
+
+#include "synod/base/detail/restore_macros.inc"

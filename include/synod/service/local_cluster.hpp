@@ -2,6 +2,8 @@
 // A replicated machine in one process: for tests and first steps.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -331,3 +333,5 @@ class local_cluster {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -19,6 +19,8 @@
 // long because sending, answering and giving up a call all change the same few fields of it
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -684,3 +686,5 @@ class outstanding_calls {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

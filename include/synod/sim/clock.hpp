@@ -2,6 +2,8 @@
 // What a process of a simulated cluster takes for the time.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -57,3 +59,5 @@ class sim_clock {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The connections of a simulated cluster, by which nodes forward requests to each other.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -76,3 +78,5 @@ class sim_connections {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

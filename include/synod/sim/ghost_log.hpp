@@ -2,6 +2,8 @@
 // What the outside knows of one node's log: what it believes, and what is on its disk.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -201,3 +203,5 @@ class ghost_log {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -6,6 +6,8 @@
 // must agree.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -460,3 +462,5 @@ class log_oracles {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What saves and restores the machines of simulated replicas that do not do so themselves.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -61,3 +63,5 @@ class machine_hosts {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The network of a simulated cluster: it carries bytes, loses, delays, repeats and reorders them.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -148,3 +150,5 @@ class sim_network {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

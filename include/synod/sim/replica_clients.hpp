@@ -2,6 +2,8 @@
 // The clients of simulated replicas: what they ask, whom, and what becomes of it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -425,3 +427,5 @@ class replica_clients {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -4,6 +4,8 @@
 // long because it ties the clients, the faults and the oracles of one run together
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -654,3 +656,5 @@ class replica_model {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

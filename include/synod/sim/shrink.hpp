@@ -2,6 +2,8 @@
 // From a run that went wrong to the little of it that matters.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -85,3 +87,5 @@ sim_setup shrink(sim<Model>& simulator, sim_report const& found, sim_setup setup
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

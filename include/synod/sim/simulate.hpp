@@ -2,6 +2,8 @@
 // Your machine on a cluster where everything goes wrong.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <concepts>
 #include <csignal>
@@ -262,3 +264,5 @@ simulated simulate(std::uint64_t seeds, Commands commands, Invariants invariants
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

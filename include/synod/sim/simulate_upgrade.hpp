@@ -2,6 +2,8 @@
 // Two releases of your machine side by side, on a cluster where everything goes wrong.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -127,3 +129,5 @@ simulated simulate_upgrade(std::uint64_t seeds, Commands commands, Invariants in
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What many runs amount to: how often each fault struck, and whether anything happened at all.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -124,3 +126,5 @@ class sim_summary {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A store that can lose power: what is on disk, beside what the process believes.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -267,3 +269,5 @@ class crashable : public completes_writes {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

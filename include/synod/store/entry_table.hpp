@@ -2,6 +2,8 @@
 // The framed bytes of consecutive entries, in chunks of memory.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -170,3 +172,5 @@ class entry_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

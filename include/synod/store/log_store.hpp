@@ -2,6 +2,8 @@
 // What a durable log is to its host. A core only reads it (log_reader).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <optional>
 #include <span>
@@ -86,3 +88,5 @@ concept fallible_store = requires(S const& same) {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A log in memory: what stores answer from, whatever they keep it on.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -168,3 +170,5 @@ class log_table {
 static_assert(log_reader<log_table>);
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A log store in memory: for tests, benchmarks and programs that need no disk.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -200,3 +202,5 @@ class memory_log : public completes_writes {
 static_assert(snapshot_store<memory_log> && fallible_store<memory_log>);
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

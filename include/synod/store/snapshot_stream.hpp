@@ -2,6 +2,8 @@
 // Whether bytes that come in parts are one whole frame, without keeping them.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -55,3 +57,5 @@ class snapshot_stream {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -24,6 +24,8 @@
 // | vote_reply, yes | number, total: the end of the follower's history: index, epoch (ACK-E)  |
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -222,3 +224,5 @@ class discovery {
 };
 
 }  // namespace synod::inline SYNOD_ABI::zab
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // messages are described here for the codec; those of a core of your own you describe.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/asio/io_context.hpp>
 #include <memory>
 #include <optional>
@@ -121,3 +123,5 @@ class asio_transport {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Retries, copies, breakers and budgets around any asynchronous operation.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/asio/async_result.hpp>
 #include <memory>
 #include <type_traits>
@@ -60,3 +62,5 @@ auto async_call(Where&& where, resilient_call<Policies...> call, async_call_opti
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Bytes that grow at the end and go from the front, in one piece of memory that is never cleared.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstring>
@@ -69,3 +71,5 @@ class byte_buffer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What an asynchronous call tells of its attempts, and what they tell it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/system/error_code.hpp>
 #include <chrono>
 #include <cstdint>
@@ -109,3 +111,5 @@ class attempt_handler {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Why a call has no answer, where it is no error of the network.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/system/error_code.hpp>
 #include <string>
 #include <type_traits>
@@ -31,3 +33,5 @@ inline boost::system::error_code make_error_code(call_error what) noexcept {
 
 template <>
 struct boost::system::is_error_code_enum<synod::adapters::call_error> : std::true_type {};
+
+#include "synod/base/detail/restore_macros.inc"

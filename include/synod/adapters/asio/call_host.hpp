@@ -2,6 +2,8 @@
 // Takes calls from any thread to the loop that serves them, and tells what became of them.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <atomic>
 #include <boost/asio/io_context.hpp>
@@ -439,3 +441,5 @@ class call_host : public synod::detail::call_target,
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

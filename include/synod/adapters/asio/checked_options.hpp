@@ -2,6 +2,8 @@
 // What is checked of the options of a service and of its clients.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -90,3 +92,5 @@ inline std::shared_ptr<encryption> open(open_encryption const& tls, bool is_node
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

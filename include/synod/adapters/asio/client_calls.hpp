@@ -3,6 +3,8 @@
 // machine would have its bytes read as calls of this one.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <optional>
@@ -43,3 +45,5 @@ inline std::optional<std::size_t> first_difference(client_calls const& a, client
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

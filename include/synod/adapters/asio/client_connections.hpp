@@ -12,6 +12,8 @@
 // | alive                                              | alive                                    |
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <chrono>
@@ -218,3 +220,5 @@ class client_connections : public std::enable_shared_from_this<client_connection
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A program that asks a service from outside: one connection at a time, to any node that answers.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/asio/io_context.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -201,3 +203,5 @@ std::shared_ptr<call_host> start_client(boost::asio::io_context& loop,
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Saves and restores a large machine beside the loop of its replica.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <sys/mman.h>
 
 #include <algorithm>
@@ -144,3 +146,5 @@ class large_machine {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Where nodes listen: HOST:PORT, and the list of all nodes of a cluster.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -186,3 +188,5 @@ inline std::optional<std::string> read_peer(std::string_view entry, peer_locatio
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

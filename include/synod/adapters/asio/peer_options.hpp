@@ -2,6 +2,8 @@
 // The options of the transport, checked when it starts.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 
@@ -68,3 +70,5 @@ constexpr error check(peer_options const& o) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

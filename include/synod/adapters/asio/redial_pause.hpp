@@ -2,6 +2,8 @@
 // Pauses between dials: exponential, capped, spread.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstdint>
 
@@ -37,3 +39,5 @@ class redial_pause {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A replica with its log and its connections to the other nodes, in one loop.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <atomic>
 #include <boost/asio/io_context.hpp>
@@ -478,3 +480,5 @@ class replica_host {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A host in a loop of the caller's, or in a thread of its own.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <signal.h>  // NOLINT(modernize-deprecated-headers): of POSIX
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -76,3 +78,5 @@ class running_host {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

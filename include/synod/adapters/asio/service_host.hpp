@@ -2,6 +2,8 @@
 // A node of a service: a protocol, its log, the other nodes and the clients, driven by one loop.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <cstddef>
@@ -365,3 +367,5 @@ std::shared_ptr<service_node<Machine>> start_node(boost::asio::io_context& loop,
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

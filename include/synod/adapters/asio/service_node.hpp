@@ -2,6 +2,8 @@
 // A node of a service as the code in its loop sees it, whichever protocol it agrees by.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/asio/io_context.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -104,3 +106,5 @@ std::shared_ptr<service_node<Machine>> start_node(boost::asio::io_context& loop,
 
 }  // namespace adapters
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

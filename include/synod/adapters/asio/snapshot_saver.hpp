@@ -3,6 +3,8 @@
 // a child process, which has the memory as it was when it began.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -161,3 +163,5 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

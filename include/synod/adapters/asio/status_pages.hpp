@@ -3,6 +3,8 @@
 // does not answer.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -131,3 +133,5 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,9 @@
 // The log behind `service_options::data`: the one place that chooses it.
 #pragma once
 
+#include "synod/adapters/detail/supported_system.hpp"
+#if SYNOD_SUPPORTED_SYSTEM
+
 #include <memory>
 #include <string>
 #include <utility>
@@ -24,3 +27,5 @@ inline any_log open_data(std::string const& directory, log_opening const& by, st
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#endif

@@ -2,6 +2,9 @@
 // The durable log of a node, on plain files: log, hard state, life, commit and snapshots.
 #pragma once
 
+#include "synod/adapters/detail/supported_system.hpp"
+#if SYNOD_SUPPORTED_SYSTEM
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -117,3 +120,5 @@ class file_log : public basic_file_log<log_thread<posix_files>> {
 static_assert(snapshot_store<file_log> && fallible_store<file_log>);
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#endif

@@ -2,6 +2,9 @@
 // One record on disk, in a plain file: for nodes that need no log.
 #pragma once
 
+#include "synod/adapters/detail/supported_system.hpp"
+#if SYNOD_SUPPORTED_SYSTEM
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -93,3 +96,5 @@ class file_record : public completes_writes {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#endif

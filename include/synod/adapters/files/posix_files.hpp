@@ -2,6 +2,9 @@
 // The system's files, as a log on plain files asks for them.
 #pragma once
 
+#include "synod/adapters/detail/supported_system.hpp"
+#if SYNOD_SUPPORTED_SYSTEM
+
 #include <dirent.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -245,3 +248,5 @@ class posix_files {
 static_assert(wal::file_directory<posix_files>);
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#endif

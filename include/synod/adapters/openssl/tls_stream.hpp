@@ -2,6 +2,8 @@
 // One side of a TLS connection, by OpenSSL, on bytes in memory.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -186,3 +188,5 @@ class tls_stream final : public encrypted_stream {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The durable log of a node, on RocksDB: log, hard state, life, commit and snapshots.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <rocksdb/db.h>
 
 #include <algorithm>
@@ -368,3 +370,5 @@ class rocksdb_log : public completes_writes {
 static_assert(snapshot_store<rocksdb_log> && fallible_store<rocksdb_log>);
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

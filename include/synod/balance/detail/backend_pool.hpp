@@ -2,6 +2,8 @@
 // The backends of a load balancer and the requests that they have.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstdint>
 #include <span>
@@ -317,3 +319,5 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

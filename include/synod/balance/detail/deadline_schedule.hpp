@@ -2,6 +2,8 @@
 // Earliest deadline first, in Envoy's order: what the policies share that schedule by weights.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstdint>
 #include <utility>
@@ -171,3 +173,5 @@ class deadline_schedule {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -15,6 +15,8 @@
 //    this way has to be tried from there: what was put into the order since may come first in any.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -439,3 +441,5 @@ class linearizability_search {
 }  // namespace detail
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Which record ends first: a 4-ary heap that knows where each record stands in it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <utility>
 #include <vector>
@@ -142,3 +144,5 @@ class deadline_heap {
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // Bronson and Shi, "Open-sourcing F14 for faster, more memory-efficient hash tables", 2019).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -166,3 +168,5 @@ class probed_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Linear programmes solved exactly, for the analysis of quorum systems: integers in, fractions out.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/multiprecision/cpp_int.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -237,3 +239,5 @@ class exact_simplex {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The truth table of a tree of thresholds, 64 sets at a time.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -76,3 +78,5 @@ constexpr truth_table table_of(Terms const& terms, slot_map const& map,
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // is named twice, the operands of a choice have nothing in common.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -70,3 +72,5 @@ std::size_t smallest_of_tree(Terms const& terms) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // AnchorHash on numbers: buckets that are removed and come back, without a node's name in sight.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <bit>
 #include <cstddef>
@@ -230,3 +232,5 @@ class anchor_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Points in order, side by side, and how the first one at or after a hash is found.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <bit>
 #include <cstddef>
@@ -84,3 +86,5 @@ class flat_points {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

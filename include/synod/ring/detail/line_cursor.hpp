@@ -2,6 +2,8 @@
 // The nodes that own what follows a hash, in the order of the ring.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 
@@ -83,3 +85,5 @@ class line_cursor {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

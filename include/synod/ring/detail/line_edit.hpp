@@ -3,6 +3,8 @@
 // laid out again, merged with those that come.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -204,3 +206,5 @@ inline bool merge_change(line_table const& from, line_change const& change,
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // one line.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -232,3 +234,5 @@ void add_shares(line_table const& points, Shares& shares) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // How points come into their order: all at once by their top bits, or one after the other.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -167,3 +169,5 @@ class ordered_layout {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

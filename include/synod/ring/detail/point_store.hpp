@@ -2,6 +2,8 @@
 // The whole points of a ring, in order, with room between them for more.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <bit>
 #include <cstddef>
@@ -205,3 +207,5 @@ class stored_points {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Who scores best for a hash: the arithmetic of rendezvous hashing.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -169,3 +171,5 @@ class rendezvous_cursor {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The durable log of a node on plain files, whoever writes them.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -296,3 +298,5 @@ class basic_file_log : public completes_writes {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Writes batches into segments, one after another, each with one sync.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -271,3 +273,5 @@ class journal {
 };
 
 }  // namespace synod::inline SYNOD_ABI::wal
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The log in memory, made anew from the records of its segments.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -65,3 +67,5 @@ class log_rebuilder {
 };
 
 }  // namespace synod::inline SYNOD_ABI::wal
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // bytes, least byte first, and the bytes that some of them count.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -252,3 +254,5 @@ bool read_records(std::span<std::byte const> bytes, Visit&& visit) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::wal
+
+#include "synod/base/detail/restore_macros.inc"

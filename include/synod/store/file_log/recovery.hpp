@@ -6,6 +6,8 @@
 // otherwise the files are damaged, and nothing of them is used or changed.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <charconv>
 #include <cstddef>
@@ -438,3 +440,5 @@ class recovery {
 };
 
 }  // namespace synod::inline SYNOD_ABI::wal
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The checksums of a snapshot's slices, so that any part of its file can be read and checked.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -60,3 +62,5 @@ inline std::uint64_t checksum_of(std::span<std::byte const> bytes) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::wal
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // are.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -216,3 +218,5 @@ class snapshot_files {
 };
 
 }  // namespace synod::inline SYNOD_ABI::wal
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // handler, which is 30 to 100 functions for each lambda.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
@@ -70,3 +72,5 @@ inline void wait_on(boost::asio::steady_timer& timer, any_handler then) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // One TCP connection: frames in, frames out, and the timer that watches over it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -310,3 +312,5 @@ class peer_connection : public std::enable_shared_from_this<peer_connection<Owne
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Dials one node, again and again with pauses in between, until it is told to stop.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/asio/connect.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -141,3 +143,5 @@ class peer_dialer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // long because each of them may become any other one
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -522,3 +524,5 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // One asynchronous call from its first attempt to its end.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <boost/asio/associated_executor.hpp>
 #include <boost/asio/basic_waitable_timer.hpp>
@@ -305,3 +307,5 @@ class running_call final : public std::enable_shared_from_this<
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What one write changes on disk, as operations of a RocksDB batch.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <rocksdb/write_batch.h>
 
 #include <cstddef>
@@ -104,3 +106,5 @@ class disk_edit {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -4,6 +4,8 @@
 // state names the last of them. What was written is there as a whole, or it is refused.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <rocksdb/db.h>
 
 #include <cstddef>
@@ -256,3 +258,5 @@ class loader {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

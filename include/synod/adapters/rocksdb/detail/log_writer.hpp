@@ -3,6 +3,8 @@
 // together into the next batch (group commit).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 
@@ -305,3 +307,5 @@ class log_writer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // From a path to a database that is sound, ours and locked, or an error with its text.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
@@ -276,3 +278,5 @@ class opening {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // name the file and the place that a status leaves out.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <rocksdb/env.h>
 
 #include <array>
@@ -43,3 +45,5 @@ class quiet_logger final : public ::rocksdb::Logger {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // version and a checksum of their own. docs/adapters-rocksdb.md has the format in words.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <rocksdb/slice.h>
 
 #include <array>
@@ -161,3 +163,5 @@ BOOST_HANA_ADAPT_STRUCT(synod::adapters::detail::meta_record, snapshot, at, who,
 BOOST_HANA_ADAPT_STRUCT(synod::adapters::detail::note_record, name, text);
 BOOST_HANA_ADAPT_STRUCT(synod::adapters::detail::piece_record, link, first, last, kind, who,
                         entries);
+
+#include "synod/base/detail/restore_macros.inc"

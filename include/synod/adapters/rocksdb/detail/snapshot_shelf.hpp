@@ -2,6 +2,8 @@
 // The snapshot of a log on RocksDB, the one that is coming in beside it, and where their bytes are.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <rocksdb/db.h>
 
 #include <algorithm>
@@ -192,3 +194,5 @@ class snapshot_shelf {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

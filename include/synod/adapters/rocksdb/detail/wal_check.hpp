@@ -6,6 +6,8 @@
 // the last 32 KiB of a file, all that follows is dropped without a word. Two checks close that gap.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <rocksdb/wal_filter.h>
 #include <rocksdb/write_batch.h>
 
@@ -105,3 +107,5 @@ inline state_in_wal highest_in_wal(std::filesystem::path const& directory, std::
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"
