@@ -467,6 +467,7 @@ set(SYNOD_ROCKSDB_HEADERS
   synod/adapters/rocksdb/detail/disk_edit.hpp
   synod/adapters/rocksdb/detail/loading.hpp
   synod/adapters/rocksdb/detail/log_writer.hpp
+  synod/adapters/rocksdb/detail/open_database.hpp
   synod/adapters/rocksdb/detail/opening.hpp
   synod/adapters/rocksdb/detail/quiet_logger.hpp
   synod/adapters/rocksdb/detail/records.hpp

@@ -280,9 +280,8 @@ TEST_CASE("records that are sound and do not belong together are refused", "[O-R
       log.keep_snapshot({{{3}, {1}}, three(), bytes.size()}, bytes);
       settle_on_disk(log);
     }
-    ::rocksdb::DB* db = nullptr;
-    REQUIRE(::rocksdb::DB::Open({}, here.log(), &db).ok());
-    std::unique_ptr<::rocksdb::DB> const owned(db);
+    std::unique_ptr<::rocksdb::DB> db;
+    REQUIRE(adapters::detail::open_database({}, here.log(), db).ok());
     change(*db);
   };
   using adapters::detail::key;

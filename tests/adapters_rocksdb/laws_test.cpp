@@ -23,9 +23,8 @@ TEST_CASE("a staging that was interrupted leaves nothing") {
   }
   std::string const first_key{static_cast<char>(adapters::detail::table::parts)};
   auto const parts = [&] {
-    ::rocksdb::DB* db = nullptr;
-    REQUIRE(::rocksdb::DB::OpenForReadOnly({}, here.log(), &db).ok());
-    std::unique_ptr<::rocksdb::DB> const owned(db);
+    std::unique_ptr<::rocksdb::DB> db;
+    REQUIRE(adapters::detail::open_database_read_only({}, here.log(), db).ok());
     std::unique_ptr<::rocksdb::Iterator> const at{db->NewIterator({})};
     int n = 0;
     for (at->Seek(first_key); at->Valid() && at->key()[0] == first_key[0]; at->Next()) ++n;

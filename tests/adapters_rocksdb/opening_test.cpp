@@ -52,10 +52,10 @@ TEST_CASE("what is no directory of ours is left alone") {
   SECTION("another program's database") {
     ::rocksdb::Options o;
     o.create_if_missing = true;
-    ::rocksdb::DB* db = nullptr;
-    REQUIRE(::rocksdb::DB::Open(o, here.log(), &db).ok());
+    std::unique_ptr<::rocksdb::DB> db;
+    REQUIRE(adapters::detail::open_database(o, here.log(), db).ok());
     REQUIRE(db->Put({}, "a", "b").ok());
-    delete db;
+    db.reset();
     attempt const a = try_open(here.log());
     CHECK(a.what.code == errc::not_empty);
     CHECK(has(a.why, "none of synod's"));
@@ -66,9 +66,9 @@ TEST_CASE("a founding that was interrupted begins anew") {
   scratch_directory here;
   ::rocksdb::Options o;
   o.create_if_missing = true;
-  ::rocksdb::DB* db = nullptr;
-  REQUIRE(::rocksdb::DB::Open(o, here.log(), &db).ok());
-  delete db;
+  std::unique_ptr<::rocksdb::DB> db;
+  REQUIRE(adapters::detail::open_database(o, here.log(), db).ok());
+  db.reset();
   rocksdb_log log = open_log(here.log());
   CHECK(log.bootstrap(three()));
 }

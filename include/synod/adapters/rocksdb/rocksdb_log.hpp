@@ -5,6 +5,9 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <rocksdb/db.h>
+#if __has_include(<rocksdb/advanced_cache.h>)
+#include <rocksdb/advanced_cache.h>  // defines rocksdb::Cache in newer releases
+#endif
 
 #include <algorithm>
 #include <cstddef>

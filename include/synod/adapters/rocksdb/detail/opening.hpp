@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "synod/adapters/rocksdb/detail/loading.hpp"
+#include "synod/adapters/rocksdb/detail/open_database.hpp"
 #include "synod/adapters/rocksdb/detail/quiet_logger.hpp"
 #include "synod/adapters/rocksdb/detail/wal_check.hpp"
 #include "synod/adapters/rocksdb/rocksdb_options.hpp"
@@ -198,18 +199,16 @@ class opening {
     replay_watch watch;
     ::rocksdb::Options o = rocks_options(probe);
     o.wal_filter = &watch;
-    ::rocksdb::DB* db = nullptr;
-    ::rocksdb::Status const status = ::rocksdb::DB::OpenForReadOnly(o, path_, &db);
-    probe.db.reset(db);
+    ::rocksdb::Status const status = open_database_read_only(o, path_, probe.db);
     if (!status.ok()) return open_error(status, probe, watch.gap());
-    loader from(*db, options_.log_chunk_bytes);
+    loader from(*probe.db, options_.log_chunk_bytes);
     std::optional<loaded> held = from.load();
     if (!held && from.is_foreign()) return say(errc::not_empty, "is not empty", from.damage());
     if (!held) return say(errc::corrupt, "is damaged", from.damage(), from.place());
     if (auto const bad = check_identity(*held); bad.code != errc::ok) return bad;
     if (auto const bad = check_wal(*held); bad.code != errc::ok) return bad;
     content = std::move(*held);
-    sequence = db->GetLatestSequenceNumber();
+    sequence = probe.db->GetLatestSequenceNumber();
     return {};
   }
 
@@ -237,11 +236,9 @@ class opening {
     ::rocksdb::Options o = rocks_options(all);
     o.create_if_missing = !exists;
     o.error_if_exists = !exists;
-    ::rocksdb::DB* db = nullptr;
-    ::rocksdb::Status const status = ::rocksdb::DB::Open(o, path_, &db);
-    all.db.reset(db);
+    ::rocksdb::Status const status = open_database(o, path_, all.db);
     if (!status.ok()) return open_error(status, all, "");
-    if (db->GetLatestSequenceNumber() != sequence) {
+    if (all.db->GetLatestSequenceNumber() != sequence) {
       return say(errc::duplicate, "was written to while it was opened", "");
     }
     if (!all.content.identity) {
