@@ -9,9 +9,12 @@
 #include "examples/server/failure.hpp"
 #include "synod/adapters/files/file_log.hpp"
 #include "synod/adapters/random_bits.hpp"
-#include "synod/adapters/rocksdb/rocksdb_log.hpp"
 #include "synod/service/go_on_alone.hpp"
 #include "synod/text.hpp"
+
+#ifndef SYNOD_SERVER_WITHOUT_ROCKSDB
+#include "synod/adapters/rocksdb/rocksdb_log.hpp"
+#endif
 
 namespace synod_server {
 
@@ -59,7 +62,7 @@ opened_log open(server_options const& options, std::function<void()> on_progress
   auto const store = std::make_shared<Store>(std::move(opened).value());
   return {synod::any_log{store}, [&log = *store] {
             log_figures now{log.last().value, log.syncs()};
-            if constexpr (std::is_same_v<Store, adapters::rocksdb_log>)
+            if constexpr (!std::is_same_v<Store, adapters::file_log>)
               now.rocksdb_memory = log.memory_bytes();
             return now;
           }};
@@ -70,7 +73,13 @@ opened_log open(server_options const& options, std::function<void()> on_progress
 opened_log open_data_directory(server_options const& options, std::function<void()> on_progress) {
   check_directory(options.data);
   if (kind_of(options.data + "/log", options.store) == store_kind::rocksdb) {
+#ifdef SYNOD_SERVER_WITHOUT_ROCKSDB
+    throw failure{exit_data, options.data +
+                                 ": holds a RocksDB log, but this server was built without "
+                                 "RocksDB. Use a build with RocksDB; nothing was changed"};
+#else
     return open<adapters::rocksdb_log, adapters::rocksdb_options>(options, std::move(on_progress));
+#endif
   }
   return open<adapters::file_log, adapters::file_log_options>(options, std::move(on_progress));
 }

@@ -28,6 +28,11 @@ void check(server_options const& o) {
                    [&](auto const& each) { return each.node.value == o.id; })) {
     refuse("--peers: node " + std::to_string(o.id) + " (--id) is not among them");
   }
+#ifdef SYNOD_SERVER_WITHOUT_ROCKSDB
+  if (o.store == store_kind::rocksdb) {
+    refuse("--store rocksdb: this server was built without RocksDB");
+  }
+#endif
   if (o.replaces == o.id) refuse("--replace: a node that replaces another one needs a new --id");
   if (o.joins && !o.alone && o.peers.size() == 1)
     refuse("--peers: a node that joins must know one of the others");

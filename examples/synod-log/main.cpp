@@ -70,6 +70,9 @@ recovered read(std::string const& directory) {
                                      ? ": is a file; a log is a directory"
                                      : ": there is no such directory")};
   }
+  if (std::filesystem::exists(directory + "/CURRENT", unknown)) {
+    throw bad_input{directory + ": holds no log on plain files: synod-log cannot read RocksDB"};
+  }
   if (!std::filesystem::exists(std::filesystem::path(directory) / wal::segment_name(0), unknown)) {
     throw bad_input{directory + ": holds no log on plain files"};
   }
