@@ -350,6 +350,7 @@ set(SYNOD_HEADERS
   synod/store/log_table.hpp
   synod/store/memory_log.hpp
   synod/store/memory_record.hpp
+  synod/store/newer_format.hpp
   synod/store/snapshot_frame.hpp
   synod/store/snapshot_stream.hpp
   # adapters that need no more than the system
@@ -465,8 +466,10 @@ set(SYNOD_RANGES_HEADERS
 # synod::rocksdb: what needs RocksDB
 set(SYNOD_ROCKSDB_HEADERS
   synod/adapters/rocksdb/detail/disk_edit.hpp
+  synod/adapters/rocksdb/detail/format_1.hpp
   synod/adapters/rocksdb/detail/loading.hpp
   synod/adapters/rocksdb/detail/log_writer.hpp
+  synod/adapters/rocksdb/detail/migration.hpp
   synod/adapters/rocksdb/detail/open_database.hpp
   synod/adapters/rocksdb/detail/opening.hpp
   synod/adapters/rocksdb/detail/quiet_logger.hpp

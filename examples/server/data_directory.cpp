@@ -7,8 +7,10 @@
 #include <utility>
 
 #include "examples/server/failure.hpp"
+#include "synod/adapters/asio/node_notes.hpp"
 #include "synod/adapters/files/file_log.hpp"
 #include "synod/adapters/random_bits.hpp"
+#include "synod/replica/snapshots.hpp"
 #include "synod/service/go_on_alone.hpp"
 #include "synod/text.hpp"
 
@@ -46,7 +48,17 @@ void check_directory(std::string const& data) {
 store_kind kind_of(fs::path const& log, store_kind if_empty) {
   std::error_code unknown;
   if (fs::exists(log / "CURRENT", unknown)) return store_kind::rocksdb;
-  return fs::exists(log / synod::wal::segment_name(0), unknown) ? store_kind::files : if_empty;
+  if (fs::exists(log / synod::wal::segment_name(0), unknown)) return store_kind::files;
+  store_kind kind = if_empty;
+  // The file log rejects files that it does not know. RocksDB would start empty beside them.
+  for (auto const& entry : fs::directory_iterator{log, unknown}) {
+    std::string const name = entry.path().filename().string();
+    if (name == "IDENTITY" || name.starts_with("MANIFEST-") || name.ends_with(".dbtmp")) {
+      return store_kind::rocksdb;  // it writes these before CURRENT
+    }
+    if (name != "LOCK" && name != "lost+found") kind = store_kind::files;
+  }
+  return kind;
 }
 
 template <class Store, class Options>
@@ -55,6 +67,7 @@ opened_log open(server_options const& options, std::function<void()> on_progress
   chosen.entropy = adapters::random_bits();
   chosen.sync_delay = synod::milliseconds(options.sync_delay_ms);
   chosen.on_progress = std::move(on_progress);
+  chosen.max_snapshot_version = synod::snapshot_version;
   std::string problem;
   auto opened = Store::open(options.data + "/log", {options.cluster, synod::node_id{options.id}},
                             chosen, problem);
@@ -68,6 +81,21 @@ opened_log open(server_options const& options, std::function<void()> on_progress
           }};
 }
 
+#ifndef SYNOD_SERVER_WITHOUT_ROCKSDB
+// The server that wrote RocksDB format 1 recorded neither its protocol nor its initial members: it
+// only ran Raft, and its members never changed. Later servers record the protocol before their
+// first entry. The protocol is written last, so that an interrupted attempt is repeated.
+void add_notes_missing_from_format_1(synod::any_log& log, std::string const& data) {
+  if (log.note(synod::protocol_note) || adapters::is_unused(log)) return;
+  if (!log.note(synod::founders_note))
+    log.put_note(synod::founders_note, adapters::members_in(log));
+  if (adapters::write_note(log, synod::protocol_note, name_of(protocol::raft)).code !=
+      synod::errc::ok) {
+    throw failure{exit_data, data + ": " + log.last_error()};
+  }
+}
+#endif
+
 }  // namespace
 
 opened_log open_data_directory(server_options const& options, std::function<void()> on_progress) {
@@ -78,7 +106,10 @@ opened_log open_data_directory(server_options const& options, std::function<void
                                  ": holds a RocksDB log, but this server was built without "
                                  "RocksDB. Use a build with RocksDB; nothing was changed"};
 #else
-    return open<adapters::rocksdb_log, adapters::rocksdb_options>(options, std::move(on_progress));
+    opened_log opened =
+        open<adapters::rocksdb_log, adapters::rocksdb_options>(options, std::move(on_progress));
+    add_notes_missing_from_format_1(opened.log, options.data);
+    return opened;
 #endif
   }
   return open<adapters::file_log, adapters::file_log_options>(options, std::move(on_progress));

@@ -58,6 +58,8 @@ std::optional<log_identity> owner_of(adapters::posix_files const& files) {
     if (!file) break;
     if (file->read(0, block).code != errc::ok) continue;
     auto const header = wal::read_header(block);
+    // Recovery reports an unsupported format before it looks at the owner.
+    if (header.error().code == errc::bad_input) return log_identity{};
     if (header && (!newest || header->sequence > newest->sequence)) newest = *header;
   }
   return newest ? std::optional(newest->owner) : std::nullopt;

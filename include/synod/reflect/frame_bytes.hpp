@@ -62,6 +62,17 @@ inline void put_frame_head(std::byte* to, std::uint32_t version, std::uint64_t l
   put_number(to + 8, length, 8);
 }
 
+// The version of the frame at the front of `bytes`, or 0 unless its checksum is correct. The
+// checksum covers the version, so damage is never mistaken for another format.
+inline std::uint32_t verified_frame_version(std::span<std::byte const> bytes) noexcept {
+  if (bytes.size() < frame_overhead || number_at(bytes.data(), 4) != frame_letters) return 0;
+  std::uint64_t const length = number_at(bytes.data() + 8, 8);
+  if (length > bytes.size() - frame_overhead) return 0;
+  auto const whole = bytes.first(frame_overhead + static_cast<std::size_t>(length));
+  if (number_at(bytes.data() + checksum_offset, 8) != frame_checksum(whole)) return 0;
+  return static_cast<std::uint32_t>(number_at(bytes.data() + 4, 4));
+}
+
 }  // namespace detail
 
 /// Makes a frame of a payload that already stands at offset `frame_overhead` of `out`: writes what
@@ -93,6 +104,9 @@ inline result<frame> read_frame(std::uint32_t version, std::span<std::byte const
     return error{errc::bad_input, "frame: none begins here", 0};
   }
   if (detail::number_at(bytes.data() + 4, 4) != version) {
+    if (detail::verified_frame_version(bytes) > version) {
+      return error{errc::bad_input, "frame: another version, too new for this program", 4};
+    }
     return error{errc::bad_input, "frame: another version", 4};
   }
   std::uint64_t const length = detail::number_at(bytes.data() + 8, 8);

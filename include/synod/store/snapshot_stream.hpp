@@ -50,6 +50,11 @@ class snapshot_stream {
     return {};
   }
 
+  /// The version in the frame's header. Valid once `finish` has succeeded.
+  std::uint32_t version() const noexcept {
+    return static_cast<std::uint32_t>(detail::number_at(head_.data() + 4, 4));
+  }
+
  private:
   std::array<std::byte, frame_overhead> head_{};
   std::uint64_t total_ = 0;

@@ -11,6 +11,7 @@
 
 #include "synod/adapters/files/file_log.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/replica/snapshots.hpp"
 #include "synod/service/any_log.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
@@ -21,6 +22,7 @@ inline any_log open_data(std::string const& directory, log_opening const& by, st
   file_log_options options;
   options.entropy = by.entropy;
   options.on_progress = by.on_progress;
+  options.max_snapshot_version = snapshot_version;
   auto log = file_log::open(directory, {by.cluster, by.node}, options, why);
   if (!log) return {};
   return any_log{std::make_shared<file_log>(std::move(log).value())};

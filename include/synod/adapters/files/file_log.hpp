@@ -47,6 +47,9 @@ struct file_log_options {
   /// `failure` again, from the thread that owns the log. Must not call the log, must not throw,
   /// and is called until the log is destroyed.
   std::function<void()> on_progress;
+  /// `open` rejects a snapshot whose frame has a higher version, before it writes anything. Pass
+  /// `snapshot_version` if a replica takes the snapshots.
+  std::uint32_t max_snapshot_version = UINT32_MAX;
 };
 
 /// A log store on a directory of its own. Owned by one thread, which asks and writes and never
@@ -73,8 +76,8 @@ class file_log : public basic_file_log<log_thread<posix_files>> {
     }
     auto files = posix_files::open(path, why);
     if (!files) return files.error();
-    wal::recovery_options const how{options.entropy, options.segment_bytes,
-                                    options.log_chunk_bytes};
+    wal::recovery_options const how{options.entropy, options.segment_bytes, options.log_chunk_bytes,
+                                    options.max_snapshot_version};
     auto held = wal::recovery<posix_files>(*files, who, how, why).run();
     if (!held) {
       why = path + ": " + why;

@@ -42,7 +42,7 @@ class file_record : public completes_writes {
   }
 
   /// Errors: `corrupt` and others of `decode_frame` (the file is damaged, or of another type),
-  /// `write_failed`.
+  /// `write_failed`. A format that is too new is `bad_input`, and the file is not changed.
   result<recovered_record<Record>> recover() noexcept {
     result<posix_files::file> const file = files_.open("record");
     if (!file && file.error().code != errc::unknown) return file.error();
@@ -52,7 +52,7 @@ class file_record : public completes_writes {
       std::vector<std::byte> bytes(static_cast<std::size_t>(*size));
       if (error const bad = file->read(0, bytes); bad.code != errc::ok) return bad;
       auto held = decode_frame<recovered_record<Record>>(version, bytes, bytes.size());
-      if (!held) return held.error();
+      if (!held) return explain(held.error(), bytes);
       held_ = std::move(held).value();
     }
     held_.life = next(held_.life);
@@ -82,6 +82,15 @@ class file_record : public completes_writes {
   static constexpr std::uint32_t version = 1;
 
   explicit file_record(posix_files files) : files_(std::move(files)) {}
+
+  // A record may carry a format version of its own, as `caspaxos::record` does.
+  static error explain(error why, std::vector<std::byte> const& bytes) noexcept {
+    auto const whole = read_frame(version, bytes, bytes.size());
+    if (whole && whole->size == bytes.size()) {
+      why.what = "file_record: the record is intact, but its format is too new or its type differs";
+    }
+    return why;
+  }
 
   error save() noexcept {
     std::vector<std::byte> bytes(frame_overhead + encoded_size(held_));

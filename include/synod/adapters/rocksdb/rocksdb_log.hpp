@@ -54,7 +54,10 @@ class rocksdb_log : public completes_writes {
   /// Errors: `bad_option` (an option out of its range; the path is no directory), `not_empty`
   /// (another node's or another cluster's, or no log at all), `duplicate` (in use by a running
   /// process), `corrupt` (damaged; place: the index of the log or the offset of the snapshot where
-  /// it is there), `write_failed` (cannot be created, read or written: permissions, a full disk).
+  /// it is there), `write_failed` (cannot be created, read or written: permissions, a full disk),
+  /// `bad_input` (a format that is too new, or that cannot be migrated).
+  ///
+  /// A directory of format 1 is migrated in place; see docs/stored-formats.md.
   static result<rocksdb_log> open(std::string const& path, log_identity const& who,
                                   rocksdb_options const& options, std::string& why) {
     result<detail::opened> all = detail::opening(path, who, options, why).run();

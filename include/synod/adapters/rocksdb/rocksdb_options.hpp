@@ -43,6 +43,9 @@ struct rocksdb_options {
   /// `failure` again, from the thread that owns the log. Must not call the log, must not throw,
   /// and is called until the log is destroyed.
   std::function<void()> on_progress;
+  /// `open` rejects a snapshot whose frame has a higher version, before it writes anything. Pass
+  /// `snapshot_version` if a replica takes the snapshots.
+  std::uint32_t max_snapshot_version = UINT32_MAX;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

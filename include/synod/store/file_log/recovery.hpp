@@ -31,6 +31,7 @@
 #include "synod/store/file_log/slice_checksums.hpp"
 #include "synod/store/log_identity.hpp"
 #include "synod/store/log_table.hpp"
+#include "synod/store/newer_format.hpp"
 
 namespace synod::inline SYNOD_ABI::wal {
 
@@ -71,6 +72,7 @@ struct recovery_options {
   std::uint64_t entropy = 0;
   std::size_t segment_bytes = 0;
   std::size_t chunk_bytes = 0;
+  std::uint32_t max_snapshot_version = UINT32_MAX;
 };
 
 /// One attempt. Changes nothing, unless it founds the log; `why` gets the text of an error.
@@ -131,6 +133,20 @@ class recovery {
     return std::from_chars(digits, end, number).ptr == end ? number : 0;
   }
 
+  // Comes before all other checks, because a later format may have other rules. A segment that
+  // cannot be opened is reported by `open_segments`.
+  error check_format(std::string const& name) {
+    auto const file = files_.open(name);
+    if (!file) return {};
+    if (auto const bytes = file->size(); !bytes || *bytes < block_bytes) return {};
+    image_.resize(block_bytes);
+    if (auto const bad = file->read(0, image_); bad.code != errc::ok) return failed(name, bad);
+    std::uint64_t const version = synod::detail::number_at(image_.data() + 4, 4);
+    if (version <= format_version || read_header(image_).error().code != errc::bad_input) return {};
+    return say(errc::bad_input, name,
+               synod::detail::newer_format_text("file log", version, format_version));
+  }
+
   error list() {
     auto const names = files_.list();
     if (!names) return failed("", names.error());
@@ -140,7 +156,10 @@ class recovery {
       std::uint64_t const segment = number_in(name, "segment-");
       std::uint64_t const snapshot = number_in(name, "snapshot-");
       if (segment == 0 && snapshot == 0) other = name;
-      if (segment != 0) ++segments_;
+      if (segment != 0) {
+        if (auto const bad = check_format(name); bad.code != errc::ok) return bad;
+        ++segments_;
+      }
       highest = std::max(highest, static_cast<std::size_t>(segment));
       all_.highest_snapshot = std::max(all_.highest_snapshot, snapshot);
     }
@@ -420,6 +439,13 @@ class recovery {
       if (bad.code != errc::ok) return failed(name, bad);
       if (checksum_of(image_) != all_.slices[static_cast<std::size_t>(i)]) {
         return damaged(name, at, "the checksum of the snapshot does not agree");
+      }
+      if (i != 0 || image_.size() < frame_overhead) continue;
+      std::uint64_t const version = synod::detail::number_at(image_.data() + 4, 4);
+      if (version > options_.max_snapshot_version) {
+        return say(
+            errc::bad_input, name,
+            synod::detail::newer_format_text("snapshot", version, options_.max_snapshot_version));
       }
     }
     return {};

@@ -19,10 +19,12 @@
 #include <vector>
 
 #include "synod/adapters/rocksdb/detail/disk_edit.hpp"
+#include "synod/adapters/rocksdb/detail/format_1.hpp"
 #include "synod/adapters/rocksdb/detail/records.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/array_queue.hpp"
 #include "synod/store/log_table.hpp"
+#include "synod/store/newer_format.hpp"
 #include "synod/store/snapshot_stream.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -43,6 +45,8 @@ struct part_list {
 
 /// What a database holds.
 struct loaded {
+  std::uint32_t format = format_version;
+  std::uint32_t snapshot_format = 0;        ///< the version of the snapshot's frame
   std::optional<identity_record> identity;  ///< empty: nothing was ever written
   disk_state now;
   log_table log;
@@ -65,7 +69,9 @@ class loader {
   std::optional<loaded> load() {
     ::rocksdb::Status const sums = db_.VerifyChecksum(how_);
     if (!sums.ok()) return refuse(sums.ToString(), 0);
+    if (!read_format()) return std::nullopt;
     loaded all;
+    all.format = format_;
     all.log = log_table(chunk_bytes_);
     if (!read_single(table::identity, all.identity)) return std::nullopt;
     std::optional<state_record> state;
@@ -85,6 +91,8 @@ class loader {
   std::uint64_t place() const noexcept { return place_; }
   /// It is sound, but no log of synod's.
   bool is_foreign() const noexcept { return foreign_; }
+  /// It is intact, but this program cannot use it.
+  bool is_unsupported() const noexcept { return unsupported_; }
 
  private:
   using rocks_iterator = std::unique_ptr<::rocksdb::Iterator>;
@@ -97,6 +105,25 @@ class loader {
   std::nullopt_t foreign() {
     foreign_ = true;
     return refuse("the database in it is none of synod's", 0);
+  }
+
+  bool unsupported(std::string const& why) {
+    unsupported_ = true;
+    return refuse(why, 0), false;
+  }
+  bool reject_voter_zero() {
+    return unsupported(
+        "format 1 cannot be migrated if a voter has id 0; use the release that wrote it");
+  }
+
+  // The identity record gives the format. If it is missing or damaged, `load` reports that.
+  bool read_format() {
+    std::string value;
+    if (!db_.Get(how_, key{table::identity}, &value).ok()) return true;
+    std::uint32_t const found = synod::detail::verified_frame_version(bytes_of(value)) >> 8;
+    if (found != 0) format_ = found;
+    return format_ <= format_version ||
+           unsupported(synod::detail::newer_format_text("RocksDB log", format_, format_version));
   }
 
   bool is_empty() {
@@ -112,7 +139,8 @@ class loader {
     if (got.IsNotFound()) return true;
     std::string const name = std::string("record '") + static_cast<char>(where) + "': ";
     if (!got.ok()) return refuse(name + got.ToString(), 0), false;
-    auto record = unseal<Record>(where, value);
+    auto record = decode_record<Record>(format_, where, value);
+    if (record.error().code == errc::unknown) return reject_voter_zero();
     if (!record) return refuse(name + record.error().what, 0), false;
     checksum_ = checksum_in(bytes_of(value));
     into = std::move(record).value();
@@ -172,7 +200,8 @@ class loader {
       refuse("log index " + std::to_string(at.value) + ": " + std::string(what), at.value);
       return false;
     };
-    auto const piece = unseal<piece_record>(table::entries, value);
+    auto const piece = decode_record<piece_record>(format_, table::entries, value);
+    if (piece.error().code == errc::unknown) return reject_voter_zero();
     if (!piece) return bad(piece.error().what);
     if (piece->first.index != at || piece->last < at || piece->last.value > max_index) {
       return bad("the entries are those of another index");
@@ -220,7 +249,8 @@ class loader {
         return false;
       };
       if (number_at(k, 9) != all.snapshot.bytes()) return bad("the part before it is missing");
-      auto const part = read_frame(version_of(table::parts), bytes_of(value), value.size());
+      auto const part =
+          read_frame(version_of(table::parts, format_), bytes_of(value), value.size());
       if (!part) return bad(part.error().what);
       if (part->payload.empty()) return bad("an empty part");
       all.snapshot.ends.push_back(all.snapshot.bytes() + part->payload.size());
@@ -234,12 +264,13 @@ class loader {
     }
     error const whole = stream.finish();
     if (whole.code != errc::ok) return refuse(whole.what, whole.place), false;
+    all.snapshot_format = stream.version();
     return true;
   }
 
   bool read_notes(loaded& all) {
     return each(table::notes, [&](auto const& k, auto const& value) {
-      auto note = unseal<note_record>(table::notes, value);
+      auto note = decode_record<note_record>(format_, table::notes, value);
       std::string const name(k.data() + 1, k.size() - 1);
       if (!note) return refuse("note " + name + ": " + note.error().what, 0), false;
       if (note->name != name) return refuse("note " + name + ": is another one's", 0), false;
@@ -254,7 +285,9 @@ class loader {
   std::uint64_t checksum_ = 0;  // of the single record read last
   std::string damage_;
   std::uint64_t place_ = 0;
+  std::uint32_t format_ = format_version;
   bool foreign_ = false;
+  bool unsupported_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

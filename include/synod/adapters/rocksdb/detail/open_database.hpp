@@ -3,6 +3,8 @@
 // newer ones through a std::unique_ptr.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <rocksdb/db.h>
 
 #include <memory>
@@ -39,3 +41,5 @@ template <class DB>
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

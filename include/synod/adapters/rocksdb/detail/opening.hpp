@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "synod/adapters/rocksdb/detail/loading.hpp"
+#include "synod/adapters/rocksdb/detail/migration.hpp"
 #include "synod/adapters/rocksdb/detail/open_database.hpp"
 #include "synod/adapters/rocksdb/detail/quiet_logger.hpp"
 #include "synod/adapters/rocksdb/detail/wal_check.hpp"
@@ -25,6 +26,7 @@
 #include "synod/base/random.hpp"
 #include "synod/base/result.hpp"
 #include "synod/store/log_table.hpp"
+#include "synod/store/newer_format.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -86,6 +88,9 @@ class opening {
   error say(errc code, char const* what, std::string const& text, std::uint64_t place = 0) {
     why_ = path_ + ": " + what + (text.empty() ? "" : ": " + text);
     return {code, what, place};
+  }
+  error unsupported(std::string const& text) {
+    return say(errc::bad_input, "has an unsupported format", text);
   }
 
   error check_options() {
@@ -155,6 +160,7 @@ class opening {
     all.cache = ::rocksdb::NewLRUCache(options_.block_cache_bytes, 0);
     table.block_cache = all.cache;
     table.block_size = 16u << 10;
+    table.format_version = 5;  // RocksDB 7.8 reports later table formats as corruption
     ::rocksdb::Options o;
     if (options_.env != nullptr) o.env = options_.env;
     o.table_factory.reset(::rocksdb::NewBlockBasedTableFactory(table));
@@ -204,9 +210,14 @@ class opening {
     loader from(*probe.db, options_.log_chunk_bytes);
     std::optional<loaded> held = from.load();
     if (!held && from.is_foreign()) return say(errc::not_empty, "is not empty", from.damage());
+    if (!held && from.is_unsupported()) return unsupported(from.damage());
     if (!held) return say(errc::corrupt, "is damaged", from.damage(), from.place());
     if (auto const bad = check_identity(*held); bad.code != errc::ok) return bad;
     if (auto const bad = check_wal(*held); bad.code != errc::ok) return bad;
+    if (held->snapshot_format > options_.max_snapshot_version) {
+      return unsupported(synod::detail::newer_format_text("snapshot", held->snapshot_format,
+                                                          options_.max_snapshot_version));
+    }
     content = std::move(*held);
     sequence = probe.db->GetLatestSequenceNumber();
     return {};
@@ -222,7 +233,7 @@ class opening {
 
   error check_wal(loaded const& held) {
     if (!held.identity) return {};
-    state_in_wal const highest = highest_in_wal(path_, held.identity->secret);
+    state_in_wal const highest = highest_in_wal(path_, held.identity->secret, held.format);
     std::uint64_t const recovered = held.now.state.batch;
     if (highest.batch <= recovered + 1) return {};
     return say(errc::corrupt, "is damaged",
@@ -245,7 +256,22 @@ class opening {
       ::rocksdb::Status const founded = found(all);
       if (!founded.ok()) return open_error(founded, all, "");
     }
+    if (all.content.format != format_version) {
+      if (auto const bad = migrate(all); bad.code != errc::ok) return bad;
+    }
     return std::move(all);
+  }
+
+  // The result is read back with the checks of every other start.
+  error migrate(opened& all) {
+    all.content.log = log_table(options_.log_chunk_bytes);  // frees memory for the migration
+    ::rocksdb::Status const status = migration(*all.db, all.content).run();
+    if (!status.ok()) return open_error(status, all, "while migrating from format 1");
+    loader from(*all.db, options_.log_chunk_bytes);
+    std::optional<loaded> held = from.load();
+    if (!held) return say(errc::corrupt, "is damaged", from.damage(), from.place());
+    all.content = std::move(*held);
+    return {};
   }
 
   // Into a table file at once, so that who it is does not depend on the write-ahead log.

@@ -40,8 +40,8 @@ inline constexpr std::uint32_t format_version = 2;
 
 /// The version of a record's frame: the format's, and the table's letter, so that no value is ever
 /// read as one of another table.
-constexpr std::uint32_t version_of(table where) noexcept {
-  return format_version << 8 | static_cast<unsigned char>(where);
+constexpr std::uint32_t version_of(table where, std::uint32_t format = format_version) noexcept {
+  return format << 8 | static_cast<unsigned char>(where);
 }
 
 /// Whose directory it is; written once.

@@ -21,6 +21,7 @@
 #include <string>
 #include <vector>
 
+#include "synod/adapters/rocksdb/detail/format_1.hpp"
 #include "synod/adapters/rocksdb/detail/records.hpp"
 #include "synod/base/abi.hpp"
 
@@ -83,7 +84,8 @@ inline std::vector<std::byte> without_block_headers(std::filesystem::path const&
 /// The highest batch whose state record stands intact anywhere in the write-ahead logs of a
 /// directory, whether a recovery reaches it or not. Batch n + 2 is written only after n + 1 is
 /// synced: if it stands there, all up to n + 1 must have been recovered. Reads each file once.
-inline state_in_wal highest_in_wal(std::filesystem::path const& directory, std::uint64_t secret) {
+inline state_in_wal highest_in_wal(std::filesystem::path const& directory, std::uint64_t secret,
+                                   std::uint32_t format) {
   state_in_wal highest;
   for (auto const& entry : std::filesystem::directory_iterator(directory)) {
     if (entry.path().extension() != ".log") continue;
@@ -91,14 +93,15 @@ inline state_in_wal highest_in_wal(std::filesystem::path const& directory, std::
     std::array<std::byte, 8> mark{};
     synod::detail::byte_writer writer{mark.data()};
     writer.put(synod::detail::frame_letters);
-    writer.put(version_of(table::state));
+    writer.put(version_of(table::state, format));
     for (auto at = bytes.begin();; ++at) {
       at = std::search(at, bytes.end(), mark.begin(), mark.end());
       if (at == bytes.end()) break;
       auto const rest = std::span{bytes}.subspan(static_cast<std::size_t>(at - bytes.begin()));
-      auto const whole = read_frame(version_of(table::state), rest, 4096);
+      auto const whole = read_frame(version_of(table::state, format), rest, 4096);
       if (!whole) continue;
-      auto const state = decode<state_record>(whole->payload);
+      auto const state =
+          decode_record<state_record>(format, table::state, slice_of(rest.first(whole->size)));
       if (!state || state->secret != secret || state->batch <= highest.batch) continue;
       highest = {state->batch, entry.path().filename().string()};
     }
