@@ -29,6 +29,15 @@ class losing_power final : public ::rocksdb::EnvWrapper {
     std::lock_guard const guard{mutex_};
     has_power_ = false;
   }
+  /// The power fails after so many more file operations.
+  void fail_after(std::uint64_t operations) {
+    std::lock_guard const guard{mutex_};
+    operations_left_ = operations;
+  }
+  bool has_failed() {
+    std::lock_guard const guard{mutex_};
+    return !has_power_;
+  }
   /// How many bytes were lost.
   std::uint64_t restore() {
     std::lock_guard const guard{mutex_};
@@ -65,6 +74,10 @@ class losing_power final : public ::rocksdb::EnvWrapper {
       synced_.erase(it);
     }
     return status;
+  }
+  /// RocksDB would pause for a second after each failed flush.
+  void SleepForMicroseconds(int micros) override {
+    target()->SleepForMicroseconds(has_failed() ? 1 : micros);
   }
   ::rocksdb::Status DeleteFile(std::string const& name) override {
     return powered() ? target()->DeleteFile(name) : dark();
@@ -114,12 +127,14 @@ class losing_power final : public ::rocksdb::EnvWrapper {
   static ::rocksdb::Status dark() { return ::rocksdb::Status::IOError("no power"); }
   bool powered() {
     std::lock_guard const guard{mutex_};
+    if (operations_left_-- == 0) has_power_ = false;
     return has_power_;
   }
 
   std::chrono::microseconds slow_;
   std::mutex mutex_;
   std::map<std::string, std::uint64_t> synced_;  // bytes, by file
+  std::uint64_t operations_left_ = UINT64_MAX;
   bool has_power_ = true;
 };
 
