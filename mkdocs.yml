@@ -41,6 +41,7 @@ nav:
           - Describing your structs: reflection.md
           - Log on plain files: file-log.md
           - Log on RocksDB: adapters-rocksdb.md
+          - Stored formats: stored-formats.md
           - Transport on Boost.Asio: adapters-asio.md
       - Run the server:
           - synod-server: server.md
