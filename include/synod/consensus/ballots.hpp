@@ -19,6 +19,8 @@ constexpr ballot next_ballot(ballot above, std::size_t slot) noexcept {
   return of_this_round > above ? of_this_round : ballot{of_this_round.value + max_group_size};
 }
 /// The slot of the voter that a ballot belongs to.
-constexpr std::size_t owner_of(ballot which) noexcept { return which.value % max_group_size; }
+constexpr std::size_t owner_of(ballot which) noexcept {
+  return static_cast<std::size_t>(which.value % max_group_size);
+}
 
 }  // namespace synod::inline SYNOD_ABI

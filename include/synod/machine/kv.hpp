@@ -114,7 +114,7 @@ class kv {
 
   /// Appends the state. n log n in the keys, of which 16 bytes each are taken meanwhile.
   void save(std::vector<std::byte>& out) const {
-    out.reserve(out.size() + detail::kv_snapshot_head::size + bytes() +
+    out.reserve(out.size() + detail::kv_snapshot_head::size + static_cast<std::size_t>(bytes()) +
                 (detail::kv_snapshot_record::least_size + sizeof(instant)) * size());
     freeze().append_from(0, out, ~std::size_t{0});
   }

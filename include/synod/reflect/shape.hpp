@@ -222,7 +222,9 @@ constexpr std::uint64_t bits_of(float value) noexcept {
 template <class T>
 constexpr std::uint64_t number_of(T value) noexcept {
   if constexpr (std::is_enum_v<T>) {
-    return static_cast<std::uint64_t>(static_cast<std::underlying_type_t<T>>(value));
+    return number_of(static_cast<std::underlying_type_t<T>>(value));
+  } else if constexpr (std::same_as<T, char>) {  // whose sign depends on the platform
+    return static_cast<std::uint64_t>(static_cast<signed char>(value));
   } else {
     return static_cast<std::uint64_t>(value);
   }

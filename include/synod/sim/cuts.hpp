@@ -16,7 +16,7 @@ namespace synod::inline SYNOD_ABI {
 /// hear. Tells which kind it is.
 inline sim_fault draw_cut(sim_links& l, std::size_t nodes, splitmix64& random) noexcept {
   std::uint64_t const how = random.below(3);
-  std::size_t const victim = random.below(nodes);
+  std::size_t const victim = static_cast<std::size_t>(random.below(nodes));
   if (how == 0) {
     l.split(random.below(std::uint64_t{1} << nodes), nodes);
     return sim_fault::partition;
@@ -36,7 +36,7 @@ inline sim_fault draw_cut(sim_links& l, std::size_t nodes, splitmix64& random) n
 inline void draw_ambush(sim_links& l, std::size_t nodes, std::size_t leader,
                         splitmix64& random) noexcept {
   std::uint64_t hearers = random.below(nodes / 2);
-  std::size_t const first = random.below(nodes);
+  std::size_t const first = static_cast<std::size_t>(random.below(nodes));
   for (std::size_t i = 0; i < nodes; ++i) {
     std::size_t const other = (first + i) % nodes;
     if (other == leader) continue;

@@ -123,7 +123,7 @@ class log_oracles {
   void left(std::size_t slot) {
     for (known_configuration const& known : configurations_) {
       bool const is_decided =
-          known.at <= committed() && committed_[known.at.value - 1].entry.chain == known.chain;
+          known.at <= committed() && committed_at(known.at).entry.chain == known.chain;
       if (is_decided && known.who.find(who_.members[slot].node) == nullptr) return;
     }
     report("O-LEFT", name(slot) + " believes that it was removed from its group");
@@ -216,7 +216,7 @@ class log_oracles {
       return report("O-SMS", name(slot) + " decides entry " + text(upto) + ", which it lacks");
     }
     log_index const both = upto < committed() ? upto : committed();
-    if (log.chain_at(both) != committed_[both.value - 1].entry.chain) {
+    if (log.chain_at(both) != committed_at(both).entry.chain) {
       report("O-SMS", name(slot) + " decides another log up to entry " + text(both));
     }
     if (upto <= committed()) return;
@@ -233,7 +233,7 @@ class log_oracles {
       report("O-SMS", name(slot) + " applies entry " + text(i) + " after " + text(applied_[slot]));
     }
     applied_[slot] = i;
-    if (i > committed() || committed_[i.value - 1].entry.content != content) {
+    if (i > committed() || committed_at(i).entry.content != content) {
       report("O-SMS", name(slot) + " applies at " + text(i) + " what was not decided there");
     }
   }
@@ -251,7 +251,7 @@ class log_oracles {
         }
       }
       for (log_index i{1}; i <= seen_[a].commit; i = next(i)) {
-        if (logs_[a].live().at(i) != committed_[i.value - 1].entry) {
+        if (logs_[a].live().at(i) != committed_at(i).entry) {
           report("O-SMS", name(a) + " has decided another entry " + text(i) + " (full check)");
         }
       }
@@ -263,6 +263,9 @@ class log_oracles {
     ghost_entry entry;
     synod::ballot ballot;  // of whoever was first to say so
   };
+  decided_entry const& committed_at(log_index i) const noexcept {
+    return committed_[static_cast<std::size_t>(i.value - 1)];
+  }
   // All entries ever written at one index: nearly always one.
   struct known_entry {
     ghost_entry entry;
@@ -373,7 +376,7 @@ class log_oracles {
     elected_by_quorum(slot, in);
     leader = static_cast<std::uint8_t>(slot + 1);
     log_index earlier = committed();
-    while (earlier > log_index{1} && committed_[earlier.value - 1].ballot >= in) {
+    while (earlier > log_index{1} && committed_at(earlier).ballot >= in) {
       earlier = previous(earlier);
     }
     complete(slot, earlier);
@@ -399,7 +402,7 @@ class log_oracles {
 
   // A snapshot is of what was committed, and of more than was decided here.
   void install(std::size_t slot, log_position at, log_promise const& promise, write_id id) {
-    if (at.index > committed() || committed_[at.index.value - 1].entry.ballot != at.ballot) {
+    if (at.index > committed() || committed_at(at.index).entry.ballot != at.ballot) {
       return report("O-SNAP", name(slot) + " installs a snapshot at (" + text(at.index) +
                                   ", ballot " + text(at.ballot) + "), which was not committed");
     }
@@ -407,13 +410,12 @@ class log_oracles {
       report("O-SNAP", name(slot) + " installs a snapshot at " + text(at.index) +
                            ", decided up to " + text(seen_[slot].commit));
     }
-    logs_[slot].installed(at, promise, id, [&](log_index i) -> ghost_entry const& {
-      return committed_[i.value - 1].entry;
-    });
+    logs_[slot].installed(at, promise, id,
+                          [&](log_index i) -> ghost_entry const& { return committed_at(i).entry; });
   }
 
   void complete(std::size_t slot, log_index upto) {
-    if (!logs_[slot].live().holds(upto, committed_[upto.value - 1].entry.chain)) {
+    if (!logs_[slot].live().holds(upto, committed_at(upto).entry.chain)) {
       report("O-LCOMP",
              name(slot) + " leads without entry " + text(upto) + ", which was committed before");
     }

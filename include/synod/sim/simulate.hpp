@@ -254,12 +254,12 @@ simulated search_seeds(Model& cluster, std::uint64_t first_seed, std::uint64_t s
 template <class Machine, class Model = Machine, class Commands, class Invariants>
 simulated simulate(std::uint64_t seeds, Commands commands, Invariants invariants,
                    std::uint64_t first_seed = 0) {
-  using workload =
+  using workload_type =
       typed_workload<caught_machine<Machine>, Commands, Invariants, caught_machine<Model>>;
   static_assert(sizeof(typed_machine<Machine>) != 0);  // says what is wrong with it
-  using model = raft_model<detail::crashable_raft, workload>;
+  using model = raft_model<detail::crashable_raft, workload_type>;
 
-  model cluster{workload{std::move(commands), std::move(invariants)}};
+  model cluster{workload_type{std::move(commands), std::move(invariants)}};
   return detail::search_seeds(cluster, first_seed, seeds);
 }
 

@@ -122,9 +122,9 @@ simulated simulate_upgrade(std::uint64_t seeds, Commands commands, Invariants in
                            std::uint64_t first_seed = 0) {
   static_assert(!detail::is_composed<New>,
                 "simulate_upgrade: machines with parts are not supported");
-  using workload = upgrade_workload<Old, New, Commands, Invariants>;
-  replica_model<changing_raft_observer<detail::crashable_raft>, workload> cluster{
-      workload{std::move(commands), std::move(invariants)}};
+  using workload_type = upgrade_workload<Old, New, Commands, Invariants>;
+  replica_model<changing_raft_observer<detail::crashable_raft>, workload_type> cluster{
+      workload_type{std::move(commands), std::move(invariants)}};
   return detail::search_seeds(cluster, first_seed, seeds);
 }
 

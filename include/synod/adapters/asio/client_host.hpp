@@ -53,7 +53,7 @@ class client_host final : public call_host {
       servers_.push_back(std::make_unique<dialer>(loop, peer_location{{number++}, at}, options_));
       names_.push_back(to_text(at));
     }
-    current_ = random_bits() % servers_.size();
+    current_ = static_cast<std::size_t>(random_bits() % servers_.size());
     hello_.from.cluster = chosen.cluster;
     client_calls const some = shortened(told, max_hello_bytes - peer_frame_bytes(0, hello_));
     machine::detail::append(behind_hello_, some);

@@ -94,7 +94,7 @@ class large_machine {
     auto const part = log.read_snapshot(
         {whole.at, bytes_.size(), static_cast<std::uint32_t>(count), whole.bytes});
     if (!part) return void(is_restoring_ = false);  // there is a newer one
-    if (bytes_.empty()) bytes_.reserve(whole.bytes);
+    if (bytes_.empty()) bytes_.reserve(static_cast<std::size_t>(whole.bytes));
     bytes_.insert(bytes_.end(), part->begin(), part->end());
     later([this, &log, whole, became] {
       bytes_.size() < whole.bytes ? read(log, whole, became) : restore(whole, became);

@@ -75,7 +75,7 @@ class segmented_table {
     }
   }
   std::size_t segment_of(std::uint64_t hash) const noexcept {
-    std::size_t const once_split = hash >> 32 & mask_;
+    std::size_t const once_split = static_cast<std::size_t>(hash >> 32) & mask_;
     // Without a branch, which no processor could predict.
     return once_split - round_ + (round_ & -std::size_t{once_split < segments_.size()});
   }

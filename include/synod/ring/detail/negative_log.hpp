@@ -33,7 +33,8 @@ inline constexpr auto logs_of_32nds = [] {
   std::array<std::uint64_t, 17> logs{};
   for (std::uint64_t c = 16; c <= 32; ++c) {
     wide_uint const part = static_cast<wide_uint>(32 - c) << 64;
-    logs[c - 16] = twice_atanh(static_cast<std::uint64_t>(part / (32 + c)), 24);
+    logs[static_cast<std::size_t>(c - 16)] =
+        twice_atanh(static_cast<std::uint64_t>(part / (32 + c)), 24);
   }
   return logs;
 }();
@@ -49,7 +50,8 @@ constexpr std::uint64_t negative_log(std::uint64_t t) noexcept {
   std::uint64_t const whole = c << width;
   std::uint64_t const z =
       static_cast<std::uint64_t>((static_cast<wide_uint>(whole - 32 * u) << 64) / (whole + 32 * u));
-  return (54 - width) * logs_of_32nds[0] + logs_of_32nds[c - 16] + twice_atanh(z, 6);
+  return (54 - width) * logs_of_32nds[0] + logs_of_32nds[static_cast<std::size_t>(c - 16)] +
+         twice_atanh(z, 6);
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -119,7 +119,8 @@ inline void seal_batch(batch_head& head, std::uint64_t secret, std::uint64_t off
                        std::span<std::byte> batch) noexcept {
   std::uint64_t const seed = format::seed(secret, head.segment, offset);
   head.bytes = batch.size() - head_bytes;
-  head.records = XXH3_64bits_withSeed(batch.data() + head_bytes, head.bytes, seed);
+  head.records =
+      XXH3_64bits_withSeed(batch.data() + head_bytes, static_cast<std::size_t>(head.bytes), seed);
   std::uint64_t const numbers[] = {head.segment, head.number, head.durable, head.previous,
                                    head.needed,  head.files,  head.bytes,   head.records};
   std::byte* at = batch.data() + 8;
