@@ -161,9 +161,9 @@ class journal {
     return whole_blocks(2 * block_bytes + repeated.size() + bytes);
   }
   // The smallest of the first `among` that is long enough.
-  std::optional<std::size_t> free_file(std::uint64_t bytes, std::size_t among) const noexcept {
+  std::optional<std::size_t> free_file(std::uint64_t bytes, std::uint64_t among) const noexcept {
     std::optional<std::size_t> best;
-    for (std::size_t i = 0; i < std::min(among, segments_.size()); ++i) {
+    for (std::size_t i = 0; i < among && i < segments_.size(); ++i) {
       if (is_free(i) && segments_[i].bytes >= bytes &&
           (!best || segments_[i].bytes < segments_[*best].bytes)) {
         best = i;
