@@ -113,7 +113,7 @@ int main() {
   auto const attempt = [&](auto const& send) {
     hears.heard.reset();
     hears.expected = {hears.expected.value + 1};
-    send(nodes[hears.expected.value % 3]);
+    send(nodes[static_cast<std::size_t>(hears.expected.value % 3)]);
     instant const latest = now + seconds(1);
     do turn();
     while (!hears.heard && now < latest);

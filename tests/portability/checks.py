@@ -85,8 +85,15 @@ class Checks:
 
     def foreign_macros(self) -> None:
         """The headers compile with the macros defined, and leave them defined."""
-        # libstdc++ undefines min and max in the first of its headers.
-        first = ["#include <cstddef>", *(f"#define {name}{body}" for name, body in FOREIGN_MACROS.items())]
+        texts = {name: (INCLUDE / name).read_text() for name in headers(with_io=True)}
+        # In one unit, a header's missing guard can be hidden by that of the header that includes it.
+        for name, text in texts.items():
+            code = re.sub(r'//.*|"(?:[^"\\\n]|\\.)*"', "", text)
+            if re.search(r"\b(min|max|check|verify|require)\(|\b(slots|signals|emit)\b", code) and "suspend_macros" not in text:
+                raise Failure(f"{name} needs base/detail/suspend_macros.inc")
+        # libstdc++ undefines min and max in its first header, and does not survive a later definition.
+        standard = set(re.findall(r"^#include <\w+>", "".join(texts.values()), re.MULTILINE)) - {"#include <format>"}
+        first = [*sorted(standard), *(f"#define {name}{body}" for name, body in FOREIGN_MACROS.items())]
         self.all_headers(first=first, last=[f"#ifndef {name}\n#error {name} is lost\n#endif" for name in FOREIGN_MACROS])
 
     def templates(self) -> None:

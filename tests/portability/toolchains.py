@@ -82,9 +82,10 @@ def newest_clang() -> Toolchain:
 
 
 def cross_gcc(triple: str, emulator: str) -> Toolchain:
-    return Toolchain([program(f"{triple}-g++")], ["-Wno-psabi"], ["-static"], [program(emulator)])
+    return Toolchain([program(f"{triple}-g++")], ["-Wno-psabi", "-D_FILE_OFFSET_BITS=64"], ["-static"], [program(emulator)])
 
 
 def zig(target: str) -> Toolchain:
     compiler = [str(python_tools() / "python"), "-m", "ziglang", "c++", "-target", target]
-    return Toolchain(compiler, ["-Wno-nullability-completeness", "-fno-sanitize=undefined", "-g0"])
+    # With modules enabled, Zig's macOS headers leave <cfloat> empty after <cmath>.
+    return Toolchain(compiler, ["-Xclang", "-fno-cxx-modules", "-Wno-nullability-completeness", "-fno-sanitize=undefined", "-g0"])

@@ -59,10 +59,10 @@ availability<Number> availability_of_choice(
     std::vector<weighed_operand<availability<Number>>> const& operands, std::uint64_t threshold) {
   std::vector<Number> likely{Number(1)};  // by weight
   for (auto const& [weight, operand] : operands) {
-    std::vector<Number> next(likely.size() + weight, Number(0));
+    std::vector<Number> next(likely.size() + static_cast<std::size_t>(weight), Number(0));
     for (std::size_t sum = 0; sum < likely.size(); ++sum) {
       next[sum] += likely[sum] * operand.down;
-      next[sum + weight] += likely[sum] * operand.up;
+      next[sum + static_cast<std::size_t>(weight)] += likely[sum] * operand.up;
     }
     likely = std::move(next);
   }

@@ -108,7 +108,8 @@ struct quorum_formula {
     if constexpr (size() <= truth_table::max_members) {
       std::uint64_t const index = set.mask() & detail::low_bits(size());
       if constexpr (size() <= 6) return (detail::words_of<Tree>[0] >> index & 1) != 0;
-      return (detail::words_of<Tree>[index >> 6] >> (index & 63) & 1) != 0;
+      return (detail::words_of<Tree>[static_cast<std::size_t>(index >> 6)] >> (index & 63) & 1) !=
+             0;
     } else {
       return detail::wins(detail::steps_of<Tree>, Tree::max_height, set);
     }

@@ -240,7 +240,7 @@ class [[nodiscard]] resilient_call {
     attempt* free = attempts_.data();
     while (free->number != 0) ++free;  // there are as many as copies
     if (!admit(free->permits, now, std::index_sequence_for<Policies...>{})) {
-      free->permits = {};
+      free->permits = decltype(free->permits){};
       return false;
     }
     free->number = ++sent_;

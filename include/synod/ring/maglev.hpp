@@ -276,7 +276,9 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
   maglev_options const& made_with() const noexcept { return options_; }
 
   /// Number of slots; 0 where there are no nodes.
-  std::size_t slot_count() const noexcept { return this->empty() ? 0 : options_.slots; }
+  std::size_t slot_count() const noexcept {
+    return this->empty() ? 0 : static_cast<std::size_t>(options_.slots);
+  }
   /// Index of the node of slot i, which is below `slot_count()`.
   std::uint32_t slot(std::size_t i) const noexcept { return narrow_ ? narrow_[i] : wide_[i]; }
 

@@ -272,7 +272,8 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
 
   // These tokens and quotas, as they are.
   bool load(detail::token_allocation& tokens, std::size_t room) const noexcept {
-    if (!tokens.allocate(room, static_cast<std::uint32_t>(this->size()))) return false;
+    if (!tokens.allocate(static_cast<std::size_t>(room), static_cast<std::uint32_t>(this->size())))
+      return false;
     for (std::uint32_t i = 0; i < this->size(); ++i) tokens.set_quota(i, quota(i));
     for (auto at = points(); !at.done(); at.advance()) tokens.append(*at);
     return true;
@@ -288,7 +289,8 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
     if (room > max_ring_points) return error{errc::too_large, "ring: more than 2^31 points", 0};
     detail::token_allocation tokens;
     auto indices = detail::shared_array<std::uint32_t>::allocate(this->size());
-    if (!indices || !tokens.allocate(room, static_cast<std::uint32_t>(made.size()))) {
+    if (!indices ||
+        !tokens.allocate(static_cast<std::size_t>(room), static_cast<std::uint32_t>(made.size()))) {
       return detail::ring_out_of_memory;
     }
     for (std::uint32_t i = 0; i < this->size(); ++i) {

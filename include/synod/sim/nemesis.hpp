@@ -73,7 +73,7 @@ class sim_nemesis {
 
  private:
   std::uint64_t below(std::uint64_t bound) noexcept { return sim_.chance_.below(bound); }
-  std::size_t anybody() noexcept { return below(sim_.nodes_.size()); }
+  std::size_t anybody() noexcept { return static_cast<std::size_t>(below(sim_.nodes_.size())); }
   void later(act kind, duration span, std::size_t slot = 0) {
     sim_.queue_.push(sim_.now_ + span, Sim::code(kind), slot, 0);
   }

@@ -136,7 +136,8 @@ class sim {
   /// without some of them.
   bool happens() noexcept {
     std::uint64_t const number = report_.happenings++;
-    return !setup_.only || (number < setup_.only->size() && (*setup_.only)[number]);
+    return !setup_.only ||
+           (number < setup_.only->size() && (*setup_.only)[static_cast<std::size_t>(number)]);
   }
   /// The requests that clients make; null: they draw them, and tell each by `requested`.
   std::vector<sim_request> const* requests() const noexcept {
@@ -175,7 +176,7 @@ class sim {
 
   Model& model() noexcept { return model_; }
   void send(std::size_t slot, node_id to, message const& m, payload content) noexcept {
-    std::size_t const there = to.value - 1;
+    std::size_t const there = static_cast<std::size_t>(to.value - 1);
     if (there >= nodes_.size() || !leaves(slot)) return;
     model_.said(slot, there, m);
     detail(
@@ -194,7 +195,7 @@ class sim {
   /// False: it was not sent, as by a connection that stands but is full.
   bool forward(std::size_t slot, node_id to, forwarded_request const& what,
                std::span<std::byte const> bytes) noexcept {
-    std::size_t const there = to.value - 1;
+    std::size_t const there = static_cast<std::size_t>(to.value - 1);
     if (there >= nodes_.size() || !leaves(slot)) return true;
     if (draws(mix_.breaking / 4, chance_)) return false;
     if (what.type != forwarded_type::answer &&

@@ -57,15 +57,16 @@ std::size_t smallest_of_tree(Terms const& terms) {
   auto const fewest = [](std::vector<weighed_operand<std::size_t>> const& operands,
                          std::uint64_t threshold) {
     std::size_t const never = voter_set::max_slots + 1;
-    std::vector<std::size_t> reaching(threshold + 1, never);  // a sum, or more for the last
+    std::vector<std::size_t> reaching(static_cast<std::size_t>(threshold) + 1,
+                                      never);  // a sum, or more for the last
     reaching[0] = 0;
     for (auto const& [weight, members] : operands) {
       for (std::uint64_t sum = threshold + 1; sum-- > 0;) {
-        auto& there = reaching[std::min(sum + weight, threshold)];
-        there = std::min(there, reaching[sum] + members);
+        auto& there = reaching[static_cast<std::size_t>(std::min(sum + weight, threshold))];
+        there = std::min(there, reaching[static_cast<std::size_t>(sum)] + members);
       }
     }
-    return reaching[threshold];
+    return reaching[static_cast<std::size_t>(threshold)];
   };
   return fold_tree<std::size_t>(
       terms, terms.size() - 1, [](std::size_t) { return std::size_t{1}; }, fewest);

@@ -5,9 +5,7 @@
 // last bit of about one result in 4,000. std::fma rounds once, so it is used there.
 #pragma once
 
-#include <cfloat>
-
-#if FLT_EVAL_METHOD == 2
+#if defined(__FLT_EVAL_METHOD__) && __FLT_EVAL_METHOD__ == 2
 #include <cmath>
 #include <type_traits>
 #endif
@@ -25,7 +23,7 @@ inline Float rounded(Float x) noexcept {
   return stored;
 }
 
-#if FLT_EVAL_METHOD == 2
+#if defined(__FLT_EVAL_METHOD__) && __FLT_EVAL_METHOD__ == 2
 
 constexpr double ieee_sum(double a, double b) noexcept {
   return std::is_constant_evaluated() ? a + b : rounded(std::fma(a, rounded(1.0), b));

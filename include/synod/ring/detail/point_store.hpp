@@ -34,8 +34,7 @@ class point_store {
   /// had.
   bool allocate(std::uint64_t count) noexcept {
     bits_ = bucket_bits_of(count);
-    std::size_t const room =
-        static_cast<std::size_t>(count + count / 16) + std::size_t{least_slack} * segments();
+    std::uint64_t const room = count + count / 16 + std::size_t{least_slack} * segments();
     points_ = shared_array<std::uint64_t>::allocate(room);
     slots_ = shared_array<std::uint32_t>::allocate(room);
     starts_ = shared_array<std::uint32_t>::allocate(buckets() + segments() + 1);

@@ -50,9 +50,10 @@ class shared_array {
 
   /// `size` elements and room for `slack` more behind them, not yet written; null (false) when the
   /// memory is not to be had. A few kilobytes of slack, no more.
-  static shared_array allocate(std::size_t size, std::size_t slack = 0) noexcept {
+  static shared_array allocate(std::uint64_t count, std::size_t slack = 0) noexcept {
     shared_array made;
-    if (size > (SIZE_MAX >> 1) / sizeof(T)) return made;
+    if (count > (SIZE_MAX >> 1) / sizeof(T)) return made;
+    auto const size = static_cast<std::size_t>(count);
     std::size_t const bytes = sizeof(block) + (size + slack) * sizeof(T);
     void* const memory = ::operator new(bytes, alignment, std::nothrow);
     if (memory == nullptr) return made;
@@ -80,8 +81,8 @@ class shared_array {
   /// Null where nothing was allocated.
   T* data() noexcept { return first_; }
   T const* data() const noexcept { return first_; }
-  T& operator[](std::size_t i) noexcept { return first_[i]; }
-  T const& operator[](std::size_t i) const noexcept { return first_[i]; }
+  T& operator[](std::uint64_t i) noexcept { return first_[i]; }
+  T const& operator[](std::uint64_t i) const noexcept { return first_[i]; }
 
  private:
   // Stands before the elements, on a cache line of its own.
