@@ -331,7 +331,13 @@ set(SYNOD_HEADERS
   synod/machine/state_machine.hpp
   synod/machine/typed_machine.hpp
   # store
+  synod/store/check_storage.hpp
   synod/store/crashable.hpp
+  synod/store/detail/storage_checker.hpp
+  synod/store/detail/storage_comparison.hpp
+  synod/store/detail/storage_model.hpp
+  synod/store/detail/storage_workload.hpp
+  synod/store/detail/store_under_test.hpp
   synod/store/entry_chunk.hpp
   synod/store/entry_table.hpp
   synod/store/file_log/basic_file_log.hpp
@@ -353,6 +359,8 @@ set(SYNOD_HEADERS
   synod/store/newer_format.hpp
   synod/store/snapshot_frame.hpp
   synod/store/snapshot_stream.hpp
+  synod/store/storage_check_options.hpp
+  synod/store/storage_report.hpp
   # adapters that need no more than the system
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp

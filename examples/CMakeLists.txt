@@ -22,6 +22,7 @@ if(SYNOD_BUILD_TESTS AND NOT SYNOD_BUILD_PROGRAMS AND NOT "heavy" IN_LIST SYNOD_
 endif()
 get_directory_property(tests_before TESTS)
 synod_example(synod-example-invoices invoices.cpp)
+synod_example(synod-example-custom-policies custom_policies/main.cpp)
 
 # The bank is a service: it needs a network, a disk and somebody who pays.
 if(TARGET synod::asio)

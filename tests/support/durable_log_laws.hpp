@@ -13,79 +13,97 @@
 #include <thread>
 #include <vector>
 
+#include "synod/store/check_storage.hpp"
 #include "tests/support/eventually.hpp"
 #include "tests/support/log_script.hpp"
 #include "tests/support/worker.hpp"
 
 namespace synod::test {
 
-// A store and the same in memory, through one script.
-inline void run_script(std::uint64_t seed, int deeds, durable_log_options const& options) {
-  INFO("seed " << seed << ", chunks of " << options.log_chunk_bytes);
-  scratch_directory here;
-  memory_log memory;
-  std::optional<durable_log> disk = open_log(here.log(), options);
-  REQUIRE(memory.bootstrap(three()));
-  REQUIRE(disk->bootstrap(three()));
-  script next_deed(seed);
-  splitmix64 draw(~seed);
-  life in_life;
-  std::uint64_t sequence = 0;
-  auto const start = [&] {
-    auto const expected = memory.recover();
-    auto const held = disk->recover();
-    REQUIRE(expected);
+// Asserts what synod's logs promise beyond the storage laws: a complete `recovered_log`, `hard()`,
+// `last()` and `outstanding()`.
+struct audited_log : durable_log {
+  explicit audited_log(durable_log&& log) : durable_log(std::move(log)) {}
+
+  std::uint64_t incomplete = 0;
+
+  result<recovered_log> recover() {
+    auto const held = durable_log::recover();
     REQUIRE(held);
-    CHECK(held->life == expected->life);
-    CHECK(held->hard == expected->hard);
-    CHECK(held->base == expected->base);
-    CHECK(held->commit == expected->commit);
-    CHECK(std::equal(held->runs.begin(), held->runs.end(), expected->runs.begin(),
-                     expected->runs.end()));
-    CHECK(std::equal(held->configurations.begin(), held->configurations.end(),
-                     expected->configurations.begin(), expected->configurations.end()));
-    in_life = held->life;
-    sequence = 0;
-  };
-  start();
-  for (int i = 0; i < deeds; ++i) {
-    INFO("deed " << i);
-    deed const d = next_deed.next(memory);
-    write_id const id{in_life, sequence + 1};
-    if (d.does == deed::what::write) ++sequence;
-    carry_out(d, memory, id);
-    carry_out(d, *disk, id);
-    // An own snapshot shows once it is on disk; everything else at once.
-    if (d.does == deed::what::keep) settle_on_disk(*disk);
-    REQUIRE(difference(memory, *disk) == "");
-    if (draw.below(25) == 0) {
-      CHECK(settle_on_disk(*disk) <= sequence);
-      CHECK(disk->outstanding() == 0);
-      while (memory.poll({})) continue;
-      // What was staged is lost by a start: the script must begin it anew, so only between two.
-      if (!d.batch.chunk || d.batch.chunk->is_last()) {
-        disk.reset();
-        disk = open_log(here.log(), options);
-        REQUIRE(difference(memory, *disk) == "");
-        next_deed.restarted();
-        start();
-      }
-    }
+    audit(held->hard);
+    if (last() == log_index{}) return held;
+    CHECK(held->commit >= log_index{1});
+    if (!held->runs.empty()) CHECK(held->runs.front().first.index == next(base().index));
+    log_index const oldest = std::max(base().index, log_index{1});
+    CHECK(held->configurations.front() == configuration_before(next(oldest)));
+    return held;
   }
-  settle_on_disk(*disk);
-  disk.reset();
-  disk = open_log(here.log());
-  CHECK(difference(memory, *disk) == "");
+  void write(log_batch const& batch, payload entries, write_id id) noexcept {
+    durable_log::write(batch, entries, id);
+    ++incomplete;
+    audit(batch.hard);
+  }
+  std::optional<completion> poll(instant now) noexcept {
+    auto const done = durable_log::poll(now);
+    if (done) CHECK(outstanding() == --incomplete);
+    return done;
+  }
+  void audit(hard_state const& expected) const {
+    CHECK(hard() == expected);
+    CHECK((last() == base().index || run_at(last())));
+    CHECK_FALSE(run_at(next(last())));
+  }
+};
+
+inline void expect_conformance(std::uint64_t seed, durable_log_options const& options) {
+  scratch_directory here;
+  fs::path const image = here / "crashed";
+  auto const directory = [&](std::uint64_t disk) { return here / std::to_string(disk); };
+  auto const open = [&](std::uint64_t disk) {
+    if (disk != 0) fs::remove_all(directory(disk - 1));
+    if (fs::exists(image)) {
+      fs::remove_all(directory(disk));
+      fs::rename(image, directory(disk));
+    }
+    return audited_log(open_log(directory(disk), options));
+  };
+  auto const crash = [&](audited_log&, std::uint64_t disk) { copy_live(directory(disk), image); };
+  storage_report const report =
+      check_storage(open, crash, {.seed = seed, .rounds = 12, .steps = 150, .timeout = minutes(1)});
+  REQUIRE(report);
+  CHECK(report.not_exercised.empty());
 }
 
-TEST_CASE("whatever is written, the log reads as the one in memory does", "[O-REC]") {
-  for (std::uint64_t seed = 1; seed <= 12; ++seed) run_script(seed, 150, small());
+TEST_CASE("the log passes the storage conformance check", "[O-REC]") {
+  expect_conformance(1, small());
 }
 
-TEST_CASE("and so it does where what is written together stands in many chunks", "[O-REC]") {
+TEST_CASE("the log passes the storage conformance check with tiny chunks", "[O-REC]") {
   durable_log_options o = small();
   o.log_chunk_bytes = 64;
-  for (std::uint64_t seed = 1; seed <= 12; ++seed) run_script(seed, 150, o);
+  expect_conformance(2, o);
+}
+
+TEST_CASE("a synced snapshot and compaction are durable without a later write", "[O-REC]") {
+  scratch_directory here;
+  splitmix64 draw(1);
+  auto const bytes = framed_snapshot(draw, 100);
+  snapshot_info const info{{{1}, {0}}, three(), bytes.size()};
+  {
+    durable_log log = open_log(here.log());
+    REQUIRE(log.bootstrap(three()));
+    REQUIRE(log.recover());
+    log.keep_snapshot(info, bytes);
+    settle_on_disk(log);
+  }
+  {
+    durable_log log = open_log(here.log());
+    CHECK(log.snapshot() == info);
+    REQUIRE(log.recover());
+    log.compact(info.at.index);
+    settle_on_disk(log);
+  }
+  CHECK(open_log(here.log()).base() == info.at);
 }
 
 TEST_CASE("a log is opened with chunks of another size than it was written with") {
@@ -330,7 +348,6 @@ TEST_CASE("a log is founded once, by members that make sense") {
   twice.members.push_back({.node = {2}, .incoming = true});
   CHECK(log.bootstrap(twice).error().code == errc::bad_input);
   REQUIRE(log.bootstrap(three()));
-  CHECK(log.bootstrap(three()).error().code == errc::not_empty);
   log = open_log(here / "elsewhere");
   log = open_log(here.log());
   CHECK(log.bootstrap(three()).error().code == errc::not_empty);

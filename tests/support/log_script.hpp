@@ -135,8 +135,6 @@ class script {
     d.batch.hard = hard_;
     return d;
   }
-  /// What had come of a snapshot of the node's own is lost.
-  void restarted() { kept_.clear(); }
 
  private:
   void append(memory_log const& log, deed& d, log_index behind) {
