@@ -58,7 +58,7 @@ struct unusual_store : memory_log {
 
 }  // namespace
 
-TEST_CASE("check_storage: memory_log passes, and the report lists the untested laws") {
+TEST_CASE("check_storage: memory_log passes, and the report lists the untested laws", "[R24]") {
   storage_report const report = check_storage<memory_log>({.seed = 5});
   CHECK(report);
   CHECK(to_text(report) == "storage check passed: " + std::to_string(report.operations) +
@@ -133,7 +133,14 @@ TEST_CASE("check_storage: each defect violates its law") {
 }
 
 TEST_CASE("check_storage: a violation names the law, the operation and both values") {
-  CHECK(to_text(run_with(store_defect::ignores_truncation)) == "GOLD");
+  CHECK(to_text(run_with(store_defect::ignores_truncation)) ==
+        "storage law 'truncation' violated: truncate_from removes that entry and all later ones, "
+        "before the append\n"
+        "  after:    write(hard state, truncate_from 11)\n"
+        "  call:     run_at(3)\n"
+        "  expected: entries 3 to 10 of term 1 (payload)\n"
+        "  actual:   entries 3 to 16 of term 1 (payload)\n"
+        "  seed 1, disk 0, operation 27");
 }
 
 TEST_CASE("check_storage: a store that fails to open or is not empty is reported") {

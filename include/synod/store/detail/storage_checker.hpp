@@ -319,7 +319,8 @@ class checker {
 
   store_type& store() { return subject_.get(); }
   comparison<store_type> compare(model const& with) {
-    return {store(), with, covered_, mix64(options_.seed) + report_.operations};
+    // Equal states get equal probes, so a difference after a restart is due to the restart.
+    return {store(), with, covered_, mix64(options_.seed) + with.last().value + with.hard.words[1]};
   }
   bool one_in(std::uint64_t n) { return random_.below(n) == 0; }
 
