@@ -60,6 +60,7 @@ nav:
       - How it works:
           - One command, end to end: one-command.md
           - Cores and hosts: contract.md
+          - Custom policies: custom-policies.md
           - Raft, beside the paper: raft-beside-the-paper.md
           - Raft in a server: raft-in-a-server.md
           - Raft, Paxos or Zab: protocols.md
@@ -140,6 +141,7 @@ extra:
     simulation.md: [simulate, simulated, sim, sim_setup, sim_report, replica_model, quiet_model]
     linearizability.md: [check_linearizability, kv_model, register_model, explain]
     contract.md: [protocol, log_protocol, sealed, durable, log_store, memory_log]
+    custom-policies.md: [check_storage, storage_report, storage_check_options, log_table]
     registers.md: [caspaxos::replicated_register, caspaxos::core, record_store, reply]
     elections.md: [election::node, election::ballot_leader, leadership, adapters::file_record]
     paxos.md: [paxos::acceptor, paxos::proposer, paxos::learner, paxos::single_decree]
