@@ -58,6 +58,7 @@ struct unusual_store : memory_log {
 
 }  // namespace
 
+// NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
 TEST_CASE("check_storage: memory_log passes, and the report lists the untested laws", "[R24]") {
   storage_report const report = check_storage<memory_log>({.seed = 5});
   CHECK(report);
@@ -167,3 +168,4 @@ TEST_CASE("check_storage: the seed determines the operations") {
   CHECK(trace_of(1) == first);
   CHECK(trace_of(2) != first);
 }
+// NOLINTEND(bugprone-chained-comparison)

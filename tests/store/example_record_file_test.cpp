@@ -5,6 +5,7 @@
 #include "examples/custom_policies/record_file.hpp"
 #include "tests/support/log_script.hpp"
 
+// NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
 TEST_CASE("example record_file: a torn tail is dropped, and damage is an error") {
   synod::test::scratch_directory const here;
   auto const path = here / "records";
@@ -33,3 +34,4 @@ TEST_CASE("example record_file: a torn tail is dropped, and damage is an error")
     CHECK(file_size(path) == size);
   }
 }
+// NOLINTEND(bugprone-chained-comparison)

@@ -301,7 +301,7 @@ std::uint64_t settle(Log& log) {
 }
 template <class Log>
 std::uint64_t settle_on_disk(Log& log) {
-  REQUIRE(log.sync().code == errc::ok);
+  REQUIRE(log.sync().code == errc::ok);  // NOLINT(bugprone-chained-comparison)
   return settle(log);
 }
 
