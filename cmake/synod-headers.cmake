@@ -481,6 +481,7 @@ set(SYNOD_ROCKSDB_HEADERS
   synod/adapters/rocksdb/detail/open_database.hpp
   synod/adapters/rocksdb/detail/opening.hpp
   synod/adapters/rocksdb/detail/quiet_logger.hpp
+  synod/adapters/rocksdb/detail/record_type_check.hpp
   synod/adapters/rocksdb/detail/records.hpp
   synod/adapters/rocksdb/detail/snapshot_shelf.hpp
   synod/adapters/rocksdb/detail/wal_check.hpp

@@ -239,6 +239,24 @@ TEST_CASE("damage of the manifest or of CURRENT is refused", "[O-REC]") {
   }
 }
 
+TEST_CASE("no record type in the manifest or the write-ahead log makes open hang", "[O-REC]") {
+  scratch_directory here;
+  written const all = write_some(here.log(), 7, 5, false);
+  for (fs::path const& file : {manifest_of(here.log()), file_of(here.log(), ".log")}) {
+    std::string bytes = slurp(file);
+    std::size_t const second =
+        7 + synod::detail::number_at(std::as_bytes(std::span{bytes}).data() + 4, 2);
+    tally count;
+    for (int type = 2; type < 256; ++type) {
+      CAPTURE(file, type);
+      bytes.at(second + 6) = static_cast<char>(type);
+      judge(here.log(), here / "typed", file, bytes, all, count);
+      if (type == 5) CHECK(has(why_not(here / "typed"), "at offset " + std::to_string(second)));
+    }
+    CHECK(count.harmless == 0);
+  }
+}
+
 TEST_CASE("a file that is missing is noticed", "[O-REC]") {
   scratch_directory here;
   written const all = write_some(here.log(), 8, 30, false);

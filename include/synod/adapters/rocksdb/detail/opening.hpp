@@ -10,6 +10,7 @@
 #include <rocksdb/table.h>
 
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,6 +21,7 @@
 #include "synod/adapters/rocksdb/detail/migration.hpp"
 #include "synod/adapters/rocksdb/detail/open_database.hpp"
 #include "synod/adapters/rocksdb/detail/quiet_logger.hpp"
+#include "synod/adapters/rocksdb/detail/record_type_check.hpp"
 #include "synod/adapters/rocksdb/detail/wal_check.hpp"
 #include "synod/adapters/rocksdb/rocksdb_options.hpp"
 #include "synod/base/abi.hpp"
@@ -140,10 +142,18 @@ class opening {
   error check_files(bool exists) {
     bool has_log = false;
     bool has_table = false;
+    std::string manifest;
+    std::ifstream(path_ + "/CURRENT") >> manifest;
     std::error_code failed;
     for (auto const& entry : std::filesystem::directory_iterator(path_, failed)) {
       has_log = has_log || entry.path().extension() == ".log";
       has_table = has_table || entry.path().extension() == ".sst";
+      if (entry.path().extension() != ".log" && entry.path().filename() != manifest) continue;
+      if (auto const at = find_recycled_record_in(entry.path())) {
+        return say(errc::corrupt, "is damaged",
+                   entry.path().filename().string() + ": invalid record type at offset " +
+                       std::to_string(*at));
+      }
     }
     if (failed) return say(errc::write_failed, "cannot be read", failed.message());
     if (!exists && (has_log || has_table)) {

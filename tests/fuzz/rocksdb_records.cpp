@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
+// The RocksDB adapter's parsers stay within their input.
 // Any format 1 record that is accepted survives a round trip through the current format.
 #include <algorithm>
 #include <cstddef>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "synod/adapters/rocksdb/detail/format_1.hpp"
+#include "synod/adapters/rocksdb/detail/record_type_check.hpp"
 
 namespace {
 
@@ -36,6 +38,7 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   auto const bytes = std::as_bytes(std::span(data, size));
   std::uint32_t const version = synod::detail::verified_frame_version(bytes);
   if (version != 0 && !synod::read_frame(version, bytes, size)) std::abort();
+  if (auto const at = find_recycled_record(bytes); at && *at >= size) std::abort();
   round_trip<state_record>(table::state, bytes);
   round_trip<meta_record>(table::meta, bytes);
   round_trip<piece_record>(table::entries, bytes);
