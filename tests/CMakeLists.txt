@@ -22,7 +22,7 @@ endif()
 include(synod-test-units.cmake)
 set(mutants $<$<BOOL:${SYNOD_TESTS_MUTANTS}>:SYNOD_MUTANTS=1>)
 
-# Debian's Catch2 is v2, others ship v3: tests/support/catch.hpp serves both, and so does our main.
+# tests/support/catch.hpp and our main serve Catch2 v2 and v3.
 find_package(Catch2 REQUIRED)
 
 # Main unit and precompiled header, shared by all modules: a unit drops from 1 s to 0.1 s.
@@ -30,13 +30,16 @@ add_library(synod-test-main OBJECT support/main.cpp support/testdata.cpp)
 target_link_libraries(synod-test-main PUBLIC synod::synod Catch2::Catch2)
 target_include_directories(synod-test-main PUBLIC "${PROJECT_SOURCE_DIR}")
 target_compile_definitions(synod-test-main PUBLIC ${mutants})
+if(Catch2_VERSION_MAJOR EQUAL 2)
+  target_compile_definitions(synod-test-main PUBLIC SYNOD_CATCH_V2)
+endif()
 target_precompile_headers(synod-test-main PRIVATE support/catch.hpp)
 set_source_files_properties(support/main.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 set_source_files_properties(support/testdata.cpp PROPERTIES
   COMPILE_DEFINITIONS SYNOD_TESTDATA="${PROJECT_SOURCE_DIR}/../shared/testdata")
 
 # Where v2 is installed compiled, that is used. It has a main too, and the linker puts ours in its place.
-if(Catch2_VERSION_MAJOR EQUAL 2 AND TARGET Catch2::Catch2WithMain AND LINUX)
+if(Catch2_VERSION_MAJOR EQUAL 2 AND TARGET Catch2::Catch2WithMain AND LINUX AND NOT CMAKE_CXX_FLAGS MATCHES "-stdlib=libc")
   target_link_libraries(synod-test-main PUBLIC Catch2::Catch2WithMain)
   target_link_options(synod-test-main PUBLIC LINKER:--wrap=main)
   set_source_files_properties(support/main.cpp PROPERTIES COMPILE_DEFINITIONS SYNOD_WRAPS_MAIN)
@@ -91,11 +94,11 @@ function(synod_test)
   set(cases "${cases_of_${arg_NAME}}~[.]~[heavy]")
   set(names ${arg_NAME})
   if(arg_NAME IN_LIST in_two_halves)
-    add_test(NAME ${arg_NAME}.odd COMMAND ${target} "${cases}[odd]" --warn NoTests)
+    add_test(NAME ${arg_NAME}.odd COMMAND ${target} "${cases}[odd]")
     list(APPEND names ${arg_NAME}.odd)
     string(APPEND cases "~[odd]")
   endif()
-  add_test(NAME ${arg_NAME} COMMAND ${target} "${cases}" --warn NoTests)
+  add_test(NAME ${arg_NAME} COMMAND ${target} "${cases}")
   set_tests_properties(${names} PROPERTIES TIMEOUT 600 LABELS module)
   if(arg_NAME IN_LIST programs)
     set_property(TEST ${names} APPEND PROPERTY LABELS extra)

@@ -87,7 +87,8 @@ TEST_CASE("the logarithm is one", "[ring][rendezvous]") {
     worst = std::max(worst, std::abs(ours - exact) / (0x1p-52 + exact * 0x1p-51));
   }
   CHECK(worst < 1);
-  CHECK(static_cast<double>(negative_log(top)) * unit == Approx(54 * std::log(2.0)).epsilon(1e-12));
+  CHECK(static_cast<double>(negative_log(top)) * unit ==
+        Catch::Approx(54 * std::log(2.0)).epsilon(1e-12));
 }
 
 TEST_CASE("the logarithm grows with every step and is at least linear", "[ring][rendezvous]") {

@@ -6,7 +6,9 @@
 #else
 #define CATCH_CONFIG_RUNNER
 #endif
+#include <algorithm>
 #include <string_view>
+#include <vector>
 
 #include "tests/support/catch.hpp"
 
@@ -52,6 +54,20 @@ void tag_cases() {
   }
 }
 
+/// In both versions, cases run in declaration order and a filter that matches nothing fails.
+int run_cases(std::vector<char const*> arguments) {
+  auto const given = [&](std::string_view option) {
+    return std::ranges::any_of(arguments,
+                               [&](std::string_view word) { return word.starts_with(option); });
+  };
+#if CATCH_VERSION_MAJOR == 2
+  if (!given("--warn") && !given("-w")) arguments.push_back("--warn=NoTests");
+#else
+  if (!given("--order")) arguments.push_back("--order=decl");
+#endif
+  return run_catch(static_cast<int>(arguments.size()), arguments.data());
+}
+
 }  // namespace
 
 #if defined(SYNOD_MUTANTS)
@@ -79,8 +95,7 @@ verdict run(std::string const& tag, std::uint64_t chosen) {
     int const nowhere = open("/dev/null", O_WRONLY);
     dup2(nowhere, 1);
     dup2(nowhere, 2);
-    char const* const arguments[] = {"tests", tag.c_str(), "--abort", "--warn", "NoTests"};
-    std::_Exit(run_catch(5, arguments) == 0 ? 0 : 1);
+    std::_Exit(run_cases({"tests", tag.c_str(), "--abort"}) == 0 ? 0 : 1);
   }
   int status = 0;
   waitpid(child, &status, 0);
@@ -117,5 +132,5 @@ int our_main(int argc, char** argv) {
   if (argc > 2 && std::string(argv[2]) == "--mutants")
     return run_mutants(argv[1], argc - 3, argv + 3);
 #endif
-  return run_catch(argc, argv);
+  return run_cases({argv, argv + argc});
 }

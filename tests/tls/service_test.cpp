@@ -294,7 +294,7 @@ TEST_CASE("files that cannot be used are refused at the start, by the name of th
   CHECK(refusal_of(bad) == "tls: key '" + bad.key + "': No such file or directory");
   bad = good;
   bad.authorities = good.key;
-  CHECK_THAT(refusal_of(bad), Catch::StartsWith("tls: authorities '" + good.key + "': "));
+  CHECK_THAT(refusal_of(bad), Catch::Matchers::StartsWith("tls: authorities '" + good.key + "': "));
   bad.authorities = other.file();
   CHECK(refusal_of(bad) == "tls: certificate '" + good.certificate +
                                "': is not valid by the authorities: unable to get local issuer "
