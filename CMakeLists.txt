@@ -5,17 +5,52 @@ file(STRINGS include/synod/version.hpp version_lines REGEX "#define SYNOD_VERSIO
 string(REGEX MATCHALL "[0-9]+" version_numbers "${version_lines}")
 list(JOIN version_numbers "." version)
 
+if(DEFINED SYNOD_PRESET_ENVIRONMENT)
+  include(cmake/synod-preset-compiler.cmake)
+endif()
+
 project(synod
   VERSION ${version}
   DESCRIPTION "The algorithms distributed systems are built from, header-only, C++20"
   LANGUAGES CXX)
 
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # there are no modules, and scanning needs clang-scan-deps
+
+if(DEFINED SYNOD_PRESET_ENVIRONMENT)
+  include(cmake/synod-preset-flags.cmake)
+endif()
 if(PROJECT_IS_TOP_LEVEL)
   include(cmake/synod-compiler-launcher.cmake)
 endif()
 
-option(SYNOD_BUILD_TESTS "Build the tests (needs Catch2)" ${PROJECT_IS_TOP_LEVEL})
-option(SYNOD_BUILD_BENCHMARKS "Build the benchmarks (needs Google Benchmark)" ${PROJECT_IS_TOP_LEVEL})
+# An option that defaults to ON if nothing is missing. Otherwise it stays out of the cache, so that the
+# next configure run notices a dependency that has been installed since.
+function(synod_option_if_found name what missing)
+  if(DEFINED ${name} OR NOT missing)
+    option(${name} "Enable ${what}" ON)
+  else()
+    message(STATUS "synod: leaving out ${what}; missing: ${missing}")
+  endif()
+endfunction()
+
+function(synod_development_option name what package)
+  set(missing "")
+  if(NOT PROJECT_IS_TOP_LEVEL)
+    option(${name} "Enable ${what}" OFF)
+  elseif(NOT DEFINED ${name})
+    find_package(${package} CONFIG QUIET)
+    if(NOT ${package}_FOUND)
+      set(missing ${package})
+    endif()
+  endif()
+  synod_option_if_found(${name} "${what}" "${missing}")
+endfunction()
+
+if(PROJECT_IS_TOP_LEVEL AND (DEFINED SYNOD_TESTS OR SYNOD_TESTS_WITHOUT_CATCH))
+  option(SYNOD_BUILD_TESTS "Enable the tests" ON) # requested by name, and not all need Catch2
+endif()
+synod_development_option(SYNOD_BUILD_TESTS "the tests" Catch2)
+synod_development_option(SYNOD_BUILD_BENCHMARKS "the benchmarks" benchmark)
 option(SYNOD_BUILD_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(SYNOD_BUILD_PROGRAMS "With the examples, the programs: server, tools and demo" ON)
 option(SYNOD_BUILD_FUZZERS "Build the fuzz targets (needs clang)" OFF)
@@ -39,11 +74,7 @@ endforeach()
 include(cmake/synod-dependencies.cmake)
 foreach(component IN LISTS SYNOD_FIND_COMPONENTS)
   string(TOUPPER ${component} name)
-  set(found ON)
-  if(SYNOD_MISSING_${component})
-    set(found OFF)
-  endif()
-  option(SYNOD_WITH_${name} "Define synod::${component}" ${found})
+  synod_option_if_found(SYNOD_WITH_${name} synod::${component} "${SYNOD_MISSING_${component}}")
   if(SYNOD_WITH_${name})
     list(APPEND SYNOD_MISSING ${SYNOD_MISSING_${component}})
   endif()
@@ -59,6 +90,9 @@ add_library(synod::synod ALIAS synod)
 target_compile_features(synod INTERFACE cxx_std_20)
 target_link_libraries(synod INTERFACE Boost::headers xxHash::xxhash)
 target_sources(synod INTERFACE FILE_SET HEADERS BASE_DIRS include FILES ${SYNOD_HEADERS})
+set(fragments ${SYNOD_HEADERS}) # parts of headers, which CMake must not verify alone
+list(FILTER fragments INCLUDE REGEX "\\.inc$")
+set_source_files_properties(${fragments} PROPERTIES LANGUAGE NONE)
 
 # synod::<component>: headers that need a part which not everybody has, and that part.
 function(synod_component component)
@@ -92,6 +126,9 @@ if(SYNOD_WITH_ASIO AND (SYNOD_BUILD_EXAMPLES OR SYNOD_BUILD_BENCHMARKS))
   target_compile_definitions(synod-service-node PUBLIC SYNOD_SEPARATE_COMPILATION)
 endif()
 
+if(SYNOD_BUILD_TESTS OR SYNOD_BUILD_EXAMPLES OR SYNOD_BUILD_BENCHMARKS)
+  include(cmake/synod-programs.cmake)
+endif()
 if(SYNOD_INSTALL)
   include(cmake/synod-install.cmake)
 endif()

@@ -57,7 +57,6 @@ target_include_directories(synod-policy-curves PRIVATE "${PROJECT_SOURCE_DIR}")
 add_executable(synod-protocol-curves protocol_curves.cpp)
 target_link_libraries(synod-protocol-curves PRIVATE synod::synod)
 target_include_directories(synod-protocol-curves PRIVATE "${PROJECT_SOURCE_DIR}")
-find_package(CLI11 CONFIG QUIET)
 if(CLI11_FOUND)
   add_executable(synod-draw draw.cpp
     "${PROJECT_SOURCE_DIR}/examples/plot/plot.cpp"

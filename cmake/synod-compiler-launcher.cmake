@@ -7,11 +7,12 @@ endif()
 set(launcher "")
 
 # LD_PRELOAD cannot name a path with a space or a colon.
-if(SYNOD_HUGE_PAGES AND CMAKE_HOST_LINUX AND NOT CMAKE_BINARY_DIR MATCHES "[ :]")
+if(SYNOD_HUGE_PAGES AND CMAKE_HOST_LINUX AND NOT CMAKE_CROSSCOMPILING AND NOT CMAKE_BINARY_DIR MATCHES "[ :]")
   set(preloaded "${CMAKE_BINARY_DIR}/huge_pages.so")
   if("${CMAKE_CURRENT_LIST_DIR}/huge_pages.cpp" IS_NEWER_THAN "${preloaded}")
-    execute_process(COMMAND_ERROR_IS_FATAL ANY
-      COMMAND "${CMAKE_CXX_COMPILER}" -shared -fPIC "${CMAKE_CURRENT_LIST_DIR}/huge_pages.cpp" -ldl -o "${preloaded}")
+    separate_arguments(compiler_arguments UNIX_COMMAND "${CMAKE_CXX_COMPILER_ARG1}") # CXX="ccache g++"
+    execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND "${CMAKE_CXX_COMPILER}" ${compiler_arguments}
+      -shared -fPIC "${CMAKE_CURRENT_LIST_DIR}/huge_pages.cpp" -ldl -o "${preloaded}")
   endif()
   list(APPEND launcher LD_PRELOAD=${preloaded}
     GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216:glibc.malloc.tcache_count=4000)

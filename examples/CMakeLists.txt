@@ -16,6 +16,8 @@ foreach(example IN LISTS examples)
   synod_example(synod-example-${name} ${example})
 endforeach()
 
+synod_program_alias(synod-example-embedded synod-example-counter)
+
 # All that follows takes long to compile, and is left to ./dev test --all.
 if(SYNOD_BUILD_TESTS AND NOT SYNOD_BUILD_PROGRAMS AND NOT "heavy" IN_LIST SYNOD_TESTS)
   return()
@@ -86,9 +88,10 @@ target_include_directories(synod-demo PRIVATE "${PROJECT_SOURCE_DIR}")
 set(CMAKE_UNITY_BUILD ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 
+set(without_rocksdb $<$<NOT:$<TARGET_EXISTS:synod::rocksdb>>:SYNOD_SERVER_WITHOUT_ROCKSDB>)
+
 # The tools: every examples/synod-<name>/ is one. Options by CLI11; charts, tables and
 # text are shared.
-find_package(CLI11 CONFIG QUIET)
 if(CLI11_FOUND)
   file(GLOB shared CONFIGURE_DEPENDS
     "${CMAKE_CURRENT_SOURCE_DIR}/plot/*.cpp"
@@ -106,8 +109,9 @@ if(CLI11_FOUND)
     add_executable(${tool} ${sources})
     target_link_libraries(${tool} PRIVATE synod-tool-parts)
   endforeach()
+  target_compile_definitions(synod-log PRIVATE ${without_rocksdb})
 else()
-  message(STATUS "synod: no CLI11, so none of the tools (on Debian: libcli11-dev)")
+  message(STATUS "synod: leaving out the tools and synod-proxy; missing: CLI11")
 endif()
 
 # The proxy: examples/proxy/, over HTTP by Boost.Beast.
@@ -118,14 +122,19 @@ if(CLI11_FOUND AND TARGET synod::asio)
 endif()
 
 # The server: examples/server/, where its parts are there.
-if(CLI11_FOUND AND TARGET synod::rocksdb AND TARGET synod::tls)
+if(NOT SYNOD_MISSING_server)
+  add_library(synod-server-libraries INTERFACE)
+  target_link_libraries(synod-server-libraries INTERFACE
+    synod::asio synod::tls $<TARGET_NAME_IF_EXISTS:synod::rocksdb> synod-tool-parts synod-found::crypt)
+  target_compile_definitions(synod-server-libraries INTERFACE ${without_rocksdb})
   file(GLOB server CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/server/*.cpp")
   list(FILTER server EXCLUDE REGEX "/make_service.cpp$") # the fault tests have another
   add_library(synod-server-main OBJECT ${server})
-  target_link_libraries(synod-server-main PUBLIC synod::asio synod::tls synod::rocksdb synod-tool-parts crypt)
+  target_link_libraries(synod-server-main PUBLIC synod-server-libraries)
+  add_custom_target(synod-server-parts) # its earlier name
+  add_dependencies(synod-server-parts synod-server-main)
   add_executable(synod-server server/make_service.cpp)
   target_link_libraries(synod-server PRIVATE synod-server-main)
 else()
-  message(STATUS "synod: no synod-server, which needs RocksDB, Boost.Asio, OpenSSL and CLI11 (on "
-    "Debian: librocksdb-dev libboost-dev libssl-dev libcli11-dev)")
+  message(STATUS "synod: leaving out synod-server; missing: ${SYNOD_MISSING_server}")
 endif()

@@ -10,29 +10,18 @@ foreach(search synod-sim synod-mutants synod-time-to-find)
   target_link_libraries(${search} PRIVATE synod::synod)
   target_include_directories(${search} PRIVATE "${PROJECT_SOURCE_DIR}")
 endforeach()
-add_test(NAME sim.search COMMAND synod-sim --seeds 100)
-# Under the sanitizers tests/sim/same_everywhere runs the same.
-set_tests_properties(sim.search PROPERTIES TIMEOUT 300 LABELS exhaustive)
 
 # What judges the histories of tests/cluster: ./dev test --cluster. It must tell right from wrong itself.
 add_executable(synod-judge cluster/judge.cpp)
 target_link_libraries(synod-judge PRIVATE synod::synod)
-file(GLOB histories CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/cluster/histories/*.txt")
-foreach(history IN LISTS histories)
-  cmake_path(GET history STEM name)
-  add_test(NAME judge.${name} COMMAND synod-judge ${history})
-  if(NOT name STREQUAL "right")
-    set_tests_properties(judge.${name} PROPERTIES PASS_REGULAR_EXPRESSION "^not linearizable|is no operation")
-  endif()
-endforeach()
 
 # The server under known wrong rules, one at a time, which those tests must find out:
 # ./dev test --cluster --mutants. Built on demand.
-if(SYNOD_BUILD_EXAMPLES AND TARGET synod::rocksdb AND TARGET synod::tls)
+if(SYNOD_BUILD_EXAMPLES AND SYNOD_BUILD_PROGRAMS AND NOT SYNOD_MISSING_server)
   file(GLOB server CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/examples/server/*.cpp")
   add_executable(synod-server-mutants EXCLUDE_FROM_ALL ${server} cluster/mutant.cpp)
   target_compile_definitions(synod-server-mutants PRIVATE SYNOD_MUTANTS=1)
-  target_link_libraries(synod-server-mutants PRIVATE synod::rocksdb synod::tls synod-tool-parts crypt)
+  target_link_libraries(synod-server-mutants PRIVATE synod-server-libraries)
 
   # The server with other quorums than a majority. Not optimised, which compiles much faster.
   add_executable(synod-server-quorums EXCLUDE_FROM_ALL cluster/quorum_node.cpp)
@@ -44,5 +33,21 @@ endif()
 add_executable(synod-quorum-pairs quorum_expression/pairs.cpp)
 target_link_libraries(synod-quorum-pairs PRIVATE synod::synod)
 target_include_directories(synod-quorum-pairs PRIVATE "${PROJECT_SOURCE_DIR}")
+
+if(NOT "searches" IN_LIST SYNOD_TESTS)
+  set_target_properties(synod-sim synod-judge synod-quorum-pairs PROPERTIES EXCLUDE_FROM_ALL ON)
+  return()
+endif()
+add_test(NAME sim.search COMMAND synod-sim --seeds 100)
+# Under the sanitizers tests/sim/same_everywhere runs the same.
+set_tests_properties(sim.search PROPERTIES TIMEOUT 300 LABELS exhaustive)
+file(GLOB histories CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/cluster/histories/*.txt")
+foreach(history IN LISTS histories)
+  cmake_path(GET history STEM name)
+  add_test(NAME judge.${name} COMMAND synod-judge ${history})
+  if(NOT name STREQUAL "right")
+    set_tests_properties(judge.${name} PROPERTIES PASS_REGULAR_EXPRESSION "^not linearizable|is no operation")
+  endif()
+endforeach()
 add_test(NAME quorum_expression.pairs COMMAND synod-quorum-pairs)
 set_tests_properties(quorum_expression.pairs PROPERTIES TIMEOUT 300 LABELS exhaustive)

@@ -9,6 +9,7 @@ header may include a header that is dear (or that the core has no business with)
 """
 
 import concurrent.futures
+import os
 import pathlib
 import re
 import subprocess
@@ -16,7 +17,7 @@ import sys
 import tempfile
 
 root = pathlib.Path(__file__).resolve().parents[2]
-compiler = sys.argv[1] if len(sys.argv) > 1 else "g++-12"
+compiler = sys.argv[1] if len(sys.argv) > 1 else os.environ.get("CXX") or "c++"
 
 # The design's budget in ms of g++ 12, where <vector> and <string> together are 199. Those of the
 # second line, of which the design says nothing, may cost a little more than they do.

@@ -1,0 +1,86 @@
+# shellcheck shell=bash
+# ./dev bench and ./dev plots.
+
+cmd_bench() {
+  need server benchmark
+  mkdir -p build/bench
+  local names=(ring placement evenness quorum analysis consensus check machine load_balancing)
+  if [[ ${1:-all} != all ]]; then names=("$1"); fi
+  shift || true
+  if [[ ${names[0]} == peers ]]; then
+    bench_peers "$@"
+    return
+  fi
+  if [[ ${names[0]} == protocols ]]; then
+    bench_protocols
+    return
+  fi
+  if [[ ${names[0]} == cluster ]]; then
+    bench_cluster "$@"
+    return
+  fi
+  if [[ ${names[0]} == service || ${names[0]} == service-tls ]]; then # their logs are in the directory that is named
+    build release "synod-bench-${names[0]}"
+    if [[ $# -eq 0 ]]; then set -- build/bench; fi
+    "build/release/benchmarks/synod-bench-${names[0]}" "$@"
+    return
+  fi
+  for name in "${names[@]}"; do
+    build release "synod-bench-$name"
+    # Medians of five, the benchmarks in random order: what drifts in between strikes all alike.
+    "build/release/benchmarks/synod-bench-$name" \
+      --benchmark_repetitions=5 --benchmark_enable_random_interleaving=true \
+      --benchmark_display_aggregates_only=true \
+      --benchmark_out="build/bench/$name.json" --benchmark_out_format=json "$@"
+    echo "dev: wrote build/bench/$name.json"
+  done
+}
+
+bench_protocols() { # the tables of docs/protocols-compared.md
+  need python
+  build release synod-protocol-curves
+  build/release/benchmarks/synod-protocol-curves >build/bench/protocols.csv
+  cmd_bench consensus --benchmark_filter='^entry/.*/w'
+  benchmarks/protocol_tables.py build/bench/protocols.csv build/bench/consensus.json
+}
+
+bench_cluster() { # three servers, beside etcd where its package and Go are to be had
+  need rocksdb python redis
+  (need etcd) || echo "SKIPPED: etcd: not to be had here"
+  build release synod-server
+  local load=()
+  if go_program benchmarks/cluster/load build/bench/cluster-load; then
+    load=(--load build/bench/cluster-load)
+  fi
+  python3 -B benchmarks/cluster/run.py --server build/release/examples/synod-server ${load[@]+"${load[@]}"} \
+    --json build/bench/cluster.json "$@"
+}
+
+bench_peers() { # beside rivals, each where its toolchain and its packages are to be had
+  need python
+  (need libmemcached) || echo "SKIPPED: libmemcached: not to be had here"
+  build release synod-bench-peers
+  benchmarks/peers/build-peers build/peers
+  mkdir -p build/peers/input
+  local peers
+  mapfile -t peers <build/peers/commands
+  build/release/benchmarks/synod-bench-peers --benchmark_min_time=0.04 \
+    --benchmark_repetitions=25 --benchmark_enable_random_interleaving=true \
+    --benchmark_display_aggregates_only=true \
+    --benchmark_out=build/bench/peers.json --benchmark_out_format=json "$@" build/peers/input "${peers[@]}"
+  benchmarks/peers/ratios.py build/bench/peers.json
+  echo "dev: wrote build/bench/peers.json"
+}
+
+cmd_plots() {
+  need library benchmark cli11 python
+  build release synod-curves synod-policy-curves synod-protocol-curves synod-draw
+  mkdir -p build/bench
+  build/release/benchmarks/synod-curves >build/bench/curves.csv
+  build/release/benchmarks/synod-policy-curves >>build/bench/curves.csv
+  build/release/benchmarks/synod-protocol-curves >>build/bench/curves.csv
+  cmd_bench ring --benchmark_min_time=0.1
+  cmd_bench placement --benchmark_min_time=0.1
+  benchmarks/plots.py build/release/benchmarks/synod-draw \
+    build/bench/curves.csv build/bench/ring.json build/bench/placement.json docs/images
+}

@@ -1,0 +1,146 @@
+# shellcheck shell=bash
+# `need PART...` makes sure that tools and libraries are present: it installs the missing ones with
+# apt-get or pip, or lists them and exits.
+
+# part | Debian package | command, function or file that shows it is present | for a library, its CMake target
+system_parts='
+cmake         | cmake                 | cmake
+ninja         | ninja-build           | ninja
+compiler      | g++                   | has_compiler
+clang         | clang                 | has_clang
+clang-19      | clang-19              | clang++-19
+clang-format  | clang-format-19       | clang-format-19
+clang-tidy    | clang-tidy-19         | clang-tidy-19
+shellcheck    | shellcheck            | shellcheck
+boost         | libboost-dev          | /usr/include/boost/hana/version.hpp | Boost::headers
+xxhash        | libxxhash-dev         | /usr/include/xxhash.h               | xxHash::xxhash
+range-v3      | librange-v3-dev       | /usr/include/range/v3/version.hpp   | range-v3::range-v3
+catch2        | catch2                | /usr/include/catch2/catch*.hpp      | Catch2::Catch2
+cli11         | libcli11-dev          | /usr/include/CLI/CLI.hpp            | CLI11::CLI11
+rocksdb       | librocksdb-dev        | /usr/include/rocksdb/db.h           | synod-found::rocksdb
+openssl       | libssl-dev            | /usr/include/openssl/ssl.h          | OpenSSL::SSL
+crypt         | libcrypt-dev          | /usr/include/crypt.h                | synod-found::crypt
+benchmark     | libbenchmark-dev      | /usr/include/benchmark/benchmark.h  | benchmark::benchmark
+libmemcached  | libmemcached-dev      | /usr/include/libmemcached/memcached.h
+openssl-tool  | openssl               | openssl
+git           | git                   | git
+redis         | redis-tools           | redis-cli
+curl          | curl                  | curl
+faketime      | faketime              | faketime
+iproute2      | iproute2              | ip
+etcd          | etcd-server           | etcd
+etcdctl       | etcd-client           | etcdctl
+valgrind      | valgrind              | valgrind
+pkg-config    | pkg-config            | pkg-config
+python        | python3               | python3
+venv          | python3-venv          | has_venv
+mkdocs        | mkdocs                | mkdocs
+material      | mkdocs-material       | has_material
+doxygen       | doxygen               | doxygen
+cross         | qemu-user             | qemu-aarch64
+cross         | g++-aarch64-linux-gnu | aarch64-linux-gnu-g++
+cross         | g++-i686-linux-gnu    | i686-linux-gnu-g++
+cross         | debootstrap           | /usr/sbin/debootstrap
+'
+python_parts='conan==2.34.0 mypy==2.5.0 ruff==0.17.8'
+
+expand_groups() {
+  local part
+  for part in "$@"; do
+    case $part in
+      library) expand_groups cmake ninja compiler boost xxhash ;;
+      server) expand_groups library openssl cli11 crypt ;;
+      tests) expand_groups server rocksdb range-v3 catch2 ;;
+      conan | mypy | ruff) printf '%s ' python venv "$part" ;;
+      everything) # except the cross compilers, which are large
+        awk 'NF && $1 != "cross" { printf "%s ", $1 }' <<<"$system_parts"
+        expand_groups conan mypy ruff
+        ;;
+      *)
+        grep -q "^$part " <<<"$system_parts" || { echo "dev: unknown part '$part'" >&2; exit 2; }
+        printf '%s ' "$part"
+        ;;
+    esac
+  done
+}
+
+has_compiler() {
+  if [[ -z ${CXX-} ]]; then
+    present c++ || present g++ || present clang++
+  elif ! type -P "$CXX" >/dev/null && ! type -P "${CXX%% *}" >/dev/null; then
+    echo "dev: CXX is '$CXX', which is not a program" >&2
+    exit 1
+  fi
+}
+has_clang() { scripts/find-clang >/dev/null; }
+has_venv() { python3 -c 'import ensurepip' 2>/dev/null; }
+has_material() { [[ $(mkdocs build --help 2>/dev/null) == *material* ]]; }
+
+present() {
+  case $1 in
+    has_*) "$1" ;;
+    /*) compgen -G "$1" >/dev/null ;;
+    *) type -P "$1" >/dev/null ;;
+  esac
+}
+
+libraries_found_by_cmake() { # empty without CMake or a compiler
+  local folder
+  folder=$(mktemp -d)
+  if present ninja; then set -- -G Ninja; fi
+  cmake -S scripts/probe -B "$folder" "$@" 2>/dev/null </dev/null || true
+  rm -rf "$folder"
+}
+
+apt_install() { # package...
+  local as_root=(env DEBIAN_FRONTEND=noninteractive) packages=() package version=19
+  if [[ $(id -u) -ne 0 ]]; then as_root=(sudo "${as_root[@]}"); fi
+  "${as_root[@]}" apt-get update -qq </dev/null || echo "dev: apt-get update failed; trying anyway" >&2
+  for package in "$@"; do
+    if [[ $package == clang ]]; then # the oldest supported one, where the distribution has it
+      if apt-get install --simulate clang-16 >/dev/null 2>&1; then version=16; fi
+      packages+=("clang-$version" "libclang-rt-$version-dev")
+    else
+      packages+=("$package")
+    fi
+  done
+  echo "dev: not installed yet; running: apt-get install ${packages[*]}"
+  "${as_root[@]}" apt-get install -qq -y --no-install-recommends "${packages[@]}" </dev/null ||
+    { echo "dev: that installation failed" >&2; exit 1; }
+}
+
+pip_install() { # name==version, into build/venv
+  if [[ -f build/venv/$1 ]]; then return 0; fi
+  echo "dev: installing $1 into build/venv"
+  if [[ ! -x build/venv/bin/pip ]]; then python3 -m venv --clear build/venv; fi
+  build/venv/bin/pip install --quiet --disable-pip-version-check "$1" </dev/null ||
+    { echo "dev: that installation failed" >&2; exit 1; }
+  touch "build/venv/$1"
+}
+
+need() { # part or group...
+  local wanted names='' missing=() found=unknown name package probe target
+  wanted=" $(expand_groups "$@")"
+  while IFS='| ' read -r name package probe target; do
+    if [[ -z $name || $wanted != *" $name "* ]] || present "$probe" </dev/null; then continue; fi
+    if [[ -n $target ]]; then
+      if [[ $found == unknown ]]; then found=$(libraries_found_by_cmake); fi
+      if grep -qxF -- "-- found $target" <<<"$found"; then continue; fi
+    fi
+    names+=" $name"
+    missing+=("$package")
+  done <<<"$system_parts"
+
+  if [[ -n $names ]]; then
+    if ! present apt-get || { [[ $(id -u) -ne 0 ]] && ! present sudo; }; then
+      echo "dev: missing:$names" >&2
+      echo "dev: install them, or add their prefix to CMAKE_PREFIX_PATH (libraries) or PATH (tools)" >&2
+      echo "dev: the Debian packages are: ${missing[*]}" >&2
+      exit 1
+    fi
+    apt_install "${missing[@]}"
+  fi
+  for package in $python_parts; do
+    if [[ $wanted == *" ${package%%=*} "* ]]; then pip_install "$package"; fi
+  done
+}

@@ -1,0 +1,99 @@
+# shellcheck shell=bash
+# ./dev format and ./dev lint.
+
+files() { # the files of the tree that match, without what is built
+  if git rev-parse --is-inside-work-tree >/dev/null 2>&1; then
+    git ls-files --cached --others --exclude-standard -- "$@"
+  else
+    local patterns=() pattern
+    for pattern in "$@"; do patterns+=(-o -path "./$pattern"); done
+    find . \( -path ./build -o -path ./.git \) -prune -o -type f \( "${patterns[@]:1}" \) -printf '%P\n'
+  fi | while IFS= read -r file; do if [[ -f $file ]]; then echo "$file"; fi; done
+}
+
+cmd_format() {
+  need clang-format
+  if [[ ${1-} != --check ]]; then
+    files '*.hpp' '*.cpp' | xargs -r clang-format-19 -i
+    return
+  fi
+  local wrong
+  wrong=$(files '*.hpp' '*.cpp' | xargs -r clang-format-19 --dry-run 2>&1 |
+    sed -nE 's/^([^ ]+:[0-9]+):[0-9]+: .*/format: \1/p' | uniq)
+  if [[ -n $wrong ]]; then
+    echo "$wrong"
+    return 1
+  fi
+}
+
+cmd_lint() {
+  need library clang-format clang-tidy
+  local failed=0
+  cmd_format --check || failed=1
+  lint_headers || failed=1
+  lint_layers || failed=1
+  lint_tree || failed=1
+  lint_tidy || failed=1
+  if [[ $failed -eq 0 ]]; then echo "dev: lint passed"; else echo "dev: lint failed"; fi
+  return $failed
+}
+
+lint_headers() { # cmake/synod-headers.cmake names exactly the headers of the tree
+  diff --unchanged-line-format= \
+    --old-line-format='cmake/synod-headers.cmake lists what is not there (or lists it twice): %L' \
+    --new-line-format='cmake/synod-headers.cmake does not list: %L' \
+    <(sed -nE 's/^ +(synod\/[^ ]+)$/\1/p' cmake/synod-headers.cmake | LC_ALL=C sort) \
+    <(cd include && find synod -type f | LC_ALL=C sort)
+}
+
+lint_layers() { # a folder includes only those of the layers before its own (docs/decisions/0024)
+  local layers=(base 'hash resilience' reflect 'check quorum ring' 'balance consensus' 'machine raft store'
+    'paxos replica zab' 'caspaxos election net' service 'adapters sim')
+  local below=' ' layer folder failed=0
+  for layer in "${layers[@]}"; do
+    for folder in $layer; do
+      if grep -rnP "^#include \"synod/(?!(${below// /|}$folder)/)\w+/" "include/synod/$folder"; then failed=1; fi
+    done
+    below+="$layer "
+  done
+  for folder in $(find include/synod -mindepth 1 -maxdepth 1 -type d -printf '%f\n'); do
+    if [[ $below != *" $folder "* ]]; then echo "include/synod/$folder is in no layer" && failed=1; fi
+  done
+  if [[ $failed -ne 0 ]]; then echo "lint: these break the order of the layers"; fi
+  return $failed
+}
+
+lint_tree() { # cheap rules that no tool knows
+  local failed=0 file
+  complain() { # what, and the places (none: no complaint)
+    if [[ -n $2 ]]; then
+      echo "lint: $1: $2"
+      failed=1
+    fi
+  }
+  matches() { xargs -r grep "$@" || true; }
+
+  complain tab "$(files '*.hpp' '*.cpp' '*.cmake' '*.txt' '*.json' '*.py' dev .ci/run | matches -nP '\t')"
+  complain "a path of one machine" \
+    "$(files '*' | matches -nIE "$PWD/|(^|[^A-Za-z0-9._-])/(home|Users)/[a-z]")"
+  complain "a header of ours in angle brackets" \
+    "$(files 'include/*.hpp' | matches -n '#include <synod/')"
+  complain "no #pragma once" "$(files 'include/*.hpp' | matches -L '^#pragma once$')"
+  while IFS= read -r file; do
+    if [[ $(wc -l <"$file") -gt 500 ]] && ! grep -q '^// long because ' "$file"; then
+      complain "more than 500 lines and no line '// long because <reason>'" "$file"
+    fi
+    if [[ $(head -n 1 "$file") != '// SPDX-License-Identifier: BSL-1.0' ]]; then
+      complain "the first line is not the licence's" "$file"
+    fi
+  done < <(files 'include/*.hpp')
+  return $failed
+}
+
+lint_tidy() { # the main headers as one unit, and programs that use them
+  mkdir -p build
+  (cd include && printf '#include "%s"\n' synod/*.hpp) >build/main_headers.cpp
+  ls build/main_headers.cpp examples/*.cpp test_package/*.cpp |
+    GLIBC_TUNABLES=glibc.malloc.hugetlb=1 xargs -P 2 -I{} sh -c \
+      'clang-tidy-19 --quiet {} -- -std=c++20 -Iinclude -I. 2>/dev/null || { echo "lint: {}"; exit 1; }'
+}

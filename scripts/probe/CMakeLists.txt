@@ -1,0 +1,14 @@
+# Prints `-- found TARGET` for each library that the build would find. Read by dependencies.sh.
+cmake_minimum_required(VERSION 3.25)
+project(synod_probe LANGUAGES CXX)
+
+set(SYNOD_FIND_COMPONENTS ranges rocksdb asio tls)
+include(../../cmake/synod-dependencies.cmake)
+include(../../cmake/synod-programs.cmake)
+find_package(Catch2 CONFIG QUIET)
+find_package(benchmark CONFIG QUIET)
+
+get_directory_property(targets IMPORTED_TARGETS)
+foreach(target IN LISTS targets)
+  message(STATUS "found ${target}")
+endforeach()

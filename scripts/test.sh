@@ -1,0 +1,144 @@
+# shellcheck shell=bash
+# The commands of ./dev that run tests and searches.
+
+cmd_test() {
+  if [[ ${1-} == --cluster ]]; then
+    shift
+    test_cluster "$@"
+    return
+  fi
+  local preset=dev jobs=8 # the longest of these tests mostly wait
+  if [[ ${1-} == --all ]]; then
+    shift
+    preset=dev-all jobs=2
+    need python openssl-tool
+  fi
+  need tests
+  build $preset
+  ctest --preset dev --parallel $jobs "$@" </dev/null
+  # What passed without having looked at everything says so.
+  grep -h '^SKIPPED' build/dev/Testing/Temporary/LastTest.log | sort -u || true
+}
+
+older_server() { # builds the last version before this one that works beside it; false, and says why, where it cannot
+  local file=include/synod/base/protocol_version.hpp change number oldest from=build/older
+  number='s/.* protocol_version = \([0-9]*\);/\1/p'
+  oldest=$(sed -n 's/.* oldest_protocol_version = \([0-9]*\);/\1/p' $file)
+  change=$(git log -1 --format=%H -G' protocol_version = ' -- $file 2>/dev/null) || true
+  number=$(git show "$change^:$file" 2>/dev/null | sed -n "$number") || true
+  if [[ -z $change || -z $number ]]; then
+    echo "SKIPPED: an older server: its source is not in the history here"
+    return 1
+  elif [[ $number -lt $oldest ]]; then
+    echo "SKIPPED: an older server: none works beside this one"
+    return 1
+  fi
+  change=$(git rev-parse "$change^")
+  if [[ $(cat $from/commit 2>/dev/null) != "$change" ]]; then
+    rm -rf $from
+    mkdir -p $from
+    git archive "$change" | tar -x -C $from
+    echo "$change" >$from/commit
+  fi
+  # Hardly optimised, so that it compiles sooner.
+  local flags="-Og -DNDEBUG ${CXXFLAGS-}"
+  # That source relies on a definition which RocksDB 8 moved to another header.
+  if [[ -f /usr/include/rocksdb/advanced_cache.h ]]; then flags+=' -include rocksdb/advanced_cache.h'; fi
+  if ! cmake -S $from -B $from/build/release -G Ninja -DCMAKE_CXX_FLAGS="$flags" -DSYNOD_HUGE_PAGES=ON \
+    -DSYNOD_BUILD_TESTS=OFF -DSYNOD_BUILD_BENCHMARKS=OFF >/dev/null ||
+    ! cmake --build $from/build/release --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-2}" --target synod-server; then
+    echo "SKIPPED: an older server: it does not build with this toolchain"
+    return 1
+  fi
+}
+
+test_cluster() {
+  need server rocksdb python faketime iproute2 redis curl git openssl-tool
+  build release synod-server synod-server-quorums synod-log synod-judge
+  if go_program tests/cluster/go-redis build/go-redis; then
+    export SYNOD_GO_REDIS=$PWD/build/go-redis
+  fi
+  local server=build/release/examples/synod-server
+  if [[ " $* " == *" --mutants "* ]]; then
+    build release synod-server-mutants
+    server=build/release/tests/synod-server-mutants
+  fi
+  local older=()
+  if older_server; then older=(--older build/older/build/release/examples/synod-server); fi
+  python3 -B tests/cluster/run.py --server $server ${older[@]+"${older[@]}"} --judge build/release/tests/synod-judge \
+    --quorums build/release/tests/synod-server-quorums "$@"
+}
+
+cmd_sim() {
+  need library
+  build release synod-sim
+  build/release/tests/synod-sim "$@"
+}
+
+cmd_mutants() {
+  need library
+  build release synod-mutants
+  build/release/tests/synod-mutants "$@"
+}
+
+cmd_fuzz() {
+  need library clang
+  build fuzz
+  local seconds=${1:-60} name targets=()
+  for name in tests/fuzz/*.cpp; do
+    if [[ -f $name ]]; then targets+=("build/fuzz/tests/fuzz/synod-fuzz-$(basename "$name" .cpp)"); fi
+  done
+  [[ ${#targets[@]} -gt 0 ]] || { echo "dev: no fuzz targets in tests/fuzz"; return 0; }
+  local each=$((seconds / ${#targets[@]}))
+  if [[ $each -lt 1 ]]; then each=1; fi
+  for target in "${targets[@]}"; do
+    name=${target##*/synod-fuzz-}
+    echo "== fuzz $name, $each s"
+    mkdir -p "build/fuzz/corpus/$name"
+    local inputs=("build/fuzz/corpus/$name")
+    if [[ -d tests/fuzz/corpus/$name ]]; then inputs+=("tests/fuzz/corpus/$name"); fi
+    # Its usual exit code after a crash, 77, says "skipped" elsewhere.
+    "$target" -max_total_time=$each -timeout=10 -rss_limit_mb=2048 -max_len=4096 -print_funcs=0 -print_final_stats=1 \
+      -error_exitcode=1 \
+      -artifact_prefix="build/fuzz/$name-" "${inputs[@]}" 2>&1 </dev/null |
+      grep --line-buffered -vE '^#[0-9]+\s+(NEW|REDUCE|RELOAD)'
+  done
+}
+
+cmd_search() {
+  if [[ $# -gt 0 ]]; then echo "search: takes no options; sim, mutants and fuzz do" >&2; exit 2; fi
+  ./dev sim --seeds 5000
+  ./dev mutants
+  ./dev fuzz 600
+}
+
+cmd_compatibility() {
+  if [[ $# -eq 0 ]]; then set -- sources data; fi
+  local check
+  for check in "$@"; do
+    case $check in
+      sources)
+        need tests python git
+        python3 -B tests/compatibility/released_sources.py
+        ;;
+      data)
+        need server rocksdb python
+        build release synod-server synod-log synod-example-bank
+        python3 -B tests/compatibility/stored_data.py --bin build/release/examples
+        ;;
+      *) echo "compatibility: unknown check '$check'; choose sources or data" >&2; exit 2 ;;
+    esac
+  done
+}
+
+cmd_portability() {
+  local parts=(library openssl range-v3 catch2 python venv) row
+  for row in "${@:-all}"; do
+    case $row in
+      newest-smoke | fallback | -h | --help) ;;
+      *) parts+=(cross git) ;;
+    esac
+  done
+  need "${parts[@]}"
+  python3 -B tests/portability/run.py "$@"
+}
