@@ -10,6 +10,8 @@
 #include "tests/adapters_rocksdb/script.hpp"
 #include "tests/support/stored_fixture.hpp"
 
+// NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
+
 using namespace synod;
 using namespace synod::test;
 
@@ -176,3 +178,4 @@ TEST_CASE("a damaged version is not mistaken for a newer RocksDB log format") {
   db.reset();
   check_rejected(here / "entries", errc::corrupt, "record 'i'");
 }
+// NOLINTEND(bugprone-chained-comparison)

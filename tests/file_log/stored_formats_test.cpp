@@ -9,6 +9,8 @@
 #include "tests/compatibility/fixtures/single_register.hpp"
 #include "tests/support/stored_fixture.hpp"
 
+// NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
+
 using namespace synod;
 using namespace synod::test;
 
@@ -76,3 +78,4 @@ TEST_CASE("a file log or snapshot that is too new is reported as that") {
   CHECK_FALSE(has(why, "damaged"));
   CHECK(file_hashes(path) == before);
 }
+// NOLINTEND(bugprone-chained-comparison)

@@ -9,6 +9,8 @@
 #include "tests/compatibility/fixtures/inventory.hpp"
 #include "tests/support/stored_fixture.hpp"
 
+// NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
+
 TEST_CASE("a typed service restores the snapshot and the log of an earlier release") {
   using ::fixture::delivery;
   synod::test::stored_fixture const here("service-1");
@@ -29,3 +31,4 @@ TEST_CASE("a typed service restores the snapshot and the log of an earlier relea
     CHECK(*added == total);
   }
 }
+// NOLINTEND(bugprone-chained-comparison)

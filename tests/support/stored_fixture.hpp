@@ -17,7 +17,7 @@ class stored_fixture : public scratch_directory {
   explicit stored_fixture(std::string const& name) {
     fs::copy_file(archives() / (name + ".tar.gz"), *this / "archive");
     std::string const command = "cd '" + (*this / "").string() + "' && tar -xzf archive";
-    REQUIRE(std::system(command.c_str()) == 0);
+    REQUIRE((std::system(command.c_str()) == 0));
   }
 
  private:
