@@ -111,7 +111,7 @@ class losing_power final : public ::rocksdb::EnvWrapper {
       std::uint64_t const upto = written_;
       std::this_thread::sleep_for(disk_.slow_);
       if (!disk_.powered()) return dark();
-      ::rocksdb::Status const status = (target_.get()->*how)();
+      ::rocksdb::Status status = (target_.get()->*how)();
       std::lock_guard const guard{disk_.mutex_};
       if (!disk_.has_power_) return dark();
       if (status.ok()) disk_.synced_[name_] = upto;
