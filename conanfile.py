@@ -22,7 +22,7 @@ class SynodConan(ConanFile):
         "with_asio": [True, False],
         "with_tls": [True, False],
     }
-    default_options = {"with_ranges": True, "with_rocksdb": False, "with_asio": False, "with_tls": False}
+    default_options = {"with_ranges": True, "with_rocksdb": False, "with_asio": True, "with_tls": False}
     exports_sources = "include/*", "LICENSE"
     no_copy_source = True
 
@@ -35,14 +35,14 @@ class SynodConan(ConanFile):
         basic_layout(self, src_folder=".")
 
     def requirements(self):
-        self.requires("boost/[>=1.74 <2]", options={"header_only": True})
-        self.requires("xxhash/[>=0.8.1 <1]")
+        self.requires("boost/[>=1.74 <1.92]")
+        self.requires("xxhash/[>=0.8.1 <=0.8.3]")
         if self.options.with_ranges:
-            self.requires("range-v3/[>=0.12.0 <1]")
+            self.requires("range-v3/[>=0.12.0 <0.13]")
         if self.options.with_rocksdb:
-            self.requires("rocksdb/[>=7.8 <11]")
+            self.requires("rocksdb/[>=7.8 <11.9]")
         if self.options.with_tls:
-            self.requires("openssl/[>=1.1.1 <4]")
+            self.requires("openssl/[>=3.0 <4.1]")
 
     def validate(self):
         check_min_cppstd(self, 20)

@@ -26,6 +26,13 @@ foreach(component IN ITEMS ranges rocksdb asio tls)
   endif()
 endforeach()
 
+if(CONSUMER_USES_ASIO AND CMAKE_SYSTEM_NAME MATCHES "Linux|Darwin")
+  add_executable(consumer_service service.cpp)
+  target_link_libraries(consumer_service PRIVATE synod::asio)
+elseif(CONSUMER_USES_ASIO) # services need Linux or macOS
+  set_target_properties(consumer_asio PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
+
 # Two units, so that whatever is not inline shows when linking.
 add_executable(consumer main.cpp other.cpp)
 target_link_libraries(consumer PRIVATE synod::synod)

@@ -32,5 +32,8 @@ class SynodTestConan(ConanFile):
 
     def test(self):
         if can_run(self):
-            for program in ["consumer", *(f"consumer_{name}" for name in self._components())]:
+            names = [name for name in self._components() if name != "asio"]
+            if "asio" in self._components() and self.settings.os in ("Linux", "Macos"):
+                names += ["asio", "service"]
+            for program in ["consumer", *(f"consumer_{name}" for name in names)]:
                 self.run(os.path.join(self.cpp.build.bindir, program), env="conanrun")

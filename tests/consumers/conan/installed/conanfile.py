@@ -1,5 +1,5 @@
-"""What Debian has installed, as a Conan package: boost/1.74.0, range-v3/0.12.0, rocksdb/7.8.3,
-openssl/3.0.0 or xxhash/0.8.1.
+"""An installed library as a Conan package: boost, range-v3, rocksdb, openssl or xxhash, from
+CMAKE_PREFIX_PATH or the system.
 
 For machines without a Conan remote. ([platform_requires] in a profile does not do: with it Conan
 knows no component `boost::headers`, and CMakeDeps stops.) Exported once for each name:
@@ -7,13 +7,15 @@ knows no component `boost::headers`, and CMakeDeps stops.) Exported once for eac
     conan export . --name boost --version 1.74.0
 """
 
+import os
+
 from conan import ConanFile
 
 
 class InstalledConan(ConanFile):
     package_type = "header-library"
     options = {"header_only": [True, False]}
-    default_options = {"header_only": True}
+    default_options = {"header_only": False}  # as in the real Boost recipe
 
     def package_info(self):
         target = self.cpp_info
@@ -34,3 +36,7 @@ class InstalledConan(ConanFile):
         # Headers in /usr/include need no path.
         self.cpp_info.includedirs = self.cpp_info.bindirs = self.cpp_info.libdirs = []
         target.includedirs = target.bindirs = target.libdirs = []
+        prefixes = [path for path in os.getenv("CMAKE_PREFIX_PATH", "").split(os.pathsep) if path]
+        target.includedirs = [f"{path}/include" for path in prefixes if os.path.isdir(f"{path}/include")]
+        if target.system_libs:
+            target.exelinkflags = [f"{flag}{path}/lib" for path in prefixes for flag in ("-L", "-Wl,-rpath,")]
