@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # ./dev format and ./dev lint.
 
+only_files= # one per line, if ./dev lint is given any
+
 files() { # the files of the tree that match, without what is built
   if git rev-parse --is-inside-work-tree >/dev/null 2>&1; then
     git ls-files --cached --others --exclude-standard -- "$@"
@@ -8,7 +10,9 @@ files() { # the files of the tree that match, without what is built
     local patterns=() pattern
     for pattern in "$@"; do patterns+=(-o -path "./$pattern"); done
     find . \( -path ./build -o -path ./.git \) -prune -o -type f \( "${patterns[@]:1}" \) -printf '%P\n'
-  fi | while IFS= read -r file; do if [[ -f $file ]]; then echo "$file"; fi; done
+  fi | while IFS= read -r file; do
+    if [[ -f $file && (-z $only_files || $'\n'$only_files == *$'\n'"$file"$'\n'*) ]]; then echo "$file"; fi
+  done
 }
 
 cmd_format() {
@@ -27,13 +31,22 @@ cmd_format() {
 }
 
 cmd_lint() {
-  need library clang-format clang-tidy
-  local failed=0
+  local failed=0 file named=()
+  for file in "$@"; do
+    if [[ $file != /* ]]; then file=${caller_directory:?}/$file; fi
+    [[ -f $file ]] || { echo "lint: '$file' is not a file" >&2; exit 2; }
+    file=$(realpath --relative-to=. "$file")
+    named+=("$file")
+    only_files+=$file$'\n'
+  done
+  need tests benchmark git clang-format clang-tidy shellcheck ruff mypy
   cmd_format --check || failed=1
-  lint_headers || failed=1
-  lint_layers || failed=1
+  if [[ $# -eq 0 ]]; then
+    lint_headers || failed=1
+    lint_layers || failed=1
+  fi
   lint_tree || failed=1
-  lint_tidy || failed=1
+  GLIBC_TUNABLES=glibc.malloc.hugetlb=1 python3 -B scripts/lint_sources.py "${named[@]}" || failed=1
   if [[ $failed -eq 0 ]]; then echo "dev: lint passed"; else echo "dev: lint failed"; fi
   return $failed
 }
@@ -56,7 +69,8 @@ lint_layers() { # a folder includes only those of the layers before its own (doc
     done
     below+="$layer "
   done
-  for folder in $(find include/synod -mindepth 1 -maxdepth 1 -type d -printf '%f\n'); do
+  for folder in include/synod/*/; do
+    folder=$(basename "$folder")
     if [[ $below != *" $folder "* ]]; then echo "include/synod/$folder is in no layer" && failed=1; fi
   done
   if [[ $failed -ne 0 ]]; then echo "lint: these break the order of the layers"; fi
@@ -73,7 +87,7 @@ lint_tree() { # cheap rules that no tool knows
   }
   matches() { xargs -r grep "$@" || true; }
 
-  complain tab "$(files '*.hpp' '*.cpp' '*.cmake' '*.txt' '*.json' '*.py' dev .ci/run | matches -nP '\t')"
+  complain tab "$(files '*.hpp' '*.cpp' '*.cmake' '*.txt' '*.json' '*.py' '*.sh' dev .ci/run | matches -nP '\t')"
   complain "a path of one machine" \
     "$(files '*' | matches -nIE "$PWD/|(^|[^A-Za-z0-9._-])/(home|Users)/[a-z]")"
   complain "a header of ours in angle brackets" \
@@ -88,12 +102,4 @@ lint_tree() { # cheap rules that no tool knows
     fi
   done < <(files 'include/*.hpp')
   return $failed
-}
-
-lint_tidy() { # the main headers as one unit, and programs that use them
-  mkdir -p build
-  (cd include && printf '#include "%s"\n' synod/*.hpp) >build/main_headers.cpp
-  ls build/main_headers.cpp examples/*.cpp test_package/*.cpp |
-    GLIBC_TUNABLES=glibc.malloc.hugetlb=1 xargs -P 2 -I{} sh -c \
-      'clang-tidy-19 --quiet {} -- -std=c++20 -Iinclude -I. 2>/dev/null || { echo "lint: {}"; exit 1; }'
 }

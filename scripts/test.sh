@@ -123,7 +123,7 @@ cmd_compatibility() {
         ;;
       data)
         need server rocksdb python
-        build release synod-server synod-log synod-example-bank
+        build release synod-server synod-log
         python3 -B tests/compatibility/stored_data.py --bin build/release/examples
         ;;
       *) echo "compatibility: unknown check '$check'; choose sources or data" >&2; exit 2 ;;

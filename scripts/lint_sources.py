@@ -1,0 +1,145 @@
+"""Runs clang-tidy, ruff, mypy and shellcheck on new files: lint_sources.py [FILE...]
+
+A file is new unless it is in the baseline commit or was moved from a file that is. Called by ./dev lint.
+"""
+
+import json
+import os
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+from collections import defaultdict
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+BASELINE = "4904d4de0d9a7f30f86d7fab33fa0a9b6e510f0d"
+WORK = Path("build/lint")
+FILES_PER_UNIT = 50
+FLAGS = ["-std=c++20", f"-I{Path.cwd()}/include", f"-I{Path.cwd()}", *shlex.split(os.environ.get("CXXFLAGS", "")),
+         *(f"-isystem{prefix}/include" for prefix in os.environ.get("CMAKE_PREFIX_PATH", "").split(os.pathsep)
+           if prefix not in ("", "/usr"))]
+
+
+def git(*arguments: str) -> list[str]:
+    return subprocess.check_output(["git", "-c", "core.quotePath=false", *arguments], text=True).splitlines()
+
+
+def old_files() -> set[str]:
+    """Follows renames commit by commit, so that later edits do not make a moved file new."""
+    old = set(git("ls-tree", "-r", "--name-only", BASELINE))
+    old |= {re.sub("^examples/", "apps/", name) for name in old}  # even if rewritten during the move
+    renames = ["-B", "-M", "--diff-filter=RC", "--name-status"]
+    committed = git("log", "--reverse", "--topo-order", "--format=", *renames, f"{BASELINE}..HEAD")
+    for line in filter(None, committed + git("diff", *renames, "HEAD")):
+        _, source, destination = line.split("\t")
+        if source in old:
+            old.add(destination)
+    return old
+
+
+def written_in(file: Path, suffix: str, interpreter: bytes) -> bool:
+    if file.suffix:
+        return file.suffix == suffix
+    return re.match(rb"#!.*\b" + interpreter + rb"\b", file.read_bytes()) is not None
+
+
+def run(command: Sequence[str], files: Sequence[Path]) -> str:
+    """Returns the findings: empty if the command succeeds."""
+    if not files:
+        return ""
+    done = subprocess.run([*command, *files], capture_output=True, text=True, check=False)
+    return f"{done.stdout}{done.stderr}lint: {command[0]} failed\n" if done.returncode else ""
+
+
+def self_contained(file: Path) -> bool:
+    """A test or a one-file program: no other file refers to its names."""
+    has_main = re.search(r"^int main\(", file.read_text(), re.MULTILINE) is not None
+    return file.name.endswith("_test.cpp") or (has_main and file.name != "main.cpp")
+
+
+def batches(files: Sequence[Path]) -> list[list[Path]]:
+    """Files share translation units, since most of the time goes into the headers they all include."""
+    groups: dict[Path | None, list[Path]] = defaultdict(list)
+    for file in files:
+        if file.suffix == ".hpp":
+            groups[None].append(file)
+        elif re.search(r'^(namespace synod|#define|#if __has_include|extern "C")', file.read_text(), re.MULTILINE):
+            groups[file].append(file)
+        else:
+            groups[None if self_contained(file) else file.parent].append(file)
+    return [group[at:at + FILES_PER_UNIT] for group in groups.values() for at in range(0, len(group), FILES_PER_UNIT)]
+
+
+def unit_text(files: Sequence[Path]) -> str:
+    includes, bodies = [], []
+    for number, file in enumerate(files):
+        if len(files) > 1 and self_contained(file):
+            for name in re.findall(r'^#include [<"](.+?)[>"]', file.read_text(), re.MULTILINE):
+                includes.append(f'#include "{file.parent / name if (file.parent / name).is_file() else name}"')
+            bodies.append(f'namespace file{number} {{\n#include "{file}"\n}}')
+        else:
+            includes.append(f'#include "{file}"')
+    return "\n".join([*includes, *bodies, ""])
+
+
+def tidy(files: Sequence[Path]) -> str:
+    """Reports on these files only. A batch that does not compile as one unit is split."""
+    only = json.dumps([{"name": str(file)} for file in files])
+    with tempfile.TemporaryDirectory(dir=WORK) as folder:
+        unit = Path(folder, "unit.cpp")
+        unit.write_text(unit_text(files))
+        findings = clang_tidy(unit, "--header-filter=.*", f"--line-filter={only}", "--extra-arg=-DSYNOD_VALID")
+    if "clang-diagnostic-error" in findings and len(files) > 1:
+        return tidy(files[:len(files) // 2]) + tidy(files[len(files) // 2:])
+    return findings
+
+
+def clang_tidy(unit: Path, *options: str) -> str:
+    return run(["clang-tidy-19", "--quiet", "-p", str(WORK), *options], [unit])
+
+
+def entry_points(old: set[str]) -> list[Path]:
+    """The top-level headers and the short programs, which are checked with everything they include."""
+    unit = WORK / "main_headers.cpp"
+    unit.write_text("".join(f'#include "synod/{file.name}"\n' for file in sorted(Path("include/synod").glob("*.hpp"))))
+    programs = [file for folder in ("examples", "test_package") for file in Path(folder).glob("*.cpp")]
+    return [unit, *(file for file in programs if str(file) in old)]
+
+
+def main(named: list[str]) -> int:
+    try:
+        old = old_files()
+    except subprocess.CalledProcessError:
+        print(f"lint: needs the git history back to {BASELINE[:7]} (git fetch --unshallow)")
+        return 2
+    for name in old.intersection(named):
+        print(f"lint: {name} is not a new file; only its format and the tree rules are checked")
+    candidates = named or git("ls-files", "--cached", "--others", "--exclude-standard")
+    new = sorted(Path(name) for name in set(candidates) - old if Path(name).is_file())
+    cpp = [file for file in new if file.suffix in (".hpp", ".cpp")]
+    python = [file for file in new if written_in(file, ".py", b"python3?")]
+    shell = [file for file in new if written_in(file, ".sh", b"(ba)?sh")]
+    typed = [file for file in python if not {"tests", "test_package"}.intersection(file.parts)]
+    print(f"lint: new files: {len(cpp)} C++, {len(python)} Python, {len(shell)} shell", flush=True)
+
+    WORK.mkdir(parents=True, exist_ok=True)
+    (WORK / "compile_flags.txt").write_text("\n".join(FLAGS))
+    mypy = ["build/venv/bin/mypy", "--strict", "--follow-imports=silent", "--scripts-are-modules",
+            f"--cache-dir={WORK}/mypy"]
+    with ThreadPoolExecutor(int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or 2)) as pool:
+        jobs = [pool.submit(tidy, batch) for batch in batches(cpp)]
+        jobs += [pool.submit(clang_tidy, unit) for unit in ([] if named else entry_points(old))]
+        jobs.append(pool.submit(run, ["build/venv/bin/ruff", "check", "--output-format=concise"], python))
+        jobs.append(pool.submit(run, ["shellcheck", "--external-sources", "--format=gcc"], shell))
+        for folder in {file.parent for file in typed}:  # scripts in different folders may share a name
+            jobs.append(pool.submit(run, mypy, [file for file in typed if file.parent == folder]))
+        findings = "".join(job.result() for job in jobs)
+    print(findings, end="")
+    return 1 if findings else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
