@@ -9,6 +9,7 @@ nav:
   - Start:
       - What synod is: index.md
       - Getting started: getting-started.md
+      - Installation: installation.md
       - When something goes wrong: errors.md
       - Glossary: glossary.md
   - Guides:
@@ -69,6 +70,7 @@ nav:
           - Paxos and Zab, beside the papers: paxos-and-zab-beside-the-papers.md
       - How it is tested:
           - Fault tests: fault-tests.md
+      - Contributing: contributing.md
       - Why it is so:
           - Decisions:
               - 0001 Payload beside the message: decisions/0001-payload-named-beside-the-message.md
