@@ -52,9 +52,8 @@ expand_groups() {
       server) expand_groups library openssl cli11 crypt ;;
       tests) expand_groups server rocksdb range-v3 catch2 ;;
       conan | mypy | ruff) printf '%s ' python venv "$part" ;;
-      everything) # except the cross compilers, which are large
+      system) # except the cross compilers, which are large
         awk 'NF && $1 != "cross" { printf "%s ", $1 }' <<<"$system_parts"
-        expand_groups conan mypy ruff
         ;;
       *)
         grep -q "^$part " <<<"$system_parts" || { echo "dev: unknown part '$part'" >&2; exit 2; }

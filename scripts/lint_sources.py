@@ -93,6 +93,8 @@ def tidy(files: Sequence[Path]) -> str:
         unit.write_text(unit_text(files))
         findings = clang_tidy(unit, "--header-filter=.*", f"--line-filter={only}", "--extra-arg=-DSYNOD_VALID")
     if "clang-diagnostic-error" in findings and len(files) > 1:
+        cause = next(line for line in findings.splitlines() if "clang-diagnostic-error" in line)
+        print(f"lint: splitting a batch of {len(files)} files: {cause}", flush=True)
         return tidy(files[:len(files) // 2]) + tidy(files[len(files) // 2:])
     return findings
 
