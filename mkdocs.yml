@@ -10,6 +10,7 @@ nav:
       - What synod is: index.md
       - Getting started: getting-started.md
       - Installation: installation.md
+      - Features and limits: features.md
       - When something goes wrong: errors.md
       - Glossary: glossary.md
   - Guides:
@@ -54,6 +55,7 @@ nav:
           - Linearizability: linearizability.md
   - Reference:
       - Command-line tools: tools.md
+      - Compatibility: compatibility.md
       - API, by module: reference:index.html
       - Benchmarks: benchmarks.md
       - Cluster benchmark: cluster-benchmark.md
