@@ -371,6 +371,46 @@ set(SYNOD_HEADERS
   synod/adapters/files/file_record.hpp
   synod/adapters/files/log_thread.hpp
   synod/adapters/files/posix_files.hpp
+  # deprecated names and include paths
+  synod/base/window.hpp
+  synod/consensus/durable_log.hpp
+  synod/legacy_names.hpp
+  synod/net/byte_queue.hpp
+  synod/net/transport.hpp
+  synod/raft/by_quorum.hpp
+  synod/raft/candidate.hpp
+  synod/raft/commitment.hpp
+  synod/raft/contact.hpp
+  synod/raft/election.hpp
+  synod/raft/emission.hpp
+  synod/raft/follower.hpp
+  synod/raft/leader.hpp
+  synod/raft/reads.hpp
+  synod/raft/replication.hpp
+  synod/raft/snapshots.hpp
+  synod/replica/asker.hpp
+  synod/replica/clock.hpp
+  synod/replica/collector.hpp
+  synod/replica/engine.hpp
+  synod/replica/errand.hpp
+  synod/replica/errands.hpp
+  synod/replica/executor.hpp
+  synod/replica/outbox.hpp
+  synod/replica/reads.hpp
+  synod/replica/responder.hpp
+  synod/replica/stamps.hpp
+  synod/sim/counting_clients.hpp
+  synod/sim/detail/counter_workload.hpp
+  synod/sim/disks.hpp
+  synod/sim/exactly_once.hpp
+  synod/sim/fresh_reads.hpp
+  synod/sim/host.hpp
+  synod/sim/log_clients.hpp
+  synod/sim/log_model.hpp
+  synod/sim/mailbag.hpp
+  synod/sim/node.hpp
+  synod/sim/plain_clients.hpp
+  synod/sim/upkeep.hpp
   # net
   synod/net/loopback.hpp
   # replica

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "synod/sim/last_lines.hpp"
+#include "synod/sim/log_model.hpp"
 #include "synod/sim/quiet_model.hpp"
 #include "synod/sim/raft_model.hpp"
 #include "synod/sim/shrink.hpp"

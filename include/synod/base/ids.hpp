@@ -76,4 +76,6 @@ struct write_id {
   }
 };
 
+using io_id [[deprecated("use write_id")]] = write_id;
+
 }  // namespace synod::inline SYNOD_ABI

@@ -101,16 +101,39 @@ entry_run one_piece(S const& storage, entry_run which) noexcept {
   return which;
 }
 
+namespace detail {
+
+template <class Host>
+concept has_appended = requires(Host& host, ticket id, log_position first) {
+  { host.appended(id, first) } noexcept;
+};
+/// `accepted` is the deprecated name of `appended`.
+template <class Host>
+concept has_accepted = requires(Host& host, ticket id, log_position first) {
+  { host.accepted(id, first) } noexcept;
+};
+
+template <class Host>
+constexpr void notify_appended(Host& host, ticket id, log_position first) noexcept {
+  if constexpr (!has_appended<Host> && has_accepted<Host>) {
+    host.accepted(id, first);
+  } else {
+    host.appended(id, first);
+  }
+}
+
+}  // namespace detail
+
 /// What a log core needs of its host besides the effects: the storage to read from, and where to
 /// say what became of a request. `appended(ticket, position)` gives the position of the first of
 /// the entries, and the core forgets the ticket; `refused(ticket, why, leader)` ends it.
 template <class Host, class Core>
-concept log_host = effect_sink<Host, Core> && requires(Host& host, ticket t, log_position p,
-                                                       refusal y, std::optional<node_id> leader) {
-  { host.storage() } noexcept -> std::same_as<typename Core::storage const&>;
-  { host.appended(t, p) } noexcept;
-  { host.refused(t, y, leader) } noexcept;
-};
+concept log_host = effect_sink<Host, Core> &&
+                   requires(Host& host, ticket t, refusal y, std::optional<node_id> leader) {
+                     { host.storage() } noexcept -> std::same_as<typename Core::storage const&>;
+                     requires detail::has_appended<Host> || detail::has_accepted<Host>;
+                     { host.refused(t, y, leader) } noexcept;
+                   };
 
 /// A storage that keeps a snapshot: `snapshot()` is the newest durable one, or the one that a write
 /// issued last installs; empty where there is none.
@@ -192,6 +215,7 @@ struct host_archetype<Core> {
   void stopped(error) noexcept;
   typename Core::storage const& storage() noexcept;
   void appended(ticket, log_position) noexcept;
+  [[deprecated("use appended")]] void accepted(ticket, log_position) noexcept;
   void refused(ticket, refusal, std::optional<node_id>) noexcept;
   void read_ready(ticket, log_index) noexcept;
   void read_failed(ticket, refusal, std::optional<node_id>) noexcept;

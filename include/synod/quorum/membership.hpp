@@ -450,6 +450,8 @@ struct basic_membership {
 /// What logs, messages and cores carry: up to 7 nodes in 128 bytes.
 using membership = basic_membership<7>;
 
+using becomes [[deprecated("use role_change")]] = role_change;
+
 }  // namespace synod::inline SYNOD_ABI
 
 #include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <concepts>
 #include <cstddef>
 #include <span>
 
@@ -69,5 +70,12 @@ class named_tally {
   votes votes_;
   std::array<node_id, Capacity> names_{};
 };
+
+/// Compares what `named_tally::vote` returns with a verdict. An error equals no verdict.
+template <std::same_as<verdict> Verdict>
+[[deprecated("check the result, then compare its value")]] constexpr bool operator==(
+    result<Verdict> const& voted, Verdict expected) noexcept {
+  return voted && voted.value() == expected;
+}
 
 }  // namespace synod::inline SYNOD_ABI

@@ -147,6 +147,9 @@ struct own_messages {
   static constexpr message const* read(message const& f) noexcept { return &f; }
 };
 
+using fields [[deprecated("use message")]] = message;
+using verb [[deprecated("use message_type")]] = message_type;
+
 }  // namespace synod::inline SYNOD_ABI::raft
 
 #include "synod/base/detail/restore_macros.inc"

@@ -119,6 +119,9 @@ class core_host {
 
     Store const& storage() noexcept { return *self.store_; }
     void appended(ticket, log_position first) noexcept { sink.appended(first); }
+    [[deprecated("use appended")]] void accepted(ticket id, log_position first) noexcept {
+      appended(id, first);
+    }
     void refused(ticket, refusal reason, std::optional<node_id> leader) noexcept {
       sink.refused(reason, leader);
     }

@@ -51,6 +51,8 @@ struct forwarded_request {
   synod::outcome outcome = synod::outcome::unknown;
   refusal reason = refusal::stopped;  ///< refusals only
   std::optional<node_id> leader;      ///< refusals only: the node to retry at
+
+  using verb [[deprecated("use forwarded_type")]] = forwarded_type;
 };
 
 /// Builds the reply to the forwarded request with this `number`.
@@ -78,5 +80,10 @@ bool send_forwarded(Transport& net, node_id to, forwarded_request const& what,
     return true;
   }
 }
+
+using errand [[deprecated("use forwarded_request")]] = forwarded_request;
+/// Deprecated: use `forwards_requests`.
+template <class T>
+concept carries_errands = forwards_requests<T>;
 
 }  // namespace synod::inline SYNOD_ABI

@@ -71,6 +71,7 @@ class replica {
   static constexpr bool takes_snapshots = applier_type::takes_snapshots;
   static constexpr bool moves_time = collects && keeps_time<Machine>;
   static constexpr bool forwards = forwards_requests<Transport>;
+  [[deprecated("use forwards")]] static constexpr bool hands_on = forwards;
 
   /// Recovers the store and starts a replica on it. `initial` is the machine in its initial state;
   /// it is restored from the store's snapshot, if any, and later committed entries are applied.

@@ -131,6 +131,8 @@ struct raft_observer {
            describe(s.log.last()) + ", commit " + std::to_string(s.commit.value);
   }
 
+  [[deprecated("use election_timeout")]] static constexpr duration patience = election_timeout;
+
  private:
   static std::string describe(log_position p) {
     return std::to_string(p.index.value) + "@" + std::to_string(p.ballot.value);
@@ -171,7 +173,14 @@ struct changing_raft_observer : raft_observer<Config, Log> {
   }
 };
 
-template <class Config, class Workload, class Log = memory_log>
+namespace detail {
+struct simulated_counter;
+template <class Counter = simulated_counter>
+struct counter_workload;
+}  // namespace detail
+
+/// The default workload, a counter, needs `synod/sim.hpp`.
+template <class Config, class Workload = detail::counter_workload<>, class Log = memory_log>
 using raft_model = replica_model<raft_observer<Config, Log>, Workload>;
 
 }  // namespace synod::inline SYNOD_ABI

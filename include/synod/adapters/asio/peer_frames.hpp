@@ -42,7 +42,15 @@ inline constexpr std::uint32_t peer_frame_version = 1;
 /// The longest payload of a frame before both sides know each other.
 inline constexpr std::size_t max_hello_bytes = 512;
 
-enum class frame_kind : std::uint8_t { hello = 1, ready, refusal, alive, message, forwarded };
+enum class frame_kind : std::uint8_t {
+  hello = 1,
+  ready,
+  refusal,
+  alive,
+  message,
+  forwarded,
+  errand [[deprecated("use forwarded")]] = forwarded,
+};
 
 /// What stands at the front of received bytes. `size` 0: not whole yet; `needed` tells how many
 /// bytes the frame takes in all, as far as can be told.
@@ -189,6 +197,12 @@ inline result<incoming_request> read_forwarded(std::span<std::byte const> body) 
   }
   in.bytes = body.subspan(reader.at());
   return in;
+}
+
+using incoming_errand [[deprecated("use incoming_request")]] = incoming_request;
+[[deprecated("use read_forwarded")]] inline result<incoming_request> read_errand(
+    std::span<std::byte const> body) {
+  return read_forwarded(body);
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters

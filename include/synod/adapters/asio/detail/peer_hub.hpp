@@ -187,7 +187,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
       case frame_kind::forwarded:
         if (c.stage != link_stage::open) break;
         if (auto const in = read_forwarded(body)) {
-          handler_.on_forwarded(c.hello->from.node, in->what, in->bytes);
+          detail::notify_forwarded(handler_, c.hello->from.node, in->what, in->bytes);
           return std::nullopt;
         } else {
           return unless_newer(c, in.error());
