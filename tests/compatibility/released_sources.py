@@ -27,6 +27,8 @@ RUN = (
     "examples/docs/simulation.cpp",
     "examples/docs/adapters_asio.cpp",
 )
+# Examples that CMake links with a separately compiled service node.
+SEPARATE = ("examples/docs/recipes.cpp", "examples/docs/service.cpp", "examples/docs/tls.cpp")
 # Programs of later releases that CMake builds as one translation unit each.
 PROGRAMS = ("server", "proxy", "synod-log", "synod-quorum", "synod-ring")
 
@@ -93,13 +95,15 @@ def succeeds(command: list[str], tree: Path, timeout: int) -> bool:
 def check_unit(tree: Path, name: str, run: bool) -> bool:
     command = [*shlex.split(os.environ.get("CXX") or "c++"), "-std=c++20", "-w", f"-I{ROOT / 'include'}", "-I."]
     command += [*shlex.split(os.environ.get("CXXFLAGS", "")), name]
+    if name in SEPARATE:
+        command.append("-DSYNOD_SEPARATE_COMPILATION")
     if not run:
         return succeeds([*command, "-fsyntax-only"], tree, 600)
     command += ["-pthread", "-o", "program", *shlex.split(os.environ.get("LDFLAGS", ""))]
     return succeeds(command, tree, 600) and succeeds(["./program"], tree, 120)
 
 
-def check_release(commit: str, tree: Path, only: str) -> list[bool]:
+def check_release(commit: str, tree: Path, only: str, programs: bool) -> list[bool]:
     extract(commit, tree)
     results = []
     for header in missing_headers(tree):
@@ -108,7 +112,7 @@ def check_release(commit: str, tree: Path, only: str) -> list[bool]:
     edited: set[str] = set()
     if commit == FIRST:
         edited = apply_upgrade_steps(tree)
-    else:
+    elif programs:
         write_program_units(tree)
     for name in units(tree):
         label = f"{commit[:7]}:{name}"
@@ -126,14 +130,15 @@ def check_release(commit: str, tree: Path, only: str) -> list[bool]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("only", nargs="?", default="", help="compile only units whose COMMIT:PATH contains this")
-    only = parser.parse_args().only
+    parser.add_argument("--programs", action="store_true", help="also compile the released server, proxy and tools")
+    options = parser.parse_args()
     results = []
     try:
         for commit in RELEASES:
             with tempfile.TemporaryDirectory(prefix="synod-release-") as tree:
-                results += check_release(commit, Path(tree), only)
+                results += check_release(commit, Path(tree), options.only, options.programs)
         if not results:
-            raise SetupError(f"no unit matches '{only}'")
+            raise SetupError(f"no unit matches '{options.only}'")
     except (SetupError, OSError, subprocess.CalledProcessError) as error:
         print(f"released_sources: {error}", file=sys.stderr)
         return 2
