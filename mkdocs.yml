@@ -10,6 +10,7 @@ nav:
       - What synod is: index.md
       - Getting started: getting-started.md
       - Installation: installation.md
+      - Platforms: platforms.md
       - Features and limits: features.md
       - When something goes wrong: errors.md
       - Glossary: glossary.md

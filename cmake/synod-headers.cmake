@@ -365,7 +365,7 @@ set(SYNOD_HEADERS
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp
-  synod/adapters/detail/supported_system.hpp
+  synod/base/detail/supported_system.hpp
   synod/adapters/files/direct_writes.hpp
   synod/adapters/files/file_log.hpp
   synod/adapters/files/file_record.hpp

@@ -6,7 +6,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include "synod/adapters/detail/supported_system.hpp"
+#include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
 #include <boost/asio/io_context.hpp>

@@ -3,7 +3,7 @@
 // defines SYNOD_SEPARATE_COMPILATION: the others then compile their machines alone.
 #pragma once
 
-#include "synod/adapters/detail/supported_system.hpp"
+#include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
 #include "synod/adapters/asio/client_host.hpp"

@@ -2,7 +2,7 @@
 // TLS for services, their clients and servers. Needs OpenSSL; what does not include it, does not.
 #pragma once
 
-#include "synod/adapters/detail/supported_system.hpp"
+#include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
 #include <sys/stat.h>

@@ -76,8 +76,11 @@ class authority {
     X509_gmtime_adj(X509_getm_notBefore(made.get()), what.from);
     X509_gmtime_adj(X509_getm_notAfter(made.get()), what.until);
     X509_set_pubkey(made.get(), key);
-    X509_NAME_add_entry_by_txt(X509_get_subject_name(made.get()), "CN", MBSTRING_ASC,
+    X509_NAME* const subject = X509_NAME_new();
+    X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_ASC,
                                reinterpret_cast<unsigned char const*>(name.c_str()), -1, -1, 0);
+    X509_set_subject_name(made.get(), subject);
+    X509_NAME_free(subject);
     X509* const by = own_ ? own_.get() : made.get();
     X509_set_issuer_name(made.get(), X509_get_subject_name(by));
     if (what.use != nullptr) {

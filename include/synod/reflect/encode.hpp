@@ -69,7 +69,7 @@ constexpr std::size_t size_of_encoding(T const& value) noexcept {
     return (kind == shape::array ? 0 : sizeof(length_field)) + value.size();
   } else {
     std::size_t sum = kind == shape::array ? 0 : sizeof(length_field);
-    for (auto const& element : value) sum += size_of_encoding(element);
+    for (element_of<T> const& element : value) sum += size_of_encoding(element);
     return sum;
   }
 }
@@ -119,7 +119,7 @@ class byte_writer {
                            is_byte_like<std::remove_cv_t<typename T::value_type>>) {
         copy(value.data(), value.size());
       } else {
-        for (auto const& element : value) put(element);
+        for (element_of<T> const& element : value) put(element);
       }
     }
   }

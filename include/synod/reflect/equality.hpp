@@ -28,7 +28,7 @@ constexpr bool equal(T const& a, T const& b) {
   } else if constexpr (kind == shape::inserting) {
     if (a.size() != b.size()) return false;
     for (auto x = a.begin(), y = b.begin(); x != a.end(); ++x, ++y) {
-      if (!synod::equal(*x, *y)) return false;
+      if (!synod::equal<detail::element_of<T>>(*x, *y)) return false;
     }
     return true;
   } else if constexpr (kind == shape::unordered) {

@@ -39,24 +39,24 @@ class fingerprint_fold {
       });
     } else if constexpr (kind == shape::inserting) {
       number(value.size());
-      for (auto const& element : value) add(element);
+      for (element_of<T> const& element : value) add(element);
     } else if constexpr (kind == shape::unordered) {
       std::uint64_t sum = value.size();
-      for (auto const& element : value) {
+      for (element_of<T> const& element : value) {
         fingerprint_fold alone;
         alone.add(element);
         sum += alone.value();
       }
       number(sum);
     } else if constexpr (kind == shape::array) {
-      for (auto const& element : value) add(element);
+      for (element_of<T> const& element : value) add(element);
     } else if constexpr (kind == shape::fixed || kind == shape::growing ||
                          kind == shape::byte_view) {
       number(value.size());
       if constexpr (is_byte_like<std::remove_cv_t<typename T::value_type>>) {
         add_bytes(value);
       } else {
-        for (auto const& element : value) add(element);
+        for (element_of<T> const& element : value) add(element);
       }
     } else {
       number(number_of(value));

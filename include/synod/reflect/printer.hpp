@@ -101,7 +101,7 @@ class value_printer {
   void print_elements(Sequence const& value) {
     out_ << "[";
     char const* separator = "";
-    for (auto const& element : value) {
+    for (element_of<decltype(value)> const& element : value) {
       out_ << separator;
       print(element);
       separator = ", ";

@@ -205,6 +205,10 @@ consteval shape known_shape_of() {
   return kind;
 }
 
+// Loops name this instead of `auto`: libc++'s std::vector<bool> yields proxies even when const.
+template <class Container>
+using element_of = typename std::remove_cvref_t<Container>::value_type;
+
 // Elements that are their own encoding, byte for byte.
 template <class T>
 inline constexpr bool is_byte_like =

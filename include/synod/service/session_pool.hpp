@@ -68,7 +68,7 @@ class session_pool {
   void not_opened(index which) noexcept { all_[which].now = stage::unused; }
   /// Whether one is open that commands get only when this one is full.
   bool has_reserve(index which) const noexcept {
-    return std::any_of(all_.begin() + which + 1, all_.end(),
+    return std::any_of(all_.begin() + static_cast<std::ptrdiff_t>(which) + 1, all_.end(),
                        [](session const& each) { return each.now == stage::open; });
   }
 

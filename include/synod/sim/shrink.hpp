@@ -51,8 +51,9 @@ sim_setup shrink(sim<Model>& simulator, sim_report const& found, sim_setup setup
     return same(simulator.run(setup).verdict);
   };
 
-  std::vector<std::uint64_t> left(found.happenings + found.requests.size());
-  for (std::uint64_t n = 0; n < left.size(); ++n) left[n] = n;
+  std::vector<std::uint64_t> left(static_cast<std::size_t>(found.happenings) +
+                                  found.requests.size());
+  for (std::size_t n = 0; n < left.size(); ++n) left[n] = n;
   std::vector<std::uint64_t> const calm(
       left.begin() + static_cast<std::ptrdiff_t>(found.happenings), left.end());
   std::optional<fault_mix> const drawn = setup.faults;

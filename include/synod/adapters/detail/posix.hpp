@@ -2,7 +2,7 @@
 // The system calls that differ between Linux (glibc, musl) and macOS.
 #pragma once
 
-#include "synod/adapters/detail/supported_system.hpp"
+#include "synod/base/detail/supported_system.hpp"
 
 #include <fcntl.h>
 #include <pthread.h>

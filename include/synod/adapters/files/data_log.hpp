@@ -2,7 +2,7 @@
 // The log behind `service_options::data`: the one place that chooses it.
 #pragma once
 
-#include "synod/adapters/detail/supported_system.hpp"
+#include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
 #include <memory>

@@ -2,7 +2,7 @@
 // The durable log of a node, on plain files: log, hard state, life, commit and snapshots.
 #pragma once
 
-#include "synod/adapters/detail/supported_system.hpp"
+#include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
 #include <cstddef>

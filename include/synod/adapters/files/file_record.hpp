@@ -2,7 +2,7 @@
 // One record on disk, in a plain file: for nodes that need no log.
 #pragma once
 
-#include "synod/adapters/detail/supported_system.hpp"
+#include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
 #include <cstddef>

@@ -2,7 +2,7 @@
 // The system's files, as a log on plain files asks for them.
 #pragma once
 
-#include "synod/adapters/detail/supported_system.hpp"
+#include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
 #include <dirent.h>

@@ -136,7 +136,11 @@ class kv_snapshot_reader {
     std::uint32_t count = 0;
     if (!(in_.get(format) && in_.get(now.ns) && in_.get(count))) return in_.error();
     if (format != kv_snapshot_head::this_format) {
-      return error{errc::bad_input, "kv: a snapshot of another format", 0};
+      return error{errc::bad_input,
+                   format > kv_snapshot_head::this_format
+                       ? "kv: the snapshot format is too new; upgrade synod"
+                       : "kv: unknown snapshot format",
+                   0};
     }
     if (count > limits_.max_keys) return error{errc::too_large, "kv: more keys than may be", 9};
     if (count > (size_ - in_.at()) / kv_snapshot_record::least_size) {

@@ -116,7 +116,11 @@ class session_snapshot_reader {
     bool const has_protocol = head.format == session_snapshot_head::with_protocol;
     bool const has_nodes = has_protocol || head.format == session_snapshot_head::with_nodes;
     if (!has_nodes && head.format != session_snapshot_head::plain) {
-      return error{errc::bad_input, "sessions: a snapshot of another format", 0};
+      return error{errc::bad_input,
+                   head.format > session_snapshot_head::with_protocol
+                       ? "sessions: the snapshot format is too new; upgrade synod"
+                       : "sessions: unknown snapshot format",
+                   0};
     }
     if (head.sessions > limits_.max_sessions) {
       return error{errc::too_large, "sessions: more sessions than may be", 9};
