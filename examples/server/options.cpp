@@ -145,7 +145,7 @@ void describe(CLI::App& line, server_options& o) {
   number("--max-value-bytes", o.max_value_bytes, 1, 1 << 20, "the longest key or value taken");
   number("--max-arguments", o.max_arguments, 8, 1 << 20, "words of one command");
   number("--snapshot-entries", o.snapshot_entries, 1, 100'000'000,
-         "a snapshot is taken every so many entries of the log");
+         "log entries between snapshots; the bytes applied also affect when one is taken");
   number("--keep-entries", o.keep_entries, 0, 100'000'000,
          "entries that stay behind a snapshot, for nodes that are a little late");
   number("--sync-delay-ms", o.sync_delay_ms, 0, 10'000,
