@@ -100,6 +100,8 @@ TEST_CASE("a chunk header or a trailer that fills the buffer is an error") {
       rest += count;
       wrong = message.read(in);
     }
-    CHECK(wrong == http::error::header_limit);
+    // Newer versions of Beast have a lower limit of their own for a chunk header.
+    CHECK((wrong == http::error::header_limit ||
+           (line == "1;" && wrong == http::error::bad_chunk_extension)));
   }
 }

@@ -76,11 +76,13 @@ class strategy_program {
     }
     if (!solved) return solved.error();
     optimum best;
-    best.value = solved->cost / cost_scale_;
+    // Dividing zero by an integer leaves an unreduced fraction in Boost 1.91, which breaks ==.
+    rational const scale = cost_scale_;
+    best.value = solved->cost / scale;
     pick(best.strategy.reads, quorums_.reads(), solved->values, 0);
     pick(best.strategy.writes, quorums_.writes(), solved->values, quorums_.reads().size());
     for (std::size_t row = 2; row < 2 + load_scales_.size(); ++row) {
-      best.prices.push_back(solved->prices[row] * load_scales_[row - 2] / cost_scale_);
+      best.prices.push_back(solved->prices[row] * load_scales_[row - 2] / scale);
     }
     return best;
   }
