@@ -41,10 +41,8 @@ if(TARGET synod::asio)
 endif()
 
 file(GLOB snippets CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/docs/*.cpp")
-if(SYNOD_BUILD_TESTS AND "searches" IN_LIST SYNOD_TESTS AND NOT "modules" IN_LIST SYNOD_TESTS)
+if(SYNOD_BUILD_TESTS AND NOT "heavy" IN_LIST SYNOD_TESTS)
   list(FILTER snippets INCLUDE REGEX "/file_log.cpp$") # it writes the log that synod-log is tried on
-elseif(SYNOD_BUILD_TESTS AND NOT "heavy" IN_LIST SYNOD_TESTS)
-  set(snippets)
 endif()
 foreach(snippet IN LISTS snippets)
   cmake_path(GET snippet STEM name)

@@ -198,7 +198,7 @@ int main(int count, char** words) {
   entries.add_option("--from", wanted.from, "the first index");
   entries.add_option("--most", wanted.most, "how many")->capture_default_str();
   tool::add_format(entries, wanted.how);
-  alone.add_option("HOST:PORT", wanted.address, "where the node listens for those that come")
+  alone.add_option("ADDRESS", wanted.address, "HOST:PORT on which the node listens for peers")
       ->required();
   auto& again = *command_line.add_subcommand("replay", "steps a core through the trace of a node");
   again.add_option("FILE", wanted.trace, "what synod-server --trace has written")->required();
