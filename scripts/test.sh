@@ -41,7 +41,7 @@ older_server() { # builds the last version before this one that works beside it;
     echo "$change" >$from/commit
   fi
   # Hardly optimised, so that it compiles sooner.
-  local flags="-Og -DNDEBUG ${CXXFLAGS-}"
+  local flags="-Og -DXXH_NO_INLINE_HINTS=1 -DNDEBUG ${CXXFLAGS-}"
   # That source relies on a definition which RocksDB 8 moved to another header.
   if [[ -f /usr/include/rocksdb/advanced_cache.h ]]; then flags+=' -include rocksdb/advanced_cache.h'; fi
   if ! cmake -S $from -B $from/build/release -G Ninja -DCMAKE_CXX_FLAGS="$flags" -DSYNOD_HUGE_PAGES=ON \

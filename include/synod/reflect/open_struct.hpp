@@ -56,7 +56,9 @@ std::vector<std::uint32_t> member_layouts() {
   std::vector<std::uint32_t> all;
   if constexpr (is_open<T>) {
     for_each_member(T{}, [&]<class Member>(char const*, Member const&) {
-      all.push_back(is_open_member<Member> ? 0 : layout_number<Member>());
+      // Named, or g++ 14 makes this lambda consteval.
+      constexpr std::uint32_t layout = is_open_member<Member> ? 0 : layout_number<Member>();
+      all.push_back(layout);
     });
   } else {
     all.push_back(layout_number<T>());
