@@ -335,11 +335,12 @@ class group_base {
     auto const bytes = reader.next();
     return {reinterpret_cast<char const*>(bytes.data()), bytes.size()};
   }
-  /// The terms of a node's entries from 2 on (1 is the founding configuration).
+  /// The terms of a node's entries from 2 on (1 is the founding configuration); 0 if compacted.
   std::vector<std::uint64_t> terms(name n) const {
     std::vector<std::uint64_t> all;
     for (std::uint64_t i = 2; i <= of(n).live.last().value; ++i) {
-      all.push_back(of(n).live.run_at({i})->first.ballot.value);
+      bool const is_compacted = i <= of(n).live.base().index.value;
+      all.push_back(is_compacted ? 0 : of(n).live.run_at({i}).value().first.ballot.value);
     }
     return all;
   }
