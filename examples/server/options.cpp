@@ -92,13 +92,21 @@ void describe(CLI::App& line, server_options& o) {
       ->required()
       ->type_name("DIR");
   auto const file = [&](std::string const& name, std::string& into, std::string const& help) {
-    line.add_option(name, into, help)->type_name("FILE");
+    return line.add_option(name, into, help)->type_name("FILE");
   };
-  file("--tls-certificate", o.certificate,
-       "speak TLS with clients and nodes: the certificate of this node");
-  file("--tls-key", o.key, "the key of the certificate");
-  file("--tls-authorities", o.authorities, "who signs the certificates of clients and nodes");
-  file("--users", o.users, "clients say a password first (AUTH): lines NAME:HASH");
+  // An empty name, as from an unset shell variable, must not switch the protection off.
+  auto const security_file = [&](std::string const& name, std::string& into,
+                                 std::string const& help) {
+    file(name, into, help)->check([](std::string const& path) -> std::string {
+      return path.empty() ? "the file name is empty; give one, or omit the option" : "";
+    });
+  };
+  security_file("--tls-certificate", o.certificate,
+                "speak TLS with clients and nodes: the certificate of this node");
+  security_file("--tls-key", o.key, "the key of the certificate");
+  security_file("--tls-authorities", o.authorities,
+                "who signs the certificates of clients and nodes");
+  security_file("--users", o.users, "clients say a password first (AUTH): lines NAME:HASH");
   line.add_flag("--join", o.joins,
                 "this node comes to a cluster that runs, and asks those in --peers to take it in");
   line.add_option("--replace", o.replaces,

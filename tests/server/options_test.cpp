@@ -132,3 +132,13 @@ TEST_CASE("options: --help and --version end well", "[server]") {
   CHECK(version.parsed.code == exit_clean);
   CHECK(names(version.out, "synod-server 0."));
 }
+
+TEST_CASE("options: an empty file name does not disable passwords or TLS", "[server]") {
+  for (std::string const option :
+       {"--users", "--tls-certificate", "--tls-key", "--tls-authorities"}) {
+    CHECK(names(problem_of({option, ""}), option + ": the file name is empty"));
+    CHECK(names(problem_of({option + "="}), option));
+  }
+  CHECK(names(problem_of({"--tls-certificate", "", "--tls-key", "", "--tls-authorities", ""}),
+              "the file name is empty"));
+}

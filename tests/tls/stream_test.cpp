@@ -201,3 +201,32 @@ TEST_CASE("a certificate that will expire soon is spoken of once a day") {
     if (*text != 0) CHECK(said.back().ends_with(text));
   }
 }
+
+TEST_CASE("a key of another type is rejected at startup and on renewal") {
+  scratch const here;
+  authority const ca{here, "ca"};
+  tls const files = ca.sign("node-1");
+  std::string event;
+  std::string wrong;
+  encryption_opening opening;
+  opening.is_node = GENERATE(true, false);
+  opening.events = [&](std::string_view what) { event = what; };
+  auto const running = files(opening, wrong);
+  REQUIRE(running);
+
+  {
+    using synod::adapters::detail::openssl_ptr;
+    openssl_ptr<EVP_PKEY, &EVP_PKEY_free> const key{EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519")};
+    openssl_ptr<BIO, &BIO_free> const file{BIO_new_file(files.key.c_str(), "w")};
+    REQUIRE(PEM_write_bio_PrivateKey(file.get(), key.get(), nullptr, nullptr, 0, nullptr,
+                                     nullptr) == 1);
+  }
+  CHECK_FALSE(files(opening, wrong));
+  CHECK(wrong.starts_with("key '" + files.key + "': has a different type"));
+  CHECK(running->begin(link_side::to_node));
+  CHECK(event == "tls: " + wrong + "; the certificates before stay in use");
+
+  ca.sign("node-1");
+  CHECK(running->begin(link_side::to_node));
+  CHECK(event == "tls: new certificates are in use");
+}

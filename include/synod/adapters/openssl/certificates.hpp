@@ -99,6 +99,14 @@ inline std::shared_ptr<SSL_CTX> read_certificates(certificate_files const& files
     return refuse("key", files.key,
                   is_other ? "is not that of the certificate '" + files.certificate + "'" : why);
   }
+  // OpenSSL keeps one certificate per key type, so loading a key of another type succeeds and
+  // leaves the context without a current certificate.
+  if (SSL_CTX_check_private_key(c) != 1) {
+    ERR_clear_error();
+    return refuse(
+        "key", files.key,
+        "has a different type than the key in the certificate '" + files.certificate + "'");
+  }
   if (SSL_CTX_load_verify_locations(c, files.authorities.c_str(), nullptr) != 1) {
     return refuse("authorities", files.authorities, detail::openssl_error());
   }
