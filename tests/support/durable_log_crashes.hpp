@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <fstream>
 #include <string>
 #include <thread>
 #include <vector>
@@ -157,7 +158,11 @@ TEST_CASE("a full disk fails the write and all after it, and loses nothing that 
     CHECK(log.read(*batch.entries));  // for who has not yet heard of it
     CHECK(log.sync().code == errc::write_failed);
     CHECK_FALSE(log.poll({}));
-    REQUIRE(mount("none", disk.c_str(), "tmpfs", MS_REMOUNT, "size=12m") == 0);
+    // Filled rather than shrunk: a store's background thread may have used some of the space.
+    std::ofstream filler(disk + "/filler");
+    std::string const page(4096, 'x');
+    while (filler << page) {
+    }
   }
   std::string why;
   auto const on_full = durable_log::open(disk + "/log", me(), small(), why);
@@ -166,7 +171,7 @@ TEST_CASE("a full disk fails the write and all after it, and loses nothing that 
     CHECK(on_full.error().code == errc::write_failed);
     CHECK(why.find("space") != std::string::npos);
   }
-  REQUIRE(mount("none", disk.c_str(), "tmpfs", MS_REMOUNT, "size=200m") == 0);
+  REQUIRE(fs::remove(disk + "/filler"));
   if (!on_full) {
     durable_log const log = open_log(disk + "/log");
     CHECK(log.last().value >= 1 + completed);
