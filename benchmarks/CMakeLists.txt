@@ -59,11 +59,11 @@ target_link_libraries(synod-protocol-curves PRIVATE synod::synod)
 target_include_directories(synod-protocol-curves PRIVATE "${PROJECT_SOURCE_DIR}")
 if(CLI11_FOUND)
   add_executable(synod-draw draw.cpp
-    "${PROJECT_SOURCE_DIR}/examples/plot/plot.cpp"
-    "${PROJECT_SOURCE_DIR}/examples/plot/scale.cpp"
-    "${PROJECT_SOURCE_DIR}/examples/plot/svg.cpp"
-    "${PROJECT_SOURCE_DIR}/examples/table/csv.cpp"
-    "${PROJECT_SOURCE_DIR}/examples/text/utf8.cpp")
+    "${PROJECT_SOURCE_DIR}/apps/plot/plot.cpp"
+    "${PROJECT_SOURCE_DIR}/apps/plot/scale.cpp"
+    "${PROJECT_SOURCE_DIR}/apps/plot/svg.cpp"
+    "${PROJECT_SOURCE_DIR}/apps/table/csv.cpp"
+    "${PROJECT_SOURCE_DIR}/apps/text/utf8.cpp")
   target_link_libraries(synod-draw PRIVATE CLI11::CLI11)
   target_compile_features(synod-draw PRIVATE cxx_std_20)
   target_include_directories(synod-draw PRIVATE "${PROJECT_SOURCE_DIR}")

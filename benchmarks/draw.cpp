@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "examples/plot/plot.hpp"
-#include "examples/table/csv.hpp"
+#include "apps/plot/plot.hpp"
+#include "apps/table/csv.hpp"
 
 namespace {
 

@@ -73,7 +73,7 @@ macro(synod_group group)
     endforeach()
   endif()
 endmacro()
-set(programs plot proxy server) # these test code in examples/, not the library
+set(programs plot proxy server) # these test code in apps/, not the library
 # The names of cases, and those in the modules' own headers, must differ within a group.
 synod_group(machines machine primary service sim)
 synod_group(network adapters_asio file_log service_tcp tls)
@@ -140,7 +140,7 @@ foreach(module IN LISTS modules)
   endif()
   set(sources ${tests})
   list(FILTER sources INCLUDE REGEX "^${module}/")
-  if(module STREQUAL "server") # the parts of examples/server that need no disk
+  if(module STREQUAL "server") # the parts of apps/server that need no disk
     if(NOT SYNOD_MISSING_server)
       synod_test(NAME server SOURCES ${sources} LIBS synod::asio synod::tls CLI11::CLI11 synod-found::crypt)
       synod_test_example(${program_of_server} server WITHOUT main make_service data_directory)

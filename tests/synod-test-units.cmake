@@ -32,12 +32,12 @@ function(synod_test_sources target)
 endfunction()
 
 # synod_test_example(<target> <folder> [WITHOUT <name> ...]): the unit also holds the code that it tests,
-# examples/<folder>/*.cpp.
+# apps/<folder>/*.cpp.
 function(synod_test_example target folder)
   cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "WITHOUT")
-  file(GLOB files CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/examples/${folder}/*.cpp")
+  file(GLOB files CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/apps/${folder}/*.cpp")
   foreach(name IN LISTS arg_WITHOUT)
-    list(REMOVE_ITEM files examples/${folder}/${name}.cpp)
+    list(REMOVE_ITEM files apps/${folder}/${name}.cpp)
   endforeach()
   list(TRANSFORM files REPLACE ".+" "#include \"\\0\"")
   set_property(TARGET ${target} APPEND PROPERTY UNIT_EXAMPLES ${files})

@@ -2,7 +2,7 @@
 // The node of synod-server-quorums: Raft under the rule that the cluster's name (--cluster) says.
 // Under each, nodes 1 and 2 of five commit, and the other three elect nobody. Or, as "primary",
 // a protocol that the library does not know.
-#include "examples/server/make_service.hpp"
+#include "apps/server/make_service.hpp"
 #include "synod/adapters/asio/service_host.hpp"
 #include "synod/quorum/by_expression.hpp"
 #include "synod/quorum/by_node.hpp"

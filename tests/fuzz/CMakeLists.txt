@@ -9,10 +9,10 @@ foreach(target IN LISTS targets)
   target_link_options(synod-fuzz-${name} PRIVATE -fsanitize=fuzzer)
 endforeach()
 target_sources(synod-fuzz-node_list PRIVATE
-  "${PROJECT_SOURCE_DIR}/examples/table/csv.cpp"
-  "${PROJECT_SOURCE_DIR}/examples/synod-ring/nodes.cpp"
-  "${PROJECT_SOURCE_DIR}/examples/tool/files.cpp")
+  "${PROJECT_SOURCE_DIR}/apps/table/csv.cpp"
+  "${PROJECT_SOURCE_DIR}/apps/synod-ring/nodes.cpp"
+  "${PROJECT_SOURCE_DIR}/apps/tool/files.cpp")
 target_sources(synod-fuzz-resp_request PRIVATE
-  "${PROJECT_SOURCE_DIR}/examples/server/commands.cpp"
-  "${PROJECT_SOURCE_DIR}/examples/server/database.cpp"
-  "${PROJECT_SOURCE_DIR}/examples/server/resp_reader.cpp")
+  "${PROJECT_SOURCE_DIR}/apps/server/commands.cpp"
+  "${PROJECT_SOURCE_DIR}/apps/server/database.cpp"
+  "${PROJECT_SOURCE_DIR}/apps/server/resp_reader.cpp")

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "examples/synod-ring/nodes.hpp"
+#include "apps/synod-ring/nodes.hpp"
 #include "synod/ring.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "examples/server/database.hpp"
-#include "examples/server/resp_reader.hpp"
+#include "apps/server/database.hpp"
+#include "apps/server/resp_reader.hpp"
 #include "synod/machine/kv.hpp"
 #include "synod/machine/sessions.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // The charts of the tools: whatever they are given, a well-formed drawing.
-#include "examples/plot/plot.hpp"
+#include "apps/plot/plot.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "examples/plot/svg.hpp"
+#include "apps/plot/svg.hpp"
 #include "tests/support/catch.hpp"
 
 using plot::bar_layout;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // What of a message is passed on.
-#include "examples/proxy/message.hpp"
+#include "apps/proxy/message.hpp"
 
 #include <algorithm>
 #include <string>

@@ -17,9 +17,9 @@
 #include <thread>
 #include <vector>
 
-#include "examples/proxy/load.hpp"
-#include "examples/proxy/proxy.hpp"
-#include "examples/proxy/status.hpp"
+#include "apps/proxy/load.hpp"
+#include "apps/proxy/proxy.hpp"
+#include "apps/proxy/status.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
 #include "tests/support/free_port.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Clients on real sockets before the calls of a service, whose log answers when the test says so.
-#include "examples/server/clients.hpp"
+#include "apps/server/clients.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "examples/server/commands.hpp"
+#include "apps/server/commands.hpp"
 
 #include <string>
 

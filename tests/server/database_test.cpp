@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Commands, as clients write them, on the machine that the cluster replicates, and the replies.
-#include "examples/server/database.hpp"
+#include "apps/server/database.hpp"
 
 #include <array>
 #include <string>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "examples/server/log.hpp"
+#include "apps/server/log.hpp"
 
 #include "tests/support/catch.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // The command line: what is wrong with it is said with the option's name.
-#include "examples/server/options.hpp"
+#include "apps/server/options.hpp"
 
 #include <iostream>
 #include <sstream>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Requests of the Redis protocol: however the bytes arrive, the same requests, or the same refusal.
-#include "examples/server/resp_reader.hpp"
+#include "apps/server/resp_reader.hpp"
 
 #include <string>
 #include <string_view>

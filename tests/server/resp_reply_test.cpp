@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Replies in both versions of the protocol.
-#include "examples/server/resp_reply.hpp"
+#include "apps/server/resp_reply.hpp"
 
 #include <limits>
 #include <string>

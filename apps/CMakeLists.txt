@@ -1,0 +1,65 @@
+# The server, the proxy, the command-line tools and the demo.
+if(NOT CMAKE_RUNTIME_OUTPUT_DIRECTORY)
+  set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/examples") # a released path
+endif()
+
+# The demo is a folder, and too long for a test.
+file(GLOB demo CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/demo/*.cpp")
+add_executable(synod-demo ${demo})
+target_link_libraries(synod-demo PRIVATE synod::synod)
+target_include_directories(synod-demo PRIVATE "${PROJECT_SOURCE_DIR}")
+
+# From here on a program is one unit: most of the time of each file goes into headers that all of them include.
+set(CMAKE_UNITY_BUILD ON)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+
+set(without_rocksdb $<$<NOT:$<TARGET_EXISTS:synod::rocksdb>>:SYNOD_SERVER_WITHOUT_ROCKSDB>)
+
+# The tools: every apps/synod-<name>/ is one. Options by CLI11; charts, tables and
+# text are shared.
+if(CLI11_FOUND)
+  file(GLOB shared CONFIGURE_DEPENDS
+    "${CMAKE_CURRENT_SOURCE_DIR}/plot/*.cpp"
+    "${CMAKE_CURRENT_SOURCE_DIR}/table/*.cpp"
+    "${CMAKE_CURRENT_SOURCE_DIR}/text/*.cpp"
+    "${CMAKE_CURRENT_SOURCE_DIR}/tool/*.cpp")
+  add_library(synod-tool-parts STATIC ${shared})
+  target_link_libraries(synod-tool-parts PUBLIC synod::synod CLI11::CLI11)
+  target_include_directories(synod-tool-parts PUBLIC "${PROJECT_SOURCE_DIR}")
+  file(GLOB tools CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/synod-*/main.cpp")
+  foreach(main IN LISTS tools)
+    cmake_path(GET main PARENT_PATH folder)
+    cmake_path(GET folder FILENAME tool)
+    file(GLOB sources CONFIGURE_DEPENDS "${folder}/*.cpp")
+    add_executable(${tool} ${sources})
+    target_link_libraries(${tool} PRIVATE synod-tool-parts)
+  endforeach()
+  target_compile_definitions(synod-log PRIVATE ${without_rocksdb})
+else()
+  message(STATUS "synod: leaving out the tools and synod-proxy; missing: CLI11")
+endif()
+
+# The proxy: apps/proxy/, over HTTP by Boost.Beast.
+if(CLI11_FOUND AND TARGET synod::asio)
+  file(GLOB proxy CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/proxy/*.cpp")
+  add_executable(synod-proxy ${proxy})
+  target_link_libraries(synod-proxy PRIVATE synod::asio synod-tool-parts)
+endif()
+
+# The server: apps/server/, where its parts are there.
+if(NOT SYNOD_MISSING_server)
+  add_library(synod-server-libraries INTERFACE)
+  target_link_libraries(synod-server-libraries INTERFACE
+    synod::asio synod::tls $<TARGET_NAME_IF_EXISTS:synod::rocksdb> synod-tool-parts synod-found::crypt)
+  target_compile_definitions(synod-server-libraries INTERFACE ${without_rocksdb})
+  file(GLOB server CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/server/*.cpp")
+  list(FILTER server EXCLUDE REGEX "/make_service.cpp$") # the fault tests have another
+  add_library(synod-server-main OBJECT ${server})
+  target_link_libraries(synod-server-main PUBLIC synod-server-libraries)
+  add_custom_target(synod-server-parts) # its earlier name
+  add_dependencies(synod-server-parts synod-server-main)
+  add_executable(synod-server server/make_service.cpp)
+  target_link_libraries(synod-server PRIVATE synod-server-main)
+else()
+  message(STATUS "synod: leaving out synod-server; missing: ${SYNOD_MISSING_server}")
+endif()

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/proxy/exchange.hpp"
+
+#include <string_view>
+#include <utility>
+
+#include "synod/base/mutant.hpp"
+
+namespace synod_proxy {
+
+bool forwarded_request::is_idempotent() const noexcept {
+  for (std::string_view const one : {"GET", "HEAD", "PUT", "DELETE", "OPTIONS", "TRACE"}) {
+    if (message.method == one) return true;
+  }
+  return false;
+}
+
+exchange::exchange(backends& all, std::shared_ptr<forwarded_request> what)
+    : all_(all), what_(std::move(what)) {}
+
+exchange::~exchange() {
+  settle(synod::call_outcome::cancelled);
+  if (connection_ && answer_ && answer_->is_done() && answer_->keep_alive() &&
+      connection_->in.unread().empty()) {
+    all_.keep(which_, std::move(connection_));
+  }
+}
+
+void exchange::begin(listener then) {
+  then_ = std::move(then);
+  new_answer();
+  if (what_->attempt_timeout.count() != 0) limit_time();
+  connect(1);
+}
+
+void exchange::connect(std::size_t nth) {
+  began_ = now();
+  permit_ = all_.pick(what_->tried);
+  if (!has_backend(permit_)) return fail(asio::error::host_unreachable, false);
+  which_ = backend_of(permit_);
+  place_ = what_->tried.size();
+  connection_ = all_.idle_connection(which_);
+  if (connection_) return send();
+  connection_ = std::make_unique<backend_connection>(all_.loop);
+  connection_->socket.async_connect(
+      all_.all[which_].at, [this, nth, self = shared_from_this()](error_code wrong) {
+        if (!then_) return;  // stopped
+        if (wrong)
+          return all_.refused(permit_, began_, nth) ? connect(nth + 1) : fail(wrong, false);
+        prepare(connection_->socket);
+        send();
+      });
+}
+
+void exchange::limit_time() {
+  deadline_.emplace(all_.loop, what_->attempt_timeout);
+  deadline_->async_wait([weak = weak_from_this()](error_code stopped) {
+    auto const self = weak.lock();
+    if (stopped || !self || !self->then_) return;
+    error_code ignored;
+    self->connection_->socket.close(ignored);
+    self->settle(synod::call_outcome::failure);
+    bool const is_over = SYNOD_MUTANT(proxy_repeats_what_is_late, self->is_sent_, false);
+    self->tell(is_over ? synod::call_failure::fatal : synod::call_failure::retryable,
+               asio::error::timed_out);
+  });
+}
+
+void exchange::new_answer() {
+  answer_.emplace();
+  if (what_->message.method == "HEAD") answer_->skip(true);
+  answer_->without_chunks = what_->message.version < 11;
+  answer_->connection = !what_->wants_keep_alive      ? "close"
+                        : what_->message.version < 11 ? "keep-alive"
+                                                      : "";
+}
+
+void exchange::send() {
+  is_sent_ = true;
+  write_all(connection_->socket, what_->message.out,
+            [self = shared_from_this()](error_code wrong, bool anything) {
+              if (wrong) return self->fail(wrong, anything);
+              self->read();
+            });
+}
+
+void exchange::read() {
+  connection_->socket.async_read_some(
+      connection_->in.space(), [self = shared_from_this()](error_code wrong, std::size_t count) {
+        self->on_read(wrong, count);
+      });
+}
+
+void exchange::on_read(error_code wrong, std::size_t count) {
+  if (!then_) return;  // stopped
+  if (wrong == asio::error::eof && answer_->got_some()) {
+    answer_->put_eof(wrong);  // which may be how a response ends
+  } else if (!wrong) {
+    connection_->in.received(count);
+    wrong = answer_->read(connection_->in);
+    while (!wrong && answer_->is_done() && answer_->status / 100 == 1) {  // the response follows
+      new_answer();
+      wrong = answer_->read(connection_->in);
+    }
+  }
+  if (wrong) return fail(wrong, true);
+  if (!answer_->is_header_done()) return read();
+  if (!is_told_ && !answer_->is_done() &&
+      answer_->content_length().value_or(held_back + 1) <= held_back) {
+    return read();
+  }
+  bool const is_first = !std::exchange(is_told_, true);
+  int const status = answer_->status;
+  if (answer_->is_done()) {
+    settle(status >= 500 ? synod::call_outcome::failure : synod::call_outcome::success);
+  }
+  // Statuses that say that another server may do better.
+  bool const is_failure = is_first && what_->is_idempotent() && status >= 502 && status <= 504;
+  tell(is_failure ? std::optional{synod::call_failure::retryable} : std::nullopt, {});
+}
+
+void exchange::read_on(listener then) {
+  then_ = std::move(then);
+  read();
+}
+
+void exchange::stop(error_code why) {
+  then_ = nullptr;
+  // Who was asked first and is overtaken by a copy is slow, or hangs. If that said nothing, second
+  // copies would hide a frozen backend, which then looks idle and gets ever more.
+  bool const is_overtaken =
+      SYNOD_MUTANT(proxy_copies_hide_stalls, what_->tried.size() > place_, false);
+  settle(why == asio::error::timed_out || is_overtaken ? synod::call_outcome::failure
+                                                       : synod::call_outcome::cancelled);
+  if (connection_) {
+    error_code ignored;
+    connection_->socket.close(ignored);
+  }
+}
+
+void exchange::fail(error_code why, bool reached_backend) {
+  if (!then_) return;
+  settle(synod::call_outcome::failure);
+  connection_.reset();
+  bool const may_repeat =
+      !reached_backend || SYNOD_MUTANT(proxy_repeats_everything, what_->is_idempotent(), true);
+  tell(may_repeat ? synod::call_failure::retryable : synod::call_failure::fatal, why);
+}
+
+void exchange::tell(std::optional<synod::call_failure> failure, error_code why) {
+  deadline_.reset();
+  std::exchange(then_, nullptr)(shared_from_this(), failure, why);
+}
+
+void exchange::settle(synod::call_outcome how) {
+  if (has_backend(permit_)) all_.finished(permit_, how, began_);
+}
+
+}  // namespace synod_proxy

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: BSL-1.0
+// What the command line says.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "apps/proxy/balancing.hpp"
+#include "synod/adapters/asio/peer_address.hpp"
+
+namespace synod_proxy {
+
+using synod::adapters::peer_address;
+
+struct proxy_options {
+  peer_address listen{"127.0.0.1", 8080};
+  std::optional<peer_address> status;
+  std::vector<peer_address> backends;
+  bool tcp = false;
+  policy by = policy::least_request;
+
+  std::uint32_t attempts = 3;
+  std::uint32_t attempt_timeout_ms = 3000;
+  std::uint32_t timeout_ms = 10'000;
+  std::uint32_t hedge_after_ms = 0;  ///< 0: no second copies
+  std::uint32_t retry_percent = 20;  ///< of the requests, besides 10 a second
+  std::uint32_t eject_after = 5;     ///< failures in a row
+  std::uint32_t eject_for_ms = 30'000;
+  std::uint32_t max_ejected_percent = 100;
+
+  std::uint32_t max_clients = 10'000;
+  std::uint32_t max_requests = 10'000;  ///< under way at the backends
+  std::uint32_t max_body_kib = 1024;    ///< of a request
+  std::uint32_t idle_timeout_ms = 60'000;
+};
+
+}  // namespace synod_proxy

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/server/commands.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+#include "synod/machine/glob.hpp"
+
+namespace synod_server {
+
+namespace {
+
+constexpr char small(char c) noexcept {
+  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+}
+
+constexpr std::string_view reads = "readonly fast";
+constexpr std::string_view writes = "write denyoom fast";
+constexpr std::string_view about = "loading stale fast";
+
+constexpr std::array commands{
+    command_info{"acl", verb::acl, -2, "loading stale", 0, 0, 0, "server", "WHOAMI"},
+    command_info{"append", verb::append, 3, writes, 1, 1, 1, "string",
+                 "Adds to the end of a value"},
+    command_info{"auth", verb::auth, -2, about, 0, 0, 0, "connection",
+                 "Says who asks, by name and password"},
+    command_info{"client", verb::client, -2, "loading stale", 0, 0, 0, "connection",
+                 "SETNAME, GETNAME, ID, INFO, LIST, SETINFO, NO-EVICT, NO-TOUCH, REPLY ON"},
+    command_info{"command", verb::command, -1, "loading stale", 0, 0, 0, "server",
+                 "The commands of this server: COUNT, DOCS, INFO, LIST"},
+    command_info{"config", verb::config, -2, "admin loading stale", 0, 0, 0, "server",
+                 "GET patterns of the settings that benchmarks ask for"},
+    command_info{"dbsize", verb::dbsize, 1, reads, 0, 0, 0, "server", "The number of keys"},
+    command_info{"decr", verb::decr, 2, writes, 1, 1, 1, "string", "Subtracts one"},
+    command_info{"decrby", verb::decrby, 3, writes, 1, 1, 1, "string", "Subtracts a number"},
+    command_info{"del", verb::del, -2, "write", 1, -1, 1, "generic", "Removes keys"},
+    command_info{"echo", verb::echo, 2, about, 0, 0, 0, "connection", "Says the same"},
+    command_info{"exists", verb::exists, -2, reads, 1, -1, 1, "generic",
+                 "How many of the keys are there"},
+    command_info{"expire", verb::expire, -3, "write fast", 1, 1, 1, "generic",
+                 "Gives a key a lifetime in seconds"},
+    command_info{"flushall", verb::flush, -1, "write", 0, 0, 0, "generic", "Removes every key"},
+    command_info{"flushdb", verb::flush, -1, "write", 0, 0, 0, "generic", "Removes every key"},
+    command_info{"get", verb::get, 2, reads, 1, 1, 1, "string", "The value of a key"},
+    command_info{"getdel", verb::getdel, 2, "write fast", 1, 1, 1, "string",
+                 "The value of a key, which is removed"},
+    command_info{"getset", verb::getset, 3, writes, 1, 1, 1, "string",
+                 "Sets a key, and tells what it was"},
+    command_info{"hello", verb::hello, -1, about, 0, 0, 0, "connection",
+                 "Chooses the version of the protocol"},
+    command_info{"incr", verb::incr, 2, writes, 1, 1, 1, "string", "Adds one"},
+    command_info{"incrby", verb::incrby, 3, writes, 1, 1, 1, "string", "Adds a number"},
+    command_info{"info", verb::info, -1, "loading stale", 0, 0, 0, "server",
+                 "What the server and its node are doing"},
+    command_info{"keys", verb::keys, 2, "readonly", 0, 0, 0, "generic",
+                 "The keys that match a pattern"},
+    command_info{"mget", verb::mget, -2, reads, 1, -1, 1, "string", "The values of several keys"},
+    command_info{"mset", verb::mset, -3, "write denyoom", 1, -1, 2, "string", "Sets several keys"},
+    command_info{"msetnx", verb::msetnx, -3, "write denyoom", 1, -1, 2, "string",
+                 "Sets several keys if none of them is there"},
+    command_info{"persist", verb::persist, 2, "write fast", 1, 1, 1, "generic",
+                 "Takes the lifetime from a key"},
+    command_info{"pexpire", verb::pexpire, -3, "write fast", 1, 1, 1, "generic",
+                 "Gives a key a lifetime in milliseconds"},
+    command_info{"ping", verb::ping, -1, about, 0, 0, 0, "connection", "Answers PONG"},
+    command_info{"psetex", verb::psetex, 4, "write denyoom", 1, 1, 1, "string",
+                 "Sets a key for so many milliseconds"},
+    command_info{"pttl", verb::pttl, 2, reads, 1, 1, 1, "generic",
+                 "Milliseconds that a key has left"},
+    command_info{"quit", verb::quit, -1, about, 0, 0, 0, "connection", "Closes the connection"},
+    command_info{"reset", verb::reset, 1, about, 0, 0, 0, "connection",
+                 "Sets the connection back: protocol 2, no name"},
+    command_info{"scan", verb::scan, -2, "readonly", 0, 0, 0, "generic",
+                 "The keys that match a pattern, all at once"},
+    command_info{"select", verb::select, 2, about, 0, 0, 0, "connection",
+                 "Database 0 is the only one"},
+    command_info{"set", verb::set, -3, "write denyoom", 1, 1, 1, "string", "Sets a key"},
+    command_info{"setex", verb::setex, 4, "write denyoom", 1, 1, 1, "string",
+                 "Sets a key for so many seconds"},
+    command_info{"setnx", verb::setnx, 3, writes, 1, 1, 1, "string",
+                 "Sets a key that is not there"},
+    command_info{"strlen", verb::strlen, 2, reads, 1, 1, 1, "string", "Bytes of a value"},
+    command_info{"synod", verb::synod, -2, "write", 0, 0, 0, "synod",
+                 "STATUS, SNAPSHOT, SESSION, UNLOCK, RENEW"},
+    command_info{"ttl", verb::ttl, 2, reads, 1, 1, 1, "generic", "Seconds that a key has left"},
+    command_info{"type", verb::type, 2, reads, 1, 1, 1, "generic", "string, or none"},
+    command_info{"unlink", verb::del, -2, "write fast", 1, -1, 1, "generic", "Removes keys"},
+};
+
+constexpr bool in_order() {
+  for (std::size_t i = 1; i < commands.size(); ++i) {
+    if (commands[i - 1].name >= commands[i].name) return false;
+  }
+  return true;
+}
+static_assert(in_order());
+
+}  // namespace
+
+std::span<command_info const> all_commands() noexcept { return commands; }
+
+command_info const* find_command(std::string_view name) noexcept {
+  std::array<char, 16> lower{};
+  if (name.size() > lower.size()) return nullptr;
+  std::transform(name.begin(), name.end(), lower.begin(), small);
+  std::string_view const wanted{lower.data(), name.size()};
+  auto const found =
+      std::lower_bound(commands.begin(), commands.end(), wanted,
+                       [](command_info const& c, std::string_view n) { return c.name < n; });
+  return found != commands.end() && found->name == wanted ? &*found : nullptr;
+}
+
+bool same_word(std::string_view a, std::string_view b) noexcept {
+  return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(),
+                                            [](char x, char y) { return small(x) == small(y); });
+}
+
+bool matches_pattern(std::string_view pattern, std::string_view text) {
+  std::string lower{pattern};
+  std::transform(lower.begin(), lower.end(), lower.begin(), small);
+  return synod::machine::matches_glob(lower, text);
+}
+
+}  // namespace synod_server

@@ -1,0 +1,421 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/server/connection.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <span>
+#include <tuple>
+
+#include "apps/server/clients.hpp"
+#include "synod/base/chrono.hpp"
+#include "synod/base/contract.hpp"
+#include "synod/base/protocol_version.hpp"
+
+namespace synod_server {
+
+namespace {
+
+namespace asio = boost::asio;
+using error_code = boost::system::error_code;
+
+constexpr std::size_t first_buffer = 512;
+constexpr std::size_t usual_buffer = 16 << 10;  // what an idle connection may keep
+constexpr std::size_t longest_read = 64 << 10;  // at once, beyond which it is another's turn
+constexpr std::chrono::seconds linger_time{2};
+constexpr std::chrono::seconds longest_handshake{10};
+constexpr std::uint32_t values_in_log = 16;  // commands under way that may reply a whole value
+
+// Of a call that is not `done`.
+char const* error_of(synod::call_status status, translation const& asked) noexcept {
+  using synod::call_status;
+  bool const is_read_in_log = asked.only_reads && asked.how != synod::delivery::question;
+  switch (status) {
+    case call_status::not_running: return "TRYAGAIN this node stops: not executed";
+    case call_status::too_large:
+      return "ERR the command is longer than the log takes: not executed";
+    case call_status::overloaded: return "TRYAGAIN as many commands wait as may: not executed";
+    case call_status::out_of_order:
+      return "TRYAGAIN not executed: it could not keep its place among those of this connection";
+    case call_status::response_too_large:
+      if (is_read_in_log) return "TRYAGAIN the reply was lost with a leader";
+      return "TOOLARGE executed, but the reply is too long to be sent, or to be kept for a second "
+             "try";
+    case call_status::unknown:
+      if (!asked.only_reads) return "UNKNOWN outcome: the command may or may not be executed";
+      [[fallthrough]];
+    default: return "TRYAGAIN no leader answered in time: not executed";
+  }
+}
+
+}  // namespace
+
+connection::connection(clients& all, asio::ip::tcp::socket socket, std::uint32_t place,
+                       std::uint64_t id, std::uint64_t first_number, std::string from,
+                       std::unique_ptr<synod::adapters::encrypted_stream> tls)
+    : all_(all),
+      socket_(std::move(socket)),
+      tls_(std::move(tls)),
+      id_(id),
+      order_(all.behind()->new_order()),
+      first_(first_number),
+      place_(place),
+      from_(std::move(from)),
+      in_(first_buffer),
+      reader_(all.limits().resp) {}
+
+void connection::start() {
+  error_code ignored;
+  socket_.set_option(asio::ip::tcp::no_delay{true}, ignored);
+  socket_.non_blocking(true, ignored);
+  read_on();
+}
+
+request& connection::new_request() {
+  std::unique_ptr<request>& made = slots_.extend();
+  made = all_.take_request();
+  made->due = clock::now() + all_.limits().request_timeout;
+  made->protocol = protocol_;
+  return *made;
+}
+
+// --- requests ---
+
+bool connection::may_parse() const noexcept {
+  return !closing_ && !dropped_ && !all_.is_draining() &&
+         slots_.size() < all_.limits().max_outstanding && room() != 0;
+}
+
+// Bytes that may still wait to be sent.
+std::size_t connection::room() const noexcept {
+  std::size_t const waits = out_.size() - sent_ + held_;
+  std::size_t const most = all_.limits().max_unsent_bytes;
+  return waits < most ? most - waits : 0;
+}
+
+// Whether one more answer with a value would probably find room; the first always does, once what
+// was said before has been sent. An answer of the log cannot be thrown away.
+bool connection::has_room_for_value(bool in_log) const noexcept {
+  if (values_ == 0 && sent_ == out_.size()) return true;
+  return room() / expected_ > values_ && (!in_log || values_ < values_in_log);
+}
+
+// A request comes back from the service.
+void connection::lands(request const& r) noexcept {
+  bool const in_log = r.what.how != synod::delivery::question;
+  --(in_log ? told_ : asked_);
+  if (in_log) in_log_ -= r.what.command.size();
+  if (r.what.replies_value) --values_;
+}
+
+void connection::parse() {
+  while (may_parse() && head_ != tail_) {
+    switch (reader_.read(unread())) {
+      case resp_reader::status::incomplete: return;
+      case resp_reader::status::malformed:
+        all_.count_protocol_error(*this, reader_.problem());
+        reply([&](reply_writer& r) { r.error("ERR " + reader_.problem()); });
+        closing_ = true;
+        return;
+      case resp_reader::status::complete: {
+        std::vector<std::string_view>& words = all_.words();
+        reader_.arguments(unread(), words);
+        std::size_t const before = slots_.size();
+        if (!words.empty()) all_.execute(*this, words);
+        if (slots_.size() != before) held_ += slots_.back()->what.command.size();
+        head_ += reader_.consumed();
+        reader_.next();
+        break;
+      }
+    }
+  }
+}
+
+// The service keeps the order. Here it is bounded what one connection has under way, and what its
+// replies may take.
+void connection::issue() {
+  using synod::delivery;
+  if (issued_ == slots_.size()) return;
+  auto const now = clock::now();
+  for (; issued_ < slots_.size(); ++issued_) {
+    request& r = *slots_[issued_];
+    if (r.stands == request::state::done) continue;
+    // A question behind a command goes with it, instead of waiting for its sync. A command waits
+    // for the questions before it, which may have to be asked again.
+    bool const in_log = r.what.how != delivery::question || told_ != 0;
+    if (r.stands != request::state::queued || (in_log && asked_ != 0)) return;
+    std::size_t const bytes = in_log ? r.what.command.size() : 0;
+    if (in_log_ != 0 && in_log_ + bytes > all_.limits().max_bytes_in_log) return;
+    if (r.what.replies_value && !has_room_for_value(in_log)) return;
+    if (now >= r.due && !writing_) {
+      finish(r, error_of(synod::call_status::timed_out, r.what));
+      continue;
+    }
+    if (writing_) r.due = now + all_.limits().request_timeout;
+    if (in_log && r.what.how == delivery::question) r.what.how = delivery::exactly_once;
+    if (r.what.how == delivery::exactly_once && r.what.replies_value &&
+        all_.behind()->state().protocol() < synod::long_responses_version) {
+      r.what.how = delivery::at_most_once;
+    }
+    r.stands = request::state::under_way;
+    ++(in_log ? told_ : asked_);
+    in_log_ += bytes;
+    if (r.what.replies_value) ++values_;
+    all_.behind()->add(all_.ticket_of(*this, first_ + issued_), r.what.how, order_,
+                       synod::from_chrono(r.due), r.what.command);
+  }
+}
+
+void connection::on_reply(std::uint64_t number, synod::call_status status,
+                          std::span<std::byte const> answer) {
+  if (number < first_ || number - first_ >= slots_.size()) return;  // of one that had this place
+  std::size_t const which = number - first_;
+  request& r = *slots_[which];
+  lands(r);
+  all_.mark(*this);
+  if (status != synod::call_status::done) {
+    if (status == synod::call_status::unknown && !r.what.only_reads) ++all_.counts().unanswered;
+    return finish(r, error_of(status, r.what));
+  }
+  if (r.what.replies_value) expected_ = std::max(answer.size() + 64, expected_ - expected_ / 8);
+  // An answer that finds no room is thrown away: it is asked for again, and so are those behind it.
+  if (r.what.how == synod::delivery::question &&
+      (which >= issued_ || (which != 0 && room() < answer.size()))) {
+    r.stands = request::state::queued;
+    issued_ = std::min(issued_, which);
+    return;
+  }
+  r.stands = request::state::done;
+  reply_writer writer{which == 0 ? out_ : r.reply, r.protocol};
+  render(r.what, answer, writer);
+  held_ += r.reply.size();
+}
+
+void connection::finish(request& r, std::string_view error) {
+  r.stands = request::state::done;
+  reply_writer{r.reply, r.protocol}.error(error);
+  held_ += r.reply.size();
+}
+
+void connection::expire(clock::time_point now) {
+  if (lingering_ && now >= linger_until_) return drop();
+  if (tls_ && !tls_->is_open() && now >= since_ + longest_handshake) drop();
+}
+
+// What was not asked because the client did not read has its time before it.
+void connection::excuse_queued() {
+  auto const due = clock::now() + all_.limits().request_timeout;
+  for (std::size_t i = issued_; i < slots_.size(); ++i) {
+    if (slots_[i]->stands == request::state::queued) slots_[i]->due = due;
+  }
+}
+
+// --- replies ---
+
+void connection::drain() {
+  std::size_t ready = 0;
+  while (ready < slots_.size() && slots_[ready]->stands == request::state::done) {
+    request& r = *slots_[ready];
+    out_ += r.reply;
+    std::size_t const freed = r.reply.size() + r.what.command.size();
+    SYNOD_EXPECTS(freed <= held_, "server: a connection gives back more than it holds");
+    held_ -= freed;
+    all_.give_back(std::move(slots_[ready]));
+    ++ready;
+  }
+  if (ready == 0) return;
+  slots_.drop_front(ready);
+  first_ += ready;
+  issued_ -= std::min(issued_, ready);
+}
+
+bool connection::has_unsent() const noexcept {
+  if (!tls_) return sent_ < out_.size();
+  return !tls_->to_send.empty() || (tls_->is_open() && sent_ < out_.size());
+}
+
+// How many bytes of out_ need no more thought.
+std::size_t connection::write_some(error_code& wrong) {
+  std::size_t count = out_.size() - sent_;
+  if (!tls_) return socket_.write_some(asio::buffer(out_.data() + sent_, count), wrong);
+  auto& sealed = tls_->to_send;
+  count = sealed.empty() ? std::min(count, longest_read) : 0;
+  if (count != 0) tls_->send(std::as_bytes(std::span{out_}.subspan(sent_, count)));
+  auto const bytes = sealed.bytes();
+  sealed.drop_front(socket_.write_some(asio::buffer(bytes.data(), bytes.size()), wrong));
+  if (sealed.empty() && sealed.capacity() > usual_buffer) sealed.release();
+  return count;
+}
+
+void connection::flush() {
+  if (writing_ || dropped_) return;
+  while (has_unsent()) {
+    error_code wrong;
+    sent_ += write_some(wrong);
+    if (wrong == asio::error::would_block) {
+      if (sent_ >= usual_buffer && sent_ >= out_.size() / 2) {
+        out_.erase(0, sent_);
+        sent_ = 0;
+      }
+      writing_ = true;
+      socket_.async_wait(asio::ip::tcp::socket::wait_write,
+                         [self = shared_from_this()](error_code failed) {
+                           self->writing_ = false;
+                           if (failed) return self->drop();
+                           self->excuse_queued();
+                           self->all_.mark(*self);
+                           self->all_.turn();
+                         });
+      return;
+    }
+    if (wrong) return drop();
+  }
+  sent_ = 0;
+  out_.clear();
+  if (out_.capacity() > usual_buffer) std::string{}.swap(out_);
+}
+
+void connection::pump() {
+  if (dropped_) return;
+  // What is sent makes room for what waits, which may be answered at once.
+  auto const progress = [this] {
+    return std::tuple{first_, issued_, tail_ - head_, out_.size() - sent_};
+  };
+  bool moved = true;
+  while (moved) {
+    auto const before = progress();
+    drain();
+    parse();
+    issue();
+    drain();
+    flush();
+    moved = !dropped_ && !writing_ && before != progress();
+  }
+  if (dropped_) return;
+  if (closing_ && slots_.empty() && out_.empty()) return linger();
+  read_on();
+  all_.remember(*this);
+}
+
+// --- reading ---
+
+void connection::read_on() {
+  if (reading_ || dropped_ || !(may_parse() || lingering_)) return;
+  if (!make_room()) return;
+  reading_ = true;
+  std::size_t const room = std::min(in_.size() - tail_, longest_read);
+  socket_.async_read_some(asio::buffer(in_.data() + tail_, room),
+                          [self = shared_from_this()](error_code wrong, std::size_t count) {
+                            self->reading_ = false;
+                            self->on_read(wrong, count);
+                          });
+}
+
+// Bytes of TLS have come behind tail_: what was said by them takes their place. Nothing more is
+// heard where the other side has said that it ends, or may not go on.
+void connection::unseal(std::size_t count) {
+  synod::adapters::byte_buffer& said = all_.unsealed();
+  auto const problem = tls_->receive(std::as_bytes(std::span{in_}.subspan(tail_, count)), said);
+  while (!said.empty() && make_room()) {
+    std::size_t const next = std::min(said.size(), in_.size() - tail_);
+    std::memcpy(in_.data() + tail_, said.bytes().data(), next);
+    tail_ += next;
+    said.drop_front(next);
+  }
+  said.clear();
+  if (dropped_) return;
+  bool const is_refused = problem && !tls_->is_open();
+  if (is_refused) {
+    all_.count_protocol_error(*this, *problem);
+    closing_ = true;
+  }
+  all_.mark(*this);
+  all_.turn();
+  if (problem && !is_refused) on_read(asio::error::eof, 0);
+}
+
+// Room behind tail_ for the next bytes: what is not read moves to the front, and where it fills
+// the buffer, that grows twofold. A request that is announced takes no room before it comes.
+bool connection::make_room() {
+  if (lingering_) head_ = tail_ = 0;
+  if (head_ == tail_) {
+    head_ = tail_ = 0;
+    if (in_.size() > usual_buffer) {
+      in_.resize(first_buffer);
+      in_.shrink_to_fit();
+    }
+  } else if (head_ != 0 && (tail_ == in_.size() || head_ >= in_.size() / 2)) {
+    std::memmove(in_.data(), in_.data() + head_, tail_ - head_);
+    tail_ -= head_;
+    head_ = 0;
+  }
+  if (tail_ != in_.size()) return true;
+  std::size_t const more = in_.size();
+  if (!all_.has_room(*this, more)) return false;
+  in_.resize(in_.size() + more);
+  return true;
+}
+
+void connection::on_read(error_code wrong, std::size_t count) {
+  if (dropped_) return;
+  if (wrong == asio::error::eof && waits() && !lingering_) {
+    closing_ = true;  // it may still listen
+  } else if (wrong) {
+    return drop();
+  } else if (lingering_) {
+    return read_on();
+  } else if (tls_) {
+    return unseal(count);
+  }
+  tail_ += count;
+  // A pipeline is read whole: what is left would wait for the sync of its beginning.
+  while (!wrong && tail_ == in_.size() && tail_ - head_ < usual_buffer && make_room()) {
+    tail_ += socket_.read_some(asio::buffer(in_.data() + tail_, in_.size() - tail_), wrong);
+  }
+  all_.mark(*this);
+  all_.turn();
+}
+
+// Everything is said: no more is sent, and what still comes in is thrown away for a while, so that
+// it does not cost the client the last reply.
+void connection::linger() {
+  if (lingering_) return;
+  lingering_ = true;
+  linger_until_ = clock::now() + linger_time;
+  error_code wrong;
+  if (tls_ && tls_->is_open()) {
+    tls_->end();
+    write_some(wrong);
+  }
+  socket_.shutdown(asio::ip::tcp::socket::shutdown_send, wrong);
+  if (wrong) return drop();
+  read_on();
+}
+
+void connection::end_with(std::string_view error) {
+  if (dropped_ || closing_) return drop();
+  closing_ = true;
+  for (std::size_t i = 0; i < slots_.size(); ++i) all_.give_back(std::move(slots_[i]));
+  first_ += slots_.size();
+  slots_.clear();
+  issued_ = asked_ = told_ = values_ = 0;
+  in_log_ = 0;
+  held_ = 0;
+  std::vector<char>(first_buffer).swap(in_);
+  head_ = tail_ = 0;
+  if (out_.size() - sent_ < usual_buffer) reply_writer{out_, protocol_}.error(error);
+  flush();
+  drop();
+}
+
+void connection::drop() {
+  if (dropped_) return;
+  dropped_ = true;
+  error_code ignored;
+  socket_.close(ignored);
+  for (std::size_t i = 0; i < slots_.size(); ++i) all_.give_back(std::move(slots_[i]));
+  first_ += slots_.size();
+  slots_.clear();
+  all_.forget(*this);
+}
+
+}  // namespace synod_server

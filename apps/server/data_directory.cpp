@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/server/data_directory.hpp"
+
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "apps/server/failure.hpp"
+#include "synod/adapters/asio/node_notes.hpp"
+#include "synod/adapters/files/file_log.hpp"
+#include "synod/adapters/random_bits.hpp"
+#include "synod/replica/snapshots.hpp"
+#include "synod/service/go_on_alone.hpp"
+#include "synod/text.hpp"
+
+#ifndef SYNOD_SERVER_WITHOUT_ROCKSDB
+#include "synod/adapters/rocksdb/rocksdb_log.hpp"
+#endif
+
+namespace synod_server {
+
+namespace {
+
+namespace fs = std::filesystem;
+namespace adapters = synod::adapters;
+
+// What is in the directory is this server's, or nothing is.
+void check_directory(std::string const& data) {
+  std::error_code wrong;
+  if (!fs::exists(data, wrong)) fs::create_directories(data, wrong);
+  if (wrong) throw failure{exit_data, data + ": cannot be created: " + wrong.message()};
+  if (!fs::is_directory(data, wrong)) throw failure{exit_data, data + ": is no directory"};
+  bool log = false;
+  std::string other;
+  for (auto const& entry : fs::directory_iterator{data, wrong}) {
+    std::string const name = entry.path().filename().string();
+    if (name == "log") log = true;
+    if (name != "log" && name != "lost+found") other = name;
+  }
+  if (wrong) throw failure{exit_data, data + ": cannot be read: " + wrong.message()};
+  if (!log && !other.empty()) {
+    throw failure{exit_data, data + ": holds '" + other +
+                                 "' and no log of a node: it is neither empty nor this server's"};
+  }
+}
+
+store_kind kind_of(fs::path const& log, store_kind if_empty) {
+  std::error_code unknown;
+  if (fs::exists(log / "CURRENT", unknown)) return store_kind::rocksdb;
+  if (fs::exists(log / synod::wal::segment_name(0), unknown)) return store_kind::files;
+  store_kind kind = if_empty;
+  // The file log rejects files that it does not know. RocksDB would start empty beside them.
+  for (auto const& entry : fs::directory_iterator{log, unknown}) {
+    std::string const name = entry.path().filename().string();
+    if (name == "IDENTITY" || name.starts_with("MANIFEST-") || name.ends_with(".dbtmp")) {
+      return store_kind::rocksdb;  // it writes these before CURRENT
+    }
+    if (name != "LOCK" && name != "lost+found") kind = store_kind::files;
+  }
+  return kind;
+}
+
+template <class Store, class Options>
+opened_log open(server_options const& options, std::function<void()> on_progress) {
+  Options chosen;
+  chosen.entropy = adapters::random_bits();
+  chosen.sync_delay = synod::milliseconds(options.sync_delay_ms);
+  chosen.on_progress = std::move(on_progress);
+  chosen.max_snapshot_version = synod::snapshot_version;
+  std::string problem;
+  auto opened = Store::open(options.data + "/log", {options.cluster, synod::node_id{options.id}},
+                            chosen, problem);
+  if (!opened) throw failure{exit_data, problem};
+  auto const store = std::make_shared<Store>(std::move(opened).value());
+  return {synod::any_log{store}, [&log = *store] {
+            log_figures now{log.last().value, log.syncs()};
+            if constexpr (!std::is_same_v<Store, adapters::file_log>)
+              now.rocksdb_memory = log.memory_bytes();
+            return now;
+          }};
+}
+
+#ifndef SYNOD_SERVER_WITHOUT_ROCKSDB
+// The server that wrote RocksDB format 1 recorded neither its protocol nor its initial members: it
+// only ran Raft, and its members never changed. Later servers record the protocol before their
+// first entry. The protocol is written last, so that an interrupted attempt is repeated.
+void add_notes_missing_from_format_1(synod::any_log& log, std::string const& data) {
+  if (log.note(synod::protocol_note) || adapters::is_unused(log)) return;
+  if (!log.note(synod::founders_note))
+    log.put_note(synod::founders_note, adapters::members_in(log));
+  if (adapters::write_note(log, synod::protocol_note, name_of(protocol::raft)).code !=
+      synod::errc::ok) {
+    throw failure{exit_data, data + ": " + log.last_error()};
+  }
+}
+#endif
+
+}  // namespace
+
+opened_log open_data_directory(server_options const& options, std::function<void()> on_progress) {
+  check_directory(options.data);
+  if (kind_of(options.data + "/log", options.store) == store_kind::rocksdb) {
+#ifdef SYNOD_SERVER_WITHOUT_ROCKSDB
+    throw failure{exit_data, options.data +
+                                 ": holds a RocksDB log, but this server was built without "
+                                 "RocksDB. Use a build with RocksDB; nothing was changed"};
+#else
+    opened_log opened =
+        open<adapters::rocksdb_log, adapters::rocksdb_options>(options, std::move(on_progress));
+    add_notes_missing_from_format_1(opened.log, options.data);
+    return opened;
+#endif
+  }
+  return open<adapters::file_log, adapters::file_log_options>(options, std::move(on_progress));
+}
+
+void leave_alone(server_options const& options, event_log& out) {
+  if (std::error_code unknown; !fs::exists(options.data + "/log", unknown)) {
+    throw failure{exit_data, options.data + ": holds no log of a node"};
+  }
+  synod::any_log log = open_data_directory(options, {}).log;
+  std::string const at = to_text(options.own_address());
+  auto const wrong =
+      synod::go_on_alone(log, synod::node_id{options.id}, at, synod::adapters::random_bits());
+  if (wrong.code != synod::errc::ok) {
+    throw failure{exit_data, text_of(options.data, ": ", to_text(wrong), " ", log.last_error())};
+  }
+  out.info(text_of("from now on node ", options.id, " is a cluster of its own, at ", at,
+                   ". Start it without --alone, and never start the others again"));
+}
+
+}  // namespace synod_server

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: BSL-1.0
+// The log in the data directory: on plain files, or on RocksDB.
+#pragma once
+
+#include <functional>
+
+#include "apps/server/log_figures.hpp"
+#include "apps/server/options.hpp"
+#include "synod/service/any_log.hpp"
+
+namespace synod_server {
+
+struct opened_log {
+  synod::any_log log;
+  std::function<log_figures()> figures;
+};
+
+/// Opens the log of whichever kind is there, or founds one as `--store` says. Throws `failure`.
+opened_log open_data_directory(server_options const& options, std::function<void()> on_progress);
+
+/// Changes the log in the data directory: from now on the cluster is this node alone. Throws
+/// `failure`.
+void leave_alone(server_options const& options, event_log& out);
+
+}  // namespace synod_server

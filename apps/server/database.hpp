@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: BSL-1.0
+// Commands of clients as commands and questions of the replicated machine, and its answers as
+// replies.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "apps/server/commands.hpp"
+#include "apps/server/resp_reply.hpp"
+#include "synod/machine/command.hpp"
+#include "synod/service/outstanding_call.hpp"
+
+namespace synod_server {
+
+using argument_list = std::span<std::string_view const>;
+using byte_list = std::vector<std::byte>;
+
+/// How the machine's answer becomes a reply.
+enum class reply_form : std::uint8_t {
+  ok,                 ///< +OK
+  ok_or_null,         ///< +OK; null where the condition is not met
+  old_value,          ///< the value before, or null
+  value,              ///< the value, or null
+  values,             ///< of several keys, each the value or null
+  keys,               ///< all of them
+  scanned_keys,       ///< the same behind a cursor that says: these were all
+  length,             ///< of the value; 0 where there is none
+  type,               ///< string or none
+  number,             ///< the number
+  one_or_zero,        ///< 1, or 0 where nothing was done
+  seconds_left,       ///< -2 no key, -1 no end
+  milliseconds_left,  ///< the same
+  session_opened,     ///< the id of the session
+  session_done,       ///< +OK
+  nodes_changed,      ///< +OK
+};
+
+/// A command for the machine.
+struct translation {
+  /// Empty; otherwise the error to reply, with its code.
+  std::string error;
+  byte_list command;
+  /// `command` is for the key-value store, unless this says that it is an entry for the sessions.
+  synod::delivery how = synod::delivery::exactly_once;
+  /// It changes nothing, although it may go through the log.
+  bool only_reads = false;
+  /// Its reply may be as long as a value.
+  bool replies_value = false;
+  reply_form form = reply_form::ok;
+
+  /// As new, but for the memory.
+  void clear() noexcept {
+    error.clear();
+    command.clear();
+    how = synod::delivery::exactly_once;
+    only_reads = replies_value = false;
+    form = reply_form::ok;
+  }
+};
+
+/// Translates a command whose arity is right: one for keys, and of synod: session, unlock
+/// and renew. `into` keeps its memory.
+void translate(command_info const& info, argument_list arguments, translation& into);
+
+/// Replies what the machine answered to it.
+void render(translation const& asked, std::span<std::byte const> answer, reply_writer& reply);
+
+/// `out` becomes the bytes of a command or question.
+template <class Body>
+void encode_into(Body const& body, byte_list& out) {
+  out.resize(synod::detail::command_size(body));
+  (void)synod::machine::encode_command(body, out);
+}
+
+}  // namespace synod_server

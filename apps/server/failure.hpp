@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: BSL-1.0
+// Why the server cannot start, or go on.
+#pragma once
+
+#include <string>
+
+#include "apps/server/options.hpp"
+#include "synod/service/service_options.hpp"
+
+namespace synod_server {
+
+/// The last line of the log, and the exit code.
+struct failure {
+  exit_code code = exit_internal;
+  std::string text;
+};
+
+/// What the service says, in the words of the command line. `data`: the directory.
+failure failure_of(synod::service_error const& why, std::string const& data);
+
+}  // namespace synod_server

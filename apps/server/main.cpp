@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: BSL-1.0
+// synod-server: one node of a replicated key-value store behind the Redis protocol.
+#include <sys/resource.h>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/signal_set.hpp>
+#include <csignal>
+#include <cstdlib>
+#include <iostream>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "apps/server/clients.hpp"
+#include "apps/server/data_directory.hpp"
+#include "apps/server/failure.hpp"
+#include "apps/server/listening.hpp"
+#include "apps/server/log.hpp"
+#include "apps/server/make_service.hpp"
+#include "apps/server/options.hpp"
+#include "apps/server/users.hpp"
+#include "synod/adapters/random_bits.hpp"
+#include "synod/base/contract.hpp"
+#include "synod/text.hpp"
+#include "synod/tls.hpp"
+
+namespace {
+
+using namespace synod_server;
+
+constexpr std::chrono::milliseconds time_to_drain{2000};
+// With what stands around it in a message, 1 MiB and 64 KiB.
+constexpr std::size_t longest_command = (1u << 20) + (64u << 10) - synod::service_tuning::overhead;
+constexpr rlim_t files_beside_clients = 256;  // of the log, the other nodes and the loop
+
+// Files that may be open: as many as the system lets this process have.
+rlim_t raise_file_limit(event_log& out, client_limits& limits) {
+  rlimit files{};
+  if (getrlimit(RLIMIT_NOFILE, &files) != 0) return 0;
+  files.rlim_cur = files.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &files);
+  getrlimit(RLIMIT_NOFILE, &files);
+  rlim_t const needed = limits.max_clients + files_beside_clients;
+  if (files.rlim_cur < needed) {
+    rlim_t const left =
+        files.rlim_cur > files_beside_clients + 1 ? files.rlim_cur - files_beside_clients : 1;
+    out.warn(text_of("--max-clients ", limits.max_clients, " lowered to ", left,
+                     ": the system allows this process ", files.rlim_cur,
+                     " open files (ulimit -n)"));
+    limits.max_clients = static_cast<std::uint32_t>(left);
+  }
+  return files.rlim_cur;
+}
+
+client_limits limits_of(server_options const& options) {
+  client_limits limits;
+  limits.resp.max_arguments = options.max_arguments;
+  limits.resp.max_bulk_bytes = options.max_value_bytes;
+  limits.resp.max_request_bytes = std::uint64_t{4} * options.max_value_bytes + (64u << 10);
+  limits.max_clients = options.max_clients;
+  limits.max_memory_bytes = std::size_t{options.client_memory_mib} << 20;
+  limits.request_timeout = std::chrono::milliseconds{options.request_timeout_ms};
+  return limits;
+}
+
+std::shared_ptr<synod::adapters::encryption> open_tls(server_options const& options,
+                                                      event_log& out) {
+  if (options.certificate.empty()) return nullptr;
+  std::string wrong;
+  synod::tls const files{options.certificate, options.key, options.authorities};
+  auto opened = files({true, [&out](std::string_view event) { out.warn(event); }}, wrong);
+  if (!opened) throw failure{exit_command_line, "--tls-" + wrong};
+  return opened;
+}
+
+std::unique_ptr<users> open_users(server_options const& options, event_log& out) {
+  if (options.users.empty()) return nullptr;
+  std::string wrong;
+  auto opened = std::make_unique<users>(options.users, out, wrong);
+  if (!wrong.empty()) throw failure{exit_command_line, "--users " + wrong};
+  if (options.certificate.empty()) {
+    out.warn("--users without --tls-certificate: whoever can listen hears the passwords");
+  }
+  return opened;
+}
+
+synod::service_options service_options_of(server_options const& options) {
+  return {.id = options.id,
+          .peers = synod::adapters::text_of_peers(options.peers),
+          .joins = options.joins,
+          .replaces = options.replaces,
+          .status = options.status ? to_text(*options.status) : "",
+          .cluster = options.cluster,
+          .call_timeout = synod::milliseconds(options.request_timeout_ms),
+          .election_timeout = synod::milliseconds(options.election_timeout_ms),
+          .max_calls = std::size_t{1} << 20,
+          .snapshot_entries = options.snapshot_entries,
+          .events = {}};
+}
+
+synod::service_tuning tuning_of(server_options const& options, event_log& out) {
+  return {.limits = {},  // small ones: clients open sessions, too
+          .sessions = {.window = synod::machine::session_limits{}.max_outstanding,
+                       .max_sessions = 64,
+                       .waits_for_session = false},
+          .max_call_bytes = longest_command,
+          .max_waiting_bytes = std::size_t{options.client_memory_mib} << 20,
+          .heartbeat = synod::milliseconds(options.heartbeat_ms),
+          .answer_timeout = synod::milliseconds(options.request_timeout_ms),
+          .keep_entries = options.keep_entries,
+          .reports = [&out](synod::adapters::report_level level, std::string_view what) {
+            level == synod::adapters::report_level::info ? out.info(what) : out.warn(what);
+          }};
+}
+
+exit_code serve(server_options const& options, event_log& out) {
+  client_limits limits = limits_of(options);
+  rlim_t const files = raise_file_limit(out, limits);
+  auto const tls = open_tls(options, out);
+  boost::asio::io_context loop{1};
+  auto acceptor = listen_for_clients(loop, options.listen);
+  auto const who = open_users(options, out);
+  clients all{loop, limits, out, tls.get(), who.get()};
+  node behind{options.id, options.cluster, name_of(options.by),
+              text_of_listener(acceptor, options.listen)};
+
+  auto chosen = service_options_of(options);
+  if (tls) chosen.tls = [&](synod::encryption_opening const&, std::string&) { return tls; };
+  chosen.open_log = [&](synod::log_opening const& by, std::string&) {
+    opened_log opened = open_data_directory(options, by.on_progress);
+    behind.figures = std::move(opened.figures);
+    return std::move(opened.log);
+  };
+  auto tuning = tuning_of(options, out);
+  tuning.about = behind.clients_at;
+  tuning.more_metrics = [&] {
+    return text_of("# TYPE synod_keys gauge\nsynod_keys ", behind->state().inner().size(), "\n");
+  };
+  auto keys = synod::machine::kv::make({}, synod::adapters::random_bits());
+  std::optional<synod::service_error> failed;
+  auto const service = make_service(loop, options, chosen, std::move(keys).value(), tuning);
+  behind.service = &service->node();
+  out.info(text_of("life ", behind->log().current_life().value, ": log up to ",
+                   behind.figures().last_index, ", applied ",
+                   behind->current_metrics().applied.value, ", keys ",
+                   behind->state().inner().size()));
+
+  all.serve(std::move(acceptor), behind, [&](synod::service_error const* why) {
+    if (why != nullptr) failed = *why;
+    loop.stop();
+  });
+  boost::asio::signal_set signals{loop, SIGTERM, SIGINT};
+  signals.async_wait([&](boost::system::error_code stopped, int) {
+    if (stopped) return;
+    out.info("asked to stop: takes no more requests, answers those under way");
+    all.drain(time_to_drain);
+  });
+  out.info(text_of("ready: clients ", behind.clients_at, ", nodes ", to_text(options.own_address()),
+                   tls ? ", TLS" : "", ", data ", options.data, ", at most ", limits.max_clients,
+                   " clients and ", files, " open files"));
+  loop.run();
+  if (failed) throw *failed;
+  out.info("stopped");
+  return exit_clean;
+}
+
+event_log* log_of_violations = nullptr;
+
+}  // namespace
+
+int main(int count, char** words) {
+  auto const parsed = parse_options(count, words);
+  if (!parsed.options) return parsed.code;
+  event_log out{parsed.options->least, parsed.options->id};
+  std::signal(SIGPIPE, SIG_IGN);
+  log_of_violations = &out;
+  synod::set_contract_handler([](synod::contract_violation const& what) {
+    log_of_violations->error("a defect of the program: " + to_text(what));
+    std::_Exit(exit_internal);
+  });
+  try {
+    if (parsed.options->alone) return leave_alone(*parsed.options, out), exit_clean;
+    return serve(*parsed.options, out);
+  } catch (failure const& why) {
+    out.error(why.text);
+    return why.code;
+  } catch (synod::service_error const& wrong) {
+    failure const why = failure_of(wrong, parsed.options->data);
+    out.error(why.text);
+    return why.code;
+  } catch (std::bad_alloc const&) {
+    out.error("the machine is out of memory");
+    return exit_internal;
+  } catch (std::exception const& wrong) {
+    out.error(text_of("a defect of the program: ", wrong.what()));
+    return exit_internal;
+  }
+}

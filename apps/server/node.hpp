@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: BSL-1.0
+// The node behind the clients.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "apps/server/log_figures.hpp"
+#include "synod/adapters/asio/service_node.hpp"
+#include "synod/machine/kv.hpp"
+
+namespace synod_server {
+
+/// The service, by `->`, and what INFO and SYNOD STATUS tell beside it.
+struct node {
+  std::uint64_t id = 0;
+  std::string cluster;
+  std::string protocol;    ///< raft, paxos or zab
+  std::string clients_at;  ///< where it listens for them
+  std::function<log_figures()> figures = {};
+  synod::adapters::service_node<synod::machine::kv>* service = nullptr;
+
+  auto* operator->() const noexcept { return service; }
+};
+
+}  // namespace synod_server

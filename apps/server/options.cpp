@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/server/options.hpp"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <iostream>
+
+#include "apps/tool/command_line.hpp"
+#include "synod/version.hpp"
+
+namespace synod_server {
+
+namespace {
+
+constexpr char description[] =
+    "One node of a replicated key-value store that Redis clients can use.\n"
+    "What is acknowledged is on the disks of a majority; what is read is the latest.";
+
+constexpr char exit_codes[] =
+    "Exit: 0 a clean stop (SIGTERM, SIGINT), 1 a defect, 2 the command line is wrong, 3 the data\n"
+    "directory cannot be used, 4 an address cannot be listened on, 5 the disk failed while "
+    "running,\n6 the node was removed from its cluster.";
+
+// The checks that see more than one option.
+void check(server_options const& o) {
+  auto const refuse = [](std::string const& text) { throw CLI::ValidationError(text); };
+  if (std::none_of(o.peers.begin(), o.peers.end(),
+                   [&](auto const& each) { return each.node.value == o.id; })) {
+    refuse("--peers: node " + std::to_string(o.id) + " (--id) is not among them");
+  }
+#ifdef SYNOD_SERVER_WITHOUT_ROCKSDB
+  if (o.store == store_kind::rocksdb) {
+    refuse("--store rocksdb: this server was built without RocksDB");
+  }
+#endif
+  if (o.replaces == o.id) refuse("--replace: a node that replaces another one needs a new --id");
+  if (o.joins && !o.alone && o.peers.size() == 1)
+    refuse("--peers: a node that joins must know one of the others");
+  if (o.election_timeout_ms < 2 * o.heartbeat_ms) {
+    refuse("--election-timeout-ms: less than twice --heartbeat-ms");
+  }
+  if (o.certificate.empty() != o.key.empty() || o.key.empty() != o.authorities.empty()) {
+    refuse("--tls-certificate, --tls-key and --tls-authorities: all three are needed, or none");
+  }
+  if (o.listen == o.own_address()) {
+    refuse("--listen: " + to_text(o.listen) + " is also this node's address in --peers");
+  }
+}
+
+// Options whose text is read by ours: `read` gives what is wrong, in words.
+template <class Read>
+CLI::Option* add_text(CLI::App& line, std::string const& name, std::string const& help,
+                      std::string const& type, Read read) {
+  return line
+      .add_option_function<std::string>(
+          name,
+          [name, read](std::string const& text) {
+            if (std::optional<std::string> const wrong = read(text)) {
+              throw CLI::ValidationError(name + ": " + *wrong);
+            }
+          },
+          help)
+      ->type_name(type);
+}
+template <class Address>
+auto reads_address(Address& into) {
+  return [&into](std::string const& text) -> std::optional<std::string> {
+    auto const read = synod::adapters::parse_peer_address(text);
+    if (!read) return "'" + text + "': " + read.error().what;
+    into = *read;
+    return std::nullopt;
+  };
+}
+
+void describe(CLI::App& line, server_options& o) {
+  line.add_option("--id", o.id, "this node's number in --peers")
+      ->required()
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{65535}));
+  add_text(line, "--listen", "where clients connect; port 0: the system chooses one", "HOST:PORT",
+           reads_address(o.listen))
+      ->required();
+  add_text(line, "--peers",
+           "all nodes and where they listen for each other, this one too: the same on all "
+           "founders; who joins names itself and any of the others. "
+           "An address may be followed by /learner or /priority=N",
+           "ID=HOST:PORT,...",
+           [&o](std::string const& text) { return synod::adapters::parse_peers(text, o.peers); })
+      ->required();
+  add_text(line, "--status", "where tools ask over HTTP: /metrics (Prometheus), /livez, /readyz",
+           "HOST:PORT", reads_address(o.status));
+  line.add_option("--data", o.data, "the directory of this node's log; founded where it is empty")
+      ->required()
+      ->type_name("DIR");
+  auto const file = [&](std::string const& name, std::string& into, std::string const& help) {
+    return line.add_option(name, into, help)->type_name("FILE");
+  };
+  // An empty name, as from an unset shell variable, must not switch the protection off.
+  auto const security_file = [&](std::string const& name, std::string& into,
+                                 std::string const& help) {
+    file(name, into, help)->check([](std::string const& path) -> std::string {
+      return path.empty() ? "the file name is empty; give one, or omit the option" : "";
+    });
+  };
+  security_file("--tls-certificate", o.certificate,
+                "speak TLS with clients and nodes: the certificate of this node");
+  security_file("--tls-key", o.key, "the key of the certificate");
+  security_file("--tls-authorities", o.authorities,
+                "who signs the certificates of clients and nodes");
+  security_file("--users", o.users, "clients say a password first (AUTH): lines NAME:HASH");
+  line.add_flag("--join", o.joins,
+                "this node comes to a cluster that runs, and asks those in --peers to take it in");
+  line.add_option("--replace", o.replaces,
+                  "as --join; that node leaves when this one has caught up")
+      ->type_name("ID")
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{65535}));
+  file("--trace", o.trace, "for debugging: appends all that the protocol is told and does");
+  tool::add_choice(line, "--store", o.store, "what a new log is kept on",
+                   {{"files", store_kind::files}, {"rocksdb", store_kind::rocksdb}});
+  line.add_flag(
+      "--alone", o.alone,
+      "the disks of a majority are lost: changes the log so that this node goes on without "
+      "the others, and ends");
+  line.add_option("--cluster", o.cluster, "the cluster's name: nodes of another one are refused")
+      ->check([](std::string const& name) {
+        bool const fits =
+            !name.empty() && name.size() <= 64 &&
+            std::all_of(name.begin(), name.end(), [](char c) { return c >= '!' && c <= '~'; });
+        return fits ? std::string{} : std::string{"1 to 64 printable characters without blanks"};
+      })
+      ->type_name("NAME")
+      ->capture_default_str();
+  tool::add_choice(line, "--protocol", o.by, "how the nodes agree: the same on every node",
+                   {{name_of(protocol::raft), protocol::raft},
+                    {name_of(protocol::paxos), protocol::paxos},
+                    {name_of(protocol::zab), protocol::zab}});
+  tool::add_choice(line, "--log-level", o.least, "the least of what is logged",
+                   {{"info", log_level::info},
+                    {"debug", log_level::debug},
+                    {"warn", log_level::warn},
+                    {"error", log_level::error}});
+  auto const number = [&](std::string const& name, std::uint32_t& value, std::uint32_t least,
+                          std::uint32_t most, std::string const& help) {
+    line.add_option(name, value, help)->check(CLI::Range(least, most))->capture_default_str();
+  };
+  number("--election-timeout-ms", o.election_timeout_ms, 20, 60'000,
+         "a follower campaigns when it hears of no leader for this long to twice as long");
+  number("--heartbeat-ms", o.heartbeat_ms, 5, 10'000, "a leader speaks at least this often");
+  number("--request-timeout-ms", o.request_timeout_ms, 100, 600'000,
+         "how long a client waits for a leader or an answer before it gets an error");
+  number("--max-clients", o.max_clients, 1, 1'000'000, "connections of clients");
+  number("--client-memory-mib", o.client_memory_mib, 8, 65'536,
+         "what the buffers of all clients may hold; beyond, the largest is ended");
+  number("--max-value-bytes", o.max_value_bytes, 1, 1 << 20, "the longest key or value taken");
+  number("--max-arguments", o.max_arguments, 8, 1 << 20, "words of one command");
+  number("--snapshot-entries", o.snapshot_entries, 1, 100'000'000,
+         "log entries between snapshots; the bytes applied also affect when one is taken");
+  number("--keep-entries", o.keep_entries, 0, 100'000'000,
+         "entries that stay behind a snapshot, for nodes that are a little late");
+  number("--sync-delay-ms", o.sync_delay_ms, 0, 10'000,
+         "for measuring: every sync of the disk takes so much longer");
+  line.set_version_flag("--version", std::string{"synod-server "} + synod::version_string);
+  line.footer(exit_codes);
+}
+
+}  // namespace
+
+synod::adapters::peer_address const& server_options::own_address() const {
+  return std::find_if(peers.begin(), peers.end(),
+                      [this](auto const& each) { return each.node.value == id; })
+      ->at;
+}
+
+parsed_options parse_options(int count, char const* const* words) {
+  parsed_options parsed;
+  server_options options;
+  CLI::App line{description, "synod-server"};
+  describe(line, options);
+  try {
+    line.parse(count, words);
+    options.joins = options.joins || options.replaces != 0;
+    check(options);
+    parsed.options = std::move(options);
+  } catch (CLI::RequiredError const& wrong) {
+    // Perhaps it is there, and misspelt.
+    auto const unknown = line.remaining();
+    unknown.empty() ? line.exit(wrong, std::cout, std::cerr)
+                    : line.exit(CLI::ExtrasError{unknown}, std::cout, std::cerr);
+    parsed.code = exit_command_line;
+  } catch (CLI::ParseError const& wrong) {
+    bool const harmless = wrong.get_exit_code() == 0;
+    line.exit(wrong, std::cout, std::cerr);
+    parsed.code = harmless ? exit_clean : exit_command_line;
+  }
+  return parsed;
+}
+
+}  // namespace synod_server

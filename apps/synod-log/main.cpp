@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: BSL-1.0
+// synod-log: what the log of a node on plain files holds, and whether it is sound.
+#include <algorithm>
+#include <cstdint>
+#include <filesystem>
+#include <fstream>
+#include <iostream>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "apps/tool/command_line.hpp"
+#include "synod/adapters/asio/peer_address.hpp"
+#include "synod/adapters/files/data_log.hpp"
+#include "synod/adapters/files/posix_files.hpp"
+#include "synod/adapters/random_bits.hpp"
+#include "synod/consensus/print.hpp"
+#include "synod/paxos.hpp"
+#include "synod/raft/print.hpp"
+#include "synod/service/go_on_alone.hpp"
+#include "synod/sim/raft_trace.hpp"
+#include "synod/store/file_log/recovery.hpp"
+#include "synod/text.hpp"
+#include "synod/zab.hpp"
+
+namespace {
+
+using namespace synod;
+using tool::bad_input;
+using recovered = wal::recovered_directory<adapters::posix_files>;
+
+constexpr char about[] =
+    "Reads the log of a node that does not run, and checks every byte of it that counts.\n"
+    "DIRECTORY is the `data` of a service or of synod-server. Nothing in it is changed, but by "
+    "`alone`.";
+
+using player = std::size_t (*)(std::span<std::string const>);
+using any_storage = option::storage<any_log>;
+
+struct wishes {
+  std::string trace;
+  player plays = replay<raft::with<any_storage>>;
+  std::string directory;
+  std::string address;
+  std::uint64_t from = 0;
+  std::uint64_t most = 0;
+  table::format how = table::format::text;
+};
+
+// Whose log it is, as the newest segment says that can be read.
+std::optional<log_identity> owner_of(adapters::posix_files const& files) {
+  std::optional<wal::segment_header> newest;
+  std::vector<std::byte> block(wal::block_bytes);
+  for (std::size_t i = 0;; ++i) {
+    auto const file = files.open(wal::segment_name(i));
+    if (!file) break;
+    if (file->read(0, block).code != errc::ok) continue;
+    auto const header = wal::read_header(block);
+    // Recovery reports an unsupported format before it looks at the owner.
+    if (header.error().code == errc::bad_input) return log_identity{};
+    if (header && (!newest || header->sequence > newest->sequence)) newest = *header;
+  }
+  return newest ? std::optional(newest->owner) : std::nullopt;
+}
+
+recovered read(std::string const& directory) {
+  std::error_code unknown;
+  if (!std::filesystem::is_directory(directory, unknown)) {
+    throw bad_input{directory + (std::filesystem::exists(directory, unknown)
+                                     ? ": is a file; a log is a directory"
+                                     : ": there is no such directory")};
+  }
+  if (std::filesystem::exists(directory + "/CURRENT", unknown)) {
+    throw bad_input{directory + ": holds no log on plain files: synod-log cannot read RocksDB"};
+  }
+  if (!std::filesystem::exists(std::filesystem::path(directory) / wal::segment_name(0), unknown)) {
+    throw bad_input{directory + ": holds no log on plain files"};
+  }
+  std::string why;
+  auto const files = adapters::posix_files::open(directory, why);
+  if (!files) throw bad_input{why};
+  auto const owner = owner_of(*files);
+  if (!owner) throw bad_input{directory + ": damaged: no segment has a sound header"};
+  wal::recovery_options how;
+  how.chunk_bytes = entry_table::usual_chunk_bytes;
+  auto held = wal::recovery<adapters::posix_files>(*files, *owner, how, why).run();
+  if (!held) throw bad_input{directory + "/" + why};
+  return std::move(held).value();
+}
+
+// Whether the hard state is a term and a vote. Only its protocol knows what the numbers mean.
+bool is_of_known_protocol(recovered const& held) {
+  auto const noted = held.state.notes.find(protocol_note);
+  if (noted == held.state.notes.end()) return true;  // no node has started on it
+  return keeps_term_and_vote(noted->second);
+}
+
+void show(recovered const& held, std::ostream& out) {
+  auto const& state = held.state;
+  out << to_text(held.header.owner) << ", started " << state.life.value << " times\n";
+  if (is_of_known_protocol(held)) {
+    raft::print_hard_state(out, state.hard);
+  } else {
+    out << "hard state of another protocol:";
+    for (std::uint64_t const word : state.hard.words) out << ' ' << word;
+  }
+  out << '\n';
+  if (auto const members = held.log.configuration_before({max_index})) {
+    out << to_text(*members) << '\n';
+  }
+  out << "committed up to index " << state.commit.value << " at least\n";
+  if (state.snapshot.id != 0) {
+    out << to_text(state.snapshot.info) << '\n';
+  }
+  if (held.log.last() == held.log.base().index) {
+    out << "no entries\n";
+  } else {
+    out << "entries " << next(held.log.base().index).value << " to " << held.log.last().value
+        << '\n';
+  }
+}
+
+// What can be read of it; a dot for every other byte.
+std::string readable(std::span<std::byte const> bytes) {
+  std::string text;
+  for (std::byte const b : bytes.first(std::min<std::size_t>(bytes.size(), 60))) {
+    char const c = static_cast<char>(b);
+    text += c >= ' ' && c <= '~' ? c : '.';
+  }
+  return bytes.size() > 60 ? text + "..." : text;
+}
+
+void list(recovered const& held, wishes const& wanted, std::ostream& out) {
+  table::writer rows{out, wanted.how, {{"index"}, {"term"}, {"kind"}, {"bytes"}, {"content"}}};
+  log_index at{std::max(wanted.from, held.log.base().index.value + 1)};
+  for (std::uint64_t n = 0; n < wanted.most && at <= held.log.last(); ++n, at = next(at)) {
+    entry_run const one = held.log.run_at(at).value();
+    auto const found = held.log.read({{at, one.first.ballot}, at, one.kind}).value();
+    std::span<std::byte const> content;
+    if (one.kind == entry_kind::payload) content = payload_reader(found).next();
+    rows.row({at.value, one.first.ballot.value, std::string(name_of(one.kind)),
+              std::uint64_t{content.size()}, readable(content)});
+  }
+  rows.end();
+  if (at <= held.log.last()) {
+    // Beside the answer, which may be for a program.
+    out.flush();
+    std::cerr << "synod-log: " << held.log.last().value - at.value + 1
+              << " more; go on with --from " << at.value << ", or see more at once with --most\n";
+  }
+}
+
+void leave_alone(wishes const& wanted) {
+  if (auto const at = adapters::parse_peer_address(wanted.address); !at) {
+    throw bad_input{"'" + wanted.address + "': " + at.error().what};
+  }
+  log_identity const owner = read(wanted.directory).header.owner;
+  std::string why;
+  any_log log = adapters::open_data(wanted.directory,
+                                    {owner.cluster, owner.node, adapters::random_bits(), {}}, why);
+  if (!log) throw bad_input{why};
+  if (error const wrong = go_on_alone(log, owner.node, wanted.address, adapters::random_bits());
+      wrong.code != errc::ok) {
+    throw bad_input{wanted.directory + ": " + to_text(wrong)};
+  }
+  std::cout << to_text(owner) << " goes on alone, at " << wanted.address
+            << ". Never start the others again.\n";
+}
+
+void play_trace(wishes const& wanted) {
+  std::ifstream in{wanted.trace};
+  std::vector<std::string> lines;
+  for (std::string line; std::getline(in, line);) lines.push_back(line);
+  if (lines.empty()) throw bad_input{wanted.trace + ": cannot be read, or is empty"};
+  if (std::size_t const wrong = wanted.plays(lines); wrong != 0) {
+    throw bad_input{wanted.trace + ":" + std::to_string(wrong) + ": the core does something else"};
+  }
+  std::cout << lines.size() << " lines: the core does the same\n";
+}
+
+}  // namespace
+
+int main(int count, char** words) {
+  wishes wanted;
+  wanted.most = 100;
+  CLI::App command_line{about, "synod-log"};
+  command_line.require_subcommand(1);
+  auto& summary = *command_line.add_subcommand("show", "what it holds, in a few lines");
+  auto& entries = *command_line.add_subcommand("entries", "its entries");
+  auto& alone = *command_line.add_subcommand(
+      "alone",
+      "changes the log: the disks of a majority are lost, and this node goes on without them");
+  for (CLI::App* const each : {&summary, &entries, &alone}) {
+    each->add_option("DIRECTORY", wanted.directory, "the log")->required();
+  }
+  entries.add_option("--from", wanted.from, "the first index");
+  entries.add_option("--most", wanted.most, "how many")->capture_default_str();
+  tool::add_format(entries, wanted.how);
+  alone.add_option("ADDRESS", wanted.address, "HOST:PORT on which the node listens for peers")
+      ->required();
+  auto& again = *command_line.add_subcommand("replay", "steps a core through the trace of a node");
+  again.add_option("FILE", wanted.trace, "what synod-server --trace has written")->required();
+  tool::add_choice(again, "--protocol", wanted.plays, "of the node",
+                   {{"raft", wanted.plays},
+                    {"paxos", player{replay<paxos::with<any_storage>>}},
+                    {"zab", player{replay<zab::with<any_storage>>}}});
+  return tool::run(command_line, count, words, [&] {
+    if (again.parsed()) return play_trace(wanted);
+    if (std::error_code unknown;
+        std::filesystem::is_directory(wanted.directory + "/log", unknown)) {
+      wanted.directory += "/log";  // of synod-server
+    }
+    if (alone.parsed()) return leave_alone(wanted);
+    recovered const held = read(wanted.directory);
+    if (entries.parsed()) return list(held, wanted, std::cout);
+    show(held, std::cout);
+  });
+}
