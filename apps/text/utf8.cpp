@@ -24,6 +24,26 @@ std::size_t character(std::string_view text) {
   return code >= least[length] && code <= 0x10ffff && !surrogate ? length : 0;
 }
 
+char32_t code_point(std::string_view bytes) {
+  char32_t code = static_cast<unsigned char>(bytes[0]);
+  if (bytes.size() > 1) code &= 0xffu >> (bytes.size() + 1);
+  for (char const byte : bytes.substr(1))
+    code = code << 6 | (static_cast<unsigned char>(byte) & 0x3fu);
+  return code;
+}
+
+void append_utf8(std::string& out, char32_t code) {
+  constexpr std::array<unsigned, 4> leads{0, 0xc0, 0xe0, 0xf0};
+  unsigned tail = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+  out += static_cast<char>(leads[tail] | code >> (6 * tail));
+  while (tail-- > 0) out += static_cast<char>(0x80 | (code >> (6 * tail) & 0x3f));
+}
+
+bool is_utf8(std::string_view text) {
+  while (std::size_t const length = character(text)) text.remove_prefix(length);
+  return text.empty();
+}
+
 std::size_t width(std::string_view text) {
   auto const begins = [](char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; };
   return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), begins));
