@@ -545,11 +545,15 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/client_connections.hpp
   synod/adapters/asio/client_host.hpp
   synod/adapters/asio/detail/any_handler.hpp
+  synod/adapters/asio/detail/blocked_signals.hpp
+  synod/adapters/asio/detail/name_lookup.hpp
   synod/adapters/asio/detail/peer_acceptor.hpp
   synod/adapters/asio/detail/peer_connection.hpp
   synod/adapters/asio/detail/peer_dialer.hpp
   synod/adapters/asio/detail/peer_hub.hpp
   synod/adapters/asio/detail/running_call.hpp
+  synod/adapters/asio/detail/sockets.hpp
+  synod/adapters/asio/detail/tcp_connector.hpp
   synod/adapters/asio/encryption.hpp
   synod/adapters/asio/large_machine.hpp
   synod/adapters/asio/node_list.hpp

@@ -60,6 +60,12 @@ class tls_encryption final : public encryption {
   std::uint64_t expires_at() const noexcept override {
     return static_cast<std::uint64_t>(expires_at_);
   }
+  bool reload_certificates() override {
+    auto const previous = context_;
+    read_at_.fill({-1, -1, -1, -1});
+    renew_if_changed();
+    return context_ != previous;
+  }
 
  private:
   static constexpr int warned_days = 30;

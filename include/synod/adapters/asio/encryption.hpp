@@ -51,6 +51,9 @@ class encryption {
   virtual void look() {}
   /// When this side's certificate expires, in seconds since 1970; 0: it has none.
   virtual std::uint64_t expires_at() const noexcept { return 0; }
+  /// Reloads the settings now, changed or not, and reports the result. On failure it returns false
+  /// and the previous settings stay in use.
+  virtual bool reload_certificates() { return true; }
 };
 
 /// A stream for a new connection; none where there is no encryption.

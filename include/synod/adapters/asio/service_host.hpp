@@ -112,6 +112,7 @@ class service_host final : public service_node<Machine> {
   bool campaigns() const noexcept override { return node_.campaigns(); }
   void hand_over(node_id to) noexcept override { node_.hand_over(to); }
   bool hands_over() const noexcept override { return node_.hands_over(); }
+  bool reload_certificates() override { return !tls_ || tls_->reload_certificates(); }
 
   void propose(ticket id, payload entries) noexcept override {
     if (client_connections::owns(id) && !has_version()) {  // at the very beginning of a service

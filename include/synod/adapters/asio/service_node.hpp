@@ -77,6 +77,9 @@ class service_node : public call_host {
   virtual void hand_over(node_id to) noexcept = 0;
   virtual bool hands_over() const noexcept = 0;
 
+  /// See `encryption::reload_certificates`. Does nothing without TLS.
+  virtual bool reload_certificates() { return true; }
+
  protected:
   using call_host::call_host;
   ~service_node() = default;

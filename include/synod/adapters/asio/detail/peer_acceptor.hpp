@@ -8,13 +8,19 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
+#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "synod/adapters/asio/detail/any_handler.hpp"
+#include "synod/adapters/asio/detail/name_lookup.hpp"
+#include "synod/adapters/asio/detail/sockets.hpp"
 #include "synod/adapters/asio/peer_address.hpp"
+#include "synod/base/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -23,86 +29,71 @@ class peer_acceptor {
   using tcp = boost::asio::ip::tcp;
   using error_code = boost::system::error_code;
 
-  explicit peer_acceptor(boost::asio::io_context& loop)
-      : loop_(loop), acceptor_(loop), next_(loop), pause_(loop) {}
+  explicit peer_acceptor(boost::asio::io_context& loop) : loop_(loop) {}
 
-  /// Binds the first address of the host that this system has. Gives what is wrong, in words.
+  /// Binds every address of the host that this system has. Returns the error, if any.
   std::optional<std::string> listen(peer_address const& at) {
-    error_code failed;
-    tcp::resolver resolver(loop_);
-    auto const found =
-        resolver.resolve(at.host, std::to_string(at.port),
-                         tcp::resolver::passive | tcp::resolver::numeric_service, failed);
-    if (failed) {
-      return "cannot listen on " + to_text(at) + ": the host '" + at.host +
-             "' cannot be resolved: " + failed.message();
+    stop();
+    std::string const prefix = "cannot listen on " + to_text(at) + ": ";
+    auto const found = boost::asio::use_service<lookup_service>(loop_).look_up(at.host, at.port);
+    if (found.failed) {
+      return prefix + "the host '" + at.host +
+             "' cannot be resolved: " + socket_error_text(found.failed);
     }
-    for (auto const& each : found) {
-      failed = bind(each.endpoint());
-      if (failed != boost::asio::error::address_family_not_supported &&
-          failed != boost::system::errc::address_not_available) {
-        break;
-      }
-    }
+    error_code const failed = open_listeners(loop_, found.endpoints, acceptors_);
     if (failed == boost::asio::error::address_in_use) {
-      return "cannot listen on " + to_text(at) +
-             ": this port is in use, by another process or by this one";
+      return prefix + "this port is in use, by another process or by this one";
     }
-    if (failed) return "cannot listen on " + to_text(at) + ": " + failed.message();
+    if (failed) return prefix + failed.message();
+    while (pauses_.size() < acceptors_.size()) pauses_.emplace_back(loop_);
     return std::nullopt;
   }
 
   /// The port that is listened on; 0: none.
   std::uint16_t port() const {
+    if (acceptors_.empty()) return 0;
     error_code ignored;
-    return acceptor_.local_endpoint(ignored).port();
+    return acceptors_.front().local_endpoint(ignored).port();
   }
 
-  /// The owner hears on_accepted(socket) and on_accept_failed(reason).
+  /// Calls the owner's on_accepted(socket) and on_accept_failed(reason) until `stop`.
   template <class Owner>
   void accept(std::shared_ptr<Owner> const& owner) {
-    acceptor_.async_accept(next_, any_handler{[this, owner](error_code failed) {
-                             tcp::socket socket = std::exchange(next_, tcp::socket{loop_});
-                             if (!acceptor_.is_open()) return;
-                             if (!failed) {
-                               owner->on_accepted(std::move(socket));
-                               return accept(owner);
-                             }
-                             // Most often there is no descriptor left: to try again at once would
-                             // be a busy loop.
-                             owner->on_accept_failed(failed.message());
-                             pause_.expires_after(std::chrono::milliseconds(100));
-                             wait_on(pause_, [this, owner](error_code stopped) {
-                               if (!stopped && acceptor_.is_open()) accept(owner);
-                             });
-                           }});
+    for (std::size_t index = 0; index < acceptors_.size(); ++index) wait(owner, index);
   }
 
   void stop() {
-    error_code ignored;
-    acceptor_.close(ignored);
-    pause_.cancel();
+    acceptors_.clear();
+    pauses_.clear();
   }
 
  private:
-  error_code bind(tcp::endpoint const& at) {
-    error_code failed;
-    acceptor_.close(failed);
-    acceptor_.open(at.protocol(), failed);
-    if (!failed) acceptor_.set_option(tcp::acceptor::reuse_address(true), failed);
-    if (!failed) acceptor_.bind(at, failed);
-    if (!failed) acceptor_.listen(boost::asio::socket_base::max_listen_connections, failed);
-    if (failed) {
-      error_code ignored;
-      acceptor_.close(ignored);
+  template <class Owner>
+  void wait(std::shared_ptr<Owner> const& owner, std::size_t index) {
+    if (index >= acceptors_.size()) return;
+    acceptors_[index].async_wait(tcp::acceptor::wait_read,
+                                 any_handler{[this, owner, index] { on_ready(owner, index); }});
+  }
+
+  template <class Owner>
+  void on_ready(std::shared_ptr<Owner> const& owner, std::size_t index) {
+    if (index >= acceptors_.size()) return;
+    tcp::socket socket(loop_);
+    error_code const failed = accept_socket(acceptors_[index], socket);
+    if (!failed) {
+      enable_keep_alive(socket);
+      owner->on_accepted(std::move(socket));
     }
-    return failed;
+    if (!failed || failed == boost::asio::error::would_block) return wait(owner, index);
+    // The connection is still pending, so retrying immediately would spin.
+    pauses_[index].expires_after(std::chrono::milliseconds(100));
+    wait_on(pauses_[index], [this, owner, index] { wait(owner, index); });
+    owner->on_accept_failed(socket_error_text(failed));
   }
 
   boost::asio::io_context& loop_;
-  tcp::acceptor acceptor_;
-  tcp::socket next_;
-  boost::asio::steady_timer pause_;
+  std::vector<tcp::acceptor> acceptors_;
+  std::vector<boost::asio::steady_timer> pauses_;  // one for each acceptor
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
