@@ -552,7 +552,9 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/peer_dialer.hpp
   synod/adapters/asio/detail/peer_hub.hpp
   synod/adapters/asio/detail/running_call.hpp
+  synod/adapters/asio/detail/single_line.hpp
   synod/adapters/asio/detail/sockets.hpp
+  synod/adapters/asio/detail/status_http.hpp
   synod/adapters/asio/detail/tcp_connector.hpp
   synod/adapters/asio/encryption.hpp
   synod/adapters/asio/large_machine.hpp

@@ -47,9 +47,10 @@ std::string get(std::string const& path) { return "GET " + path + " HTTP/1.1\r\n
 
 TEST_CASE("Tools are told how a node is") {
   pages ask;
-  CHECK(ask(get("/metrics")) ==
-        "HTTP/1.1 200 OK\r\nContent-Type: text/plain; version=0.0.4; charset=utf-8\r\n"
-        "Content-Length: 10\r\nConnection: close\r\n\r\nsynod_x 1\n");
+  CHECK(ask(get("/metrics")).starts_with("HTTP/1.1 200 OK\r\nDate: "));
+  CHECK(ask(get("/metrics"))
+            .ends_with(" GMT\r\nContent-Type: text/plain; version=0.0.4; charset=utf-8\r\n"
+                       "Content-Length: 10\r\nConnection: close\r\n\r\nsynod_x 1\n"));
   CHECK(ask(get("/livez")).ends_with("\r\n\r\nok\n"));
   CHECK(ask(get("/readyz?verbose")).ends_with("\r\n\r\nok\n"));
   ask.why = "no leader";
@@ -62,9 +63,44 @@ TEST_CASE("Strangers who ask for something else get an answer or nothing, and ta
   pages ask;
   CHECK(ask(get("/")).starts_with("HTTP/1.1 404 "));
   CHECK(ask("POST /metrics HTTP/1.1\r\n\r\n").starts_with("HTTP/1.1 405 "));
-  CHECK(ask("\r\n\r\n").starts_with("HTTP/1.1 405 "));
-  CHECK(ask(std::string(status_pages::max_request_bytes + 1, 'x')).empty());
+  CHECK(ask(std::string(status_pages::max_request_bytes + 1, 'x')).starts_with("HTTP/1.1 414 "));
   tcp::socket silent{ask.io};
   silent.connect({boost::asio::ip::address_v4::loopback(), ask.served->port()});
   CHECK(ask(get("/livez")).ends_with("ok\n"));
+}
+
+TEST_CASE("status pages follow HTTP") {
+  pages ask;
+  std::pair<std::string, char const*> const rows[] = {
+      {"\r\n" + get("/livez"), "200"},
+      {"GET /livez HTTP/1.0\n\n", "200"},
+      {get("http://a:1/livez?next=http://b/"), "200"},
+      {get("/%6civez"), "200"},
+      {get("/livez%"), "404"},
+      {"GET /livez\r\n\r\n", "400"},
+      {get("/livez x"), "400"},
+      {"GET /livez HTTP/1.1\r\nHost : a\r\n\r\n", "400"},
+      {"GET /livez HTTP/1.1\r\nHost: a\r\nHOST: b\r\n\r\n", "400"},
+      {"GET /livez HTTP/2.0\r\n\r\n", "505"},
+      {"GET /livez HTTP/1.1\r\nCookie: " + std::string(9000, 'x') + "\r\n\r\n", "431"},
+  };
+  for (auto const& [request, status] : rows) {
+    CAPTURE(request.substr(0, 60));
+    CHECK(ask(request).starts_with(std::string("HTTP/1.1 ") + status));
+  }
+  std::string const upload =
+      "PUT / HTTP/1.1\r\nContent-Length: 9000\r\n\r\n" + std::string(9000, 'x');
+  CHECK(ask(upload).find("\r\nAllow: GET, HEAD\r\n") != std::string::npos);
+  ask.why = "a\nb";
+  CHECK(ask(get("/readyz")).ends_with("a\\x0ab\n"));
+}
+
+TEST_CASE("idle connections neither lock out a probe nor delay shutdown") {
+  pages ask;
+  std::vector<stranger> idle;
+  while (idle.size() < status_pages::max_connections) idle.emplace_back(ask.io, ask.served->port());
+  CHECK(ask(get("/livez")).ends_with("ok\n"));
+  ask.served->stop();
+  ask.io.poll();
+  CHECK(ask.io.stopped());
 }

@@ -25,6 +25,8 @@
 #include <vector>
 
 #include "synod/adapters/asio/detail/any_handler.hpp"
+#include "synod/adapters/asio/detail/blocked_signals.hpp"
+#include "synod/adapters/asio/detail/single_line.hpp"
 #include "synod/adapters/asio/node_list.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/byte_queue.hpp"
@@ -287,7 +289,9 @@ class call_host : public synod::detail::call_target,
   virtual void close() noexcept {}
 
   void say(std::string_view event) const {
-    if (events_) events_(event);
+    if (!events_) return;
+    [[maybe_unused]] detail::discarded_sigpipe const guard{};  // the default writes to stderr
+    events_(detail::single_line(event));
   }
   /// Ends by itself, once what is going on now is over.
   void fail(std::string const& why, failure_kind kind) {

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/asio/detail/single_line.hpp"
 #include "synod/adapters/asio/peer_address.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/time.hpp"
@@ -25,7 +26,7 @@ inline constexpr duration longest_call_timeout = hours(1);
 
 [[noreturn]] inline void refuse(std::string const& option, std::string const& why,
                                 failure_kind kind = failure_kind::option) {
-  throw service_error(option + ": " + why, kind);
+  throw service_error(option + ": " + single_line(why), kind);
 }
 
 inline peer_address read_address(std::string const& option, std::string_view text) {

@@ -31,6 +31,7 @@
 #include "synod/adapters/asio/client_calls.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
 #include "synod/adapters/asio/detail/peer_connection.hpp"
+#include "synod/adapters/asio/detail/sockets.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/peer_address.hpp"
 #include "synod/adapters/asio/peer_frames.hpp"
@@ -103,13 +104,23 @@ class client_connections : public std::enable_shared_from_this<client_connection
   // --- of the acceptor and the connections ---
 
   void on_accepted(boost::asio::ip::tcp::socket socket) {
-    if (connections_.size() >= max_connections) return;
+    if (connections_.size() >= max_connections) {
+      return on_accept_failed("limit of " + std::to_string(max_connections) + " clients reached");
+    }
+    if (detail::is_reserved_descriptor(socket.native_handle())) {
+      return on_accept_failed(
+          "local resource shortage: too close to the limit of open files (ulimit -n)");
+    }
     connections_.push_back(std::make_shared<connection>(
         *this, std::move(socket), options_, detail::link_stage::hello_awaited,
         begin_stream(tls_, link_side::from_client)));
     connections_.back()->begin();
   }
-  void on_accept_failed(std::string const&) {}
+  void on_accept_failed(std::string const& why) {
+    if (reports_.is_due("*", why, from_chrono(std::chrono::steady_clock::now()))) {
+      refused_("new clients", why);
+    }
+  }
 
   std::optional<error> on_frame(connection& c, frame_kind kind, std::span<std::byte const> body) {
     bool const is_open = c.stage == detail::link_stage::open;

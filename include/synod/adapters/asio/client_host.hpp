@@ -85,6 +85,7 @@ class client_host final : public call_host {
     link_->begin();
   }
   void on_dial_failed(node_id, std::string const& reason) { next_server(reason); }
+  void on_local_shortage(node_id, std::string const& reason) { report_and_redial(reason); }
 
   std::optional<error> on_frame(detail::peer_connection<client_host>& c, frame_kind kind,
                                 std::span<std::byte const> body) {
@@ -149,10 +150,11 @@ class client_host final : public call_host {
     turn();
   }
   void next_server(std::string const& why) {
+    report_and_redial("no answer from " + names_[current_] + ": " + why);
+  }
+  void report_and_redial(std::string const& event) {
     is_in_trouble_ = true;
-    if (reports_.is_due(names_[current_], why, now())) {
-      say("no answer from " + names_[current_] + ": " + why);
-    }
+    if (reports_.is_due(names_[current_], event, now())) say(event);
     current_ = (current_ + 1) % servers_.size();
     servers_[current_]->dial_later(shared());
   }

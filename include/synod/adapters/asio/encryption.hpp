@@ -49,7 +49,7 @@ class encryption {
   virtual std::unique_ptr<encrypted_stream> begin(link_side side) = 0;
   /// To be called now and then: whether anything is to be renewed.
   virtual void look() {}
-  /// When this side's certificate expires, in seconds since 1970; 0: it has none.
+  /// The earliest expiry in this side's certificate chain, in seconds since 1970; 0: it has none.
   virtual std::uint64_t expires_at() const noexcept { return 0; }
   /// Reloads the settings now, changed or not, and reports the result. On failure it returns false
   /// and the previous settings stay in use.

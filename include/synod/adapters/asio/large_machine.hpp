@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/asio/detail/blocked_signals.hpp"
 #include "synod/adapters/asio/snapshot_saver.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
@@ -131,6 +132,7 @@ class large_machine {
   template <class Do>
   void run(Do&& act) {
     if (thread_.joinable()) thread_.join();
+    detail::blocked_signals const inherited;
     thread_ = std::thread(std::forward<Do>(act));
   }
 

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "synod/adapters/asio/detail/single_line.hpp"
 #include "synod/adapters/asio/peer_address.hpp"
 #include "synod/adapters/asio/peer_handler.hpp"
 #include "synod/base/abi.hpp"
@@ -30,8 +31,10 @@ class node_reports {
  public:
   explicit node_reports(reporter to) : to_(std::move(to)) {}
 
-  void info(std::string const& what) const { to_(report_level::info, what); }
-  void warn(std::string const& what) const { to_(report_level::warning, what); }
+  void info(std::string const& what) const { to_(report_level::info, detail::single_line(what)); }
+  void warn(std::string const& what) const {
+    to_(report_level::warning, detail::single_line(what));
+  }
 
   // --- connections, as a `peer_listener` is told of them ---
 
@@ -49,7 +52,7 @@ class node_reports {
   }
   void unreachable(node_id peer, std::string_view why) const {
     to_(at_rest_.contains(peer) ? report_level::info : report_level::warning,
-        name(peer) + " cannot be reached: " + std::string(why) + "; trying on");
+        name(peer) + " cannot be reached: " + detail::single_line(why) + "; trying on");
   }
   /// `own`: this node, and where it listens.
   void unmet(std::span<node_id const> peers, peer_location const& own) const {
@@ -62,6 +65,7 @@ class node_reports {
          name(own.node) + " at " + to_text(own.at) + "?");
   }
   void refused(std::string_view where, std::string_view why) const {
+    if (where == "*") return warn(std::string(why));  // concerns no particular peer
     warn("no connection with " + std::string(where) + ": " + std::string(why));
   }
 

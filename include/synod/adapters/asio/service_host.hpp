@@ -23,6 +23,7 @@
 #include "synod/adapters/asio/client_connections.hpp"
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
+#include "synod/adapters/asio/detail/single_line.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/replica_host.hpp"
 #include "synod/adapters/asio/service_node.hpp"
@@ -133,7 +134,7 @@ class service_host final : public service_node<Machine> {
   static constexpr bool is_versioned = requires(Machine const& state) { state.has_agreed(); };
 
   void report(report_level level, std::string_view what) const {
-    tuning_.reports ? tuning_.reports(level, what) : this->say(what);
+    tuning_.reports ? tuning_.reports(level, detail::single_line(what)) : this->say(what);
   }
   void inform(std::string_view what) const { report(report_level::info, what); }
   void warn(std::string_view what) const { report(report_level::warning, what); }
@@ -288,7 +289,9 @@ class service_host final : public service_node<Machine> {
       return to_text(current_metrics()) + (tuning_.more_metrics ? tuning_.more_metrics() : "");
     };
     status_ = std::make_shared<status_pages>(
-        loop_, status_pages::host{metrics, [this] { return unready(); }});
+        loop_, status_pages::host{.metrics = metrics,
+                                  .unready = [this] { return unready(); },
+                                  .warn = [this](std::string_view event) { warn(event); }});
     auto const at = detail::read_address("status", options_.status);
     if (auto const wrong = status_->listen(at))
       detail::refuse("status", *wrong, failure_kind::address);

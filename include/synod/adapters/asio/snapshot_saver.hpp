@@ -25,6 +25,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/asio/detail/blocked_signals.hpp"
 #include "synod/adapters/detail/posix.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/reflect/frame_bytes.hpp"
@@ -63,7 +64,14 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
   void begin(Machine const& machine) {
     std::array<int, 2> ends{};
     if (!detail::open_socket_pair(ends)) return end();
-    from_.assign(ends[0]);
+    boost::system::error_code failed;
+    from_.assign(ends[0], failed);
+    if (failed) {
+      for (int const each : ends) ::close(each);
+      return end();
+    }
+    // A signal to the process group must neither end the child nor run the parent's handlers in it.
+    detail::blocked_signals const inherited;
     if constexpr (freezable<Machine>) {
       if (begin_thread(machine.freeze(), ends[1])) return;
     } else {
@@ -88,15 +96,19 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
     hears_ = {};
     boost::system::error_code ignored;
     from_.close(ignored);
+    reap();  // if the application has reaped the child, its id may belong to another process
     if (child_ > 0) ::kill(child_, SIGKILL);
   }
   /// Whether all memory was given back. Does not wait.
   bool is_over() noexcept {
-    if (child_ > 0 && ::waitpid(child_, nullptr, WNOHANG) != 0) child_ = 0;
+    reap();
     return child_ <= 0 && (!thread_.joinable() || has_thread_ended_);
   }
 
  private:
+  void reap() noexcept {
+    if (child_ > 0 && ::waitpid(child_, nullptr, WNOHANG) != 0) child_ = 0;
+  }
   static bool send(int to, std::span<std::byte const> rest) noexcept {
     while (!rest.empty()) {
       ssize_t const n = ::send(to, rest.data(), rest.size(), MSG_NOSIGNAL);

@@ -18,11 +18,16 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
+#include "synod/adapters/asio/detail/single_line.hpp"
+#include "synod/adapters/asio/detail/status_http.hpp"
 #include "synod/adapters/asio/peer_address.hpp"
+#include "synod/adapters/asio/report_once.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/base/chrono.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 
@@ -34,8 +39,9 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
     std::function<std::string()> metrics;  ///< in the text format of Prometheus
     std::function<std::string()> unready;  ///< why requests would be in vain; empty: they are not
     std::function<std::string()> page{};   ///< HTML for `/`, where there is any
+    std::function<void(std::string_view)> warn{};  ///< receives failures to accept
   };
-  static constexpr std::size_t max_connections = 64;
+  static constexpr std::size_t max_connections = 64;  ///< beyond it, the oldest is closed
   static constexpr std::size_t max_request_bytes = 8192;
   static constexpr std::chrono::seconds longest{5};  ///< that a connection may last
 
@@ -48,29 +54,39 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
   void stop() {
     acceptor_.stop();
     host_ = {};
+    while (!open_.empty()) open_.front()->close();
   }
 
   // --- of the acceptor ---
 
   void on_accepted(boost::asio::ip::tcp::socket socket) {
-    if (connections_ >= max_connections) return;
-    ++connections_;
+    if (open_.size() >= max_connections) open_.front()->close();
     auto const one = std::make_shared<request>(shared_from_this(), std::move(socket));
     one->timer.expires_after(longest);
     detail::wait_on(one->timer, [weak = std::weak_ptr(one)](boost::system::error_code) {
-      boost::system::error_code ignored;
-      if (auto const late = weak.lock()) late->socket.close(ignored);
+      if (auto const late = weak.lock()) late->close();
     });
     one->text.resize(max_request_bytes);
     read(one, 0);
   }
-  void on_accept_failed(std::string const&) {}
+  void on_accept_failed(std::string const& why) {
+    if (host_.warn && reports_.is_due("*", why, from_chrono(std::chrono::steady_clock::now()))) {
+      host_.warn("status pages: cannot accept: " + why);
+    }
+  }
 
  private:
   struct request {
     request(std::shared_ptr<status_pages> of, boost::asio::ip::tcp::socket from)
-        : owner(std::move(of)), socket(std::move(from)), timer(socket.get_executor()) {}
-    ~request() { --owner->connections_; }
+        : owner(std::move(of)), socket(std::move(from)), timer(socket.get_executor()) {
+      owner->open_.push_back(this);
+    }
+    ~request() { close(); }
+    void close() {
+      boost::system::error_code ignored;
+      socket.close(ignored);
+      std::erase(owner->open_, this);
+    }
 
     std::shared_ptr<status_pages> owner;
     boost::asio::ip::tcp::socket socket;
@@ -78,58 +94,54 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
     std::string text;  // what was asked, then what is answered
   };
 
-  // Up to the empty line. A request that is longer than it may be gets no answer.
   static void read(std::shared_ptr<request> const& one, std::size_t filled) {
     auto const then = [one, filled](boost::system::error_code failed, std::size_t more) {
       if (failed) return;
-      if (one->text.find("\r\n\r\n") != std::string::npos) return one->owner->answer(one);
-      if (filled + more < max_request_bytes) read(one, filled + more);
+      auto const head =
+          detail::parse_status_request({one->text.data(), filled + more}, max_request_bytes);
+      head ? respond(one, *head) : read(one, filled + more);
     };
     one->socket.async_read_some(
         boost::asio::buffer(one->text.data() + filled, max_request_bytes - filled),
         detail::any_handler{then});
   }
-  void answer(std::shared_ptr<request> const& one) {
-    one->text = response_to(one->text);
+  static void respond(std::shared_ptr<request> const& one, detail::status_request const& head) {
+    detail::status_response const response = one->owner->response_to(head);
+    one->text = response.head() + (head.method == "HEAD" ? "" : response.body);
+    auto const then = [one] {
+      boost::system::error_code ignored;
+      one->socket.shutdown(boost::asio::ip::tcp::socket::shutdown_send, ignored);
+      one->text.resize(max_request_bytes);
+      drain(one);
+    };
     boost::asio::async_write(one->socket, boost::asio::buffer(std::as_const(one->text)),
-                             detail::any_handler{[one](boost::system::error_code, std::size_t) {
-                               boost::system::error_code ignored;
-                               one->socket.shutdown(boost::asio::ip::tcp::socket::shutdown_both,
-                                                    ignored);
-                             }});
+                             detail::any_handler{then});
+  }
+  // Closing with unread input resets the connection, which can discard the response.
+  static void drain(std::shared_ptr<request> const& one) {
+    one->socket.async_read_some(boost::asio::buffer(one->text),
+                                detail::any_handler{[one](boost::system::error_code failed) {
+                                  if (!failed) drain(one);
+                                }});
   }
 
-  // `GET /metrics?x=1 HTTP/1.1`
-  std::string response_to(std::string_view asked) const {
-    std::size_t const blank = asked.find(' ');
-    std::string_view const method = asked.substr(0, blank);
-    std::string_view path = blank == asked.npos ? std::string_view() : asked.substr(blank + 1);
-    path = path.substr(0, path.find_first_of(" ?\r"));
-    bool const wants_body = method != "HEAD";
-    if (method != "GET" && method != "HEAD") return response("405 Method Not Allowed", "", true);
-    if (!host_.metrics) return response("503 Service Unavailable", "stopped\n", wants_body);
-    if (path == "/metrics") return response("200 OK", host_.metrics(), wants_body);
-    if (path == "/" && host_.page) return response("200 OK", host_.page(), wants_body, "text/html");
-    if (path == "/livez") return response("200 OK", "ok\n", wants_body);
-    if (path != "/readyz") {
-      return response("404 Not Found", "/metrics, /livez or /readyz\n", wants_body);
-    }
+  detail::status_response response_to(detail::status_request const& head) const {
+    if (!head.rejection.empty()) return {head.rejection, ""};
+    if (head.method != "GET" && head.method != "HEAD") return {"405 Method Not Allowed", ""};
+    if (!host_.metrics) return {"503 Service Unavailable", "stopped\n"};
+    if (head.path == "/metrics") return {"200 OK", host_.metrics()};
+    if (head.path == "/" && host_.page) return {"200 OK", host_.page(), "text/html"};
+    if (head.path == "/livez") return {"200 OK", "ok\n"};
+    if (head.path != "/readyz") return {"404 Not Found", "/metrics, /livez or /readyz\n"};
     std::string const why = host_.unready();
-    if (why.empty()) return response("200 OK", "ok\n", wants_body);
-    return response("503 Service Unavailable", why + '\n', wants_body);
-  }
-  static std::string response(std::string_view status, std::string const& body, bool wants_body,
-                              std::string_view type = "text/plain; version=0.0.4") {
-    std::string text = "HTTP/1.1 ";
-    text.append(status).append("\r\nContent-Type: ").append(type);
-    text += "; charset=utf-8\r\nContent-Length: " + std::to_string(body.size()) +
-            "\r\nConnection: close\r\n\r\n";
-    return wants_body ? text + body : text;
+    if (why.empty()) return {"200 OK", "ok\n"};
+    return {"503 Service Unavailable", detail::single_line(why) + '\n'};
   }
 
   host host_;
   detail::peer_acceptor acceptor_;
-  std::size_t connections_ = 0;
+  std::vector<request*> open_;  // the oldest first
+  report_once reports_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

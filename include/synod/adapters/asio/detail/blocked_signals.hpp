@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Keeps the application's signals away from the library's threads and child processes.
+// Scoped signal masks. The library never changes the application's signal handlers.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -7,6 +7,7 @@
 #include <pthread.h>
 
 #include <csignal>
+#include <ctime>
 #include <initializer_list>
 
 #include "synod/base/abi.hpp"
@@ -32,6 +33,31 @@ class blocked_signals {
 
  private:
   sigset_t previous_{};
+};
+
+/// Discards a SIGPIPE that this thread raises within the scope. Does nothing on macOS, which sends
+/// that signal to the whole process.
+class discarded_sigpipe {
+#if defined(__linux__)
+ public:
+  discarded_sigpipe() noexcept {
+    sigemptyset(&pipe_);
+    sigaddset(&pipe_, SIGPIPE);
+    ::pthread_sigmask(SIG_BLOCK, &pipe_, &previous_);
+  }
+  discarded_sigpipe(discarded_sigpipe const&) = delete;
+  discarded_sigpipe& operator=(discarded_sigpipe const&) = delete;
+  ~discarded_sigpipe() {
+    if (sigismember(&previous_, SIGPIPE) == 1) return;
+    std::timespec const no_wait{};
+    ::sigtimedwait(&pipe_, nullptr, &no_wait);
+    ::pthread_sigmask(SIG_UNBLOCK, &pipe_, nullptr);
+  }
+
+ private:
+  sigset_t pipe_{};
+  sigset_t previous_{};
+#endif
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -102,7 +102,7 @@ class lookup_service final : public boost::asio::io_context::service {
   void start(std::string const& host, std::uint16_t port,
              std::shared_ptr<lookup_request> const& request) {
     query const name{host, port};
-    std::erase_if(late_, [](auto const& each) { return each.second.expires < clock::now(); });
+    std::erase_if(late_, [](auto const& each) { return clock::now() > each.second.expires; });
     if (auto late = late_.extract(name)) return request->complete(std::move(late.mapped().result));
     auto const [entry, is_new] = waiting_.try_emplace(name);
     std::erase_if(entry->second, [](auto const& each) { return each.expired(); });

@@ -17,6 +17,7 @@
 
 #include "synod/adapters/asio/byte_buffer.hpp"
 #include "synod/adapters/asio/detail/any_handler.hpp"
+#include "synod/adapters/asio/detail/sockets.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/peer_frames.hpp"
 #include "synod/adapters/asio/peer_options.hpp"
@@ -171,6 +172,7 @@ class peer_connection : public std::enable_shared_from_this<peer_connection<Owne
     if (stage == link_stage::closed) return;
     if (!refused_.empty()) return failed ? end(refused_) : read();
     if (failed) {
+      if (is_local_shortage(failed)) return end(socket_error_text(failed));
       std::string const why =
           failed == boost::asio::error::eof ? "closed by the other side" : failed.message();
       return end(why + (tls_ && !tls_->is_open() ? ", before TLS began: does it speak TLS?" : ""));
@@ -260,7 +262,7 @@ class peer_connection : public std::enable_shared_from_this<peer_connection<Owne
     is_writing_ = false;
     writing_.clear();
     if (stage == link_stage::closed) return;
-    if (failed) return end(failed.message());
+    if (failed) return end(socket_error_text(failed));
     write();
     if (is_writing_) return;
     if (writing_.capacity() > kept_memory) writing_.release();

@@ -4,7 +4,6 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <boost/asio/connect.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -12,8 +11,12 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "synod/adapters/asio/detail/any_handler.hpp"
+#include "synod/adapters/asio/detail/name_lookup.hpp"
+#include "synod/adapters/asio/detail/sockets.hpp"
+#include "synod/adapters/asio/detail/tcp_connector.hpp"
 #include "synod/adapters/asio/peer_address.hpp"
 #include "synod/adapters/asio/peer_options.hpp"
 #include "synod/adapters/asio/redial_pause.hpp"
@@ -21,8 +24,8 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-/// The owner, a shared one, hears on_dialled(node, socket) and on_dial_failed(node, reason); after
-/// either, nothing happens until `dial` or `dial_later`.
+/// Each dial ends in the owner's on_dialled(node, socket), on_dial_failed(node, reason) or, if this
+/// host is the cause, on_local_shortage(node, reason). The name is looked up for every dial.
 template <class Owner>
 class peer_dialer {
  public:
@@ -33,8 +36,8 @@ class peer_dialer {
       : to_(std::move(to)),
         longest_dial_(chosen.hello_timeout),
         pause_(chosen.least_pause, chosen.longest_pause, mix64(chosen.seed + to_.node.value)),
-        resolver_(loop),
-        socket_(loop),
+        lookup_(loop),
+        connector_(loop),
         timer_(loop) {}
 
   redial_pause& pause() noexcept { return pause_; }
@@ -54,39 +57,21 @@ class peer_dialer {
   }
 
   void dial(std::shared_ptr<Owner> const& owner) {
+    if (is_stopped_) return;
     is_pausing_ = false;
-    is_late_ = false;
     wait(longest_dial_, [this, owner] {
-      is_late_ = true;
-      give_up();
+      lookup_.cancel();
+      on_lookup(owner, {boost::asio::error::timed_out, {}});
     });
-    // A numeric address needs no thread of the resolver.
-    error_code no_number;
-    auto const address = boost::asio::ip::make_address(to_.at.host, no_number);
-    if (!no_number) {
-      socket_.async_connect({address, to_.at.port}, any_handler{[this, owner](error_code failed) {
-                              dialled(owner, failed);
-                            }});
-      return;
-    }
-    resolver_.async_resolve(
-        to_.at.host, std::to_string(to_.at.port), tcp::resolver::numeric_service,
-        [this, owner](error_code failed, tcp::resolver::results_type const& found) {
-          if (is_stopped_) return;
-          if (failed || is_late_) {
-            return end(owner, "the host '" + to_.at.host + "' cannot be resolved: " +
-                                  (is_late_ ? std::string("timed out") : failed.message()));
-          }
-          boost::asio::async_connect(socket_, found, any_handler{[this, owner](error_code refused) {
-                                       dialled(owner, refused);
-                                     }});
-        });
+    lookup_.start(to_.at.host, to_.at.port,
+                  [this, owner](lookup_result found) { on_lookup(owner, std::move(found)); });
   }
 
   void stop() {
     is_stopped_ = true;
     stop_waiting();
-    give_up();
+    lookup_.cancel();
+    connector_.cancel();
   }
 
  private:
@@ -104,42 +89,53 @@ class peer_dialer {
     timer_.cancel();
   }
 
-  void give_up() {
-    error_code ignored;
-    resolver_.cancel();
-    socket_.close(ignored);
-  }
-
-  void dialled(std::shared_ptr<Owner> const& owner, error_code failed) {
-    if (is_stopped_) return;
-    if (failed || is_late_) return end(owner, is_late_ ? "timed out" : failed.message());
-    // A port nobody listens on may be the one the system has just given to this very socket.
-    error_code ignored;
-    if (socket_.local_endpoint(ignored) == socket_.remote_endpoint(ignored)) {
-      return end(owner, "Connection refused");
+  void on_lookup(std::shared_ptr<Owner> const& owner, lookup_result found) {
+    stop_waiting();
+    if (found.failed) {
+      return fail(owner, found.failed, "the host '" + to_.at.host + "' cannot be resolved: ");
     }
-    stop_waiting();
-    tcp::socket reached(std::move(socket_));
-    owner->on_dialled(to_.node, std::move(reached));
+    put_reached_last(found.endpoints);
+    auto then = [this, owner](error_code failed, tcp::socket socket) {
+      if (failed) return fail(owner, failed, "");
+      error_code ignored;
+      tcp::endpoint const remote = socket.remote_endpoint(ignored);
+      std::erase(reached_, remote);
+      reached_.push_back(remote);
+      enable_keep_alive(socket);
+      owner->on_dialled(to_.node, std::move(socket));
+    };
+    connector_.start(std::move(found.endpoints), to_chrono(longest_dial_), std::move(then));
   }
 
-  void end(std::shared_ptr<Owner> const& owner, std::string const& reason) {
-    stop_waiting();
-    error_code ignored;
-    socket_.close(ignored);
-    owner->on_dial_failed(to_.node, reason);
+  // Otherwise an address that accepts connections but fails the handshake would hide the others.
+  void put_reached_last(std::vector<tcp::endpoint>& endpoints) {
+    std::vector<tcp::endpoint> current;
+    for (tcp::endpoint const& each : reached_) {
+      if (std::erase(endpoints, each) != 0) current.push_back(each);
+    }
+    endpoints.insert(endpoints.end(), current.begin(), current.end());
+    reached_ = std::move(current);
+  }
+
+  void fail(std::shared_ptr<Owner> const& owner, error_code failed, std::string const& prefix) {
+    if (is_local_shortage(failed)) {
+      return owner->on_local_shortage(
+          to_.node, "cannot dial " + to_text(to_.at) + ": " + socket_error_text(failed));
+    }
+    bool const is_late = failed == boost::asio::error::timed_out;
+    owner->on_dial_failed(to_.node, prefix + (is_late ? "timed out" : failed.message()));
   }
 
   peer_location to_;
   duration longest_dial_;
   redial_pause pause_;
-  tcp::resolver resolver_;
-  tcp::socket socket_;
+  name_lookup lookup_;
+  tcp_connector connector_;
+  std::vector<tcp::endpoint> reached_;  // addresses that accepted a connection, the latest last
   boost::asio::steady_timer timer_;
   std::uint64_t waits_ = 0;
   bool is_stopped_ = false;
   bool is_pausing_ = false;
-  bool is_late_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -141,7 +141,19 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     c->begin();
   }
 
-  void on_accept_failed(std::string const& reason) { report("*", "cannot accept: " + reason); }
+  void on_accept_failed(std::string const& reason) {
+    had_shortage_ = true;
+    report("*", "cannot accept: " + reason);
+  }
+
+  void on_local_shortage(node_id node, std::string const& reason) {
+    had_shortage_ = true;
+    peer& p = *find(node);
+    p.is_dialling = false;
+    if (!p.link) turn_to_other_address(p);
+    dial_again(p);
+    report("*", reason);
+  }
 
   void on_dialled(node_id node, tcp::socket socket) {
     find(node)->is_dialling = false;
@@ -428,7 +440,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
                 self->dial(p);
               }
               if (unmet.empty()) return;
-              handler_.on_unmet(unmet);
+              if (!std::exchange(had_shortage_, false)) handler_.on_unmet(unmet);
               watch_for_unmet(report_once::quiet);
             });
   }
@@ -519,6 +531,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
   std::vector<std::shared_ptr<connection>> strangers_;           // not open, the oldest first
   report_once reports_;
   bool has_told_unmet_ = false;
+  bool had_shortage_ = false;  // since the last check for unmet peers, which are then not to blame
   bool follows_log_ = false;
   bool is_stopped_ = false;
 };

@@ -7,9 +7,11 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <cerrno>
@@ -55,6 +57,16 @@ inline bool is_unusable_address(boost::system::error_code failed) noexcept {
 /// The error's message, marked if it is a local shortage.
 inline std::string socket_error_text(boost::system::error_code failed) {
   return (is_local_shortage(failed) ? "local resource shortage: " : "") + failed.message();
+}
+
+/// Whether this is one of the last descriptors below the process's limit: a quarter, at most 192.
+/// The system hands out the lowest free number, so closing clients that get one of these keeps them
+/// for the log, peers and status pages.
+inline bool is_reserved_descriptor(int descriptor) noexcept {
+  ::rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return false;
+  ::rlim_t const reserved = std::min<::rlim_t>(limit.rlim_cur / 4, 192);
+  return static_cast<::rlim_t>(descriptor) >= limit.rlim_cur - reserved;
 }
 
 /// Gives `socket` the result of `::socket` or `::accept`, which may be -1.
