@@ -586,5 +586,9 @@ set(SYNOD_ASIO_HEADERS
 set(SYNOD_TLS_HEADERS
   synod/tls.hpp
   synod/adapters/openssl/certificates.hpp
+  synod/adapters/openssl/detail/certificate_chain.hpp
+  synod/adapters/openssl/detail/handles.hpp
+  synod/adapters/openssl/detail/pem_blocks.hpp
+  synod/adapters/openssl/detail/pem_file.hpp
   synod/adapters/openssl/tls_stream.hpp
 )

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <ctime>
 #include <functional>
@@ -16,8 +17,8 @@
 #include <string_view>
 #include <utility>
 
+#include "synod/adapters/asio/detail/single_line.hpp"
 #include "synod/adapters/asio/encryption.hpp"
-#include "synod/adapters/detail/posix.hpp"
 #include "synod/adapters/openssl/certificates.hpp"
 #include "synod/adapters/openssl/tls_stream.hpp"
 #include "synod/base/abi.hpp"
@@ -28,8 +29,8 @@ namespace synod::inline SYNOD_ABI {
 
 namespace adapters {
 
-/// Reads the files again where they have changed, before a connection begins: those that are open
-/// go on. Where the new files are no good, it says so once and goes on with the old ones.
+/// Reloads changed files before a connection starts; open connections continue. A failed reload
+/// keeps the previous certificates, is reported once, and is retried every second.
 class tls_encryption final : public encryption {
  public:
   /// Without a context (`is_open`), `wrong` says why.
@@ -38,77 +39,102 @@ class tls_encryption final : public encryption {
         opening_(std::move(opening)),
         read_at_(state()),
         context_(read_certificates(files_, opening_.is_node, wrong)),
-        expires_at_(context_ ? expiry_of(context_.get()) : 0) {}
+        expiry_(context_ ? detail::earliest_expiry(context_.get()) : detail::chain_expiry{}) {}
   bool is_open() const noexcept { return context_ != nullptr; }
 
   std::unique_ptr<encrypted_stream> begin(link_side side) override {
-    renew_if_changed();
+    reload_if_due();
     return std::make_unique<tls_stream>(context_.get(), side);
   }
-  /// Looks at the files once a minute, and says each day that the certificate is to be renewed.
+  /// Checks the files once a minute, and warns daily of an approaching expiry.
   void look() override {
     std::time_t const now = std::time(nullptr);
-    if (now < next_look_) return;
-    next_look_ = now + 60;
-    renew_if_changed();
-    std::time_t const days = (expires_at_ - now) / a_day;
-    if (days >= warned_days || now < next_warning_) return;
-    next_warning_ = now + a_day;
-    say("tls: certificate '" + files_.certificate + "' " +
-        (expires_at_ < now ? "has expired" : "expires in " + std::to_string(days) + " days"));
+    bool const is_urgent = !failure_.empty() || expiry_.at < now;
+    if (clock::now() < looked_at_ + (is_urgent ? retry_interval : look_interval)) return;
+    looked_at_ = clock::now();
+    reload_if_due();
+    // The files may also hold a renewed issuer, which takes over when the old one expires.
+    if (expiry_.at < now) expiry_ = detail::earliest_expiry(context_.get());
+    warn_of_expiry(now);
   }
   std::uint64_t expires_at() const noexcept override {
-    return static_cast<std::uint64_t>(expires_at_);
+    return static_cast<std::uint64_t>(expiry_.at);
   }
   bool reload_certificates() override {
-    auto const previous = context_;
-    read_at_.fill({-1, -1, -1, -1});
-    renew_if_changed();
-    return context_ != previous;
+    failure_.clear();
+    return reload();
   }
 
  private:
+  using clock = std::chrono::steady_clock;
+  static constexpr std::chrono::seconds look_interval{60};
+  static constexpr std::chrono::seconds retry_interval{1};
   static constexpr int warned_days = 30;
   static constexpr std::time_t a_day = 86'400;
 
-  /// Of each file: where it is, its length, and when it was written.
-  using file_states = std::array<std::array<std::int64_t, 4>, 3>;
+  /// Device, inode, size and status change time of each file. Unlike the modification time, that
+  /// one follows `chmod` and cannot be preserved by `cp -p`.
+  using file_states = std::array<std::array<std::int64_t, 5>, 3>;
 
   file_states state() const {
     file_states all{};
     std::array const names{&files_.certificate, &files_.key, &files_.authorities};
     for (std::size_t i = 0; i < names.size(); ++i) {
       struct stat found{};
-      if (stat(names[i]->c_str(), &found) != 0) continue;
-      auto const modified = adapters::detail::modification_time(found);
-      all[i] = {static_cast<std::int64_t>(found.st_ino), found.st_size, modified.tv_sec,
-                modified.tv_nsec};
+      if (stat(names[i]->c_str(), &found) != 0 || !S_ISREG(found.st_mode)) continue;
+#if defined(__linux__)
+      std::timespec const changed = found.st_ctim;
+#else
+      std::timespec const changed = found.st_ctimespec;
+#endif
+      all[i] = {static_cast<std::int64_t>(found.st_dev), static_cast<std::int64_t>(found.st_ino),
+                found.st_size, changed.tv_sec, changed.tv_nsec};
     }
     return all;
   }
-  void renew_if_changed() {
-    file_states const now = state();
-    if (SYNOD_MUTANT(tls_reads_files_once, now == read_at_, true)) return;
-    read_at_ = now;
-    next_warning_ = 0;
+  // A failure can end without any change to the files: a descriptor is freed, or a certificate
+  // becomes valid.
+  void reload_if_due() {
+    bool const retries = !failure_.empty() && clock::now() >= next_retry_;
+    if (SYNOD_MUTANT(tls_reads_files_once, state() != read_at_, false) || retries) reload();
+  }
+  bool reload() {
+    read_at_ = state();
     std::string wrong;
-    if (auto read = read_certificates(files_, opening_.is_node, wrong)) {
-      context_ = std::move(read);
-      expires_at_ = expiry_of(context_.get());
-      return say("tls: new certificates are in use");
+    auto loaded = read_certificates(files_, opening_.is_node, wrong);
+    bool const is_repeated = std::exchange(failure_, wrong) == wrong;
+    if (!loaded) {
+      next_retry_ = clock::now() + retry_interval;
+      if (!is_repeated) say("tls: " + wrong + "; the certificates before stay in use");
+      return false;
     }
-    say("tls: " + wrong + "; the certificates before stay in use");
+    context_ = std::move(loaded);
+    expiry_ = detail::earliest_expiry(context_.get());
+    next_warning_ = 0;
+    say("tls: new certificates are in use");
+    return true;
+  }
+  void warn_of_expiry(std::time_t now) {
+    std::time_t const days = (expiry_.at - now) / a_day;
+    if (days >= warned_days || now < next_warning_) return;
+    bool const has_expired = expiry_.at < now;
+    next_warning_ = has_expired || days > 0 ? now + a_day : expiry_.at + 1;
+    say("tls: certificate '" + files_.certificate + (expiry_.issuer.empty() ? "' " : "': ") +
+        expiry_.issuer +
+        (has_expired ? "has expired" : "expires in " + std::to_string(days) + " days"));
   }
   void say(std::string const& event) const {
-    if (opening_.events) opening_.events(event);
+    if (opening_.events) opening_.events(detail::single_line(event));
   }
 
   certificate_files files_;
   encryption_opening opening_;
   file_states read_at_;
   std::shared_ptr<SSL_CTX> context_;
-  std::time_t expires_at_;
-  std::time_t next_look_ = 0;
+  detail::chain_expiry expiry_;
+  std::string failure_;  // of the last reload; empty if it succeeded
+  clock::time_point next_retry_;
+  clock::time_point looked_at_ = clock::now() - look_interval;
   std::time_t next_warning_ = 0;
 };
 

@@ -41,7 +41,11 @@ struct contents {
   char const* use = node_use;
   long from = -3600;
   long until = 3600;
+  char const* key_usage = nullptr;
+  char const* curve = "P-256";
 };
+constexpr long day = 86'400;
+constexpr contents for_a_year{nullptr, -7200, 365 * day};
 
 /// Signs what it is asked to, into `directory`.
 class authority {
@@ -49,16 +53,18 @@ class authority {
   using x509_ptr = adapters::detail::openssl_ptr<X509, &X509_free>;
 
  public:
-  authority(scratch const& directory, std::string const& name)
+  /// A root, or with a `parent` an intermediate.
+  authority(scratch const& directory, std::string const& name, contents const& what = for_a_year,
+            authority const* parent = nullptr)
       : directory_(directory), key_(EVP_EC_gen("P-256")), file_(directory / (name + ".pem")) {
-    own_ = make(name, key_.get(), {nullptr, -7200, 7200});
+    own_ = (parent != nullptr ? parent : this)->make(name, key_.get(), what, true);
     write(file_, [&](std::FILE* to) { PEM_write_X509(to, own_.get()); });
   }
   std::string const& file() const { return file_; }
 
   /// NAME.pem and NAME.key, and this authority beside them.
   tls sign(std::string const& name, contents const& what = {}) const {
-    key_ptr const key{EVP_EC_gen("P-256")};
+    key_ptr const key{EVP_EC_gen(what.curve)};
     x509_ptr const signed_one = make(name, key.get(), what);
     tls made{directory_ / (name + ".pem"), directory_ / (name + ".key"), file_};
     write(made.certificate, [&](std::FILE* to) { PEM_write_X509(to, signed_one.get()); });
@@ -69,7 +75,8 @@ class authority {
   }
 
  private:
-  x509_ptr make(std::string const& name, EVP_PKEY* key, contents const& what) const {
+  x509_ptr make(std::string const& name, EVP_PKEY* key, contents const& what,
+                bool is_authority = false) const {
     x509_ptr made{X509_new()};
     X509_set_version(made.get(), 2);
     ASN1_INTEGER_set(X509_get_serialNumber(made.get()), ++serial_);
@@ -83,11 +90,9 @@ class authority {
     X509_NAME_free(subject);
     X509* const by = own_ ? own_.get() : made.get();
     X509_set_issuer_name(made.get(), X509_get_subject_name(by));
-    if (what.use != nullptr) {
-      add(made.get(), NID_ext_key_usage, what.use);
-    } else if (!own_) {
-      add(made.get(), NID_basic_constraints, "critical,CA:TRUE");
-    }
+    if (what.use != nullptr) add(made.get(), NID_ext_key_usage, what.use);
+    if (what.key_usage != nullptr) add(made.get(), NID_key_usage, what.key_usage);
+    if (is_authority) add(made.get(), NID_basic_constraints, "critical,CA:TRUE");
     X509_sign(made.get(), key_.get(), EVP_sha256());
     return made;
   }

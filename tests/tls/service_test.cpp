@@ -296,9 +296,10 @@ TEST_CASE("files that cannot be used are refused at the start, by the name of th
   bad.authorities = good.key;
   CHECK_THAT(refusal_of(bad), Catch::Matchers::StartsWith("tls: authorities '" + good.key + "': "));
   bad.authorities = other.file();
-  CHECK(refusal_of(bad) == "tls: certificate '" + good.certificate +
-                               "': is not valid by the authorities: unable to get local issuer "
-                               "certificate");
+  CHECK(
+      refusal_of(bad).starts_with("tls: certificate '" + good.certificate +
+                                  "': is not valid by the authorities: unable to get local issuer "
+                                  "certificate"));
   bad = ca.sign("old", {test::node_use, -3600, -1});
   CHECK(refusal_of(bad) == "tls: certificate '" + bad.certificate + "': has expired");
   bad = ca.sign("ann", {test::client_use});

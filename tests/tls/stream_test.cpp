@@ -230,3 +230,12 @@ TEST_CASE("a key of another type is rejected at startup and on renewal") {
   CHECK(running->begin(link_side::to_node));
   CHECK(event == "tls: new certificates are in use");
 }
+
+TEST_CASE("a rejection names the issuer that has expired") {
+  scratch const here;
+  authority const old{here, "old", {nullptr, -7200, -60}};
+  side dials{old.sign("node-1"), link_side::to_node};
+  side accepts{old.sign("node-2"), link_side::from_node};
+  talk(dials, accepts);
+  CHECK(dials.ended.value_or("").ends_with("certificate has expired (at issuer '/CN=old')"));
+}

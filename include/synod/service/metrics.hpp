@@ -25,7 +25,8 @@ struct service_metrics {
   std::size_t calls = 0;       ///< that wait in this process
   replica_counters counters;   ///< since the node started
   std::uint32_t protocol = 0;  ///< the `protocol_version` that all nodes have agreed on
-  std::uint64_t certificate_expires_at = 0;  ///< in seconds since 1970; 0: there is no TLS
+  /// The earliest expiry in the certificate chain, in seconds since 1970; 0: there is no TLS.
+  std::uint64_t certificate_expires_at = 0;
 };
 
 /// In the text format of Prometheus: two lines for each number, such as

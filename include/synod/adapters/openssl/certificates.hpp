@@ -8,11 +8,16 @@
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
-#include <cstring>
+#include <cstddef>
 #include <ctime>
 #include <memory>
+#include <new>
 #include <string>
+#include <vector>
 
+#include "synod/adapters/openssl/detail/certificate_chain.hpp"
+#include "synod/adapters/openssl/detail/handles.hpp"
+#include "synod/adapters/openssl/detail/pem_file.hpp"
 #include "synod/base/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
@@ -26,108 +31,104 @@ struct certificate_files {
 
 namespace detail {
 
-template <auto Free>
-struct freed_by {
-  template <class T>
-  void operator()(T* what) const noexcept {
-    Free(what);
-  }
-};
-template <class T, auto Free>
-using openssl_ptr = std::unique_ptr<T, freed_by<Free>>;
+// These functions return the error, or nothing on success.
 
-/// The first thing that went wrong in this thread, in words; forgets all.
-inline std::string openssl_error() {
-  unsigned long const first = ERR_peek_error();
-  ERR_clear_error();
-  if (first == 0) return "unknown";
-  if (ERR_GET_LIB(first) == ERR_LIB_SYS) return std::strerror(ERR_GET_REASON(first));
-  char const* const reason = ERR_reason_error_string(first);
-  return reason != nullptr ? reason : "error " + std::to_string(first);
+inline std::string load_chain(SSL_CTX* context, std::string const& path) {
+  std::vector<certificate_ptr> chain;
+  if (auto why = pem_file(path).certificates(chain); !why.empty()) return why;
+  if (SSL_CTX_use_certificate(context, chain.front().get()) != 1) return openssl_error();
+  for (std::size_t i = 1; i < chain.size(); ++i) {
+    if (SSL_CTX_add1_chain_cert(context, chain[i].get()) != 1) return openssl_error();
+  }
+  return validity_error(chain.front().get());
 }
 
-/// Whether a certificate says by itself that its holder may serve. One without a purpose may be
-/// used for anything as X.509 has it; a node must be more than that, so that no client is one.
-inline bool is_of_node(X509* certificate) {
-  return (X509_get_extension_flags(certificate) & EXFLAG_XKUSAGE) != 0 &&
-         (X509_get_extended_key_usage(certificate) & XKU_SSL_SERVER) != 0;
+// Compares before loading: OpenSSL keeps one certificate per key type, so it would accept a key of
+// another type and leave the context without a current certificate.
+inline std::string load_key(SSL_CTX* context, certificate_files const& files) {
+  private_key_ptr key;
+  if (auto why = pem_file(files.key).private_key(key); !why.empty()) return why;
+  if (X509_check_private_key(SSL_CTX_get0_certificate(context), key.get()) == 1) {
+    return SSL_CTX_use_PrivateKey(context, key.get()) == 1 ? "" : openssl_error();
+  }
+  bool const is_other_type = ERR_GET_REASON(ERR_peek_last_error()) == X509_R_KEY_TYPE_MISMATCH;
+  std::string const name = "'" + files.certificate + "'";
+  STACK_OF(X509)* rest = nullptr;
+  SSL_CTX_get0_chain_certs(context, static_cast<void*>(&rest));
+  for (int i = 0; i < sk_X509_num(rest); ++i) {
+    if (X509_check_private_key(sk_X509_value(rest, i), key.get()) == 1) {
+      return "its certificate must come first in " + name;
+    }
+  }
+  if (is_other_type) return "has a different type than the key in the certificate " + name;
+  return "is not that of the certificate " + name;
 }
 
-/// Why the others would refuse this node; empty: they would not.
-inline std::string why_no_node(SSL_CTX* context) {
-  X509* const own = SSL_CTX_get0_certificate(context);
-  if (!is_of_node(own) || X509_check_purpose(own, X509_PURPOSE_SSL_CLIENT, 0) != 1) {
-    return "is not of a node: it needs extendedKeyUsage=serverAuth,clientAuth";
+// One valid root is enough: bundles often keep expired ones.
+inline std::string load_authorities(SSL_CTX* context, std::string const& path) {
+  std::vector<certificate_ptr> all;
+  if (auto why = pem_file(path).certificates(all); !why.empty()) return why;
+  std::string problem =
+      "contains no root certificate: add " + quoted_name(X509_get_issuer_name(all.back().get()));
+  for (certificate_ptr const& each : all) {
+    if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context), each.get()) != 1)
+      return openssl_error();
+    bool const is_root =
+        X509_check_trust(each.get(), X509_TRUST_SSL_SERVER, 0) == X509_TRUST_TRUSTED;
+    if (!is_root || problem.empty()) continue;
+    problem = validity_error(each.get());
+    if (problem.empty()) continue;
+    problem.insert(0, "root " + quoted_name(X509_get_subject_name(each.get())) + " ");
   }
-  STACK_OF(X509)* chain = nullptr;
-  SSL_CTX_get0_chain_certs(context, static_cast<void*>(&chain));
-  openssl_ptr<X509_STORE_CTX, &X509_STORE_CTX_free> const check{X509_STORE_CTX_new()};
-  X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context), own, chain);
-  if (X509_verify_cert(check.get()) == 1) return {};
-  return std::string("is not valid by the authorities: ") +
-         X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()));
+  return problem;
+}
+
+// OpenSSL loads keys that TLS 1.3 cannot sign with, such as DSA or secp256k1. Responding to a
+// ClientHello in memory reveals them.
+inline std::string try_handshake(SSL_CTX* context) {
+  openssl_ptr<SSL, &SSL_free> const dialer{SSL_new(context)};
+  openssl_ptr<SSL, &SSL_free> const listener{SSL_new(context)};
+  BIO* one = nullptr;
+  BIO* other = nullptr;
+  if (!dialer || !listener || BIO_new_bio_pair(&one, 0, &other, 0) != 1) throw std::bad_alloc{};
+  SSL_set_bio(dialer.get(), one, one);
+  SSL_set_bio(listener.get(), other, other);
+  SSL_connect(dialer.get());
+  if (SSL_get_error(listener.get(), SSL_accept(listener.get())) != SSL_ERROR_SSL) return {};
+  return "cannot be used with TLS 1.3: " + openssl_error();
 }
 
 }  // namespace detail
 
-/// What connections are made of. Empty where the files are no good: `wrong` begins with the member
-/// of `certificate_files` then.
+/// The context for new connections. Null if the files are unusable; `wrong` then starts with the
+/// member of `certificate_files` that is at fault.
 inline std::shared_ptr<SSL_CTX> read_certificates(certificate_files const& files, bool is_node,
                                                   std::string& wrong) {
   ERR_clear_error();
   std::shared_ptr<SSL_CTX> context{SSL_CTX_new(TLS_method()), &SSL_CTX_free};
   SSL_CTX* const c = context.get();
-  auto const refuse = [&](char const* what, std::string const& file, std::string const& why) {
-    wrong = std::string(what) + " '" + file + "': " + why;
-    return nullptr;
+  auto const passes = [&](char const* member, std::string const& file, std::string const& why) {
+    ERR_clear_error();
+    if (!why.empty()) wrong = std::string(member) + " '" + file + "': " + why;
+    return why.empty();
   };
+  if (!passes("certificate", files.certificate, context ? "" : detail::openssl_error())) return {};
   SSL_CTX_set_min_proto_version(c, TLS1_3_VERSION);
   // Each connection shows its certificates: none is let in by what an earlier one has shown.
   SSL_CTX_set_session_cache_mode(c, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(c, 0);
   // Who signed a certificate is not shown unless its file says so: the other side knows them.
   SSL_CTX_set_mode(c, SSL_MODE_NO_AUTO_CHAIN);
-  // Otherwise OpenSSL asks for a password at the terminal.
-  SSL_CTX_set_default_passwd_cb(c, [](char*, int, int, void*) { return -1; });
-  if (SSL_CTX_use_certificate_chain_file(c, files.certificate.c_str()) != 1) {
-    return refuse("certificate", files.certificate, detail::openssl_error());
-  }
-  if (SSL_CTX_use_PrivateKey_file(c, files.key.c_str(), SSL_FILETYPE_PEM) != 1) {
-    bool const is_other = ERR_GET_REASON(ERR_peek_last_error()) == X509_R_KEY_VALUES_MISMATCH ||
-                          ERR_GET_REASON(ERR_peek_last_error()) == X509_R_KEY_TYPE_MISMATCH;
-    std::string const why = detail::openssl_error();
-    return refuse("key", files.key,
-                  is_other ? "is not that of the certificate '" + files.certificate + "'" : why);
-  }
-  // OpenSSL keeps one certificate per key type, so loading a key of another type succeeds and
-  // leaves the context without a current certificate.
-  if (SSL_CTX_check_private_key(c) != 1) {
-    ERR_clear_error();
-    return refuse(
-        "key", files.key,
-        "has a different type than the key in the certificate '" + files.certificate + "'");
-  }
-  if (SSL_CTX_load_verify_locations(c, files.authorities.c_str(), nullptr) != 1) {
-    return refuse("authorities", files.authorities, detail::openssl_error());
-  }
-  X509* const own = SSL_CTX_get0_certificate(c);
-  if (ASN1_TIME_cmp_time_t(X509_get0_notAfter(own), std::time(nullptr)) < 0) {
-    return refuse("certificate", files.certificate, "has expired");
-  }
-  if (ASN1_TIME_cmp_time_t(X509_get0_notBefore(own), std::time(nullptr)) > 0) {
-    return refuse("certificate", files.certificate, "is not valid yet");
-  }
-  if (std::string const why = is_node ? detail::why_no_node(c) : ""; !why.empty()) {
-    return refuse("certificate", files.certificate, why);
-  }
-  return context;
+  bool const is_usable =
+      passes("certificate", files.certificate, detail::load_chain(c, files.certificate)) &&
+      passes("key", files.key, detail::load_key(c, files)) &&
+      passes("authorities", files.authorities, detail::load_authorities(c, files.authorities)) &&
+      passes("certificate", files.certificate, detail::chain_problem(c, is_node)) &&
+      passes("key", files.key, detail::try_handshake(c));
+  return is_usable ? context : nullptr;
 }
 
-/// When this side's own certificate expires.
-inline std::time_t expiry_of(SSL_CTX* context) {
-  std::tm end{};
-  ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(context)), &end);
-  return ::timegm(&end);
-}
+/// The earliest expiry in this side's chain, including intermediates and the root.
+inline std::time_t expiry_of(SSL_CTX* context) { return detail::earliest_expiry(context).at; }
 
 }  // namespace synod::inline SYNOD_ABI::adapters

@@ -123,6 +123,7 @@ class tls_stream final : public encrypted_stream {
     std::string why;
     if (is_good != 1) {
       why = X509_verify_cert_error_string(X509_STORE_CTX_get_error(about));
+      if (!is_last) why += " (at issuer '" + name_of(X509_STORE_CTX_get_current_cert(about)) + "')";
     } else if (is_last && self.wants_node_ &&
                SYNOD_MUTANT(tls_clients_are_nodes, !detail::is_of_node(shown), false)) {
       X509_STORE_CTX_set_error(about, X509_V_ERR_INVALID_PURPOSE);
