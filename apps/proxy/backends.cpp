@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <random>
 #include <span>
-#include <stdexcept>
 #include <utility>
 
 #include "synod/base/chrono.hpp"
@@ -18,6 +17,12 @@ namespace {
 
 constexpr std::size_t most_idle = 256;     // connections to one backend
 constexpr std::size_t most_refusals = 16;  // in one attempt
+
+bool has_endpoint(backend const& one, tcp::endpoint const& at) {
+  return std::any_of(one.endpoints.begin(), one.endpoints.end(), [&](tcp::endpoint const& known) {
+    return known == at || known.address().is_unspecified();  // 0.0.0.0 connects to loopback
+  });
+}
 
 }  // namespace
 
@@ -32,14 +37,11 @@ backends::backends(asio::io_context& its_loop, proxy_options const& options)
            .interval = synod::seconds(1),
            .base_ejection_time = synod::milliseconds(options.eject_for_ms),
            .max_ejection_time = synod::milliseconds(10u * options.eject_for_ms),
-           .max_ejected_percent = static_cast<double>(options.max_ejected_percent)})) {
-  tcp::resolver resolver{loop};
+           .max_ejected_percent = static_cast<double>(options.max_ejected_percent)})),
+      connect_timeout_(options.attempt_timeout_ms),
+      max_sockets_(options.max_sockets) {
   for (peer_address const& one : options.backends) {
-    error_code wrong;
-    auto const found = resolver.resolve(one.host, std::to_string(one.port), wrong);
-    if (wrong) throw std::runtime_error{"backend " + to_text(one) + ": " + wrong.message()};
-    all.push_back(
-        {.name = to_text(one), .at = found.begin()->endpoint(), .idle = {}, .latencies = {}});
+    all.push_back({.name = to_text(one), .address = one, .idle = {}, .latencies = {}});
   }
 }
 
@@ -80,9 +82,15 @@ void backends::finished(balancing::permit& call, synod::call_outcome how, synod:
   if (on_change) on_change(one);
 }
 
-bool backends::refused(balancing::permit& call, synod::instant began, std::size_t nth) {
-  all[backend_of(call)].was_unreachable = true;
-  finished(call, synod::call_outcome::failure, began);
+bool backends::connect_failed(balancing::permit& call, error_code why, synod::instant began,
+                              std::size_t nth) {
+  if (is_local_shortage(why)) {
+    finished(call, synod::call_outcome::cancelled, began);
+    if (why == asio::error::no_descriptors) close_one_idle();
+  } else {
+    all[backend_of(call)].was_unreachable = true;
+    finished(call, synod::call_outcome::failure, began);
+  }
   return SYNOD_MUTANT(proxy_refusals_are_attempts, nth < std::min(all.size(), most_refusals),
                       false);
 }
@@ -90,16 +98,55 @@ bool backends::refused(balancing::permit& call, synod::instant began, std::size_
 void backends::probe() {
   for (std::uint32_t which = 0; which < all.size() && !is_closed_; ++which) {
     backend& one = all[which];
-    if (one.probe || !is_ejected(which) || now() < one.next_probe) continue;
-    one.probe = std::make_unique<tcp_socket>(loop.get_executor());
-    one.probe->async_connect(one.at, [this, &one, which](error_code wrong) {
+    if (one.probe || !is_ejected(which) || now() < one.next_probe || !make_room()) continue;
+    one.probe = connect(which, [this, &one, which](error_code wrong) {
       one.probe.reset();
+      if (is_local_shortage(wrong)) return;
       if (!wrong) one.next_probe = now() + synod::seconds(1);
       bool const was_unreachable = std::exchange(one.was_unreachable, wrong.failed());
       if (!wrong && SYNOD_MUTANT(proxy_waits_for_the_restarted, was_unreachable, false))
         balancing_.uneject(which, now());
     });
   }
+}
+
+void backends::set_endpoints(std::uint32_t which, std::vector<tcp::endpoint> const& endpoints) {
+  backend& one = all[which];
+  one.endpoints = endpoints;
+  std::erase_if(one.idle, [&](auto const& pooled) { return !has_endpoint(one, pooled->remote); });
+  one.probe.reset();
+  one.next_probe = {};
+  one.was_unreachable = is_ejected(which);
+}
+
+bool backends::make_room() { return sockets < max_sockets_ || close_one_idle(); }
+
+bool backends::close_one_idle() {
+  auto const fewer = [](backend const& a, backend const& b) {
+    return a.idle.size() < b.idle.size();
+  };
+  auto& idle = std::max_element(all.begin(), all.end(), fewer)->idle;
+  if (idle.empty()) return false;
+  idle.erase(idle.begin());
+  return true;
+}
+
+std::unique_ptr<backend_connection> backends::connect(std::uint32_t which,
+                                                      std::function<void(error_code)> then) {
+  auto connection = std::make_unique<backend_connection>(loop, sockets);
+  auto on_connect = [&to = *connection, &endpoints = all[which].endpoints, then = std::move(then)](
+                        error_code wrong, tcp::socket socket) {
+    if (!wrong) to.remote = socket.remote_endpoint(wrong);
+    if (!wrong) wrong = os::adopt_socket(to.socket, to.remote.protocol(), socket.release());
+    if (!wrong) {
+      prepare(to.socket);
+      auto const used = std::find(endpoints.begin(), endpoints.end(), to.remote);
+      if (used != endpoints.end()) std::rotate(endpoints.begin(), used, used + 1);
+    }
+    then(wrong);
+  };
+  connection->connector.start(all[which].endpoints, connect_timeout_, std::move(on_connect));
+  return connection;
 }
 
 std::unique_ptr<backend_connection> backends::idle_connection(std::uint32_t which) {
@@ -116,7 +163,8 @@ std::unique_ptr<backend_connection> backends::idle_connection(std::uint32_t whic
 }
 
 void backends::keep(std::uint32_t which, std::unique_ptr<backend_connection> connection) {
-  if (!is_closed_ && all[which].idle.size() < most_idle)
+  if (!is_closed_ && all[which].idle.size() < most_idle &&
+      has_endpoint(all[which], connection->remote))
     all[which].idle.push_back(std::move(connection));
 }
 

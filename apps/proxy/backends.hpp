@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/proxy/backend_connection.hpp"
 #include "apps/proxy/balancing.hpp"
-#include "apps/proxy/message.hpp"
 #include "apps/proxy/options.hpp"
 #include "apps/proxy/socket.hpp"
 #include "synod/resilience.hpp"
@@ -18,16 +18,10 @@ namespace synod_proxy {
 
 synod::instant now();
 
-struct backend_connection {
-  explicit backend_connection(asio::io_context& loop) : socket(loop.get_executor()) {}
-
-  tcp_socket socket;
-  input in;
-};
-
 struct backend {
   std::string name;
-  tcp::endpoint at;
+  peer_address address;
+  std::vector<tcp::endpoint> endpoints{};  ///< the one that connected last comes first
   std::vector<std::unique_ptr<backend_connection>> idle;
 
   std::uint64_t attempts = 0;
@@ -38,14 +32,14 @@ struct backend {
   bool is_down = false;        ///< from an ejection to the first success after it
   bool has_succeeded = false;  ///< with the attempt that ended last
   synod::instant next_probe{};
-  bool was_unreachable = false;         ///< since its last success
-  std::unique_ptr<tcp_socket> probe{};  ///< while one is under way
+  bool was_unreachable = false;                 ///< since its last success
+  std::unique_ptr<backend_connection> probe{};  ///< while one is under way
   synod::latency_histogram latencies;
 };
 
 class backends {
  public:
-  /// Resolves their names; throws where one is unknown.
+  /// `backend_names` supplies the endpoints.
   backends(asio::io_context& loop, proxy_options const& options);
 
   /// One that has not been tried for this request, or else the one that was longest ago. But
@@ -53,19 +47,30 @@ class backends {
   balancing::permit pick(std::vector<std::uint32_t>& tried);
   /// The permit is given back. Once an attempt.
   void finished(balancing::permit& call, synod::call_outcome how, synod::instant began);
-  /// The same where it has refused the connection, which was the `nth` of an attempt. True: the
-  /// attempt goes on with another backend. That is no retry, since no backend has any work by it.
-  bool refused(balancing::permit& call, synod::instant began, std::size_t nth);
+  /// The same after the `nth` failed connection of an attempt; a local shortage is not held against
+  /// the backend. True: the attempt continues with another one, which is not a retry.
+  bool connect_failed(balancing::permit& call, error_code why, synod::instant began,
+                      std::size_t nth);
   /// From time to time: connects to ejected backends. One that was unreachable and is no more has
   /// been restarted, and is back. One that was reachable all along waits for its time.
   void probe();
 
+  /// Drops pooled connections to other endpoints, and lets a probe end an ejection.
+  void set_endpoints(std::uint32_t which, std::vector<tcp::endpoint> const& endpoints);
+  /// Whether `max_sockets` allows one more. Closes a pooled connection if that is necessary.
+  bool make_room();
+  /// Calls `then` later, unless the connection is closed or destroyed first.
+  std::unique_ptr<backend_connection> connect(std::uint32_t which,
+                                              std::function<void(error_code)> then);
+  /// Returns false if no backend has a pooled connection.
+  bool close_one_idle();
   /// A connection that waits and that the backend has not closed; null: there is none.
   std::unique_ptr<backend_connection> idle_connection(std::uint32_t which);
   void keep(std::uint32_t which, std::unique_ptr<backend_connection> connection);
   /// Those that wait, and from now on those that would; probes too.
   void close_idle();
 
+  std::uint32_t sockets = 0;  ///< open connections, including those of clients
   std::vector<backend> all;
   asio::io_context& loop;
   synod::splitmix64 random;
@@ -77,6 +82,8 @@ class backends {
 
  private:
   balancing balancing_;
+  std::chrono::milliseconds connect_timeout_;
+  std::uint64_t max_sockets_;
   bool is_closed_ = false;
 };
 

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "apps/proxy/gateway.hpp"
 #include "synod/base/mutant.hpp"
 
 namespace synod_proxy {
@@ -20,7 +21,7 @@ exchange::exchange(backends& all, std::shared_ptr<forwarded_request> what)
 
 exchange::~exchange() {
   settle(synod::call_outcome::cancelled);
-  if (connection_ && answer_ && answer_->is_done() && answer_->keep_alive() &&
+  if (connection_ && is_uploaded() && answer_ && answer_->is_done() && answer_->keep_alive() &&
       connection_->in.unread().empty()) {
     all_.keep(which_, std::move(connection_));
   }
@@ -41,15 +42,11 @@ void exchange::connect(std::size_t nth) {
   place_ = what_->tried.size();
   connection_ = all_.idle_connection(which_);
   if (connection_) return send();
-  connection_ = std::make_unique<backend_connection>(all_.loop);
-  connection_->socket.async_connect(
-      all_.all[which_].at, [this, nth, self = shared_from_this()](error_code wrong) {
-        if (!then_) return;  // stopped
-        if (wrong)
-          return all_.refused(permit_, began_, nth) ? connect(nth + 1) : fail(wrong, false);
-        prepare(connection_->socket);
-        send();
-      });
+  if (!all_.make_room()) return fail(asio::error::no_descriptors, false);
+  connection_ = all_.connect(which_, [this, nth, self = shared_from_this()](error_code wrong) {
+    if (!wrong) return send();
+    all_.connect_failed(permit_, wrong, began_, nth) ? connect(nth + 1) : fail(wrong, false);
+  });
 }
 
 void exchange::limit_time() {
@@ -57,10 +54,10 @@ void exchange::limit_time() {
   deadline_->async_wait([weak = weak_from_this()](error_code stopped) {
     auto const self = weak.lock();
     if (stopped || !self || !self->then_) return;
-    error_code ignored;
-    self->connection_->socket.close(ignored);
+    self->connection_->close();
     self->settle(synod::call_outcome::failure);
-    bool const is_over = SYNOD_MUTANT(proxy_repeats_what_is_late, self->is_sent_, false);
+    bool const is_over =
+        SYNOD_MUTANT(proxy_repeats_what_is_late, self->sent_ != 0 || self->is_sending_, false);
     self->tell(is_over ? synod::call_failure::fatal : synod::call_failure::retryable,
                asio::error::timed_out);
   });
@@ -70,18 +67,52 @@ void exchange::new_answer() {
   answer_.emplace();
   if (what_->message.method == "HEAD") answer_->skip(true);
   answer_->without_chunks = what_->message.version < 11;
-  answer_->connection = !what_->wants_keep_alive      ? "close"
-                        : what_->message.version < 11 ? "keep-alive"
-                                                      : "";
+  answer_->connection = connection_option(what_->message.version, what_->wants_keep_alive);
 }
 
+// Reads while it writes: a backend may respond before it has read the body.
 void exchange::send() {
-  is_sent_ = true;
-  write_all(connection_->socket, what_->message.out,
-            [self = shared_from_this()](error_code wrong, bool anything) {
-              if (wrong) return self->fail(wrong, anything);
-              self->read();
-            });
+  error_code wrong;
+  sent_ = connection_->socket.write_some(asio::buffer(what_->message.out), wrong);
+  if (wrong && wrong != asio::error::would_block) return fail(wrong, false);
+  if (!is_uploaded()) send_rest();
+  read();
+}
+
+void exchange::send_rest() {
+  is_sending_ = true;
+  // The handler owns only the buffer, so that a stalled upload cannot keep the exchange alive.
+  connection_->socket.async_write_some(
+      asio::buffer(what_->message.out) + sent_,
+      [weak = weak_from_this(), buffer_owner = what_](error_code wrong, std::size_t count) {
+        auto const self = weak.lock();
+        if (!self || !self->connection_) return;
+        self->sent_ += count;
+        if (!wrong && !self->is_uploaded()) return self->send_rest();
+        self->is_sending_ = false;
+        self->upload_deadline_.reset();
+        // After any other error, the read yields an early response or fails as well.
+        if (is_local_shortage(wrong)) self->fail(wrong, true);
+      });
+}
+
+// The response is complete, but the request is not. A backend that accepted it gets the rest.
+void exchange::finish_upload() {
+  if (answer_->status >= 300) return connection_->close();
+  upload_deadline_.emplace(all_.loop, what_->upload_timeout);
+  upload_deadline_->async_wait([keep_alive = shared_from_this()](error_code) {});
+}
+
+error_code exchange::parse() {
+  while (true) {
+    bool const had_header = answer_->is_header_done();
+    error_code const wrong = answer_->read(connection_->in);
+    if (wrong || had_header || !answer_->is_header_done()) return wrong;
+    prepare_response(*answer_);
+    if (answer_->status >= 200) return {};
+    what_->on_interim(answer_->out);
+    new_answer();
+  }
 }
 
 void exchange::read() {
@@ -97,11 +128,7 @@ void exchange::on_read(error_code wrong, std::size_t count) {
     answer_->put_eof(wrong);  // which may be how a response ends
   } else if (!wrong) {
     connection_->in.received(count);
-    wrong = answer_->read(connection_->in);
-    while (!wrong && answer_->is_done() && answer_->status / 100 == 1) {  // the response follows
-      new_answer();
-      wrong = answer_->read(connection_->in);
-    }
+    wrong = parse();
   }
   if (wrong) return fail(wrong, true);
   if (!answer_->is_header_done()) return read();
@@ -113,6 +140,7 @@ void exchange::on_read(error_code wrong, std::size_t count) {
   int const status = answer_->status;
   if (answer_->is_done()) {
     settle(status >= 500 ? synod::call_outcome::failure : synod::call_outcome::success);
+    if (is_sending_) finish_upload();
   }
   // Statuses that say that another server may do better.
   bool const is_failure = is_first && what_->is_idempotent() && status >= 502 && status <= 504;
@@ -132,15 +160,12 @@ void exchange::stop(error_code why) {
       SYNOD_MUTANT(proxy_copies_hide_stalls, what_->tried.size() > place_, false);
   settle(why == asio::error::timed_out || is_overtaken ? synod::call_outcome::failure
                                                        : synod::call_outcome::cancelled);
-  if (connection_) {
-    error_code ignored;
-    connection_->socket.close(ignored);
-  }
+  if (connection_) connection_->close();
 }
 
 void exchange::fail(error_code why, bool reached_backend) {
   if (!then_) return;
-  settle(synod::call_outcome::failure);
+  settle(is_local_shortage(why) ? synod::call_outcome::cancelled : synod::call_outcome::failure);
   connection_.reset();
   bool const may_repeat =
       !reached_backend || SYNOD_MUTANT(proxy_repeats_everything, what_->is_idempotent(), true);

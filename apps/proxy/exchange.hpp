@@ -25,6 +25,10 @@ struct forwarded_request {
   bool wants_keep_alive = false;
   /// How long an attempt may take; zero: until it is stopped.
   std::chrono::milliseconds attempt_timeout{};
+  /// How long the upload may continue after an early 2xx response.
+  std::chrono::milliseconds upload_timeout{};
+  /// Receives each 1xx response.
+  std::function<void(std::string_view)> on_interim;
 
   /// Whether it may be executed twice (RFC 9110, 9.2.2).
   bool is_idempotent() const noexcept;
@@ -59,7 +63,11 @@ class exchange : public std::enable_shared_from_this<exchange> {
   void limit_time();
   void new_answer();
   void send();
+  void send_rest();
+  void finish_upload();
+  bool is_uploaded() const noexcept { return sent_ == what_->message.out.size(); }
   void read();
+  error_code parse();
   void on_read(error_code wrong, std::size_t count);
   void fail(error_code why, bool reached_backend);
   void tell(std::optional<synod::call_failure> failure, error_code why);
@@ -75,7 +83,9 @@ class exchange : public std::enable_shared_from_this<exchange> {
   std::optional<response> answer_;
   listener then_;
   std::optional<asio::steady_timer> deadline_;
-  bool is_sent_ = false;  // some of the request may be
+  std::optional<asio::steady_timer> upload_deadline_;
+  std::size_t sent_ = 0;  // bytes of the request
+  bool is_sending_ = false;
   bool is_told_ = false;  // of the beginning of the response
 };
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // A client that speaks HTTP/1.1: one request after the other, each to a backend.
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "apps/proxy/exchange.hpp"
+#include "apps/proxy/gateway.hpp"
 #include "apps/proxy/proxy.hpp"
 
 namespace synod_proxy {
@@ -13,17 +15,24 @@ namespace {
 
 using answered = std::shared_ptr<exchange>;
 
+constexpr std::size_t max_interim_bytes = 64 << 10;  // that a client has yet to read
+constexpr synod::duration linger_silence = synod::seconds(2);
+constexpr synod::duration linger_limit = synod::seconds(30);
+
 class http_client final : public client, public std::enable_shared_from_this<http_client> {
  public:
   http_client(proxy& all, tcp_socket socket)
-      : client(all.clients), all_(all), socket_(std::move(socket)) {
+      : client(all.clients, all.behind.sockets), all_(all), socket_(std::move(socket)) {
     error_code ignored;
     from_ = socket_.remote_endpoint(ignored).address().to_string();
+    tcp::endpoint const local = socket_.local_endpoint(ignored);
+    default_host_ = to_text(peer_address{local.address().to_string(), local.port()});
     all_.add(*this);
   }
 
   /// The next request, of which some bytes may be there.
   void next_request() {
+    phase_ = phase::reading;
     request_ = std::make_shared<forwarded_request>();
     request_->message.forwarded_for = from_;
     request_->message.body_limit(std::uint64_t{all_.options.max_body_kib} << 10);
@@ -31,37 +40,64 @@ class http_client final : public client, public std::enable_shared_from_this<htt
   }
 
   void tick(synod::instant now) override {
-    if (is_calling_) return;  // which has a deadline of its own
-    bool const is_idle = !request_->message.got_some() && in_.unread().empty();
-    if ((is_idle && all_.is_stopping()) ||
-        now - last_ > synod::milliseconds(all_.options.idle_timeout_ms)) {
-      close();
-      // Last, since it may be all that keeps this client.
-      if (auto const silent = awaited_.lock()) silent->stop(asio::error::timed_out);
+    if (!socket_.is_open()) return;
+    flush_interim();
+    bool const is_silent = now - last_ > synod::milliseconds(all_.options.idle_timeout_ms);
+    switch (phase_) {
+      case phase::reading:
+        if (!request_->message.got_some() && in_.unread().empty()) {
+          if (is_silent || all_.is_stopping()) close();
+        } else if (is_silent) {
+          error_code ignored;
+          socket_.cancel(ignored);
+          reject(error_response("408 Request Timeout", "no data within --idle-timeout-ms"));
+        }
+        break;
+      case phase::calling: break;  // the call has its own deadline
+      case phase::responding:
+        if (!is_silent) break;
+        abort_response();
+        // Last, since it may be all that keeps this client.
+        if (auto const silent = awaited_.lock()) silent->stop(asio::error::timed_out);
+        break;
+      case phase::lingering:
+        if (is_silent || now - last_ > linger_silence || now > linger_until_) close();
+        break;
     }
   }
 
  private:
+  enum class phase { reading, calling, responding, lingering };
+
   void read_request() {
     request& message = request_->message;
     bool const had_header = message.is_header_done();
-    if (error_code const wrong = message.read(in_)) {
-      return refuse(wrong == http::error::body_limit     ? "413 Payload Too Large"
-                    : wrong == http::error::header_limit ? "431 Request Header Fields Too Large"
-                                                         : "400 Bad Request");
+    if (error_code const wrong = message.read(in_)) return reject(parse_error_response(wrong));
+    if (message.is_header_done() && !had_header) {
+      if (auto const reply = prepare_request(message, default_host_)) return reject(*reply);
+      if (message.expects_continue && !message.is_done())
+        send_interim("HTTP/1.1 100 Continue\r\n\r\n");
     }
     if (message.is_done()) return forward();
-    if (message.is_header_done() && !had_header && message.expects_continue) {
-      error_code ignored;
-      socket_.write_some(asio::buffer("HTTP/1.1 100 Continue\r\n\r\n", 25), ignored);
-    }
     socket_.async_read_some(in_.space(),
                             [self = shared_from_this()](error_code wrong, std::size_t count) {
+                              if (self->phase_ != phase::reading) return;  // timed out
                               if (wrong) return self->close();
                               self->last_ = now();
                               self->in_.received(count);
                               self->read_request();
                             });
+  }
+
+  /// Never waits: what the socket does not take goes out with a tick or the final response.
+  void send_interim(std::string_view bytes) {
+    if (request_->message.version < 11 || interim_.size() > max_interim_bytes) return;
+    interim_ += bytes;
+    flush_interim();
+  }
+  void flush_interim() {
+    error_code ignored;
+    if (!interim_.empty()) interim_.erase(0, socket_.write_some(asio::buffer(interim_), ignored));
   }
 
   void forward() {
@@ -70,7 +106,10 @@ class http_client final : public client, public std::enable_shared_from_this<htt
     if (!request_->is_idempotent()) {
       request_->attempt_timeout = std::chrono::milliseconds(all_.options.attempt_timeout_ms);
     }
-    is_calling_ = true;
+    request_->upload_timeout = std::chrono::milliseconds(all_.options.timeout_ms);
+    // The call keeps this client alive, and stops its attempts before it completes.
+    request_->on_interim = [this](std::string_view bytes) { send_interim(bytes); };
+    phase_ = phase::calling;
     last_ = now();
     all_.call<answered>(
         request_->is_idempotent(),
@@ -86,7 +125,6 @@ class http_client final : public client, public std::enable_shared_from_this<htt
           };
         },
         [self = shared_from_this()](error_code wrong, answered from) {
-          self->is_calling_ = false;
           self->on_answer(wrong, std::move(from));
         });
   }
@@ -96,19 +134,26 @@ class http_client final : public client, public std::enable_shared_from_this<htt
     last_ = now();
     if (wrong == synod::adapters::call_error::refused) {
       ++all_.told.refused;
-      return refuse("503 Service Unavailable");
+      return respond(error_response("503 Service Unavailable", "--max-requests is reached"));
+    }
+    if (is_local_shortage(wrong)) {
+      ++all_.told.refused;
+      return respond(error_response("503 Service Unavailable", "the proxy is out of resources"));
     }
     if (wrong == asio::error::timed_out) {
       ++all_.told.timed_out;
-      return refuse("504 Gateway Timeout");
+      return respond(error_response("504 Gateway Timeout", "no backend responded in time"));
     }
     if (wrong) {
       ++all_.told.failed;
-      return refuse("502 Bad Gateway");
+      return respond(error_response("502 Bad Gateway", "no backend sent a valid response"));
     }
-    response const& message = from->answer();
-    ++all_.told.responses[static_cast<std::size_t>(message.status / 100) % 6];
-    ends_ = !request_->wants_keep_alive || message.ends_with_connection();
+    phase_ = phase::responding;
+    response& message = from->answer();
+    ++all_.told.responses[static_cast<std::size_t>(std::min(message.status / 100, 5))];
+    is_close_delimited_ = message.ends_with_connection();
+    ends_ = !request_->wants_keep_alive || is_close_delimited_;
+    if (!interim_.empty()) message.out.insert(0, std::exchange(interim_, {}));
     pass_on(std::move(from));
   }
 
@@ -124,28 +169,59 @@ class http_client final : public client, public std::enable_shared_from_this<htt
       from->read_on(
           [self](answered const& more, std::optional<synod::call_failure> failure, error_code) {
             self->awaited_.reset();
-            if (failure) return self->close();  // the client sees that something is missing
+            if (failure) return self->abort_response();
             self->pass_on(more);
           });
     });
   }
 
   void finish() {
-    if (ends_) return close();
-    next_request();
+    if (!ends_) return next_request();
+    error_code ignored;
+    bool const is_client_done = !is_rejected_ && !request_->message.keep_alive() &&
+                                in_.unread().empty() && socket_.available(ignored) == 0;
+    if (is_client_done) return close();
+    // Closing with unread input resets the connection, which can destroy the response.
+    socket_.shutdown(tcp::socket::shutdown_send, ignored);
+    request_.reset();
+    phase_ = phase::lingering;
+    linger_until_ = now() + linger_limit;
+    discard_input();
   }
 
-  /// An answer of the proxy itself.
-  void refuse(std::string_view status) {
-    ++all_.told.responses[static_cast<std::size_t>(status[0] - '0')];
-    ends_ = !request_->message.is_done() || !request_->wants_keep_alive;
-    std::string const text{status};
-    own_answer_ = "HTTP/1.1 " + text + "\r\nContent-Type: text/plain\r\nContent-Length: " +
-                  std::to_string(text.size() + 1) + (ends_ ? "\r\nConnection: close" : "") +
-                  "\r\n\r\n" + (request_->message.method == "HEAD" ? "" : text + "\n");
+  void discard_input() {
+    last_ = now();
+    in_.read(in_.unread().size());
+    socket_.async_read_some(in_.space(),
+                            [self = shared_from_this()](error_code wrong, std::size_t) {
+                              wrong ? self->close() : self->discard_input();
+                            });
+  }
+
+  /// For a request that is not forwarded. The bytes after it may not be a request.
+  void reject(local_response const& reply) {
+    is_rejected_ = true;
+    respond(reply);
+  }
+
+  void respond(local_response const& reply) {
+    ++all_.told.responses[static_cast<std::size_t>(reply.status[0] - '0')];
+    phase_ = phase::responding;
+    last_ = now();
+    ends_ = is_rejected_ || !request_->wants_keep_alive;
+    own_answer_ =
+        std::exchange(interim_, {}) + serialize_response(reply, request_->message, !ends_);
     write_all(socket_, own_answer_, [self = shared_from_this()](error_code wrong, bool) {
       wrong ? self->close() : self->finish();
     });
+  }
+
+  /// An orderly close would make a truncated body without framing look complete.
+  void abort_response() {
+    if (!is_close_delimited_) return close();
+    error_code ignored;
+    socket_.set_option(asio::socket_base::linger{true, 0}, ignored);
+    socket_.close(ignored);
   }
 
   void close() {
@@ -157,12 +233,17 @@ class http_client final : public client, public std::enable_shared_from_this<htt
   proxy& all_;
   tcp_socket socket_;
   std::string from_;
+  std::string default_host_;
   input in_;
   std::shared_ptr<forwarded_request> request_;
   std::weak_ptr<exchange> awaited_;  // for more of its response
   std::string own_answer_;
+  std::string interim_;          // unsent bytes of 1xx responses
   synod::instant last_ = now();  // when the client was heard, or took something
-  bool is_calling_ = false;
+  synod::instant linger_until_{};
+  phase phase_ = phase::reading;
+  bool is_rejected_ = false;
+  bool is_close_delimited_ = false;
   bool ends_ = false;
 };
 

@@ -20,7 +20,7 @@ using hook =
 
 struct demo_server::shared {
   shared(asio::io_context& loop, std::string its_name, manners its_manners, std::uint16_t port)
-      : acceptor(listen_on(loop, {"127.0.0.1", port})),
+      : acceptor(std::move(listen_on(loop, {"127.0.0.1", port}).front())),
         name(std::move(its_name)),
         how(its_manners) {}
 
@@ -81,7 +81,10 @@ struct demo_server::shared::connection : std::enable_shared_from_this<connection
 };
 
 void demo_server::shared::accept(std::shared_ptr<shared> const& self) {
-  acceptor.async_accept([self](error_code wrong, tcp_socket socket) {
+  acceptor.async_wait(tcp_acceptor::wait_read, [self](error_code wrong) {
+    tcp_socket socket{self->acceptor.get_executor()};
+    if (!wrong) wrong = os::accept_socket(self->acceptor, socket);
+    if (wrong == asio::error::would_block) return self->accept(self);
     if (wrong) return;
     prepare(socket);
     auto const one = std::make_shared<connection>(self, std::move(socket));
@@ -122,6 +125,7 @@ struct load_client : std::enable_shared_from_this<load_client> {
     error_code ignored;
     socket.close(ignored);
     in = {};
+    if (os::open_socket(socket, tcp::v4())) return failed();
     socket.async_connect({asio::ip::address_v4::loopback(), port},
                          [self = shared_from_this()](error_code wrong) {
                            if (wrong) return self->failed();

@@ -6,19 +6,29 @@
 #include <exception>
 #include <iostream>
 
+#include "apps/daemon/process.hpp"
 #include "apps/proxy/demo.hpp"
 #include "apps/proxy/proxy.hpp"
 #include "apps/proxy/status.hpp"
+#include "apps/text/escape.hpp"
 #include "apps/tool/command_line.hpp"
+#include "apps/tool/decimal_options.hpp"
 #include "synod/version.hpp"
 
 namespace {
 
 using namespace synod_proxy;
 
-peer_address address_of(std::string const& option, std::string const& text) {
-  auto const read = synod::adapters::parse_peer_address(text);
-  if (!read) throw CLI::ValidationError(option + ": '" + text + "': " + read.error().what);
+void log_line(std::string const& line) {
+  std::cerr.clear();  // an earlier write may have met a full disk
+  std::cerr << "synod-proxy: " + text::escaped(line) + "\n";
+}
+
+peer_address address_of(std::string const& option, std::string const& value) {
+  std::string const prefix = option + ": " + text::excerpt(value) + ": ";
+  if (text::escaped(value) != value) throw CLI::ValidationError(prefix + "unprintable character");
+  auto const read = synod::adapters::parse_peer_address(value);
+  if (!read) throw CLI::ValidationError(prefix + read.error().what);
   return *read;
 }
 
@@ -31,63 +41,105 @@ void describe(CLI::App& line, proxy_options& o) {
               if (o.backends.back().port == 0) throw CLI::ValidationError("--backend: port 0");
             }
           },
-          "a server behind the proxy; once for each")
+          "backend address; repeat for each backend")
       ->type_name("HOST:PORT");
   line.add_option_function<std::string>(
           "--listen", [&o](std::string const& text) { o.listen = address_of("--listen", text); },
-          "where clients connect")
+          "address for clients")
       ->type_name("HOST:PORT")
       ->default_str(to_text(o.listen));
   line.add_option_function<std::string>(
           "--status", [&o](std::string const& text) { o.status = address_of("--status", text); },
-          "where / shows what the proxy does, and /metrics says it to Prometheus")
+          "address for the status page and Prometheus metrics")
       ->type_name("HOST:PORT");
-  line.add_flag("--tcp", o.tcp, "any protocol: a connection of a client is one to a backend");
-  tool::add_choice(line, "--policy", o.by, "who gets the next request",
+  line.add_flag("--tcp", o.tcp, "relay TCP connections instead of HTTP requests");
+  tool::add_choice(line, "--policy", o.by, "load balancing policy",
                    {std::begin(policies), std::end(policies)});
   auto const number = [&](std::string const& name, std::uint32_t& value, std::uint32_t least,
                           std::uint32_t most, std::string const& help) {
-    line.add_option(name, value, help)
-        ->check(CLI::Number.description(""))
-        ->check(CLI::Range(least, most))
-        ->capture_default_str();
+    line.add_option(name, value, help)->check(CLI::Range(least, most))->capture_default_str();
   };
-  number("--attempts", o.attempts, 1, 10, "for one request, the first one included");
-  number("--attempt-timeout-ms", o.attempt_timeout_ms, 1, 3'600'000, "for one attempt");
-  number("--timeout-ms", o.timeout_ms, 1, 3'600'000, "for all attempts together");
+  number("--attempts", o.attempts, 1, 10, "maximum attempts per request, including the first");
+  number("--attempt-timeout-ms", o.attempt_timeout_ms, 1, 3'600'000, "timeout of one attempt");
+  number("--timeout-ms", o.timeout_ms, 1, 3'600'000, "timeout of all attempts together");
   number("--retry-percent", o.retry_percent, 0, 100,
-         "retries in a hundred requests, besides 10 a second");
+         "retry budget per 100 requests, in addition to 10 per second");
   number("--hedge-after-ms", o.hedge_after_ms, 0, 60'000,
-         "when a request that may be executed twice goes to a second backend as well; 0: never");
+         "delay before an idempotent request is also sent to a second backend; 0: never");
   number("--eject-after", o.eject_after, 0, 1000,
-         "failures in a row, after which a backend gets nothing for a while; 0: never");
-  number("--eject-for-ms", o.eject_for_ms, 1, 3'600'000, "the first time; longer each time");
-  number("--max-ejected-percent", o.max_ejected_percent, 0, 100, "of all backends at a time");
-  number("--max-clients", o.max_clients, 1, 1'000'000, "connections of clients");
+         "consecutive failures that eject a backend; 0: never");
+  number("--eject-for-ms", o.eject_for_ms, 1, 3'600'000,
+         "duration of the first ejection; later ones are longer");
+  number("--max-ejected-percent", o.max_ejected_percent, 0, 100,
+         "maximum share of ejected backends");
+  number("--max-clients", o.max_clients, 1, 1'000'000, "maximum client connections");
   number("--max-requests", o.max_requests, 1, 1'000'000,
-         "under way at the backends; beyond, clients get status 503");
-  number("--max-body-kib", o.max_body_kib, 0, 1 << 20, "of a request, which is kept for retries");
+         "maximum requests in flight; further requests get status 503");
+  number("--max-body-kib", o.max_body_kib, 0, 1 << 20,
+         "maximum request body, which is buffered for retries");
   number("--idle-timeout-ms", o.idle_timeout_ms, 1, 3'600'000,
-         "of clients that say nothing, and of responses that stand still");
+         "timeout for idle clients and stalled responses");
 }
 
-int serve(proxy_options const& options) {
+void fit_descriptor_limit(proxy_options& options) {
+  std::uint64_t const limit = synod_daemon::raise_descriptor_limit();
+  // For the listeners, the event loop, name lookups and the status pages.
+  std::uint64_t const reserved = std::clamp<std::uint64_t>(limit / 32, 16, 128);
+  std::string const cause = "the descriptor limit (ulimit -n) of " + std::to_string(limit);
+  if (limit < reserved + 2) throw std::runtime_error{cause + " is too low"};
+  options.max_sockets = std::min(options.max_sockets, limit - reserved);
+  if (client_capacity(options) >= options.max_clients) return;
+  log_line(cause + " allows " + std::to_string(client_capacity(options)) +
+           " clients, fewer than --max-clients");
+}
+
+/// Handles SIGHUP, SIGTERM and SIGINT for as long as it exists.
+class signal_handlers {
+ public:
+  signal_handlers(proxy& all, status_pages* status)
+      : all_(all), status_(status), signals_(all.behind.loop, SIGHUP, SIGTERM, SIGINT) {
+    synod_daemon::block_reload_signal(false);
+    wait();
+  }
+  ~signal_handlers() { synod_daemon::block_reload_signal(true); }
+
+ private:
+  void wait() {
+    signals_.async_wait([this](error_code, int number) {
+      if (number == SIGHUP) {
+        log_line("SIGHUP: resolving backend names");
+        all_.names().refresh();
+        return wait();
+      }
+      all_.stop();
+      if (status_ != nullptr) status_->stop();
+    });
+  }
+
+  proxy& all_;
+  status_pages* status_;
+  asio::signal_set signals_;
+};
+
+int serve(proxy_options options) {
+  if (!synod_daemon::prepare_process()) throw std::runtime_error{"cannot open /dev/null"};
+  synod_daemon::block_reload_signal(true);
+  fit_descriptor_limit(options);
   shared_policies policies{options};
   asio::io_context loop{1};
   proxy all{loop, options, policies};
   all.behind.on_change = [](backend const& one) {
-    std::cerr << "synod-proxy: backend " << one.name
-              << (one.is_down ? " is ejected\n" : " is back\n");
+    log_line("backend " + one.name + (one.is_down ? " is ejected" : " is back"));
   };
+  all.names().log = log_line;
   auto const status = options.status ? serve_status(all, *options.status) : nullptr;
-  std::cout << "synod-proxy: listens on " << options.listen.host << ':' << all.port();
-  if (status) std::cout << ", status on http://" << options.status->host << ':' << status->port();
+  signal_handlers signals{all, status.get()};
+  std::cout << "synod-proxy: listens on " << to_text(peer_address{options.listen.host, all.port()});
+  if (status) {
+    std::cout << ", status on http://"
+              << to_text(peer_address{options.status->host, status->port()});
+  }
   std::cout << std::endl;
-  asio::signal_set signals{loop, SIGTERM, SIGINT};
-  signals.async_wait([&](error_code, int) {
-    all.stop();
-    if (status) status->stop();
-  });
   loop.run();
   return 0;
 }
@@ -100,14 +152,18 @@ int main(int count, char** words) {
   std::uint32_t demo_seconds = 2;
   CLI::App line{"A load balancer for HTTP/1.1 and TCP.", "synod-proxy"};
   describe(line, options);
-  line.add_flag("--demo", is_demo, "three servers and some clients: latency by policy");
-  line.add_option("--demo-seconds", demo_seconds, "for each policy")
+  line.add_flag("--demo", is_demo, "compare the policies on three built-in backends");
+  line.add_option("--demo-seconds", demo_seconds, "demo duration per policy")
       ->check(CLI::Range(1, 600))
       ->capture_default_str();
   line.set_version_flag("--version", std::string{"synod-proxy "} + synod::version_string);
   line.footer(
-      "Exit: 0 a clean stop (SIGTERM, SIGINT), 1 an address cannot be used, 2 the command line is "
-      "wrong.");
+      "SIGHUP resolves backend names again. SIGTERM and SIGINT stop the proxy.\n"
+      "Exit: 0 clean stop, 1 startup failed, 2 invalid command line.");
+  tool::require_decimal_numbers(line);
+  line.failure_message([](CLI::App const*, CLI::Error const& error) {
+    return text::escaped(error.what()) + "\nRun with --help for more information.\n";
+  });
   try {
     line.parse(count, words);
     if (line.count("--attempt-timeout-ms") == 0) {  // or no time might be left for a retry
@@ -126,7 +182,7 @@ int main(int count, char** words) {
   try {
     return is_demo ? run_demo(demo_seconds) : serve(options);
   } catch (std::exception const& wrong) {
-    std::cerr << "synod-proxy: " << wrong.what() << '\n';
+    log_line(wrong.what());
     return 1;
   }
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <optional>
 #include <vector>
 
@@ -33,6 +34,13 @@ struct proxy_options {
   std::uint32_t max_requests = 10'000;  ///< under way at the backends
   std::uint32_t max_body_kib = 1024;    ///< of a request
   std::uint32_t idle_timeout_ms = 60'000;
+  /// Client and backend connections together; derived from the descriptor limit.
+  std::uint64_t max_sockets = std::numeric_limits<std::uint32_t>::max();
 };
+
+/// The number of clients that leaves descriptors for the backends. An idle HTTP client needs none.
+inline std::uint64_t client_capacity(proxy_options const& options) {
+  return options.tcp ? options.max_sockets / 2 : options.max_sockets * 7 / 8;
+}
 
 }  // namespace synod_proxy

@@ -35,56 +35,54 @@ shared_policies::shared_policies(proxy_options const& o)
       budget{synod::retry_budget::make({.retry_ratio = o.retry_percent / 100.0}).value()},
       room(o.max_requests) {}
 
-tcp_acceptor listen_on(asio::io_context& loop, peer_address const& where) {
-  error_code wrong;
-  tcp::resolver resolver{loop};
-  auto const found =
-      resolver.resolve(where.host, std::to_string(where.port), tcp::resolver::passive, wrong);
-  tcp_acceptor acceptor{loop.get_executor()};
-  if (!wrong) {
-    tcp::endpoint const at = found.begin()->endpoint();
-    acceptor.open(at.protocol(), wrong);
-    if (!wrong) acceptor.set_option(asio::socket_base::reuse_address{true}, wrong);
-    if (!wrong) acceptor.bind(at, wrong);
-    if (!wrong) acceptor.listen(asio::socket_base::max_listen_connections, wrong);
-  }
+std::vector<tcp_acceptor> listen_on(asio::io_context& loop, peer_address const& where) {
+  auto [wrong, endpoints] = os::look_up_now(where.host, where.port);
+  std::vector<tcp_acceptor> listeners;
+  if (!wrong) wrong = os::open_listeners(loop, endpoints, listeners);
   if (wrong)
     throw std::runtime_error{"cannot listen on " + to_text(where) + ": " + wrong.message()};
-  return acceptor;
+  return listeners;
 }
 
 proxy::proxy(asio::io_context& loop, proxy_options const& chosen, shared_policies& shared)
     : options(chosen),
       policies(shared),
       behind(loop, options),
-      acceptor_(listen_on(loop, options.listen)),
+      listeners_(listen_on(loop, options.listen)),
+      names_(behind, listeners_),
       timer_(loop) {
-  tcp::endpoint const own = acceptor_.local_endpoint();
-  for (backend const& one : behind.all) {
-    bool const is_here = one.at.address() == own.address() ||
-                         (own.address().is_unspecified() && one.at.address().is_loopback());
-    if (is_here && one.at.port() == own.port())
-      throw std::runtime_error{"backend " + one.name + " is the proxy itself"};
-  }
-  accept();
+  for (std::size_t listener = 0; listener < listeners_.size(); ++listener) await_client(listener);
   tick();
 }
 
-std::uint16_t proxy::port() const { return acceptor_.local_endpoint().port(); }
+std::uint16_t proxy::port() const { return listeners_.front().local_endpoint().port(); }
 
-void proxy::accept() {
-  is_accepting_ = true;
-  acceptor_.async_accept([this](error_code wrong, tcp_socket socket) {
-    is_accepting_ = false;
-    if (is_stopping_) return;
-    if (!wrong && clients < options.max_clients) {
-      prepare(socket);
-      (options.tcp ? serve_tcp : serve_http)(*this, std::move(socket));
-    } else {
-      ++told.refused;
-    }
-    if (!wrong) accept();  // else it has no descriptors: the next tick tries again
+void proxy::await_client(std::size_t listener) {
+  listeners_[listener].async_wait(tcp_acceptor::wait_read, [this, listener](error_code) {
+    if (!is_stopping_) accept(listener);
   });
+}
+
+// Without a descriptor, the client stays in the listen queue. Retrying immediately would spin.
+void proxy::accept(std::size_t listener) {
+  bool const is_admitted = clients < options.max_clients;
+  if (is_admitted && (clients >= client_capacity(options) || !behind.make_room())) {
+    return paused_.push_back(listener);
+  }
+  tcp_socket socket{behind.loop.get_executor()};
+  error_code const wrong = os::accept_socket(listeners_[listener], socket);
+  if (wrong == asio::error::would_block) return await_client(listener);
+  if (wrong) {
+    behind.close_one_idle();
+    return paused_.push_back(listener);
+  }
+  if (is_admitted) {
+    prepare(socket);
+    (options.tcp ? serve_tcp : serve_http)(*this, std::move(socket));
+  } else {
+    ++told.refused;
+  }
+  await_client(listener);
 }
 
 void proxy::tick() {
@@ -93,7 +91,8 @@ void proxy::tick() {
     for (auto at = clients_.begin(); at != clients_.end();) (at++)->tick(now());
     if (is_stopping_ && clients_.empty()) return;
     behind.probe();
-    if (!is_stopping_ && !is_accepting_) accept();
+    names_.tick();
+    for (std::size_t const listener : std::exchange(paused_, {})) await_client(listener);
     tick();
   });
 }
@@ -101,7 +100,8 @@ void proxy::tick() {
 void proxy::stop() {
   is_stopping_ = true;
   error_code ignored;
-  acceptor_.close(ignored);
+  for (tcp_acceptor& listener : listeners_) listener.close(ignored);
+  names_.stop();
   behind.close_idle();
 }
 

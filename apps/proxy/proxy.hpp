@@ -8,7 +8,9 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <vector>
 
+#include "apps/proxy/backend_names.hpp"
 #include "apps/proxy/backends.hpp"
 #include "apps/proxy/options.hpp"
 #include "apps/proxy/socket.hpp"
@@ -54,7 +56,10 @@ struct counters {
 class client : public boost::intrusive::list_base_hook<
                    boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
  public:
-  explicit client(std::uint32_t& count) : count_(count) { ++count_; }
+  client(std::uint32_t& count, std::uint32_t& sockets) : count_(count), sockets_(sockets) {
+    ++count_;
+    ++sockets_;
+  }
   client(client const&) = delete;
   client& operator=(client const&) = delete;
 
@@ -62,10 +67,14 @@ class client : public boost::intrusive::list_base_hook<
   virtual void tick(synod::instant now) = 0;
 
  protected:
-  ~client() { --count_; }
+  ~client() {
+    --count_;
+    --sockets_;
+  }
 
  private:
   std::uint32_t& count_;
+  std::uint32_t& sockets_;
 };
 
 /// The loop must be idle before it ends: run it after `stop`.
@@ -78,6 +87,7 @@ class proxy {
   void stop();
   bool is_stopping() const noexcept { return is_stopping_; }
   std::uint16_t port() const;
+  backend_names& names() noexcept { return names_; }
 
   proxy_options const options;
   shared_policies& policies;
@@ -105,18 +115,20 @@ class proxy {
   void add(client& one) { clients_.push_back(one); }
 
  private:
-  void accept();
+  void await_client(std::size_t listener);
+  void accept(std::size_t listener);
   void tick();
 
   bool is_stopping_ = false;
-  bool is_accepting_ = false;
-  tcp_acceptor acceptor_;
+  std::vector<tcp_acceptor> listeners_;
+  std::vector<std::size_t> paused_;  // listeners that the next tick resumes
+  backend_names names_;
   asio::steady_timer timer_;
   boost::intrusive::list<client, boost::intrusive::constant_time_size<false>> clients_;
 };
 
-/// Listens on it; throws where that fails.
-tcp_acceptor listen_on(asio::io_context& loop, peer_address const& where);
+/// Listens on every local address of the host; throws if that fails.
+std::vector<tcp_acceptor> listen_on(asio::io_context& loop, peer_address const& where);
 
 void serve_http(proxy& all, tcp_socket socket);
 void serve_tcp(proxy& all, tcp_socket socket);

@@ -12,11 +12,15 @@
 #include <string>
 #include <utility>
 
+#include "synod/adapters/asio/detail/sockets.hpp"
+
 namespace synod_proxy {
 
 namespace asio = boost::asio;
+namespace os = synod::adapters::detail;
 using asio::ip::tcp;
 using boost::system::error_code;
+using os::is_local_shortage;
 // With the loop's own executor each operation saves a detour through a type-erased one.
 using tcp_socket = asio::basic_stream_socket<tcp, asio::io_context::executor_type>;
 using tcp_acceptor = asio::basic_socket_acceptor<tcp, asio::io_context::executor_type>;
@@ -26,6 +30,7 @@ inline void prepare(tcp_socket& socket) {
   error_code ignored;
   socket.set_option(tcp::no_delay{true}, ignored);
   socket.non_blocking(true, ignored);
+  os::enable_keep_alive(socket);
 }
 
 /// Writes what the system takes at once, which is nearly always all, and the rest when it can. Then

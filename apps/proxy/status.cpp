@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/proxy/status.hpp"
 
+#include <algorithm>
 #include <cstdint>
+#include <map>
 #include <sstream>
 #include <stdexcept>
 #include <string>
+#include <vector>
 
 namespace synod_proxy {
 
@@ -29,6 +32,16 @@ std::string escaped(std::string const& text) {
     }
   }
   return safe;
+}
+
+/// The command line rejects control characters.
+std::string backend_label(std::string const& name) {
+  std::string label;
+  for (char const c : name) {
+    if (c == '\\' || c == '"') label += '\\';
+    label += c;
+  }
+  return label;
 }
 
 constexpr char head[] =
@@ -92,24 +105,35 @@ std::string metrics(proxy const& about) {
   begin("clients", "gauge", "Connections of clients.");
   out << "synod_proxy_clients " << about.clients << '\n';
 
+  // A backend that is listed repeatedly still has one series: Prometheus rejects duplicates.
+  auto const& all = about.behind.all;
+  using entries = std::vector<std::uint32_t>;
+  std::map<std::string, entries> by_label;
+  for (std::uint32_t i = 0; i < all.size(); ++i) by_label[backend_label(all[i].name)].push_back(i);
   auto const each = [&](char const* name, char const* type, char const* help, auto value) {
     begin(name, type, help);
-    for (std::uint32_t i = 0; i < about.behind.all.size(); ++i) {
-      out << "synod_proxy_" << name << "{backend=\"" << about.behind.all[i].name << "\"} "
-          << value(i) << '\n';
+    for (auto const& [label, listed] : by_label) {
+      out << "synod_proxy_" << name << "{backend=\"" << label << "\"} " << value(listed) << '\n';
     }
   };
-  auto const& all = about.behind.all;
+  auto const sum_of = [&all](auto member) {
+    return [&all, member](entries const& listed) {
+      std::uint64_t sum = 0;
+      for (std::uint32_t const i : listed) sum += all[i].*member;
+      return sum;
+    };
+  };
   each("backend_attempts_total", "counter", "Requests sent to a backend.",
-       [&](std::uint32_t i) { return all[i].attempts; });
+       sum_of(&backend::attempts));
   each("backend_failures_total", "counter", "Those that failed, or were too slow.",
-       [&](std::uint32_t i) { return all[i].failures; });
+       sum_of(&backend::failures));
   each("backend_ejections_total", "counter", "How often it was ejected.",
-       [&](std::uint32_t i) { return all[i].ejections; });
-  each("backend_active", "gauge", "Requests that it has now.",
-       [&](std::uint32_t i) { return all[i].active; });
-  each("backend_ejected", "gauge", "1 while it is ejected.",
-       [&](std::uint32_t i) { return about.behind.is_ejected(i) ? 1 : 0; });
+       sum_of(&backend::ejections));
+  each("backend_active", "gauge", "Requests that it has now.", sum_of(&backend::active));
+  each("backend_ejected", "gauge", "1 while it is ejected.", [&](entries const& listed) {
+    return std::all_of(listed.begin(), listed.end(),
+                       [&](std::uint32_t i) { return about.behind.is_ejected(i); });
+  });
   return out.str();
 }
 

@@ -15,22 +15,22 @@ namespace {
 /// A connection to a backend, which counts there until it ends.
 struct connected : std::enable_shared_from_this<connected> {
   connected(backends& behind, std::shared_ptr<std::vector<std::uint32_t>> before)
-      : all(behind), tried(std::move(before)), socket(all.loop.get_executor()) {}
+      : all(behind), tried(std::move(before)) {}
   connected(connected const&) = delete;
   connected& operator=(connected const&) = delete;
   ~connected() { settle(synod::call_outcome::success); }
 
   template <class Done>
   void connect(Done done, std::size_t nth = 1) {
+    link.reset();
+    if (!all.make_room()) return done(asio::error::no_descriptors);
     permit = all.pick(*tried);
     if (!has_backend(permit)) return done(asio::error::host_unreachable);
-    socket.close();
-    socket.async_connect(all.all[backend_of(permit)].at,
-                         [this, self = shared_from_this(), done, nth](error_code wrong) {
-                           if (wrong && has_backend(permit) && all.refused(permit, began, nth))
-                             return connect(done, nth + 1);
-                           done(wrong, self);
-                         });
+    link = all.connect(
+        backend_of(permit), [this, self = shared_from_this(), done, nth](error_code wrong) {
+          if (!wrong) return done(wrong, self);
+          all.connect_failed(permit, wrong, began, nth) ? connect(done, nth + 1) : done(wrong);
+        });
   }
   void settle(synod::call_outcome how) {
     if (has_backend(permit)) all.finished(permit, how, began);
@@ -40,13 +40,13 @@ struct connected : std::enable_shared_from_this<connected> {
   std::shared_ptr<std::vector<std::uint32_t>> tried;  // by all attempts
   balancing::permit permit;
   synod::instant began = now();
-  tcp_socket socket;
+  std::unique_ptr<backend_connection> link;
 };
 
 class tcp_client final : public client, public std::enable_shared_from_this<tcp_client> {
  public:
   tcp_client(proxy& all, tcp_socket socket)
-      : client(all.clients), all_(all), socket_(std::move(socket)) {
+      : client(all.clients, all.behind.sockets), all_(all), socket_(std::move(socket)) {
     all_.add(*this);
   }
 
@@ -62,18 +62,19 @@ class tcp_client final : public client, public std::enable_shared_from_this<tcp_
             if (!still) return;
             still->settle(why == asio::error::timed_out ? synod::call_outcome::failure
                                                         : synod::call_outcome::cancelled);
-            still->socket.close();
+            if (still->link) still->link->close();
           };
         },
         [self = shared_from_this()](error_code wrong, std::shared_ptr<connected> to) {
           if (wrong) {
-            ++self->all_.told.failed;
+            bool const is_limit =
+                is_local_shortage(wrong) || wrong == synod::adapters::call_error::refused;
+            ++(is_limit ? self->all_.told.refused : self->all_.told.failed);
             return self->close();
           }
-          prepare(to->socket);
           self->to_ = std::move(to);
-          self->relay(self->socket_, self->to_->socket, self->up_);
-          self->relay(self->to_->socket, self->socket_, self->down_);
+          self->relay(self->socket_, self->to_->link->socket, self->up_);
+          self->relay(self->to_->link->socket, self->socket_, self->down_);
         });
   }
 
@@ -99,7 +100,8 @@ class tcp_client final : public client, public std::enable_shared_from_this<tcp_
       }
       if (wrong) return close();
       asio::async_write(to, asio::buffer(some, count), [&, self](error_code failed, std::size_t) {
-        failed ? close() : relay(from, to, some);
+        // After a failure, the other direction still delivers what `to` sent before it closed.
+        if (!failed) relay(from, to, some);
       });
     });
   }
@@ -107,7 +109,7 @@ class tcp_client final : public client, public std::enable_shared_from_this<tcp_
   void close() {
     error_code ignored;
     socket_.close(ignored);
-    if (to_) to_->socket.close(ignored);
+    if (to_) to_->link->close();
   }
 
   proxy& all_;
