@@ -308,6 +308,7 @@ set(SYNOD_HEADERS
   synod/machine/detail/kv_key.hpp
   synod/machine/detail/kv_record.hpp
   synod/machine/detail/kv_respond.hpp
+  synod/machine/detail/kv_scan.hpp
   synod/machine/detail/kv_snapshot.hpp
   synod/machine/detail/kv_table.hpp
   synod/machine/detail/prefetch_queue.hpp

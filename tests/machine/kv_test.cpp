@@ -467,3 +467,19 @@ TEST_CASE("the last verbs have their own names", "[machine][kv]") {
   CHECK(std::string{name_of(kv_verb::set_all_new)} == "set_all_new");
   CHECK(std::string{name_of(kv_verb::clear)} == "clear");
 }
+
+TEST_CASE("appending rarely moves a value, and never changes a shared one", "[machine][kv]") {
+  synod::machine::detail::kv_record record{view("key"), {}};
+  std::string expected;
+  int moves = 0;
+  for (int n = 0; n < 10'000; ++n) {
+    std::string const part = std::to_string(n);
+    moves += record.append(view(part)) ? 1 : 0;
+    expected += part;
+  }
+  CHECK(moves < 25);
+  auto const frozen = record;
+  CHECK(record.append(view("x")));
+  CHECK(synod::machine::detail::same_bytes(frozen.value(), view(expected)));
+  CHECK(synod::machine::detail::same_bytes(record.value(), view(expected + "x")));
+}

@@ -4,8 +4,6 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <cstring>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -14,6 +12,7 @@
 #include "synod/hash/little_endian.hpp"
 #include "synod/machine/detail/decimal.hpp"
 #include "synod/machine/detail/kv_respond.hpp"
+#include "synod/machine/detail/kv_scan.hpp"
 #include "synod/machine/detail/kv_snapshot.hpp"
 #include "synod/machine/detail/kv_table.hpp"
 #include "synod/machine/glob.hpp"
@@ -43,6 +42,8 @@ class kv {
  public:
   /// Keys that go at one time, at most.
   static constexpr std::int64_t max_ends = 10'000;
+  /// The most keys that one `kv_scan` examines.
+  static constexpr std::uint32_t max_scan_count = 10'000;
 
   /// The default limits.
   kv() = default;
@@ -72,6 +73,8 @@ class kv {
       case kv_verb::take: return take(body, out);
       case kv_verb::append: return append(body, out);
       case kv_verb::clear: return clear(body, out);
+      // Sessions store responses, so this must match replicas that predate `kv_scan`.
+      case kv_verb::scan: return say(out, kv_status::bad_command);
       default: return query(command, out);
     }
   }
@@ -183,6 +186,7 @@ class kv {
       case kv_verb::count: return on<kv_count>(*this, body, out);
       case kv_verb::get_all: return get_all(body, out);
       case kv_verb::find: return find_all(body, out);
+      case kv_verb::scan: return scan(body, out);
       default: return say(out, kv_status::bad_command);
     }
   }
@@ -349,10 +353,11 @@ class kv {
       return say(out, status);
     }
     if (!has_room(command->key, found, size)) return say(out, kv_status::full);
-    std::vector<std::byte> whole(size);
-    if (!held.empty()) std::memcpy(whole.data(), held.data(), held.size());
-    if (!added.empty()) std::memcpy(whole.data() + held.size(), added.data(), added.size());
-    table_.write(command->key, found, whole);
+    if (found == nullptr) {
+      table_.add(command->key, added);
+    } else {
+      table_.append(*found, added);
+    }
     return say(out, kv_status::ok, static_cast<std::int64_t>(size));
   }
 
@@ -378,20 +383,39 @@ class kv {
   std::size_t find_all(bytes_view body, std::span<std::byte> out) const noexcept {
     auto const question = decode<kv_get>(body);
     if (!question) return say(out, kv_status::bad_command);
-    auto const text = [](bytes_view bytes) {
-      return std::string_view{reinterpret_cast<char const*>(bytes.data()), bytes.size()};
-    };
     detail::record_order found;
     table_.for_each([&](record const& each) {
-      auto const deadline = each.deadline();
-      if (deadline && *deadline <= now_) return;
-      if (!matches_glob(text(question->key), text(each.key()))) return;
+      if (!detail::is_listed(*each.head(), now_, question->key)) return;
       found.push_back({hash_key<xxh3>(each.key()), each.head()});
     });
     detail::sort(found);
     return detail::respond_with_all(out, limits_.max_value_bytes, [&](auto const& put) {
       for (auto const& [hash, each] : found) put(each->key());
     });
+  }
+
+  std::size_t scan(bytes_view body, std::span<std::byte> out) const noexcept {
+    std::uint64_t cursor = 0;
+    std::uint32_t count = 0;
+    bytes_view pattern;
+    synod::detail::byte_reader in{body};
+    if (!(in.get(cursor) && in.get(count) && in.get(pattern)) || in.at() != body.size()) {
+      return say(out, kv_status::bad_command);
+    }
+    // Matching costs up to the product of the lengths, so long patterns get short pages.
+    constexpr std::size_t max_match_steps = std::size_t{1} << 23;
+    std::size_t const affordable = max_match_steps / (pattern.size() + 1);
+    std::size_t const room = limits_.max_value_bytes / 2;  // the rest is for equal positions
+    auto const page =
+        detail::scan(table_.records(), cursor, count < max_scan_count ? count : max_scan_count,
+                     affordable < room ? affordable : room);
+    auto const matching = [&](auto const& put) {
+      for (auto const& [position, each] : page.records) {
+        if (detail::is_listed(*each, now_, pattern)) put(each->key());
+      }
+    };
+    return detail::respond_with_all(out, limits_.max_value_bytes, matching,
+                                    static_cast<std::int64_t>(page.next));
   }
 
   // So few instructions that the next look-ups begin while this one waits for memory. Measure

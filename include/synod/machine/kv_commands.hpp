@@ -36,13 +36,14 @@ enum class kv_verb : std::uint8_t {
   take,
   append,
   clear,
+  scan,  ///< a query only
 };
-constexpr kv_verb last_value(kv_verb) noexcept { return kv_verb::clear; }
+constexpr kv_verb last_value(kv_verb) noexcept { return kv_verb::scan; }
 constexpr char const* name_of(kv_verb what) noexcept {
   constexpr char const* names[] = {"advance",     "set",       "remove",  "remove_if", "add",
                                    "expire",      "expire_if", "persist", "get",       "exists",
                                    "remaining",   "count",     "get_all", "find",      "set_all",
-                                   "set_all_new", "take",      "append",  "clear"};
+                                   "set_all_new", "take",      "append",  "clear",     "scan"};
   static_assert(std::size(names) == static_cast<std::size_t>(last_value(kv_verb{})) + 1);
   return names[static_cast<int>(what)];
 }

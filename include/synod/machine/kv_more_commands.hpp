@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <span>
 
 #include "synod/machine/kv_commands.hpp"
@@ -22,6 +23,17 @@ struct kv_get_all {
 struct kv_find {
   static constexpr kv_verb verb = kv_verb::find;
   std::span<std::byte const> pattern{};
+};
+
+/// One page of the keys; a query only, which `apply` rejects. Examines up to `count` keys, at least
+/// one and at most `kv::max_scan_count`. Response: ok; value: those that match, as for `kv_find`;
+/// number: the next cursor, which is 0 after the last page. A key that exists throughout an
+/// iteration is returned exactly once. Cursors are valid on every replica and never expire.
+struct kv_scan {
+  static constexpr kv_verb verb = kv_verb::scan;
+  std::uint64_t cursor = 0;
+  std::uint32_t count = 10;
+  std::span<std::byte const> pattern{};  ///< `*` matches every key
 };
 
 /// Sets all of several keys, without lifetimes, or none. Of a key that is named twice, the last
@@ -59,6 +71,7 @@ struct kv_clear {
 
 BOOST_HANA_ADAPT_STRUCT(synod::machine::kv_get_all, keys);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::kv_find, pattern);
+BOOST_HANA_ADAPT_STRUCT(synod::machine::kv_scan, cursor, count, pattern);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::kv_set_all, entries);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::kv_set_all_new, entries);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::kv_take, key);

@@ -21,7 +21,7 @@ inline bool is_short_key(std::span<std::byte const> key) noexcept {
 inline std::uint64_t word_at(std::span<std::byte const> bytes, std::size_t at) noexcept {
   std::uint64_t word = 0;
   std::memcpy(&word, bytes.data() + at, 8);
-  return word;
+  return SYNOD_LITTLE_ENDIAN ? word : SYNOD_BYTESWAP64(word);
 }
 
 inline bool same_bytes(std::span<std::byte const> a, std::span<std::byte const> b) noexcept {
@@ -40,15 +40,37 @@ inline bool comes_before(std::span<std::byte const> a, std::span<std::byte const
     std::uint64_t const x = word_at(a, at);
     std::uint64_t const y = word_at(b, at);
     if (x == y) continue;
-    return !SYNOD_LITTLE_ENDIAN ? x < y : SYNOD_BYTESWAP64(x) < SYNOD_BYTESWAP64(y);
+    return SYNOD_BYTESWAP64(x) < SYNOD_BYTESWAP64(y);
   }
   int const order = common == 0 ? 0 : std::memcmp(a.data(), b.data(), common);
   return order < 0 || (order == 0 && a.size() < b.size());
 }
 
-/// The hash of the table, which is never stored or sent. Short keys take folded products with
-/// secrets drawn from the seed, as in wyhash: half the instructions of XXH3, which takes the
-/// others.
+/// Short keys take folded products, as in wyhash: half the instructions of XXH3.
+inline std::uint64_t fold_short_key(std::span<std::byte const> key, std::uint64_t left,
+                                    std::uint64_t right) noexcept {
+  using synod::detail::multiply_and_fold;
+  std::size_t const size = key.size();
+  std::uint64_t const mixed =
+      multiply_and_fold(word_at(key, 0) ^ left, word_at(key, size - 8) ^ right);
+  if (size <= 16) return mixed;
+  return multiply_and_fold(word_at(key, 8) ^ left, word_at(key, size - 16) ^ mixed);
+}
+
+/// Enough for 2^31 keys.
+inline constexpr int segment_hash_bits = 24;
+
+/// Chooses the segment of a key. It has no seed and must never change: scan cursors, which travel
+/// between replicas, are derived from it.
+inline std::uint64_t segment_hash(std::span<std::byte const> key) noexcept {
+  std::uint64_t const mixed =
+      is_short_key(key) ? fold_short_key(key, 0xe220'a839'7b1d'cdaf, 0xf88b'b8a8'724c'81ec)
+                        : hash_key<xxh3>(key);
+  return mixed * splitmix64::increment >> (64 - segment_hash_bits);
+}
+
+/// The hash of the table. Bits 32 to 55 are the `segment_hash`. The others choose the bucket and
+/// the tag; they are seeded and never stored or sent, so chosen keys cannot slow down look-ups.
 class kv_hash {
  public:
   kv_hash() noexcept = default;
@@ -56,14 +78,14 @@ class kv_hash {
 
   std::uint64_t seed() const noexcept { return seed_; }
   std::uint64_t operator()(std::span<std::byte const> key) const noexcept {
-    using synod::detail::multiply_and_fold;
+    constexpr std::uint64_t segment_bits = ((std::uint64_t{1} << segment_hash_bits) - 1) << 32;
+    return (seeded(key) & ~segment_bits) | segment_hash(key) << 32;
+  }
+  /// Enough for a look-up within a segment.
+  std::uint64_t seeded(std::span<std::byte const> key) const noexcept {
     if (!is_short_key(key)) return hash_key<xxh3>(key, seed_);
-    std::size_t const size = key.size();
-    std::uint64_t mixed =
-        multiply_and_fold(word_at(key, 0) ^ left_, word_at(key, size - 8) ^ right_);
-    if (size > 16)
-      mixed = multiply_and_fold(word_at(key, 8) ^ left_, word_at(key, size - 16) ^ mixed);
-    return multiply_and_fold(mixed ^ size, splitmix64::increment);
+    return synod::detail::multiply_and_fold(fold_short_key(key, left_, right_) ^ key.size(),
+                                            splitmix64::increment);
   }
 
  private:

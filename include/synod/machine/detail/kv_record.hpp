@@ -55,8 +55,9 @@ SYNOD_ALWAYS_INLINE inline void prefetch_block(kv_head const* head) noexcept {
 class kv_record {
  public:
   kv_record() noexcept = default;
-  kv_record(std::span<std::byte const> key, std::span<std::byte const> value) {
-    std::uint32_t const capacity = rounded(key.size() + value.size());
+  kv_record(std::span<std::byte const> key, std::span<std::byte const> value,
+            std::size_t spare = 0) {
+    std::uint32_t const capacity = rounded(key.size() + value.size() + spare);
     head_ = new (::operator new(sizeof(kv_head) + capacity)) kv_head;
     head_->key_size = static_cast<std::uint32_t>(key.size());
     put(key, 0);
@@ -92,6 +93,16 @@ class kv_record {
     moves ? move_to_new_block(value) : put_value(value, room);
     return moves;
   }
+  /// Amortized linear in `added`: a full block grows by half. Returns true if the block changed.
+  bool append(std::span<std::byte const> added) {
+    std::size_t const used = head_->key_size + head_->value_size;
+    bool const moves = used + added.size() > capacity() || !head_->owners.is_one();
+    if (moves) move_to_new_block(value(), added.size() + value().size() / 2);
+    std::uint32_t const room = capacity();
+    put(added, used);
+    set_sizes(value().size() + added.size(), room);
+    return moves;
+  }
   /// Takes another block if its own is shared.
   void set_deadline(instant at) {
     bool const moves = SYNOD_MUTANT(frozen_deadlines_change, !head_->owners.is_one(), false);
@@ -100,8 +111,8 @@ class kv_record {
   }
 
  private:
-  SYNOD_NOINLINE void move_to_new_block(std::span<std::byte const> value) {
-    kv_record other{key(), value};
+  SYNOD_NOINLINE void move_to_new_block(std::span<std::byte const> value, std::size_t spare = 0) {
+    kv_record other{key(), value, spare};
     other.head_->deadline = head_->deadline;
     other.head_->place = head_->place;
     *this = std::move(other);
@@ -122,8 +133,11 @@ class kv_record {
   }
   void put_value(std::span<std::byte const> value, std::uint32_t room) noexcept {
     put(value, head_->key_size);
-    head_->value_size = value.size() & 0x7fff'ffffu;
-    std::size_t const used = head_->key_size + value.size();
+    set_sizes(value.size(), room);
+  }
+  void set_sizes(std::size_t value_size, std::uint32_t room) noexcept {
+    head_->value_size = value_size & 0x7fff'ffffu;
+    std::size_t const used = head_->key_size + value_size;
     head_->has_spare = room != rounded(used);
     if (head_->has_spare) std::memcpy(head_->bytes() + used, &room, sizeof room);
   }

@@ -57,10 +57,11 @@ inline std::size_t respond_with(std::span<std::byte const> value,
   });
 }
 
-/// The value is a vector of the codec: each(put) puts its elements, twice.
+/// The value is a vector of the codec: each(put) puts its elements, twice. A negative `number`
+/// stands for the number of elements that are present.
 template <class Each>
-std::size_t respond_with_all(std::span<std::byte> out, std::size_t max_length,
-                             Each&& each) noexcept {
+std::size_t respond_with_all(std::span<std::byte> out, std::size_t max_length, Each&& each,
+                             std::int64_t number = -1) noexcept {
   using synod::detail::length_field;
   std::size_t length = sizeof(length_field);
   length_field count = 0;
@@ -72,7 +73,7 @@ std::size_t respond_with_all(std::span<std::byte> out, std::size_t max_length,
   });
   if (length > max_length)
     return synod::detail::respond(kv_response{kv_status::value_too_large}, out);
-  return respond_in_place(out, there, length, [&](std::byte* at) {
+  return respond_in_place(out, number < 0 ? there : number, length, [&](std::byte* at) {
     synod::detail::byte_writer to{at};
     to.put(count);
     each([&](std::optional<std::span<std::byte const>> const& element) { to.put(element); });

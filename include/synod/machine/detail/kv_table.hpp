@@ -104,8 +104,9 @@ class kv_table {
   /// As `find` without a loop or a call. Null says nothing: it misses a few keys of 8 to 16 bytes,
   /// and all others.
   kv_record const* try_find(std::span<std::byte const> key) const noexcept {
-    if (key.size() < 8 || key.size() > 16) return nullptr;
-    kv_record const* const candidate = records_.first_candidate(hash_(key));
+    if (key.size() < 8 || key.size() > 16 || records_.size() == 0) return nullptr;
+    kv_record const* const candidate =
+        records_.segment_for(segment_hash(key)).first_candidate(hash_.seeded(key));
     return candidate != nullptr && same_bytes(key, candidate->key()) ? candidate : nullptr;
   }
   /// As `find`, for `write` and `set_deadline`.
@@ -125,6 +126,10 @@ class kv_table {
     bytes_ = bytes_ - found->value().size() + value.size();
     if (found->set_value(value)) move_deadline(*found);
     return *found;
+  }
+  void append(kv_record& record, std::span<std::byte const> added) {
+    bytes_ += added.size();
+    if (record.append(added)) move_deadline(record);
   }
   void remove(kv_head const& record) noexcept {
     if (record.deadline != never) deadlines_.remove(record.place, by);

@@ -31,8 +31,15 @@ class segmented_table {
   Value const* find(std::uint64_t hash, Is&& is) const {
     return count_ == 0 ? nullptr : segments_[segment_of(hash)].find(hash, is);
   }
-  Value const* first_candidate(std::uint64_t hash) const noexcept {
-    return count_ == 0 ? nullptr : segments_[segment_of(hash)].first_candidate(hash);
+  /// The segment for the upper half of a hash. The table is not empty.
+  segment const& segment_for(std::uint64_t upper) const noexcept {
+    return segments_[segment_of(upper << 32)];
+  }
+  /// That segment covers one in so many hashes: those that are equal modulo this power of two.
+  std::size_t modulus_for(std::uint64_t upper) const noexcept {
+    std::size_t const i = segment_of(upper << 32);
+    bool const is_split = i >= round_ || i + round_ < segments_.size();
+    return is_split ? 2 * round_ : round_;
   }
   template <class Is>
   Value* find_writable(std::uint64_t hash, Is&& is) {
@@ -56,8 +63,7 @@ class segmented_table {
   void reserve(std::size_t count, HashOf const& hash_of) {
     split_for(count, hash_of);
     for (std::size_t i = 0; i < segments_.size(); ++i) {
-      bool const is_split = i >= round_ || i + round_ < segments_.size();
-      segments_[i].reserve(count / (is_split ? 2 * round_ : round_), hash_of);
+      segments_[i].reserve(count / modulus_for(i), hash_of);
     }
   }
 
