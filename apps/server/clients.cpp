@@ -6,6 +6,7 @@
 
 #include "apps/server/node_commands.hpp"
 #include "apps/server/own_commands.hpp"
+#include "synod/adapters/asio/detail/sockets.hpp"
 #include "synod/base/chrono.hpp"
 
 namespace synod_server {
@@ -16,7 +17,9 @@ namespace asio = boost::asio;
 using error_code = boost::system::error_code;
 
 constexpr std::chrono::milliseconds sweep_every{200};
-constexpr std::chrono::milliseconds accept_pause{100};
+// As Redis with `tcp-keepalive 300`.
+constexpr synod::adapters::detail::keep_alive_timing client_keep_alive{
+    std::chrono::seconds{300}, std::chrono::seconds{100}, 3};
 constexpr std::size_t spare_requests = 1024;
 constexpr std::size_t spare_bytes = 1024;  // that a spare request keeps
 
@@ -46,37 +49,29 @@ std::string text_of_endpoint(asio::ip::tcp::endpoint const& where) {
 
 clients::clients(asio::io_context& loop, client_limits const& limits, event_log& out,
                  synod::adapters::encryption* tls, users* who)
-    : limits_(limits),
-      out_(out),
-      tls_(tls),
-      users_(who),
-      acceptor_(loop),
-      sweeper_(loop),
-      acceptor_pause_(loop) {}
+    : limits_(limits), out_(out), tls_(tls), users_(who), sweeper_(loop) {}
 
-void clients::serve(asio::ip::tcp::acceptor acceptor, node behind,
+void clients::serve(acceptor_list acceptors, node behind,
                     std::function<void(synod::service_error const*)> ended) {
-  acceptor_ = std::move(acceptor);
+  acceptors_ = std::move(acceptors);
   node_ = std::move(behind);
   ended_ = std::move(ended);
   node_->attach(*this);
-  accept();
+  for (std::size_t i = 0; i < acceptors_.size(); ++i) accept(i);
   sweep();
 }
 
-void clients::accept() {
-  acceptor_.async_accept([this](error_code wrong, asio::ip::tcp::socket socket) {
+void clients::accept(std::size_t index) {
+  if (draining_) return;
+  acceptors_[index].async_wait(asio::socket_base::wait_read, [this, index](error_code wrong) {
     if (wrong == asio::error::operation_aborted || draining_) return;
-    if (!wrong) {
-      admit(std::move(socket));
-      return accept();
-    }
+    asio::ip::tcp::socket socket{acceptors_[index].get_executor()};
+    if (!wrong) wrong = synod::adapters::detail::accept_socket(acceptors_[index], socket);
+    if (!wrong) admit(std::move(socket));
+    if (!wrong || wrong == asio::error::would_block) return accept(index);
     out_.write(log_level::warn, accept_said_,
                text_of("a client could not be taken: ", wrong.message()));
-    acceptor_pause_.expires_after(accept_pause);
-    acceptor_pause_.async_wait([this](error_code stopped) {
-      if (!stopped) accept();
-    });
+    paused_.push_back(index);
   });
 }
 
@@ -96,6 +91,7 @@ void clients::admit(asio::ip::tcp::socket socket) {
     socket.write_some(asio::buffer(text), wrong);
     return;
   }
+  synod::adapters::detail::enable_keep_alive(socket, client_keep_alive);
   std::uint32_t place = static_cast<std::uint32_t>(seats_.size());
   if (free_seats_.empty()) {
     seats_.emplace_back();
@@ -155,7 +151,16 @@ void clients::on_turn() noexcept {
   asio::post(sweeper_.get_executor(), [this] { node_->stop(); });
 }
 
+bool clients::was_suspended() noexcept {
+  auto const now = clock::now();
+  if (now - std::exchange(last_active_, now) > limits_.request_timeout + sweep_every) {
+    recovering_until_ = now + limits_.request_timeout;
+  }
+  return now < recovering_until_;
+}
+
 void clients::sweep() {
+  was_suspended();  // so that an idle loop does not look stalled
   sweeper_.expires_after(sweep_every);
   sweeper_.async_wait([this](error_code stopped) {
     if (stopped) return;
@@ -163,6 +168,8 @@ void clients::sweep() {
     for (std::size_t i = 0; i < seats_.size(); ++i) {
       if (auto const who = seats_[i].who) who->expire(now);
     }
+    for (std::size_t const index : std::exchange(paused_, {})) accept(index);
+    if (users_ != nullptr) users_->refresh();
     turn();
     sweep();
   });
@@ -278,8 +285,7 @@ std::string clients::log_in(connection& which, std::string_view name, std::strin
 void clients::drain(std::chrono::milliseconds longest) {
   draining_ = true;
   drain_until_ = clock::now() + longest;
-  error_code ignored;
-  acceptor_.close(ignored);
+  acceptors_.clear();
   node_->hand_over({});
   turn();
 }
@@ -293,10 +299,8 @@ bool clients::is_drained() const {
 void clients::on_end(synod::service_error const* failed) noexcept {
   drain_until_.reset();
   draining_ = true;
-  error_code ignored;
-  acceptor_.close(ignored);
+  acceptors_.clear();
   sweeper_.cancel();
-  acceptor_pause_.cancel();
   on_turn();
   for (std::size_t i = 0; i < seats_.size(); ++i) {
     if (auto const who = seats_[i].who) who->drop();

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "apps/server/connection.hpp"
+#include "apps/server/listening.hpp"
 #include "apps/server/log.hpp"
 #include "apps/server/node.hpp"
 #include "apps/server/users.hpp"
@@ -43,10 +44,10 @@ class clients final : private synod::adapters::loop_caller {
   clients(boost::asio::io_context& loop, client_limits const& limits, event_log& out,
           synod::adapters::encryption* tls = nullptr, users* who = nullptr);
 
-  /// Begins to take connections, from an acceptor that listens. When the service has stopped, what
+  /// Begins to take connections. When the service has stopped, what
   /// is left is answered, all connections end, and `ended` is called, with the reason where it has
   /// stopped by itself.
-  void serve(boost::asio::ip::tcp::acceptor acceptor, node behind,
+  void serve(acceptor_list acceptors, node behind,
              std::function<void(synod::service_error const*)> ended);
   /// Takes no more connections and requests, and stops the service when all is answered and
   /// another node leads, at the latest after `longest`.
@@ -57,6 +58,8 @@ class clients final : private synod::adapters::loop_caller {
   node const& behind() const noexcept { return node_; }
   event_log& out() noexcept { return out_; }
   bool is_draining() const noexcept { return draining_; }
+  /// Whether the loop has just stalled for longer than the request timeout.
+  bool was_suspended() noexcept;
   void execute(connection& from, std::vector<std::string_view> const& words);
   /// Checks a password, and remembers who asks. Gives the error for the client; empty: none.
   std::string log_in(connection& which, std::string_view name, std::string_view password);
@@ -97,7 +100,7 @@ class clients final : private synod::adapters::loop_caller {
   void on_turn() noexcept override;
   void on_end(synod::service_error const* failed) noexcept override;
 
-  void accept();
+  void accept(std::size_t index);
   void admit(boost::asio::ip::tcp::socket socket);
   void sweep();
   bool is_drained() const;
@@ -112,9 +115,9 @@ class clients final : private synod::adapters::loop_caller {
   synod::adapters::encryption* tls_;
   users* users_;
   node node_;
-  boost::asio::ip::tcp::acceptor acceptor_;
+  acceptor_list acceptors_;
+  std::vector<std::size_t> paused_;  // acceptors that wait for the next sweep
   boost::asio::steady_timer sweeper_;
-  boost::asio::steady_timer acceptor_pause_;
   std::vector<seat> seats_;
   std::vector<std::uint32_t> free_seats_;
   std::vector<std::shared_ptr<connection>> dirty_;
@@ -127,6 +130,8 @@ class clients final : private synod::adapters::loop_caller {
   std::size_t connected_ = 0;
   std::size_t memory_ = 0;
   clock::time_point started_ = clock::now();
+  clock::time_point last_active_ = started_;
+  clock::time_point recovering_until_{};
   repeated_event rejected_said_;
   repeated_event protocol_said_;
   repeated_event password_said_;

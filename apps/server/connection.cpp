@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/server/connection.hpp"
 
+#include <poll.h>
+
 #include <algorithm>
 #include <cstring>
+#include <limits>
 #include <span>
 #include <tuple>
 
@@ -73,7 +76,7 @@ void connection::start() {
 request& connection::new_request() {
   std::unique_ptr<request>& made = slots_.extend();
   made = all_.take_request();
-  made->due = clock::now() + all_.limits().request_timeout;
+  made->due = parsed_at_ + all_.limits().request_timeout;
   made->protocol = protocol_;
   return *made;
 }
@@ -108,6 +111,7 @@ void connection::lands(request const& r) noexcept {
 }
 
 void connection::parse() {
+  if (head_ != tail_) parsed_at_ = clock::now();
   while (may_parse() && head_ != tail_) {
     switch (reader_.read(unread())) {
       case resp_reader::status::incomplete: return;
@@ -124,6 +128,10 @@ void connection::parse() {
         if (slots_.size() != before) held_ += slots_.back()->what.command.size();
         head_ += reader_.consumed();
         reader_.next();
+        if (reject_until_ != clock::time_point{}) {
+          reject_before_ = std::max(reject_before_, next_number());
+          if (!has_backlog() || parsed_at_ >= reject_until_) reject_until_ = {};
+        }
         break;
       }
     }
@@ -139,6 +147,11 @@ void connection::issue() {
   for (; issued_ < slots_.size(); ++issued_) {
     request& r = *slots_[issued_];
     if (r.stands == request::state::done) continue;
+    if (r.stands == request::state::queued && first_ + issued_ < reject_before_) {
+      finish(r, error_of(synod::call_status::timed_out, r.what));
+      continue;
+    }
+    if (r.what.form == reply_form::page && told_ != 0) return;  // the log takes no kv_scan
     // A question behind a command goes with it, instead of waiting for its sync. A command waits
     // for the questions before it, which may have to be asked again.
     bool const in_log = r.what.how != delivery::question || told_ != 0;
@@ -147,7 +160,7 @@ void connection::issue() {
     if (in_log_ != 0 && in_log_ + bytes > all_.limits().max_bytes_in_log) return;
     if (r.what.replies_value && !has_room_for_value(in_log)) return;
     if (now >= r.due && !writing_) {
-      finish(r, error_of(synod::call_status::timed_out, r.what));
+      fail(first_ + issued_, synod::call_status::timed_out);
       continue;
     }
     if (writing_) r.due = now + all_.limits().request_timeout;
@@ -159,6 +172,7 @@ void connection::issue() {
     r.stands = request::state::under_way;
     ++(in_log ? told_ : asked_);
     in_log_ += bytes;
+    if (!r.what.only_reads) last_write_ = first_ + issued_;
     if (r.what.replies_value) ++values_;
     all_.behind()->add(all_.ticket_of(*this, first_ + issued_), r.what.how, order_,
                        synod::from_chrono(r.due), r.what.command);
@@ -172,14 +186,14 @@ void connection::on_reply(std::uint64_t number, synod::call_status status,
   request& r = *slots_[which];
   lands(r);
   all_.mark(*this);
-  if (status != synod::call_status::done) {
-    if (status == synod::call_status::unknown && !r.what.only_reads) ++all_.counts().unanswered;
-    return finish(r, error_of(status, r.what));
-  }
+  if (status != synod::call_status::done) return fail(number, status);
+  held_ -= r.what.command.size();
+  bool const is_rewritten = fall_back_to_full_scan(r.what, answer);
+  held_ += r.what.command.size();
   if (r.what.replies_value) expected_ = std::max(answer.size() + 64, expected_ - expected_ / 8);
   // An answer that finds no room is thrown away: it is asked for again, and so are those behind it.
   if (r.what.how == synod::delivery::question &&
-      (which >= issued_ || (which != 0 && room() < answer.size()))) {
+      (is_rewritten || which >= issued_ || (which != 0 && room() < answer.size()))) {
     r.stands = request::state::queued;
     issued_ = std::min(issued_, which);
     return;
@@ -188,6 +202,41 @@ void connection::on_reply(std::uint64_t number, synod::call_status status,
   reply_writer writer{which == 0 ? out_ : r.reply, r.protocol};
   render(r.what, answer, writer);
   held_ += r.reply.size();
+}
+
+void connection::fail(std::uint64_t number, synod::call_status status) {
+  using synod::call_status;
+  request& r = *slots_[number - first_];
+  if (clock::now() >= r.due) reject_backlog();
+  if (status == call_status::unknown && !r.what.only_reads) ++all_.counts().unanswered;
+  // go-redis repeats a whole pipeline whose first response is TRYAGAIN.
+  bool const was_sent = status == call_status::unknown || status == call_status::response_too_large;
+  if (was_sent && r.what.only_reads && number < last_write_) {
+    return finish(r, "UNKNOWN outcome: this read failed, and writes after it may be executed");
+  }
+  finish(r, error_of(status, r.what));
+}
+
+// A client has one timeout for a whole pipeline. Once that is nearly over, the commands that wait
+// here or in the socket must not start timeouts of their own. The time limit is for clients that
+// never pause.
+void connection::reject_backlog() {
+  reject_before_ = std::max(reject_before_, next_number());
+  if (has_backlog()) reject_until_ = clock::now() + all_.limits().request_timeout;
+}
+
+bool connection::has_backlog() const noexcept {
+  error_code ignored;
+  return head_ != tail_ || socket_.available(ignored) != 0;
+}
+
+bool connection::has_hung_up() noexcept {
+#ifdef POLLRDHUP
+  pollfd closed{socket_.native_handle(), POLLRDHUP, 0};
+#else
+  pollfd closed{socket_.native_handle(), POLLHUP, 0};
+#endif
+  return ::poll(&closed, 1, 0) == 1;
 }
 
 void connection::finish(request& r, std::string_view error) {
@@ -357,6 +406,10 @@ bool connection::make_room() {
 
 void connection::on_read(error_code wrong, std::size_t count) {
   if (dropped_) return;
+  // The client gave up while this process was suspended, and may have sent the commands again.
+  if (all_.was_suspended() && has_hung_up()) {
+    reject_before_ = std::numeric_limits<std::uint64_t>::max();
+  }
   if (wrong == asio::error::eof && waits() && !lingering_) {
     closing_ = true;  // it may still listen
   } else if (wrong) {

@@ -49,7 +49,7 @@ struct client_limits {
   std::size_t max_bytes_in_log = 64 << 10;
   std::size_t max_unsent_bytes = 1 << 20;    ///< replies of a connection, before it is read on
   std::size_t max_memory_bytes = 128 << 20;  ///< of all connections
-  std::chrono::milliseconds request_timeout{5000};
+  std::chrono::milliseconds request_timeout{2500};
 };
 
 /// Reads requests, gives them to the service as calls of one order, and writes the replies.
@@ -113,7 +113,7 @@ class connection : public std::enable_shared_from_this<connection> {
   /// Bytes this connection holds.
   std::size_t memory() const noexcept {
     std::size_t const sealed = tls_ ? tls_memory + tls_->to_send.capacity() : 0;
-    return in_.capacity() + out_.capacity() + held_ + sealed + sizeof *this;
+    return in_.capacity() + out_.capacity() + reader_.memory() + held_ + sealed + sizeof *this;
   }
   std::size_t charged = 0;  ///< as the clients count it
   bool is_dirty = false;    ///< is to be pumped
@@ -129,6 +129,10 @@ class connection : public std::enable_shared_from_this<connection> {
 
   void parse();
   void issue();
+  void fail(std::uint64_t number, synod::call_status status);
+  void reject_backlog();
+  bool has_backlog() const noexcept;
+  bool has_hung_up() noexcept;
   void excuse_queued();
   void drain();
   void flush();
@@ -155,6 +159,7 @@ class connection : public std::enable_shared_from_this<connection> {
   std::size_t head_ = 0;
   std::size_t tail_ = 0;
   resp_reader reader_;
+  clock::time_point parsed_at_{};  // commands that arrive together time out together
 
   synod::array_queue<std::unique_ptr<request>> slots_;
   std::size_t issued_ = 0;    // slots before this one have been given to the service
@@ -165,6 +170,10 @@ class connection : public std::enable_shared_from_this<connection> {
   std::size_t held_ = 0;      // bytes in slots
   // How long the next reply with a value is taken to be: the longest of late.
   std::size_t expected_ = 16 << 10;
+
+  std::uint64_t last_write_ = 0;      // number of the latest write given to the service
+  std::uint64_t reject_before_ = 0;   // queued requests with lower numbers are overdue
+  clock::time_point reject_until_{};  // and so is the backlog that is parsed before this time
 
   std::string out_;
   std::size_t sent_ = 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/server/database.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <limits>
 #include <optional>
@@ -30,6 +31,7 @@ std::optional<Number> number_in(std::string_view text) {
 }
 
 constexpr char const* not_an_integer = "ERR value is not an integer or out of range";
+constexpr std::size_t max_pattern_bytes = 8192;  // the longest key with every byte escaped
 constexpr std::int64_t ns_of_second = 1'000'000'000;
 constexpr std::int64_t ns_of_millisecond = 1'000'000;
 
@@ -43,6 +45,17 @@ std::optional<std::int64_t> lifetime(std::string_view text, std::int64_t unit) {
 
 constexpr bool is_as_long_as_values(reply_form form) noexcept {
   return form >= reply_form::old_value && form <= reply_form::length;
+}
+
+machine::kv_scan scan_in(translation const& asked) {
+  return synod::decode<machine::kv_scan>(std::span{asked.command}.subspan(1)).value();
+}
+
+void make_full_scan(translation& asked) {
+  byte_list find;
+  encode_into(machine::kv_find{scan_in(asked).pattern}, find);
+  asked.command = std::move(find);
+  asked.form = reply_form::scanned_keys;
 }
 
 class translator {
@@ -65,7 +78,7 @@ class translator {
       case verb::mget: return ask(machine::kv_get_all{keys()}, reply_form::values);
       case verb::mset: return set_all(false);
       case verb::msetnx: return set_all(true);
-      case verb::keys: return ask(machine::kv_find{key()}, reply_form::keys);
+      case verb::keys: return match(machine::kv_find{key()}, reply_form::keys);
       case verb::scan: return scan();
       case verb::flush: return flush();
       case verb::del: return del();
@@ -181,18 +194,34 @@ class translator {
     }
     tell(machine::kv_clear{}, reply_form::ok);
   }
-  // The answer to the first call has all of them, so there is no second one.
+  template <class Body>
+  void match(Body const& body, reply_form form) {
+    if (body.pattern.size() <= max_pattern_bytes) return ask(body, form);
+    refuse("ERR the pattern is longer than " + std::to_string(max_pattern_bytes) + " bytes");
+  }
   void scan() {
-    if (words_[1] != "0") return refuse("ERR invalid cursor");
-    std::string_view pattern = "*";
+    auto const cursor = number_in<std::uint64_t>(words_[1]);
+    if (!cursor) return refuse("ERR invalid cursor");
+    machine::kv_scan body{.cursor = *cursor, .pattern = bytes_of("*")};
+    bool wants_strings = true;
+    if (words_.size() % 2 != 0) return refuse("ERR syntax error");
     for (std::size_t i = 2; i < words_.size(); i += 2) {
-      bool const is_match = same_word(words_[i], "match");
-      if (i + 1 == words_.size() || (!is_match && !same_word(words_[i], "count"))) {
-        return refuse("ERR syntax error: SCAN 0 [MATCH pattern] [COUNT count]");
+      std::string_view const value = words_[i + 1];
+      if (same_word(words_[i], "match")) {
+        body.pattern = bytes_of(value);
+      } else if (same_word(words_[i], "type")) {
+        wants_strings = same_word(value, "string");
+      } else if (same_word(words_[i], "count")) {
+        auto const count = number_in<std::int64_t>(value);
+        if (!count) return refuse(not_an_integer);
+        if (*count < 1) return refuse("ERR syntax error");
+        body.count = static_cast<std::uint32_t>(std::min<std::int64_t>(*count, UINT32_MAX));
+      } else {
+        return refuse("ERR syntax error");
       }
-      if (is_match) pattern = words_[i + 1];
     }
-    ask(machine::kv_find{bytes_of(pattern)}, reply_form::scanned_keys);
+    wants_strings ? match(body, reply_form::page)
+                  : ask(machine::kv_count{}, reply_form::empty_page);
   }
 
   void setnx() {
@@ -349,6 +378,7 @@ class translator {
     translation told;
     translator{*info, inner, told}.run();
     if (!told.error.empty()) return refuse(std::move(told.error));
+    if (told.form == reply_form::page) make_full_scan(told);  // the log takes no kv_scan
     machine::session_request body;
     body.session = id;
     body.sequence = *sequence;
@@ -406,7 +436,7 @@ void render_kv(reply_form form, std::span<std::byte const> bytes, reply_writer& 
     case kv_status::key_too_large: return reply.error("ERR the key is too long");
     case kv_status::value_too_large:
       return reply.error(form == reply_form::values || form == reply_form::keys ||
-                                 form == reply_form::scanned_keys
+                                 form == reply_form::scanned_keys || form == reply_form::page
                              ? "TOOLARGE the reply would be longer than a value may be"
                              : "ERR the value is too long");
     case kv_status::full:
@@ -422,9 +452,11 @@ void render_kv(reply_form form, std::span<std::byte const> bytes, reply_writer& 
     case reply_form::old_value:
     case reply_form::value: return render_value(answer->value, reply);
     case reply_form::scanned_keys:
+    case reply_form::page:
+    case reply_form::empty_page:
       reply.array(2);
-      reply.bulk("0");
-      [[fallthrough]];
+      reply.bulk(std::to_string(form == reply_form::page ? answer->number : 0));
+      return form == reply_form::empty_page ? reply.array(0) : render_list(*answer, reply);
     case reply_form::values:
     case reply_form::keys: return render_list(*answer, reply);
     case reply_form::length:
@@ -470,6 +502,14 @@ void render_session_error(machine::session_status status, reply_writer& reply) {
 void translate(command_info const& info, argument_list arguments, translation& into) {
   into.clear();
   translator{info, arguments, into}.run();
+}
+
+bool fall_back_to_full_scan(translation& asked, std::span<std::byte const> answer) {
+  if (asked.form != reply_form::page) return false;
+  auto const response = synod::decode<machine::kv_response>(answer);
+  if (!response || response->status != machine::kv_status::bad_command) return false;
+  make_full_scan(asked);
+  return true;
 }
 
 void render(translation const& asked, std::span<std::byte const> answer, reply_writer& reply) {

@@ -29,6 +29,7 @@ enum class reply_form : std::uint8_t {
   values,             ///< of several keys, each the value or null
   keys,               ///< all of them
   scanned_keys,       ///< the same behind a cursor that says: these were all
+  page,               ///< the next cursor and some keys
   length,             ///< of the value; 0 where there is none
   type,               ///< string or none
   number,             ///< the number
@@ -38,6 +39,7 @@ enum class reply_form : std::uint8_t {
   session_opened,     ///< the id of the session
   session_done,       ///< +OK
   nodes_changed,      ///< +OK
+  empty_page,         ///< cursor 0 and no keys
 };
 
 /// A command for the machine.
@@ -66,6 +68,10 @@ struct translation {
 /// Translates a command whose arity is right: one for keys, and of synod: session, unlock
 /// and renew. `into` keeps its memory.
 void translate(command_info const& info, argument_list arguments, translation& into);
+
+/// A node that predates paging rejects a SCAN query. If `answer` says so, rewrites `asked` to list
+/// all keys in one last page, and returns true.
+bool fall_back_to_full_scan(translation& asked, std::span<std::byte const> answer);
 
 /// Replies what the machine answered to it.
 void render(translation const& asked, std::span<std::byte const> answer, reply_writer& reply);

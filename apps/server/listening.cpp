@@ -2,41 +2,28 @@
 #include "apps/server/listening.hpp"
 
 #include "apps/server/failure.hpp"
+#include "synod/adapters/asio/detail/name_lookup.hpp"
+#include "synod/adapters/asio/detail/sockets.hpp"
 
 namespace synod_server {
 
-namespace {
-
-namespace asio = boost::asio;
-using synod::adapters::peer_address;
-
-constexpr int backlog = 4096;
-
-}  // namespace
-
-asio::ip::tcp::acceptor listen_for_clients(asio::io_context& loop, peer_address const& where) {
-  boost::system::error_code wrong;
-  auto const refuse = [&] {
+acceptor_list listen_for_clients(boost::asio::io_context& loop,
+                                 synod::adapters::peer_address const& where) {
+  acceptor_list acceptors;
+  auto [failed, endpoints] = synod::adapters::detail::look_up_now(where.host, where.port);
+  if (!failed) failed = synod::adapters::detail::open_listeners(loop, endpoints, acceptors);
+  if (failed) {
     throw failure{exit_address,
-                  "--listen: " + to_text(where) + " cannot be listened on: " + wrong.message()};
-  };
-  asio::ip::tcp::resolver resolver{loop};
-  auto const found = resolver.resolve(where.host, std::to_string(where.port),
-                                      asio::ip::tcp::resolver::passive, wrong);
-  if (wrong) refuse();
-  asio::ip::tcp::endpoint const endpoint = found.begin()->endpoint();
-  asio::ip::tcp::acceptor acceptor{loop};
-  acceptor.open(endpoint.protocol(), wrong);
-  if (!wrong) acceptor.set_option(asio::socket_base::reuse_address{true}, wrong);
-  if (!wrong) acceptor.bind(endpoint, wrong);
-  if (!wrong) acceptor.listen(backlog, wrong);
-  if (wrong) refuse();
-  return acceptor;
+                  "--listen: " + to_text(where) + " cannot be listened on: " + failed.message()};
+  }
+  return acceptors;
 }
 
-std::string text_of_listener(asio::ip::tcp::acceptor const& acceptor, peer_address const& where) {
+std::string text_of_listener(acceptor_list const& acceptors,
+                             synod::adapters::peer_address const& where) {
   boost::system::error_code ignored;
-  return to_text(peer_address{where.host, acceptor.local_endpoint(ignored).port()});
+  return to_text(
+      synod::adapters::peer_address{where.host, acceptors.front().local_endpoint(ignored).port()});
 }
 
 }  // namespace synod_server

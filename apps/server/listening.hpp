@@ -1,20 +1,24 @@
 // SPDX-License-Identifier: BSL-1.0
-// The socket on which clients connect.
+// The sockets on which clients connect.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <string>
+#include <vector>
 
 #include "synod/adapters/asio/peer_address.hpp"
 
 namespace synod_server {
 
-/// Listens. Throws `failure` with the code of an address that cannot be used.
-boost::asio::ip::tcp::acceptor listen_for_clients(boost::asio::io_context& loop,
-                                                  synod::adapters::peer_address const& where);
+/// One for each address of a host name, all on the same port.
+using acceptor_list = std::vector<boost::asio::ip::tcp::acceptor>;
+
+/// Throws `failure` if the address cannot be used.
+acceptor_list listen_for_clients(boost::asio::io_context& loop,
+                                 synod::adapters::peer_address const& where);
 /// HOST:PORT with the port that is listened on.
-std::string text_of_listener(boost::asio::ip::tcp::acceptor const& acceptor,
+std::string text_of_listener(acceptor_list const& acceptors,
                              synod::adapters::peer_address const& where);
 
 }  // namespace synod_server

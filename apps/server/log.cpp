@@ -7,6 +7,8 @@
 #include <cstdio>
 #include <ctime>
 
+#include "apps/text/escape.hpp"
+
 namespace synod_server {
 
 namespace {
@@ -35,9 +37,11 @@ std::string log_line(std::chrono::system_clock::time_point at, log_level level, 
   line += head;
   line += names[static_cast<std::size_t>(level)];
   line += " node " + std::to_string(node) + ": ";
-  for (char const c : text.substr(0, longest_line - line.size())) {
-    auto const byte = static_cast<unsigned char>(c);
-    line += byte < ' ' || byte == 0x7f ? '?' : c;
+  line += ::text::escaped(text.substr(0, longest_line));
+  if (line.size() > longest_line) {
+    std::size_t end = longest_line;
+    while ((line[end] & 0xc0) == 0x80) --end;  // not within a UTF-8 character
+    line.resize(end);
   }
   line += '\n';
   return line;

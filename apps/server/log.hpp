@@ -40,7 +40,7 @@ class event_log {
   std::uint64_t dropped_ = 0;
 };
 
-/// The line, with its end, as `log` writes it; control characters of the text become `?`.
+/// The line, with its end, as `log` writes it; control characters of the text are escaped.
 std::string log_line(std::chrono::system_clock::time_point at, log_level level, std::uint64_t node,
                      std::string_view text);
 

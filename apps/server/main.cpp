@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: BSL-1.0
 // synod-server: one node of a replicated key-value store behind the Redis protocol.
-#include <sys/resource.h>
-
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <csignal>
 #include <cstdlib>
+#include <functional>
 #include <iostream>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "apps/daemon/process.hpp"
 #include "apps/server/clients.hpp"
 #include "apps/server/data_directory.hpp"
 #include "apps/server/failure.hpp"
@@ -32,26 +33,41 @@ using namespace synod_server;
 constexpr std::chrono::milliseconds time_to_drain{2000};
 // With what stands around it in a message, 1 MiB and 64 KiB.
 constexpr std::size_t longest_command = (1u << 20) + (64u << 10) - synod::service_tuning::overhead;
-constexpr rlim_t files_beside_clients = 256;  // of the log, the other nodes and the loop
+constexpr std::uint64_t reserved_descriptors = 256;  // for the log, the peers and --status
 
-// Files that may be open: as many as the system lets this process have.
-rlim_t raise_file_limit(event_log& out, client_limits& limits) {
-  rlimit files{};
-  if (getrlimit(RLIMIT_NOFILE, &files) != 0) return 0;
-  files.rlim_cur = files.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &files);
-  getrlimit(RLIMIT_NOFILE, &files);
-  rlim_t const needed = limits.max_clients + files_beside_clients;
-  if (files.rlim_cur < needed) {
-    rlim_t const left =
-        files.rlim_cur > files_beside_clients + 1 ? files.rlim_cur - files_beside_clients : 1;
-    out.warn(text_of("--max-clients ", limits.max_clients, " lowered to ", left,
-                     ": the system allows this process ", files.rlim_cur,
-                     " open files (ulimit -n)"));
-    limits.max_clients = static_cast<std::uint32_t>(left);
-  }
-  return files.rlim_cur;
+// Clients must never take the descriptors that the log needs.
+void fit_clients_into(std::uint64_t descriptors, client_limits& limits, event_log& out) {
+  if (descriptors >= limits.max_clients + reserved_descriptors) return;
+  std::uint64_t const left =
+      descriptors > reserved_descriptors ? descriptors - reserved_descriptors : 1;
+  out.warn(text_of("--max-clients ", limits.max_clients, " lowered to ", left,
+                   ": the system allows this process ", descriptors, " open files (ulimit -n)"));
+  limits.max_clients = static_cast<std::uint32_t>(left);
 }
+
+// Calls `reload` for each SIGHUP. Outside its lifetime the signal is blocked.
+class reload_handler {
+ public:
+  reload_handler(boost::asio::io_context& loop, std::function<void()> reload)
+      : signals_(loop, SIGHUP), reload_(std::move(reload)) {
+    wait();
+    // Not before the loop runs: threads that start earlier, such as RocksDB's, keep it blocked.
+    boost::asio::post(loop, [] { synod_daemon::block_reload_signal(false); });
+  }
+  ~reload_handler() { synod_daemon::block_reload_signal(true); }
+
+ private:
+  void wait() {
+    signals_.async_wait([this](boost::system::error_code stopped, int) {
+      if (stopped) return;
+      reload_();
+      wait();
+    });
+  }
+
+  boost::asio::signal_set signals_;
+  std::function<void()> reload_;
+};
 
 client_limits limits_of(server_options const& options) {
   client_limits limits;
@@ -80,7 +96,7 @@ std::unique_ptr<users> open_users(server_options const& options, event_log& out)
   auto opened = std::make_unique<users>(options.users, out, wrong);
   if (!wrong.empty()) throw failure{exit_command_line, "--users " + wrong};
   if (options.certificate.empty()) {
-    out.warn("--users without --tls-certificate: whoever can listen hears the passwords");
+    out.warn("--users without --tls-certificate: passwords are sent unencrypted");
   }
   return opened;
 }
@@ -116,14 +132,23 @@ synod::service_tuning tuning_of(server_options const& options, event_log& out) {
 
 exit_code serve(server_options const& options, event_log& out) {
   client_limits limits = limits_of(options);
-  rlim_t const files = raise_file_limit(out, limits);
+  std::uint64_t const files = synod_daemon::raise_descriptor_limit();
+  fit_clients_into(files, limits, out);
   auto const tls = open_tls(options, out);
-  boost::asio::io_context loop{1};
-  auto acceptor = listen_for_clients(loop, options.listen);
   auto const who = open_users(options, out);
+  boost::asio::io_context loop{1};
+  auto acceptors = listen_for_clients(loop, options.listen);
+  // Both outlive the service and its threads. Signals that arrive during startup wait for the loop.
+  boost::asio::signal_set stop_signals{loop, SIGTERM, SIGINT};
+  reload_handler reloads{
+      loop, [&] {
+        out.info(who || tls ? "SIGHUP: reloading" : "SIGHUP: no users or TLS files to reload");
+        if (who) who->reload();
+        if (tls) tls->reload_certificates();
+      }};
   clients all{loop, limits, out, tls.get(), who.get()};
   node behind{options.id, options.cluster, name_of(options.by),
-              text_of_listener(acceptor, options.listen)};
+              text_of_listener(acceptors, options.listen)};
 
   auto chosen = service_options_of(options);
   if (tls) chosen.tls = [&](synod::encryption_opening const&, std::string&) { return tls; };
@@ -135,7 +160,8 @@ exit_code serve(server_options const& options, event_log& out) {
   auto tuning = tuning_of(options, out);
   tuning.about = behind.clients_at;
   tuning.more_metrics = [&] {
-    return text_of("# TYPE synod_keys gauge\nsynod_keys ", behind->state().inner().size(), "\n");
+    return text_of("# TYPE synod_keys gauge\nsynod_keys ", behind->state().inner().size(), "\n",
+                   who ? who->metrics() : "");
   };
   auto keys = synod::machine::kv::make({}, synod::adapters::random_bits());
   std::optional<synod::service_error> failed;
@@ -146,12 +172,11 @@ exit_code serve(server_options const& options, event_log& out) {
                    behind->current_metrics().applied.value, ", keys ",
                    behind->state().inner().size()));
 
-  all.serve(std::move(acceptor), behind, [&](synod::service_error const* why) {
+  all.serve(std::move(acceptors), behind, [&](synod::service_error const* why) {
     if (why != nullptr) failed = *why;
     loop.stop();
   });
-  boost::asio::signal_set signals{loop, SIGTERM, SIGINT};
-  signals.async_wait([&](boost::system::error_code stopped, int) {
+  stop_signals.async_wait([&](boost::system::error_code stopped, int) {
     if (stopped) return;
     out.info("asked to stop: takes no more requests, answers those under way");
     all.drain(time_to_drain);
@@ -170,10 +195,11 @@ event_log* log_of_violations = nullptr;
 }  // namespace
 
 int main(int count, char** words) {
+  if (!synod_daemon::prepare_process()) return exit_internal;
+  synod_daemon::block_reload_signal(true);
   auto const parsed = parse_options(count, words);
   if (!parsed.options) return parsed.code;
   event_log out{parsed.options->least, parsed.options->id};
-  std::signal(SIGPIPE, SIG_IGN);
   log_of_violations = &out;
   synod::set_contract_handler([](synod::contract_violation const& what) {
     log_of_violations->error("a defect of the program: " + to_text(what));

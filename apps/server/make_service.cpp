@@ -3,7 +3,7 @@
 #include "apps/server/make_service.hpp"
 
 #include <boost/asio/post.hpp>
-#include <fstream>
+#include <cstdio>
 #include <string>
 #include <utility>
 
@@ -22,19 +22,22 @@ struct zab_on_any_log : synod::zab::with<synod::option::storage<synod::any_log>>
 
 // Where the core's lines go (--trace): whole turns of the loop, so that a kill cuts no step short.
 struct trace_file {
-  static inline std::ofstream out;
+  static inline std::FILE* out = nullptr;  // open until the process exits
   static inline std::string turn;
   static inline boost::asio::io_context* loop = nullptr;
 
   static bool is_open() noexcept { return loop != nullptr; }
   static void open(std::string const& path, boost::asio::io_context& in) {
-    out.open(path, std::ios::app);
-    if (!out) throw failure{exit_command_line, "--trace: " + path + " cannot be written"};
+    out = std::fopen(path.c_str(), "ae");  // close-on-exec
+    if (out == nullptr) throw failure{exit_command_line, "--trace: " + path + " cannot be written"};
     loop = &in;
   }
   static void line(std::string const& text) {
     if (turn.empty()) {
-      boost::asio::post(*loop, [] { out << std::exchange(turn, {}) << std::flush; });
+      boost::asio::post(*loop, [] {
+        std::fputs(std::exchange(turn, {}).c_str(), out);
+        std::fflush(out);
+      });
     }
     turn.append(text).push_back('\n');
   }

@@ -6,6 +6,7 @@
 #include <iostream>
 
 #include "apps/tool/command_line.hpp"
+#include "apps/tool/decimal_options.hpp"
 #include "synod/version.hpp"
 
 namespace synod_server {
@@ -14,12 +15,12 @@ namespace {
 
 constexpr char description[] =
     "One node of a replicated key-value store that Redis clients can use.\n"
-    "What is acknowledged is on the disks of a majority; what is read is the latest.";
+    "Acknowledged writes are on the disks of a majority, and reads are linearizable.";
 
 constexpr char exit_codes[] =
-    "Exit: 0 a clean stop (SIGTERM, SIGINT), 1 a defect, 2 the command line is wrong, 3 the data\n"
-    "directory cannot be used, 4 an address cannot be listened on, 5 the disk failed while "
-    "running,\n6 the node was removed from its cluster.";
+    "Signals: SIGTERM and SIGINT stop the node; SIGHUP reloads the users and TLS files.\n"
+    "Exit: 0 clean stop, 1 internal error, 2 invalid options or security files,\n"
+    "3 unusable data directory, 4 cannot listen, 5 disk failure, 6 removed from the cluster.";
 
 // The checks that see more than one option.
 void check(server_options const& o) {
@@ -33,6 +34,7 @@ void check(server_options const& o) {
     refuse("--store rocksdb: this server was built without RocksDB");
   }
 #endif
+  if (o.data.empty()) refuse("--data: the directory name is empty");
   if (o.replaces == o.id) refuse("--replace: a node that replaces another one needs a new --id");
   if (o.joins && !o.alone && o.peers.size() == 1)
     refuse("--peers: a node that joins must know one of the others");
@@ -73,22 +75,22 @@ auto reads_address(Address& into) {
 }
 
 void describe(CLI::App& line, server_options& o) {
-  line.add_option("--id", o.id, "this node's number in --peers")
+  line.add_option("--id", o.id, "this node's ID in --peers")
       ->required()
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{65535}));
-  add_text(line, "--listen", "where clients connect; port 0: the system chooses one", "HOST:PORT",
+  add_text(line, "--listen", "address for clients; port 0 picks a free port", "HOST:PORT",
            reads_address(o.listen))
       ->required();
   add_text(line, "--peers",
-           "all nodes and where they listen for each other, this one too: the same on all "
-           "founders; who joins names itself and any of the others. "
+           "peer addresses of all nodes, including this one; identical on all initial members. A "
+           "joining node lists itself and at least one member. "
            "An address may be followed by /learner or /priority=N",
            "ID=HOST:PORT,...",
            [&o](std::string const& text) { return synod::adapters::parse_peers(text, o.peers); })
       ->required();
-  add_text(line, "--status", "where tools ask over HTTP: /metrics (Prometheus), /livez, /readyz",
-           "HOST:PORT", reads_address(o.status));
-  line.add_option("--data", o.data, "the directory of this node's log; founded where it is empty")
+  add_text(line, "--status", "HTTP address for /metrics (Prometheus), /livez, /readyz", "HOST:PORT",
+           reads_address(o.status));
+  line.add_option("--data", o.data, "data directory; an empty one is bootstrapped")
       ->required()
       ->type_name("DIR");
   auto const file = [&](std::string const& name, std::string& into, std::string const& help) {
@@ -102,25 +104,21 @@ void describe(CLI::App& line, server_options& o) {
     });
   };
   security_file("--tls-certificate", o.certificate,
-                "speak TLS with clients and nodes: the certificate of this node");
-  security_file("--tls-key", o.key, "the key of the certificate");
+                "this node's certificate chain; enables TLS for clients and peers");
+  security_file("--tls-key", o.key, "private key of the certificate");
   security_file("--tls-authorities", o.authorities,
-                "who signs the certificates of clients and nodes");
-  security_file("--users", o.users, "clients say a password first (AUTH): lines NAME:HASH");
-  line.add_flag("--join", o.joins,
-                "this node comes to a cluster that runs, and asks those in --peers to take it in");
-  line.add_option("--replace", o.replaces,
-                  "as --join; that node leaves when this one has caught up")
+                "CA certificates for verifying clients and peers");
+  security_file("--users", o.users, "require AUTH; one NAME:HASH per line");
+  line.add_flag("--join", o.joins, "join a running cluster through the nodes in --peers");
+  line.add_option("--replace", o.replaces, "join, and remove that node once this one has caught up")
       ->type_name("ID")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{65535}));
-  file("--trace", o.trace, "for debugging: appends all that the protocol is told and does");
-  tool::add_choice(line, "--store", o.store, "what a new log is kept on",
+  file("--trace", o.trace, "append the consensus protocol's inputs and outputs, for debugging");
+  tool::add_choice(line, "--store", o.store, "storage engine for a new log",
                    {{"files", store_kind::files}, {"rocksdb", store_kind::rocksdb}});
-  line.add_flag(
-      "--alone", o.alone,
-      "the disks of a majority are lost: changes the log so that this node goes on without "
-      "the others, and ends");
-  line.add_option("--cluster", o.cluster, "the cluster's name: nodes of another one are refused")
+  line.add_flag("--alone", o.alone,
+                "force a single-node cluster and exit; may lose acknowledged writes");
+  line.add_option("--cluster", o.cluster, "cluster name; peers with another name are rejected")
       ->check([](std::string const& name) {
         bool const fits =
             !name.empty() && name.size() <= 64 &&
@@ -129,11 +127,11 @@ void describe(CLI::App& line, server_options& o) {
       })
       ->type_name("NAME")
       ->capture_default_str();
-  tool::add_choice(line, "--protocol", o.by, "how the nodes agree: the same on every node",
+  tool::add_choice(line, "--protocol", o.by, "consensus protocol; the same on every node",
                    {{name_of(protocol::raft), protocol::raft},
                     {name_of(protocol::paxos), protocol::paxos},
                     {name_of(protocol::zab), protocol::zab}});
-  tool::add_choice(line, "--log-level", o.least, "the least of what is logged",
+  tool::add_choice(line, "--log-level", o.least, "minimum log level",
                    {{"info", log_level::info},
                     {"debug", log_level::debug},
                     {"warn", log_level::warn},
@@ -143,23 +141,25 @@ void describe(CLI::App& line, server_options& o) {
     line.add_option(name, value, help)->check(CLI::Range(least, most))->capture_default_str();
   };
   number("--election-timeout-ms", o.election_timeout_ms, 20, 60'000,
-         "a follower campaigns when it hears of no leader for this long to twice as long");
-  number("--heartbeat-ms", o.heartbeat_ms, 5, 10'000, "a leader speaks at least this often");
+         "a follower starts an election after one to two times this long without a leader");
+  number("--heartbeat-ms", o.heartbeat_ms, 5, 10'000,
+         "maximum interval between a leader's messages");
   number("--request-timeout-ms", o.request_timeout_ms, 100, 600'000,
-         "how long a client waits for a leader or an answer before it gets an error");
-  number("--max-clients", o.max_clients, 1, 1'000'000, "connections of clients");
+         "deadline for a command; keep it below the clients' read timeout");
+  number("--max-clients", o.max_clients, 1, 1'000'000, "maximum client connections");
   number("--client-memory-mib", o.client_memory_mib, 8, 65'536,
-         "what the buffers of all clients may hold; beyond, the largest is ended");
-  number("--max-value-bytes", o.max_value_bytes, 1, 1 << 20, "the longest key or value taken");
-  number("--max-arguments", o.max_arguments, 8, 1 << 20, "words of one command");
+         "limit for all client buffers; above it, the largest client is disconnected");
+  number("--max-value-bytes", o.max_value_bytes, 1, 1 << 20, "maximum size of a key or value");
+  number("--max-arguments", o.max_arguments, 8, 1 << 20, "maximum arguments per command");
   number("--snapshot-entries", o.snapshot_entries, 1, 100'000'000,
          "log entries between snapshots; the bytes applied also affect when one is taken");
   number("--keep-entries", o.keep_entries, 0, 100'000'000,
-         "entries that stay behind a snapshot, for nodes that are a little late");
+         "log entries kept after a snapshot, for lagging nodes");
   number("--sync-delay-ms", o.sync_delay_ms, 0, 10'000,
-         "for measuring: every sync of the disk takes so much longer");
+         "delay added to each disk sync, for benchmarks");
   line.set_version_flag("--version", std::string{"synod-server "} + synod::version_string);
   line.footer(exit_codes);
+  tool::require_decimal_numbers(line);
 }
 
 }  // namespace

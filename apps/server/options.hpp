@@ -53,7 +53,9 @@ struct server_options {
   log_level least = log_level::info;
   std::uint32_t election_timeout_ms = 1000;
   std::uint32_t heartbeat_ms = 100;
-  std::uint32_t request_timeout_ms = 5000;
+  /// Longer than an election; shorter than the 3 s or 5 s after which go-redis sends a command
+  /// again.
+  std::uint32_t request_timeout_ms = 2500;
   std::uint32_t max_clients = 10'000;
   std::uint32_t client_memory_mib = 128;
   std::uint32_t max_value_bytes = 1 << 20;

@@ -12,6 +12,7 @@
 
 #include "apps/server/clients.hpp"
 #include "apps/server/node_commands.hpp"
+#include "apps/text/escape.hpp"
 #include "synod/quorum/print_membership.hpp"
 #include "synod/text.hpp"
 #include "synod/version.hpp"
@@ -23,7 +24,7 @@ namespace {
 using word_list = std::vector<std::string_view>;
 
 void add_line(std::string& text, std::string_view name, std::string_view value) {
-  text.append(name).append(":").append(value).append("\r\n");
+  text.append(name).append(":").append(::text::escaped(value)).append("\r\n");
 }
 void add_line(std::string& text, std::string_view name, std::uint64_t value) {
   add_line(text, name, std::to_string(value));
@@ -31,7 +32,7 @@ void add_line(std::string& text, std::string_view name, std::uint64_t value) {
 
 // Bytes of memory that the process holds.
 std::uint64_t resident_bytes() {
-  std::FILE* const file = std::fopen("/proc/self/statm", "r");
+  std::FILE* const file = std::fopen("/proc/self/statm", "re");
   if (file == nullptr) return 0;
   unsigned long long total = 0;
   unsigned long long resident = 0;
@@ -180,6 +181,15 @@ void acl(connection& from, word_list const& words) {
 
 // --- HELLO ---
 
+constexpr char bad_client_name[] =
+    "ERR Client names cannot contain spaces, newlines or special characters.";
+
+// What CLIENT LIST can print as one field.
+bool is_name(std::string_view text) {
+  return text.size() <= 256 &&
+         std::all_of(text.begin(), text.end(), [](char c) { return c >= '!' && c <= '~'; });
+}
+
 void hello(clients& all, connection& from, word_list const& words) {
   int version_asked = from.protocol();
   std::string name = from.name;
@@ -204,10 +214,11 @@ void hello(clients& all, connection& from, word_list const& words) {
     }
     if (same_word(words[i], "setname") && i + 1 < words.size()) {
       name = words[++i];
+      if (!is_name(name)) return from.reply([](reply_writer& r) { r.error(bad_client_name); });
       continue;
     }
     return from.reply([&](reply_writer& r) {
-      r.error(text_of("ERR Syntax error in HELLO option '", words[i], "'"));
+      r.error(text_of("ERR Syntax error in HELLO option '", words[i].substr(0, 128), "'"));
     });
   }
   std::string const refused = who == 0 ? "" : all.log_in(from, words[who], words[who + 1]);
@@ -242,18 +253,20 @@ void hello(clients& all, connection& from, word_list const& words) {
 
 // --- CLIENT ---
 
+// User names may contain spaces, which separate the fields of CLIENT LIST.
+std::string user_field(std::string_view user) {
+  std::string field;
+  for (char const c : text::escaped(user)) c == ' ' ? field += "\\x20" : field += c;
+  return field;
+}
+
 std::string describe(connection const& who) {
   return text_of("id=", who.id(), " addr=", who.from(), " name=", who.name,
                  " age=", seconds_since(who.since()), " db=0 tot-mem=", who.memory(),
                  " cmd=", who.last_command.empty() ? std::string_view{"NULL"} : who.last_command,
-                 " resp=", who.protocol(), " user=", who.user.empty() ? "default" : who.user,
+                 " resp=", who.protocol(),
+                 " user=", who.user.empty() ? "default" : user_field(who.user),
                  " lib-name=", who.library, " lib-ver=", who.library_version);
-}
-
-// What CLIENT LIST can print on a line of its own.
-bool is_name(std::string_view text) {
-  return text.size() <= 256 &&
-         std::all_of(text.begin(), text.end(), [](char c) { return c >= '!' && c <= '~'; });
 }
 
 void client(clients& all, connection& from, word_list const& words) {
@@ -272,9 +285,7 @@ void client(clients& all, connection& from, word_list const& words) {
     return from.reply([&](reply_writer& r) { from.name.empty() ? r.null() : r.bulk(from.name); });
   }
   if (is("setname", 3)) {
-    if (!is_name(words[2])) {
-      return wrong("ERR Client names cannot contain spaces, newlines or special characters.");
-    }
+    if (!is_name(words[2])) return wrong(bad_client_name);
     from.name = words[2];
     return ok();
   }

@@ -18,6 +18,7 @@ std::optional<std::int64_t> number_in(std::string_view text) {
 }
 
 constexpr std::size_t longest_number = 32;
+constexpr std::size_t usual_arguments = 1024;  // what an idle reader keeps room for
 
 bool is_blank(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
 
@@ -31,6 +32,7 @@ int hex_digit(char c) {
 }  // namespace
 
 void resp_reader::next() noexcept {
+  if (words_.capacity() > usual_arguments) std::vector<word>{}.swap(words_);
   words_.clear();
   unquoted_.clear();
   at_ = seen_ = 0;
@@ -101,6 +103,9 @@ resp_reader::status resp_reader::read_inline(std::string_view unread) {
     }
   }
   if (words_.size() > limits_->max_arguments) return fail("too many words in an inline request");
+  for (word const& each : words_) {
+    if (each.size > limits_->max_bulk_bytes) return fail("invalid bulk length");
+  }
   return status::complete;
 }
 

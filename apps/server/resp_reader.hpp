@@ -50,6 +50,10 @@ class resp_reader {
   std::size_t needed() const noexcept { return needed_; }
   /// Nothing of a request has arrived.
   bool between_requests() const noexcept { return stage_ == stage::start && seen_ == 0; }
+  /// Allocated bytes.
+  std::size_t memory() const noexcept {
+    return words_.capacity() * sizeof(word) + unquoted_.capacity();
+  }
 
  private:
   enum class stage : std::uint8_t { start, line, count, length, content, done };

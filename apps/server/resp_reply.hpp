@@ -16,7 +16,7 @@ class reply_writer {
   reply_writer(std::string& out, int protocol) noexcept : out_(&out), three_(protocol >= 3) {}
 
   void simple(std::string_view text) { line('+', text); }
-  /// "CODE text"; what would end the line early is written as a blank.
+  /// "CODE text"; control characters are written as spaces.
   void error(std::string_view text) { line('-', text); }
   void integer(std::int64_t value) { number(':', value); }
   void bulk(std::string_view bytes) {
@@ -42,7 +42,7 @@ class reply_writer {
  private:
   void line(char kind, std::string_view text) {
     *out_ += kind;
-    for (char const c : text) *out_ += c == '\r' || c == '\n' ? ' ' : c;
+    for (char const c : text) *out_ += static_cast<unsigned char>(c) < ' ' || c == '\x7f' ? ' ' : c;
     *out_ += "\r\n";
   }
   void number(char kind, std::int64_t value) {

@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
-#include <fstream>
+
+#include "synod/adapters/detail/posix.hpp"
 
 namespace synod_server {
 
@@ -19,10 +19,9 @@ namespace {
 // What a name that nobody has is checked against, so that it takes as long as one that is there.
 constexpr char nobody[] = "$6$nobody$";
 
-bool is_hash(std::string_view text) {
-  return text.size() > 20 && text.front() == '$' &&
-         std::count(text.begin(), text.end(), '$') >= 3 &&
-         std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; });
+bool is_special_file(std::string const& path) {
+  struct stat found{};
+  return stat(path.c_str(), &found) == 0 && !S_ISREG(found.st_mode);
 }
 
 }  // namespace
@@ -30,10 +29,10 @@ bool is_hash(std::string_view text) {
 users::users(std::string file, event_log& out, std::string& wrong)
     : file_(std::move(file)),
       log_(out),
-      read_at_(state()),
+      is_pipe_(is_special_file(file_)),
       tries_(synod::token_bucket::make({checks_a_second, synod::seconds(1), checks_a_second})
                  .value()) {
-  wrong = read(users_);
+  wrong = load();
   if (RAND_bytes(secret_.data(), static_cast<int>(secret_.size())) != 1) {
     wrong = "the system gives no random numbers";
   }
@@ -42,46 +41,66 @@ users::users(std::string file, event_log& out, std::string& wrong)
 users::file_state users::state() const {
   struct stat found{};
   if (stat(file_.c_str(), &found) != 0) return {};
-  return {static_cast<long long>(found.st_ino), found.st_size, found.st_mtim.tv_sec,
-          found.st_mtim.tv_nsec};
+  auto const modified = synod::adapters::detail::modification_time(found);
+  return {static_cast<long long>(found.st_ino),
+          found.st_size,
+          modified.tv_sec,
+          modified.tv_nsec,
+          found.st_ctime,
+          found.st_mode,
+          found.st_uid,
+          found.st_gid};
 }
 
-std::string users::read(list& into) const {
-  std::ifstream in(file_);
-  if (!in) return text_of("'", file_, "': ", std::strerror(errno));
-  std::size_t number = 0;
-  for (std::string line; std::getline(in, line);) {
-    ++number;
-    if (line.empty() || line.front() == '#') continue;
-    std::size_t const colon = line.find(':');
-    std::string const name = line.substr(0, colon);
-    std::string const hash = colon == line.npos ? "" : line.substr(colon + 1);
-    if (name.empty() || !is_hash(hash)) {
-      return text_of("'", file_, "': line ", number,
-                     ": not NAME:HASH, with a hash as `openssl passwd -6` makes it");
-    }
-    if (!into.try_emplace(name, user{hash}).second) {
-      return text_of("'", file_, "': line ", number, ": '", name, "' is named twice");
-    }
+// Returns the error, or an empty string.
+std::string users::load() {
+  read_at_ = state();
+  // Opening a pipe would block the running node.
+  if (!hashes_.empty() && is_special_file(file_)) return file_ + ": not a regular file";
+  try {
+    hashes_ = parse_users(text::from_file(file_));
+  } catch (text::read_error const& error) {
+    return error.what();
   }
-  return into.empty() ? text_of("'", file_, "': names nobody") : "";
+  // The others cannot go stale: a digest covers the hash that it was verified against.
+  std::erase_if(verified_, [&](auto const& each) { return !hashes_.contains(each.first); });
+  return {};
 }
 
-void users::read_again() {
-  file_state const now = state();
-  if (now == read_at_) return;
-  read_at_ = now;
-  list next;
-  if (std::string const wrong = read(next); !wrong.empty()) {
-    return log_.warn(text_of("--users ", wrong, "; the users before stay"));
-  }
-  users_ = std::move(next);
-  log_.info(text_of("--users: read again, ", users_.size(), " users"));
+void users::load_and_report() {
+  using std::chrono::steady_clock;
+  auto const start = steady_clock::now();
+  std::string const before = std::exchange(failure_, load());
+  // Retrying a large file takes at most a hundredth of the loop's time.
+  retry_at_ = start + std::max<steady_clock::duration>(std::chrono::seconds{1},
+                                                       100 * (steady_clock::now() - start));
+  if (failure_.empty())
+    return log_.info(text_of("--users: read again, ", hashes_.size(), " users"));
+  if (failure_ == before) return;
+  ++failures_;
+  log_.warn(text_of("--users ", failure_, "; keeping the previous users and retrying"));
 }
 
-users::digest users::quick(user const& who, std::string_view password) const {
+void users::refresh() {
+  bool const is_retry_due = !failure_.empty() && std::chrono::steady_clock::now() >= retry_at_;
+  if (!is_pipe_ && (is_retry_due || state() != read_at_)) load_and_report();
+}
+
+void users::reload() {
+  failure_.clear();
+  if (!is_pipe_) load_and_report();
+}
+
+std::string users::metrics() const {
+  return text_of("# TYPE synod_users_reload_failures_total counter\n",
+                 "synod_users_reload_failures_total ", failures_, "\n",
+                 "# TYPE synod_users_last_reload_successful gauge\n",
+                 "synod_users_last_reload_successful ", failure_.empty() ? 1 : 0, "\n");
+}
+
+users::digest users::quick(std::string const& hash, std::string_view password) const {
   digest made{};
-  std::string text = who.hash + '\n';
+  std::string text = hash + '\n';
   text += password;
   HMAC(EVP_sha256(), secret_.data(), static_cast<int>(secret_.size()),
        reinterpret_cast<unsigned char const*>(text.data()), text.size(), made.data(), nullptr);
@@ -90,26 +109,25 @@ users::digest users::quick(user const& who, std::string_view password) const {
 }
 
 users::verdict users::check(std::string_view name, std::string_view password, synod::instant now) {
-  read_again();
-  auto const found = users_.find(name);
-  user* const who = found == users_.end() ? nullptr : &found->second;
-  if (who != nullptr && who->is_known) {
-    digest const said = quick(*who, password);
-    if (CRYPTO_memcmp(said.data(), who->known.data(), said.size()) == 0) return verdict::right;
+  refresh();
+  auto const found = hashes_.find(name);
+  std::string const* const hash = found == hashes_.end() ? nullptr : &found->second;
+  if (auto const known = verified_.find(name); hash != nullptr && known != verified_.end()) {
+    digest const said = quick(*hash, password);
+    if (CRYPTO_memcmp(said.data(), known->second.data(), said.size()) == 0) return verdict::right;
   }
   if (!tries_.try_take(now)) return verdict::busy;
   std::string text{password};  // with an end, for crypt
   char const* const made =
       text.size() > CRYPT_MAX_PASSPHRASE_SIZE || text.find('\0') != text.npos
           ? nullptr
-          : crypt_r(text.c_str(), who == nullptr ? nobody : who->hash.c_str(), memory_.get());
+          : crypt_r(text.c_str(), hash == nullptr ? nobody : hash->c_str(), memory_.get());
   OPENSSL_cleanse(text.data(), text.size());
-  if (who == nullptr || made == nullptr || std::strlen(made) != who->hash.size() ||
-      CRYPTO_memcmp(made, who->hash.data(), who->hash.size()) != 0) {
+  if (hash == nullptr || made == nullptr || std::strlen(made) != hash->size() ||
+      CRYPTO_memcmp(made, hash->data(), hash->size()) != 0) {
     return verdict::wrong;
   }
-  who->known = quick(*who, password);
-  who->is_known = true;
+  verified_[found->first] = quick(*hash, password);
   return verdict::right;
 }
 

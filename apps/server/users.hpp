@@ -5,6 +5,7 @@
 #include <crypt.h>
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <map>
 #include <memory>
@@ -13,17 +14,17 @@
 #include <utility>
 
 #include "apps/server/log.hpp"
+#include "apps/server/users_file.hpp"
 #include "synod/base/time.hpp"
 #include "synod/resilience/token_bucket.hpp"
 
 namespace synod_server {
 
-/// Lines `NAME:HASH`, the hash as crypt(5) has it: `openssl passwd -6` makes one. Empty lines and
-/// those that begin with `#` do not count. The file is read again when it has changed; where it is
-/// no good then, the users before stay.
+/// Checks passwords against the users file, and reloads the file when it changes. After a failed
+/// reload the previous users stay in force.
 ///
-/// Such a hash takes milliseconds, in which the server does nothing else. So a password that was
-/// right is known by a quick one from then on, and the slow ones are limited.
+/// A password hash blocks the loop for milliseconds. A verified password is therefore remembered
+/// by a fast keyed hash, and slow checks are rate-limited.
 class users {
  public:
   static constexpr std::uint64_t checks_a_second = 20;
@@ -36,25 +37,31 @@ class users {
   /// `busy`: too many passwords were tried of late, by whomever.
   verdict check(std::string_view name, std::string_view password, synod::instant now);
 
+  /// Reloads the file if it has changed or if a failed reload is due to be retried.
+  void refresh();
+  /// Reloads the file and logs the result, even if nothing has changed.
+  void reload();
+  /// In the Prometheus text format.
+  std::string metrics() const;
+
  private:
   using digest = std::array<unsigned char, 32>;
-  struct user {
-    std::string hash;
-    digest known{};
-    bool is_known = false;
-  };
-  using list = std::map<std::string, user, std::less<>>;
-  using file_state = std::array<long long, 4>;
+  using file_state = std::array<long long, 8>;
 
   file_state state() const;
-  std::string read(list& into) const;
-  void read_again();
-  digest quick(user const& who, std::string_view password) const;
+  std::string load();
+  void load_and_report();
+  digest quick(std::string const& hash, std::string_view password) const;
 
   std::string file_;
   event_log& log_;
-  file_state read_at_;
-  list users_;
+  bool is_pipe_;  // readable only once
+  file_state read_at_{};
+  password_hashes hashes_;
+  std::map<std::string, digest, std::less<>> verified_;  // by user name
+  std::string failure_;  // of the last reload; empty if it succeeded
+  std::uint64_t failures_ = 0;
+  std::chrono::steady_clock::time_point retry_at_{};
   digest secret_{};  // of this process, so that the quick hashes are of no use elsewhere
   std::unique_ptr<crypt_data> memory_ = std::make_unique<crypt_data>();
   synod::token_bucket tries_;

@@ -72,9 +72,8 @@ void is_answered(std::vector<std::string> const& request) {
   if (!told.error.empty()) return;
   synod::machine::sessions<synod::machine::kv> machine;
   static std::vector<std::byte> room(machine.max_response_bytes());
-  if (told.how == synod::delivery::question)
-    check(machine.query(told.command, room) <= room.size());
-  std::size_t const size = synod::is_entry(told.how)
+  std::size_t const size = told.how == synod::delivery::question ? machine.query(told.command, room)
+                           : synod::is_entry(told.how)
                                ? machine.apply({1}, told.command, room)
                                : synod::machine::kv{}.apply({1}, told.command, room);
   check(size <= room.size());

@@ -2,6 +2,7 @@
 // Clients on real sockets before the calls of a service, whose log answers when the test says so.
 #include "apps/server/clients.hpp"
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/write.hpp>
@@ -128,9 +129,9 @@ class world {
                  synod::adapters::encryption* tls = nullptr, users* who = nullptr,
                  std::uint32_t sessions = 0)
       : service(std::make_shared<fake_node>(loop, sessions)), all(loop, limits, out, tls, who) {
-    tcp::acceptor acceptor{loop, tcp::endpoint{asio::ip::address_v4::loopback(), 0}};
-    port = acceptor.local_endpoint().port();
-    all.serve(std::move(acceptor), {7, "synod", "raft", "", [] { return log_figures{}; }, &behind},
+    auto acceptors = listen_for_clients(loop, {"127.0.0.1", 0});
+    port = acceptors.front().local_endpoint().port();
+    all.serve(std::move(acceptors), {7, "synod", "raft", "", [] { return log_figures{}; }, &behind},
               [this](synod::service_error const*) { has_ended = true; });
   }
   ~world() { behind.stop(); }
@@ -499,10 +500,10 @@ TEST_CASE("clients: users and passwords", "[server]") {
     return why;
   };
   CHECK(problem_with("ann:secret\n") ==
-        "'" + file + "': line 1: not NAME:HASH, with a hash as `openssl passwd -6` makes it");
+        file + ":1: expected NAME:HASH, with a hash from `openssl passwd -6`");
   CHECK(problem_with("ann:" + secret + "\nann:" + other + "\n") ==
-        "'" + file + "': line 2: 'ann' is named twice");
-  CHECK(problem_with("") == "'" + file + "': names nobody");
+        file + ":2: 'ann' is named twice");
+  CHECK(problem_with("") == file + ": contains no users");
 }
 
 TEST_CASE("clients: CLIENT and HELLO", "[server]") {
@@ -1093,4 +1094,43 @@ TEST_CASE("clients: what replies a value is a request once all nodes answer long
   std::string const replies = me.receive();
   CHECK(begins(replies, "-TOOLARGE executed"));
   CHECK(replies.ends_with("\r\n-TRYAGAIN the reply was lost with a leader\r\n"));
+}
+
+TEST_CASE("clients: a pipeline longer than the window has one deadline", "[server]") {
+  client_limits limits = small_limits();
+  limits.request_timeout = std::chrono::milliseconds{1000};
+  world in{limits};
+  client me{in};
+  std::string pipeline;
+  for (int i = 0; i < 20; ++i) pipeline += "INCR a\r\n";
+  me.send(pipeline);
+  in.turn_for(std::chrono::milliseconds{1300});
+  std::string const replies = me.receive();
+  CHECK(begins(replies, "-UNKNOWN"));
+  CHECK(replies.ends_with("not executed\r\n"));
+  CHECK(std::count(replies.begin(), replies.end(), '\n') == 20);
+  CHECK(in.behind.taken == limits.max_outstanding);
+  me.send("INCR a\r\n");
+  CHECK(in.behind.taken == limits.max_outstanding + 1);
+}
+
+TEST_CASE("clients: SCAN stays out of the log and falls back for an older leader", "[server]") {
+  world in;
+  client me{in};
+  me.send("SET a 1\r\nSCAN 7 MATCH a*\r\n");
+  REQUIRE(in.behind.waiting.size() == 1);
+  in.answer_ok();
+  CHECK_FALSE(in.behind.waiting.at(0).in_log);
+
+  byte_list response(64);
+  response.resize(machine::kv{}.query({}, response));  // bad_command
+  synod::answer rejection;
+  rejection.what = synod::outcome::response;
+  rejection.response = response;
+  in.behind.answer(rejection);
+  in.behind.turn();
+  in.turn();
+  CHECK(in.behind.waiting.at(0).what[0] == std::byte(machine::kv_verb::find));
+  in.answer_ok(1, std::string_view{"\1\0\0\0\1\1\0\0\0a", 10});
+  CHECK(me.receive() == "+OK\r\n*2\r\n$1\r\n0\r\n*1\r\n$1\r\na\r\n");
 }

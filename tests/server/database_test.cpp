@@ -31,6 +31,7 @@ class database {
     bool const asks = told.how == synod::delivery::question;
     std::string const beside =
         asks ? rendered(told, written(machine_.query(told.command, room_))) : "";
+    if (told.form == reply_form::page) return beside;
     if (!asks && told.how != synod::delivery::exactly_once)
       return rendered(told, applied(told.command));
     byte_list direct;
@@ -108,7 +109,13 @@ TEST_CASE("database: several keys at once", "[server]") {
   CHECK(db({"keys", "[c-z]"}).starts_with("*2\r\n"));
   CHECK(db({"keys", "[c-cx]"}) == "*1\r\n$1\r\nc");
   CHECK(db({"scan", "0", "match", "a*", "COUNT", "10"}) == "*2\r\n$1\r\n0\r\n*1\r\n$1\r\na");
-  CHECK(db({"scan", "7"}) == "-ERR invalid cursor");
+  CHECK(db({"scan", "0", "type", "STRING"}) == db({"scan", "0", "count", "9999999999"}));
+  CHECK(db({"scan", "0", "type", "hash"}) == "*2\r\n$1\r\n0\r\n*0");
+  CHECK(db({"scan", "18446744073709551615"}) == "*2\r\n$1\r\n0\r\n*0");
+  CHECK(db({"scan", "18446744073709551616"}) == "-ERR invalid cursor");
+  CHECK(db({"scan", "0", "count", "0"}) == "-ERR syntax error");
+  CHECK(db({"scan", "0", "count", "x"}).starts_with("-ERR value is not an integer"));
+  CHECK(db({"keys", std::string(8193, '*')}) == "-ERR the pattern is longer than 8192 bytes");
   CHECK(db({"scan", "0", "match"}).starts_with("-ERR syntax error"));
   CHECK(db({"unlink", "a", "none"}) == ":1");
   CHECK(db({"flushall", "async"}) == "+OK");

@@ -14,6 +14,6 @@ TEST_CASE("log: one line an event, with level, time and node", "[server]") {
 
 TEST_CASE("log: what came from outside cannot make lines of its own", "[server]") {
   std::string const line = log_line({}, log_level::info, 1, "a\nb\r\033[0m");
-  CHECK(line.substr(line.size() - 9) == "a?b??[0m\n");
+  CHECK(line.ends_with("a\\nb\\r\\x1b[0m\n"));
   CHECK(log_line({}, log_level::info, 1, std::string(100'000, 'x')).size() <= 4096);
 }

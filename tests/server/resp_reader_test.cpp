@@ -144,7 +144,7 @@ TEST_CASE("resp_reader: limits", "[server]") {
         "Protocol error: too big request");
   CHECK(read_every_way("*3\r\n$8\r\n12345678\r\n$8\r\n12345678\r\n$1\r\n1\r\n", limits)
             .problem.empty());
-  CHECK(read_every_way("123456789 1\r\n", limits).problem.empty());
+  CHECK(read_every_way("123 456 789\r\n", limits).problem.empty());
 }
 
 TEST_CASE("resp_reader: a length alone asks for no memory, and says what is to come", "[server]") {

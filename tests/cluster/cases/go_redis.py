@@ -5,9 +5,10 @@ import os
 import pathlib
 import shutil
 import subprocess
+import time
 
 from harness.case import case
-from harness.outcome import Failure, Skipped, expect, say
+from harness.outcome import Failure, Skipped, expect, say, wait_until
 from harness.processes import spawn
 
 SOURCE = pathlib.Path(__file__).resolve().parents[1] / "go-redis"
@@ -27,6 +28,7 @@ def go_redis(context):
     """SETNX with a lifetime, INCR and GET by go-redis, while the leader is killed"""
     client = program()
     with context.cluster() as cluster:
+        cluster.timeout_options = []
         cluster.start()
         with context.load(cluster, clients=2) as load:
             log = context.folder / "go-redis.log"
@@ -50,3 +52,22 @@ def go_redis(context):
             say(text.strip().replace("\n", "; "))
         cluster.wait_caught_up()
         context.judge_all(cluster)
+
+
+@case(seconds=90, requests=0)
+def go_redis_counts_once(context):
+    """with default timeouts on both sides, no INCR counts twice while the majority stalls for 7 s"""
+    client = program()
+    with context.cluster() as cluster:
+        cluster.timeout_options = []
+        leader = cluster.start()
+        log = context.folder / "go-redis.log"
+        applied = leader.status(10)["applied"]
+        running = spawn([client, "-addresses", "%s:%d" % leader.client, "-seconds", "12", "-once"], log)
+        wait_until(lambda: leader.status(10)["applied"] > applied + 20, 15, "go-redis counts")
+        for node in cluster.followers(leader):
+            node.pause()
+        time.sleep(7)
+        for node in cluster.followers(leader):
+            node.resume()
+        expect(running.wait(60) == 0, log.read_text())

@@ -26,6 +26,7 @@ import (
 var (
 	addresses = flag.String("addresses", "127.0.0.1:6379", "servers, with commas")
 	seconds   = flag.Int("seconds", 8, "how long")
+	once      = flag.Bool("once", false, "only check that no INCR counts twice")
 )
 
 type tally struct {
@@ -120,6 +121,23 @@ func store(ctx context.Context, client *redis.Client, owner string, until time.T
 	return nil
 }
 
+// Increments each of many new keys once, in pipelines of the given length.
+func countOnce(ctx context.Context, client *redis.Client, length int, until time.Time) error {
+	for round := 0; time.Now().Before(until); round++ {
+		pipeline := client.Pipeline()
+		for i := range length {
+			pipeline.Incr(ctx, fmt.Sprintf("go:once:%d:%d:%d", length, round, i))
+		}
+		results, _ := pipeline.Exec(ctx) // errors are expected during the stall
+		for _, result := range results {
+			if result.(*redis.IntCmd).Val() > 1 {
+				return fmt.Errorf("counted twice: %v", result)
+			}
+		}
+	}
+	return nil
+}
+
 func run() error {
 	flag.Parse()
 	all := strings.Split(*addresses, ",")
@@ -130,6 +148,11 @@ func run() error {
 	defer single.Close()
 
 	until := time.Now().Add(time.Duration(*seconds) * time.Second)
+	if *once {
+		long := make(chan error)
+		go func() { long <- countOnce(ctx, single, 3000, until) }()
+		return errors.Join(countOnce(ctx, single, 1, until), <-long)
+	}
 	var t tally
 	var inside atomic.Int64
 	var group sync.WaitGroup

@@ -34,7 +34,7 @@ class Node:
         peers = self.cluster.peers(as_seen=self.peers_as_seen)
         return [self.server, "--id", self.number, "--listen", "%s:%d" % self.client,
                 "--peers", peers, "--data", self.data, "--cluster", self.cluster_name,
-                *self.cluster.extra, *self.extra]
+                *self.cluster.timeout_options, *self.cluster.extra, *self.extra]
 
     def start(self):
         expect(not self.running(), f"node {self.number} runs already")
@@ -87,6 +87,8 @@ class Cluster:
         self.folder = pathlib.Path(folder)
         self.name = name
         self.extra = list(extra)
+        # Several cases expect no error during a failover, which may take two elections.
+        self.timeout_options = ["--request-timeout-ms", 5000]
         hosts = hosts or [HOST] * len(numbers)
         ports = free_ports(2 * len(numbers))
         self.nodes = [Node(self, number, (host, ports.pop()), (host, ports.pop()))
