@@ -125,6 +125,7 @@ set(SYNOD_HEADERS
   synod/ring/detail/negative_log.hpp
   synod/ring/detail/node_changes.hpp
   synod/ring/detail/node_list.hpp
+  synod/ring/detail/node_removal.hpp
   synod/ring/detail/node_table.hpp
   synod/ring/detail/point_layout.hpp
   synod/ring/detail/point_store.hpp

@@ -311,3 +311,30 @@ TEST_CASE("a zone map numbers zones, and a node without one is alone", "[ring][s
   CHECK(map.count() == 2);
   CHECK(map.data() == nullptr);
 }
+
+namespace {
+
+struct step_counting_cursor {
+  std::size_t* steps = nullptr;
+  std::uint32_t position = 0;
+
+  bool done() const noexcept { return position == 1000; }
+  std::uint32_t node() const noexcept { return position % 4; }
+  void advance() noexcept {
+    ++position;
+    ++*steps;
+  }
+};
+
+}  // namespace
+
+TEST_CASE("zones_first stops looking for zones once it has them all") {
+  std::uint32_t const zone_by_node[] = {0, 0, 1, 1};
+  std::size_t steps = 0;
+  synod::detail::replica_picker<step_counting_cursor> const picker{
+      {&steps}, zone_by_node, 2, synod::spread::zones_first};
+  std::vector<std::uint32_t> picked(3);
+  synod::detail::fill_replicas(picker, {3, 0}, picked);
+  CHECK(picked == std::vector<std::uint32_t>{0, 2, 1});
+  CHECK(steps < 10);
+}

@@ -15,6 +15,7 @@
 #include "synod/hash/xxh3.hpp"
 #include "synod/ring/bucket_placement.hpp"
 #include "synod/ring/detail/anchor_table.hpp"
+#include "synod/ring/detail/node_removal.hpp"
 #include "synod/ring/detail/node_table.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/node.hpp"
@@ -84,18 +85,28 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
   /// This anchor with a node's bucket removed. Errors: no such node (`unknown`), also when it was
   /// removed before; the last one (`empty`). O(n log n).
   result<basic_anchor> without(Name name) const noexcept {
-    std::uint32_t const gone = index_of(name);
-    if (gone == no_node) return detail::ring_unknown_node;
-    if (this->size() == 1) return error{errc::empty, "anchor: the last node", 0};
-    auto rest = detail::shared_array<node>::allocate(this->size() - 1);
-    if (!rest) return detail::ring_out_of_memory;
-    auto* const middle = std::copy(nodes().begin(), nodes().begin() + gone, rest.data());
-    std::copy(nodes().begin() + gone + 1, nodes().end(), middle);
-    basic_anchor made;
-    auto const wrong = made.nodes_.build(std::span<node const>{rest.data(), rest.size()},
-                                         detail::node_order::as_given);
+    return without(std::span<Name const>{&name, 1});
+  }
+  /// Removes several nodes in this order, for the cost of one. An error has the index in `names`.
+  result<basic_anchor> without(std::span<Name const> names) const noexcept {
+    if (names.empty()) return *this;
+    detail::node_removal<Name> removal;
+    auto wrong = removal.build(*this, names, "anchor: the last node");
     if (wrong.code != errc::ok) return wrong;
-    if (!made.table_.remove_from(table_, bucket_of(gone))) return detail::ring_out_of_memory;
+    basic_anchor made;
+    wrong = made.nodes_.build(removal.rest(), detail::node_order::as_given);
+    if (wrong.code != errc::ok) return wrong;
+
+    auto bucket_of = detail::shared_array<std::uint32_t>::allocate(this->size());
+    auto gone = detail::shared_array<std::uint32_t>::allocate(names.size());
+    if (!bucket_of || !gone) return detail::ring_out_of_memory;
+    auto const view = table_.view();
+    for (std::uint32_t bucket = 0; bucket < view.count; ++bucket) {
+      if (view.works(bucket)) bucket_of[view.buckets[bucket].link] = bucket;
+    }
+    for (std::size_t i = 0; i < names.size(); ++i) gone[i] = bucket_of[index_of(names[i])];
+    if (!made.table_.remove_from(table_, {gone.data(), gone.size()}))
+      return detail::ring_out_of_memory;
     return made;
   }
 
@@ -159,12 +170,6 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
     std::uint32_t const bucket = table_.next_bucket();
     for (std::uint32_t i = 0; i < bucket; ++i) before += view.works(i) ? 1u : 0u;
     return before;
-  }
-  std::uint32_t bucket_of(std::uint32_t index) const noexcept {
-    auto const view = table_.view();
-    std::uint32_t bucket = 0;
-    while (!view.works(bucket) || view.buckets[bucket].link != index) ++bucket;
-    return bucket;
   }
 
   detail::node_table<Name> nodes_;

@@ -264,7 +264,7 @@ class placement_base {
 
   template <class Cursor>
   constexpr replica_picker<Cursor> picker(Cursor from, spread how) const noexcept {
-    return {from, self().zone_numbers(), how};
+    return {from, self().zone_numbers(), self().zone_count(), how};
   }
   constexpr replica_count available(std::size_t asked, spread how) const noexcept {
     std::size_t const there = how == spread::zones ? self().zone_count() : size();

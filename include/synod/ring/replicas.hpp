@@ -65,10 +65,12 @@ class replica_picker {
  public:
   constexpr replica_picker() = default;
   /// `zone_of` is null where no two nodes share a zone.
-  constexpr replica_picker(Cursor from, std::uint32_t const* zone_of, spread how) noexcept
+  constexpr replica_picker(Cursor from, std::uint32_t const* zone_of, std::size_t zones,
+                           spread how) noexcept
       : start_(from),
         at_(from),
         zone_of_(how == spread::nodes ? nullptr : zone_of),
+        zones_left_(static_cast<std::uint32_t>(zones)),
         relaxes_(how == spread::zones_first) {}
 
   constexpr std::uint32_t node() const noexcept { return at_.node(); }
@@ -76,10 +78,11 @@ class replica_picker {
   /// On to the next candidate that stands apart from all given; false: there is none.
   template <class WasGiven>
   constexpr bool next(WasGiven was_given) noexcept {
+    bool const has_all_zones = relaxes_ && zone_of_ != nullptr && !second_ && --zones_left_ == 0;
     do {
       at_.advance();
       ++passed_;
-      if (at_.done()) {
+      if (at_.done() || (has_all_zones && !second_)) {
         if (zone_of_ == nullptr || !relaxes_ || second_) return false;
         second_ = true;
         at_ = start_;
@@ -114,7 +117,8 @@ class replica_picker {
   Cursor start_{};
   Cursor at_{};
   std::uint32_t const* zone_of_ = nullptr;
-  std::size_t passed_ = 0;  // candidates before this one, in this turn
+  std::size_t passed_ = 0;        // candidates before this one, in this turn
+  std::uint32_t zones_left_ = 0;  // including that of the current node
   bool relaxes_ = false;
   bool second_ = false;  // the turn in which zones no longer matter
 };

@@ -21,6 +21,7 @@
 #include "synod/ring/detail/line_table.hpp"
 #include "synod/ring/detail/node_changes.hpp"
 #include "synod/ring/detail/node_list.hpp"
+#include "synod/ring/detail/node_removal.hpp"
 #include "synod/ring/detail/node_table.hpp"
 #include "synod/ring/detail/point_layout.hpp"
 #include "synod/ring/detail/shared_array.hpp"
@@ -122,49 +123,58 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
   }
 
   /// This ring and further nodes, which join in order of the list. Errors as of `make`; places are
-  /// indices in the list given. O(tokens) a node, for copying.
+  /// indices in the list given. O(tokens) once, and O(nodes) for each node added.
   result<basic_token_ring> with(std::span<node const> added) const noexcept {
     if (this->empty()) return make(added);
-    auto const claim = [&](basic_token_ring& made, detail::token_allocation& tokens) {
-      for (node const& joins : added) {
-        std::uint32_t const i = made.index_of(joins.name);
-        tokens.set_quota(i, made.quota(i));
-        if (!tokens.claim(i, made.quota(i))) return false;
-      }
-      return true;
-    };
     return detail::make_with(nodes(), added,
-                             [&](std::span<node const> all) { return changed(all, claim); });
+                             [&](std::span<node const> all) { return changed(all, added); });
+  }
+
+  /// Adds the nodes that are new and gives the others their listed weight and zone, in this order.
+  /// The tokens are those of calling `with` or `reweighted` for each; errors and cost as of `with`.
+  result<basic_token_ring> updated(std::span<node const> listed) const noexcept {
+    if (this->empty()) return make(listed);
+    if (listed.empty()) return *this;
+    auto others = detail::shared_array<node>::allocate(this->size());
+    if (!others) return detail::ring_out_of_memory;
+    node* end = std::copy(nodes().begin(), nodes().end(), others.data());
+    for (node const& each : listed) {
+      if (std::uint32_t const i = index_of(each.name); i != no_node) others[i].weight = 0;
+    }
+    end = std::remove_if(others.data(), end,
+                         [](node const& each) { return !is_valid_weight(each.weight); });
+    return detail::make_with(std::span<node const>{others.data(), end}, listed,
+                             [&](std::span<node const> all) { return changed(all, listed); });
   }
 
   /// This ring without one node. Errors: no such node (`unknown`); the last one (`empty`).
   result<basic_token_ring> without(Name name) const noexcept {
-    std::uint32_t const gone = index_of(name);
-    auto rest = detail::make_without(nodes(), gone, [](std::span<node const> all) {
-      basic_token_ring made;
-      std::uint64_t count = 0;
-      auto const no = made.begin(all, count);
-      return no.code == errc::ok ? result<basic_token_ring>{made} : result<basic_token_ring>{no};
-    });
-    if (!rest) return rest;
+    return without(std::span<Name const>{&name, 1});
+  }
+  /// Removes several nodes in this order. An error has the index in `names`. Cost as of `with`.
+  result<basic_token_ring> without(std::span<Name const> names) const noexcept {
+    if (names.empty()) return *this;
+    detail::node_removal<Name> removal;
+    if (auto const no = removal.build(*this, names, "ring: no nodes"); no.code != errc::ok)
+      return no;
+    basic_token_ring made;
+    std::uint64_t count = 0;
+    if (auto const no = made.begin(removal.rest(), count); no.code != errc::ok) return no;
     detail::token_allocation tokens;
     if (!load(tokens, point_count())) return detail::ring_out_of_memory;
-    tokens.set_quota(gone, 0);
-    if (!tokens.release(gone)) return detail::ring_out_of_memory;
-    return std::move(*rest).take_over(tokens, [gone](std::uint32_t i) { return i - (i > gone); });
+    for (Name const& name : names) {
+      if (!tokens.change_quota(index_of(name), 0)) return detail::ring_out_of_memory;
+    }
+    return std::move(made).take_over(tokens, [&](std::uint32_t i) { return removal.new_index(i); });
   }
 
   /// This ring with another weight for one node: heavier, it only gains keys; lighter, it only
   /// loses. Errors: no such node (`unknown`), and as of `make`.
   result<basic_token_ring> reweighted(Name name, double weight) const noexcept {
     std::uint32_t const i = index_of(name);
-    auto const reweigh = [&](basic_token_ring& made, detail::token_allocation& tokens) {
-      std::uint32_t const old = quota(i);
-      tokens.set_quota(i, made.quota(i));
-      return made.quota(i) > old ? tokens.claim(i, made.quota(i) - old) : tokens.release(i);
-    };
-    return detail::make_reweighted(
-        nodes(), i, weight, [&](std::span<node const> all) { return changed(all, reweigh); });
+    return detail::make_reweighted(nodes(), i, weight, [&](std::span<node const> all) {
+      return changed(all, all.subspan(i, 1));
+    });
   }
 
   /// Index of the node that a hash belongs to, or `no_node`. Expected O(1), as on a hash ring.
@@ -276,12 +286,13 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
       return false;
     for (std::uint32_t i = 0; i < this->size(); ++i) tokens.set_quota(i, quota(i));
     for (auto at = points(); !at.done(); at.advance()) tokens.append(*at);
+    tokens.index();
     return true;
   }
 
-  // A ring of these nodes, all of this ring's among them, with its tokens, changed.
-  template <class Change>
-  result<basic_token_ring> changed(std::span<node const> all, Change change) const noexcept {
+  // A ring of these nodes, all of this ring's among them, after each of `listed` got its new quota.
+  result<basic_token_ring> changed(std::span<node const> all,
+                                   std::span<node const> listed) const noexcept {
     basic_token_ring made;
     std::uint64_t room = 0;
     if (auto const no = made.begin(all, room); no.code != errc::ok) return no;
@@ -300,7 +311,11 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
     for (auto at = points(); !at.done(); at.advance()) {
       tokens.append({(*at).point, indices[(*at).node]});
     }
-    if (!change(made, tokens)) return detail::ring_out_of_memory;
+    tokens.index();
+    for (node const& each : listed) {
+      std::uint32_t const i = made.index_of(each.name);
+      if (!tokens.change_quota(i, made.quota(i))) return detail::ring_out_of_memory;
+    }
     return std::move(made).take_over(tokens, [](std::uint32_t i) { return i; });
   }
 
@@ -309,9 +324,8 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
                                      IndexOf index_of) && noexcept {
     auto renamed = detail::shared_array<ring_point>::allocate(tokens.size());
     if (!renamed) return detail::ring_out_of_memory;
-    for (std::uint32_t i = 0; i < tokens.size(); ++i) {
-      renamed[i] = {tokens.tokens()[i].point, index_of(tokens.tokens()[i].node)};
-    }
+    ring_point* next = renamed.data();
+    tokens.in_order([&](ring_point token) { *next++ = {token.point, index_of(token.node)}; });
     if (!finish(renamed.data(), tokens.size())) return detail::ring_out_of_memory;
     return std::move(*this);
   }

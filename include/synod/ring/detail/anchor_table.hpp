@@ -8,6 +8,7 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
@@ -142,15 +143,16 @@ class anchor_table {
     return true;
   }
 
-  /// This table with bucket `gone` removed, which works and is not the only one; false when the
-  /// memory is not to be had.
-  bool remove_from(anchor_table const& now, std::uint32_t gone) noexcept {
-    bool const shrinks = !now.anchored_ && now.working_ == now.count() && gone + 1 == now.count();
-    if (!copy(now, shrinks ? now.count() - 1 : now.count())) return false;
-    --working_;
-    if (!shrinks) {
-      std::uint32_t const last = now.view().as_seen_by(now.working_ - 1, now.working_);
-      buckets_[gone] = {working_, last};
+  /// Becomes `now` with these buckets removed in order. They work, differ, and are not all that
+  /// work. Returns false when out of memory.
+  bool remove_from(anchor_table const& now, std::span<std::uint32_t const> gone) noexcept {
+    std::uint32_t cut = 0;  // a whole table shrinks when it loses its last bucket
+    while (now.whole_ && cut < gone.size() && gone[cut] + cut + 1 == now.count()) ++cut;
+    if (!copy(now, now.count() - cut)) return false;
+    working_ -= cut;
+    for (std::uint32_t const bucket : gone.subspan(cut)) {
+      std::uint32_t const last = view().as_seen_by(working_ - 1, working_);
+      buckets_[bucket] = {--working_, last};
     }
     number_nodes();
     return true;

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: BSL-1.0
+// The nodes of a placement that remain when several are removed at once.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/result.hpp"
+#include "synod/ring/detail/node_list.hpp"
+#include "synod/ring/detail/shared_array.hpp"
+#include "synod/ring/node.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+template <class Name>
+class node_removal {
+ public:
+  /// Errors, with the index in `names`: a missing or repeated name (`unknown`); no node would be
+  /// left (`empty`, with the text `none_left`).
+  template <class Placement>
+  error build(Placement const& from, std::span<Name const> names, char const* none_left) noexcept {
+    indices_ = shared_array<std::uint32_t>::allocate(from.size());
+    if (!indices_) return ring_out_of_memory;
+    for (std::uint32_t i = 0; i < from.size(); ++i) indices_[i] = i;
+    for (std::size_t i = 0; i < names.size(); ++i) {
+      std::uint32_t const gone = from.index_of(names[i]);
+      if (gone == no_node || indices_[gone] == no_node)
+        return {errc::unknown, ring_unknown_node.what, i};
+      if (i + 1 == from.size()) return {errc::empty, none_left, i};
+      indices_[gone] = no_node;
+    }
+    rest_ = shared_array<basic_ring_node<Name>>::allocate(from.size() - names.size());
+    if (!rest_) return ring_out_of_memory;
+    std::uint32_t count = 0;
+    for (std::uint32_t i = 0; i < from.size(); ++i) {
+      if (indices_[i] == no_node) continue;
+      rest_[count] = from.nodes()[i];
+      indices_[i] = count++;
+    }
+    return {};
+  }
+
+  /// In their previous order.
+  std::span<basic_ring_node<Name> const> rest() const noexcept {
+    return {rest_.data(), rest_.size()};
+  }
+  /// The index in `rest()` of the node that had index `old`.
+  std::uint32_t new_index(std::uint32_t old) const noexcept { return indices_[old]; }
+
+ private:
+  shared_array<basic_ring_node<Name>> rest_;
+  shared_array<std::uint32_t> indices_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail
