@@ -56,6 +56,7 @@ nav:
           - Linearizability: linearizability.md
   - Reference:
       - Command-line tools: tools.md
+      - Tool input and output: tool-files.md
       - Compatibility: compatibility.md
       - API, by module: reference:index.html
       - Benchmarks: benchmarks.md

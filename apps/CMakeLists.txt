@@ -5,7 +5,7 @@ endif()
 
 # The demo is a folder, and too long for a test.
 file(GLOB demo CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/demo/*.cpp")
-add_executable(synod-demo ${demo})
+add_executable(synod-demo ${demo} text/escape.cpp text/lines.cpp text/utf8.cpp tool/files.cpp tool/keys.cpp)
 target_link_libraries(synod-demo PRIVATE synod::synod)
 target_include_directories(synod-demo PRIVATE "${PROJECT_SOURCE_DIR}")
 

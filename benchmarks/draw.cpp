@@ -3,7 +3,6 @@
 #include <CLI/CLI.hpp>
 #include <charconv>
 #include <iostream>
-#include <iterator>
 #include <string>
 #include <vector>
 
@@ -22,23 +21,30 @@ double number_of(std::string const& text, std::size_t line) {
   return value;
 }
 
-std::vector<plot::series> read_series(std::istream& in) {
-  std::string const content{std::istreambuf_iterator<char>{in}, {}};
-  auto const parsed = table::parse_csv(content);
-  if (parsed.error.line != 0 || parsed.rows.empty()) {
-    std::cerr << "draw: line " << parsed.error.line << ": no rows of series, x and y\n";
-    std::exit(1);
+std::vector<table::csv_row> read_rows() {
+  try {
+    table::csv_reader reader{text::from_standard_input(), ','};
+    std::vector<table::csv_row> rows;
+    for (table::csv_row row; reader.next(row);) rows.push_back(row);
+    if (!rows.empty()) return rows;
+    std::cerr << "draw: no rows of series, x and y\n";
+  } catch (text::read_error const& wrong) {
+    std::cerr << "draw: " << wrong.what() << '\n';
   }
+  std::exit(1);
+}
+
+std::vector<plot::series> read_series() {
   std::vector<plot::series> all;
-  for (auto const& [line, fields, quoted] : parsed.rows) {
+  for (auto const& [line, fields, separator] : read_rows()) {
     if (fields.size() != 3) {
       std::cerr << "draw: line " << line << ": not a series, an x and a y\n";
       std::exit(1);
     }
     auto named = all.begin();
-    while (named != all.end() && named->name != fields[0]) ++named;
-    if (named == all.end()) named = all.insert(all.end(), {fields[0], {}});
-    named->points.push_back({number_of(fields[1], line), number_of(fields[2], line)});
+    while (named != all.end() && named->name != fields[0].text) ++named;
+    if (named == all.end()) named = all.insert(all.end(), {fields[0].text, {}});
+    named->points.push_back({number_of(fields[1].text, line), number_of(fields[2].text, line)});
   }
   return all;
 }
@@ -54,5 +60,5 @@ int main(int count, char** words) {
   tool.add_flag("--log-x", around.x.logarithmic, "the x axis is logarithmic");
   tool.add_flag("--log-y", around.y.logarithmic, "the y axis is logarithmic");
   CLI11_PARSE(tool, count, words);
-  std::cout << plot::line_chart(around, read_series(std::cin));
+  std::cout << plot::line_chart(around, read_series());
 }

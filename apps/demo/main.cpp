@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <iostream>
+#include <new>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,6 +16,8 @@
 #include "apps/demo/process.hpp"
 #include "apps/demo/report.hpp"
 #include "apps/demo/serve.hpp"
+#include "apps/text/escape.hpp"
+#include "apps/tool/files.hpp"
 
 namespace {
 
@@ -26,7 +29,7 @@ constexpr char usage[] =
     "what redis-benchmark, redis-cli and clients with sessions ask of them, while the\n"
     "one that leads is killed twice.\n"
     "\n"
-    "  --keys FILE       keys, one a line (default: the paths of all system headers)\n"
+    "  --keys FILE       keys, one per line (default: the paths of all system headers)\n"
     "  --embedded        the second half with all nodes in this process, and no disk\n"
     "  --report FILE     where the HTML page goes (default: build/demo-report.html)\n"
     "  --server PROGRAM  synod-server (default: the one beside this program)\n"
@@ -57,7 +60,8 @@ std::optional<options> read(int count, char** words) {
       chosen.embedded = true;
     } else if (word != "--keys" && word != "--report" && word != "--server" &&
                word != "--protocol") {
-      std::fprintf(stderr, "demo: unknown option '%s'; --help lists them\n", words[i]);
+      std::fprintf(stderr, "demo: unknown option '%s'; --help lists them\n",
+                   text::escaped(word).c_str());
       return std::nullopt;
     } else if (i + 1 == count || words[i + 1][0] == '\0') {
       std::fprintf(stderr, "demo: %s needs a %s\n", words[i],
@@ -148,9 +152,7 @@ second_half run_second_half(options const& chosen, demo::place_result const& pla
   return {served.passed(), demo::page_of(placed, served)};
 }
 
-}  // namespace
-
-int main(int count, char** words) {
+int run(int count, char** words) {
   std::optional<options> chosen = read(count, words);
   if (!chosen) return 2;
   if (chosen->help) {
@@ -162,19 +164,38 @@ int main(int count, char** words) {
     std::fprintf(stderr,
                  "demo: there is no %s: it needs RocksDB and CLI11 when it is built (./dev demo "
                  "installs them); --embedded does without\n",
-                 chosen->serve.server.c_str());
+                 text::escaped(chosen->serve.server).c_str());
     return 1;
   }
-  demo::catch_signals();
   auto const placed = demo::place(chosen->place, std::cout, std::cerr);
   if (!placed) return 1;
+  demo::catch_signals();  // only now, so that Ctrl-C interrupts waiting for keys
   std::cout << std::endl;
+  if (!std::cout) return 1;
   second_half const ended = run_second_half(*chosen, *placed);
   if (int const which = demo::interrupted(); which != 0) return 128 + which;
-  if (!demo::write_page(chosen->report, ended.page)) {
-    std::fprintf(stderr, "demo: cannot write %s\n", chosen->report.c_str());
-    return 1;
-  }
-  std::printf("report: %s\n", chosen->report.c_str());
+  demo::write_page(chosen->report, ended.page);
+  std::printf("report: %s\n", text::escaped(chosen->report).c_str());
   return ended.passed && placed->strays == 0 ? 0 : 1;
+}
+
+int fail(std::string_view cause) {
+  std::cerr << "demo: " << text::escaped(cause) << '\n';
+  return 1;
+}
+
+}  // namespace
+
+int main(int count, char** words) {
+  try {
+    int const status = run(count, words);
+    bool const written = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
+    return written ? status : fail("the standard output cannot be written");
+  } catch (tool::bad_input const& wrong) {
+    return fail(wrong.what);
+  } catch (text::read_error const& wrong) {
+    return fail(wrong.what());
+  } catch (std::bad_alloc const&) {
+    return fail("out of memory");
+  }
 }

@@ -2,16 +2,15 @@
 #include "apps/demo/place.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <string_view>
 #include <system_error>
 #include <utility>
 
 #include "apps/demo/screen.hpp"
+#include "apps/text/escape.hpp"
+#include "apps/tool/keys.hpp"
 #include "synod/ring.hpp"
 
 namespace demo {
@@ -41,16 +40,17 @@ std::vector<std::string> system_headers() {
   return paths;
 }
 
-// The lines of a file that are not empty; nothing when it cannot be read.
-std::optional<std::vector<std::string>> lines_of(std::string const& file) {
-  std::ifstream input{file};
-  std::vector<std::string> lines;
-  for (std::string line; std::getline(input, line);) {
-    if (line.ends_with('\r')) line.pop_back();
-    if (!line.empty()) lines.push_back(std::move(line));
+std::vector<std::string> nonempty_keys(std::string const& file, std::ostream& errors) {
+  auto const warn = [&errors](std::string const& message) {
+    errors << "demo: warning: " << text::escaped(message) << '\n';
+  };
+  tool::key_list const list{tool::open_input(file), tool::key_syntax::text, warn};
+  std::vector<std::string> keys;
+  for (std::string_view const key : list.keys()) {
+    if (!key.empty()) keys.emplace_back(key);
   }
-  if (!input.eof()) return std::nullopt;  // not opened, a folder, or broken off
-  return lines;
+  if (keys.empty()) throw tool::bad_input{file + ": no keys; expected one per line"};
+  return keys;
 }
 
 template <class... Values>
@@ -144,19 +144,8 @@ std::optional<place_result> place(place_options const& options, std::ostream& ou
       return std::nullopt;
     }
   } else {
-    errno = 0;
-    auto lines = lines_of(options.keys_file);
-    if (!lines) {
-      errors << options.keys_file << ": cannot be read"
-             << (errno != 0 ? std::string{": "} + std::strerror(errno) : std::string{}) << '\n';
-      return std::nullopt;
-    }
-    if (lines->empty()) {
-      errors << options.keys_file << ": holds no keys; one a line is expected\n";
-      return std::nullopt;
-    }
-    keys = *std::move(lines);
-    keys_from = "the lines of " + options.keys_file;
+    keys = nonempty_keys(options.keys_file, errors);
+    keys_from = "the lines of " + text::escaped(options.keys_file);
   }
 
   auto const before = synod::hash_ring::make(

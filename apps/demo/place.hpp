@@ -39,7 +39,7 @@ struct place_result {
 };
 
 /// Places the keys on five weighted nodes, adds a sixth, and prints what moved. Empty when there
-/// were no keys to be had; `errors` says why.
+/// are no system headers. A bad key file throws `tool::bad_input` or `text::read_error`.
 std::optional<place_result> place(place_options const& options, std::ostream& out,
                                   std::ostream& errors);
 

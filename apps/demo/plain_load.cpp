@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <string_view>
+#include <system_error>
 #include <utility>
+#include <vector>
+#include "apps/tool/files.hpp"
 
 namespace demo {
 namespace {
@@ -38,8 +40,10 @@ plain_client::plain_client(program which, std::string folder, std::string key)
       input_(folder + "/redis-cli.input"),
       key_(std::move(key)) {
   if (which_ == program::cli) {
-    std::ofstream commands(input_);
-    for (std::size_t i = 0; i < cli_commands; ++i) commands << "INCR " << key_ << '\n';
+    std::string commands;
+    for (std::size_t i = 0; i < cli_commands; ++i)
+      commands.append("INCR ").append(key_).append("\n");
+    tool::write_file(input_, commands);
   }
 }
 
@@ -95,8 +99,12 @@ void plain_client::end(int status) {
 // redis-cli prints a reply a line. Where its connection breaks it connects again and repeats the
 // command without a word: each may have been executed once more than it says.
 void plain_client::count_replies(plain_counts& round) const {
-  std::ifstream lines(output_);
-  for (std::string line; std::getline(lines, line);) {
+  std::vector<text::line> replies;
+  // A client that was killed early has not created the file.
+  if (std::error_code unknown; std::filesystem::exists(output_, unknown)) {
+    replies = text::read_lines(text::from_file(output_), {.require_utf8 = false});
+  }
+  for (auto const& [number, line] : replies) {
     if (is_number(line)) {
       ++round.acknowledged;
     } else if (line.starts_with("TRYAGAIN") || line.starts_with("Could not connect")) {

@@ -5,11 +5,11 @@
 #include <cstddef>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
 #include <system_error>
 
 #include "apps/demo/page.hpp"
 #include "apps/demo/screen.hpp"
+#include "apps/tool/files.hpp"
 
 namespace demo {
 namespace {
@@ -184,7 +184,8 @@ std::string sources(place_result const& placed) {
   double y = 4;
   for (std::size_t i = 0; i < old_nodes; ++i) {
     placed_node const& n = placed.nodes[i];
-    double const part = static_cast<double>(n.keys_lost) / static_cast<double>(n.keys_before);
+    double const part = static_cast<double>(n.keys_lost) /
+                        static_cast<double>(std::max<std::size_t>(n.keys_before, 1));
     double const length = static_cast<double>(n.keys_lost) * scale;
     d.text(left - 14, y + 14, "from " + n.name, "end");
     d.rect(left, y, length, bar, "main", n.name);
@@ -454,13 +455,11 @@ std::string page_of(place_result const& placed, serve_result const& served) {
   return page_of(placed, serve_part(served));
 }
 
-bool write_page(std::string const& file, std::string const& page) {
+void write_page(std::string const& file, std::string const& page) {
   std::filesystem::path const path{file};
   std::error_code failed;
   if (path.has_parent_path()) std::filesystem::create_directories(path.parent_path(), failed);
-  std::ofstream out(path, std::ios::binary);
-  out << page << std::flush;
-  return out.good();
+  tool::write_file(file, page);
 }
 
 }  // namespace demo

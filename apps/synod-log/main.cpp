@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
-#include <fstream>
 #include <iostream>
 #include <optional>
 #include <string>
@@ -11,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/text/escape.hpp"
 #include "apps/tool/command_line.hpp"
 #include "synod/adapters/asio/peer_address.hpp"
 #include "synod/adapters/files/data_log.hpp"
@@ -99,7 +99,8 @@ bool is_of_known_protocol(recovered const& held) {
 
 void show(recovered const& held, std::ostream& out) {
   auto const& state = held.state;
-  out << to_text(held.header.owner) << ", started " << state.life.value << " times\n";
+  out << ::text::escaped(to_text(held.header.owner)) << ", started " << state.life.value
+      << " times\n";
   if (is_of_known_protocol(held)) {
     raft::print_hard_state(out, state.hard);
   } else {
@@ -165,17 +166,24 @@ void leave_alone(wishes const& wanted) {
       wrong.code != errc::ok) {
     throw bad_input{wanted.directory + ": " + to_text(wrong)};
   }
-  std::cout << to_text(owner) << " goes on alone, at " << wanted.address
-            << ". Never start the others again.\n";
+  std::cout << ::text::escaped(to_text(owner)) << " goes on alone, at "
+            << ::text::escaped(wanted.address) << ". Never start the others again.\n";
 }
 
 void play_trace(wishes const& wanted) {
-  std::ifstream in{wanted.trace};
+  ::text::line_reader reader{
+      tool::open_input(wanted.trace),
+      {.max_bytes = std::uint64_t{4} << 30, .max_line_bytes = std::size_t{16} << 20}};
   std::vector<std::string> lines;
-  for (std::string line; std::getline(in, line);) lines.push_back(line);
-  if (lines.empty()) throw bad_input{wanted.trace + ": cannot be read, or is empty"};
+  std::vector<std::size_t> numbers;
+  for (::text::line line; reader.next(line);) {
+    lines.push_back(line.text);
+    numbers.push_back(line.number);
+  }
+  if (lines.empty()) throw bad_input{reader.name() + ": the trace is empty"};
   if (std::size_t const wrong = wanted.plays(lines); wrong != 0) {
-    throw bad_input{wanted.trace + ":" + std::to_string(wrong) + ": the core does something else"};
+    std::size_t const number = wrong <= numbers.size() ? numbers[wrong - 1] : numbers.back() + 1;
+    throw bad_input{tool::position(reader.name(), number) + ": the core does something else"};
   }
   std::cout << lines.size() << " lines: the core does the same\n";
 }

@@ -14,16 +14,16 @@ namespace synod_quorum {
 
 /// As typed.
 struct condition_texts {
-  std::vector<std::string> reads{"1/2"};     ///< FRACTION[:WEIGHT]
-  std::vector<std::string> failing{"0.01"};  ///< P, or NODE=P
-  std::vector<std::string> nodes;            ///< NODE=READS[,WRITES[,LATENCY]]
+  std::vector<std::string> reads{"1/2"};  ///< FRACTION[:WEIGHT]
+  std::vector<std::string> failing;       ///< P, or NODE=P
+  std::vector<std::string> nodes;         ///< NODE=READS[,WRITES[,LATENCY]]
   std::size_t failures = 0;
 };
 
 /// As understood.
 struct conditions {
   std::vector<synod::read_share> reads;
-  double failing = 0;  ///< of a node that is not named
+  double failing = 0.01;  ///< of a node that is not named
   std::map<std::string, double> failing_of;
   std::map<std::string, synod::node_profile> profiles;
   std::size_t failures = 0;

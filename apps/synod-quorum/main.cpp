@@ -36,14 +36,13 @@ struct wishes {
   std::string latency_limit;
 };
 
-std::vector<named_system> systems_of(wishes const& wanted) {
+std::vector<named_system> systems_of(wishes const& wanted, tool::warning_handler const& warn) {
   std::vector<named_system> systems;
   for (std::size_t i = 0; i < wanted.systems.size(); ++i) {
     systems.push_back(parse_system(wanted.systems[i], "system " + std::to_string(i + 1)));
   }
   if (!wanted.file.empty()) {
-    auto const name = wanted.file == "-" ? "standard input" : wanted.file;
-    for (auto& system : parse_systems(read_file(wanted.file), name)) {
+    for (auto& system : read_systems(tool::open_input(wanted.file), warn)) {
       systems.push_back(std::move(system));
     }
   }
@@ -52,7 +51,7 @@ std::vector<named_system> systems_of(wishes const& wanted) {
 }
 
 void answer(CLI::App const& command_line, wishes wanted) {
-  auto const systems = systems_of(wanted);
+  auto const systems = systems_of(wanted, tool::warnings_of(command_line));
   auto const under = parse_conditions(wanted.conditions);
   check_names(under, systems);
   if (command_line.got_subcommand("show")) return show(systems, under, wanted.how, std::cout);
@@ -80,7 +79,8 @@ void add_each(CLI::App& command, std::string const& name, std::vector<std::strin
 
 void describe_common(CLI::App& command, wishes& wanted) {
   command.add_option("SYSTEM", wanted.systems, "quorum systems");
-  command.add_option("--file", wanted.file, "further ones, a line each ('-': the standard input)");
+  command.add_option("--file", wanted.file, "more systems, one per line ('-': standard input)")
+      ->check(tool::file_name_error);
   add_each(command, "--reads", wanted.conditions.reads,
            "the fraction of operations that read, FRACTION[:WEIGHT]; several make a mixture");
   add_each(command, "--node", wanted.conditions.nodes,

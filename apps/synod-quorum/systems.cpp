@@ -7,18 +7,31 @@
 #include <string_view>
 #include <utility>
 
+#include "apps/text/escape.hpp"
 #include "apps/text/utf8.hpp"
 #include "synod/quorum/bounded_search.hpp"
 
 namespace synod_quorum {
 namespace {
 
-constexpr std::string_view blanks = " \t\r";
+using text::trimmed;
 
-std::string_view trimmed(std::string_view text) {
-  auto const first = text.find_first_not_of(blanks);
-  if (first == text.npos) return {};
-  return text.substr(first, text.find_last_not_of(blanks) - first + 1);
+constexpr std::size_t max_systems = 100'000;
+
+// Removes what a spreadsheet puts around a cell: quotes and empty columns. A single trailing
+// semicolon stays, because WRITES may be missing. Padding keeps the columns of errors right.
+std::string cell_in(std::string_view line) {
+  std::string_view cell = trimmed(line);
+  std::string_view const bare = cell.substr(0, cell.find_last_not_of(",;\t ") + 1);
+  if (bare.empty() || bare == "sep=") return {};
+  if (bare.size() > 1 && bare.starts_with('"') && bare.ends_with('"')) {
+    cell = trimmed(bare.substr(1, bare.size() - 2));
+  } else if (trimmed(cell.substr(bare.size())) != ";") {
+    cell = bare;
+  }
+  if (cell.empty() || cell.starts_with('#')) return {};
+  auto const indent = static_cast<std::size_t>(cell.data() - line.data());
+  return std::string(text::width(line.substr(0, indent)), ' ').append(cell);
 }
 
 // What is wrong, the line where it is, and a caret under the very place. Of a long line what is
@@ -33,9 +46,10 @@ bad_input pointing_at(std::string const& text, std::size_t offset, std::string c
   for (char& c : shown) {
     if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = ' ';
   }
-  std::string const caret(text::width(std::string_view(shown).substr(0, offset - begin)), ' ');
-  return {place + ", column " + std::to_string(text::width(text.substr(0, offset)) + 1) + ": " +
-          what + "\n  " + shown + "\n  " + caret + "^"};
+  std::string const caret(text::width(text::escaped(shown.substr(0, offset - begin))), ' ');
+  return {
+      place + ", column " + std::to_string(text::width(text.substr(0, offset)) + 1) + ": " + what,
+      "  " + text::escaped(shown) + "\n  " + caret + "^\n"};
 }
 
 // A part of the text.
@@ -94,17 +108,27 @@ named_system parse_system(std::string const& text, std::string const& place) {
   return made;
 }
 
-std::vector<named_system> parse_systems(std::string const& content, std::string const& file) {
+std::vector<named_system> read_systems(text::source input, tool::warning_handler const& warn) {
+  text::line_reader reader{std::move(input),
+                           {.max_line_bytes = std::size_t{1} << 20, .trim = false}};
+  std::vector<text::line> lines;
+  for (text::line line; reader.next(line);) {
+    line.text = cell_in(line.text);
+    if (line.text.empty()) continue;
+    if (lines.size() == max_systems) {
+      throw bad_input{tool::position(reader.name(), line.number) + ": more than " +
+                      std::to_string(max_systems) + " systems"};
+    }
+    lines.push_back(line);
+  }
   std::vector<named_system> all;
-  std::size_t number = 0;
-  for (std::size_t begin = 0; begin < content.size();) {
-    std::size_t const end = std::min(content.find('\n', begin), content.size());
-    std::string const line = content.substr(begin, end - begin);
-    begin = end + 1;
-    ++number;
-    auto const text = trimmed(line);
-    if (text.empty() || text.front() == '#') continue;
-    all.push_back(parse_system(line, file + ":" + std::to_string(number)));
+  all.reserve(lines.size());
+  for (auto const& line : lines) {
+    all.push_back(parse_system(line.text, tool::position(reader.name(), line.number)));
+  }
+  if (all.size() > 1 && all[0].names == std::vector<std::string>{all[0].name}) {
+    warn(tool::position(reader.name(), lines[0].number) + ": " + text::excerpt(all[0].name) +
+         " is read as a system of one node; start a title with #");
   }
   return all;
 }

@@ -12,7 +12,6 @@
 namespace synod_quorum {
 
 using tool::bad_input;
-using tool::read_file;
 using tool::write_file;
 
 /// A pair of systems, of which every read quorum meets every write quorum.
@@ -29,8 +28,8 @@ struct named_system {
 /// expression, with the column; two quorums that miss each other, by their members.
 named_system parse_system(std::string const& text, std::string const& place);
 
-/// A system a line; empty lines and those that begin with '#' are skipped. Throws `bad_input`.
-std::vector<named_system> parse_systems(std::string const& content, std::string const& file);
+/// One system per line; skips empty rows and comments. Throws `bad_input` and `text::read_error`.
+std::vector<named_system> read_systems(text::source input, tool::warning_handler const& warn);
 
 /// A number as people write it, see `synod::parse_rational`. `text` stands at `offset` in `whole`,
 /// which is shown when it is none. Throws `bad_input`.

@@ -6,23 +6,25 @@
 #include <vector>
 
 #include "apps/synod-ring/commands.hpp"
-#include "apps/synod-ring/keys.hpp"
+#include "apps/synod-ring/list_changes.hpp"
 #include "apps/synod-ring/nodes.hpp"
 #include "apps/synod-ring/placements.hpp"
 #include "apps/tool/command_line.hpp"
+#include "apps/tool/keys.hpp"
 
 namespace {
 
 using namespace synod_ring;
 
 constexpr char about[] =
-    "Places keys on nodes and says what a change of the nodes would move.\n"
-    "NODES is a CSV file of name, weight and zone ('-': the standard input), with or without a\n"
-    "head; weight and zone may be missing.";
+    "Places keys on nodes and shows what a change of the nodes would move.\n"
+    "NODES is a CSV file of name, weight and zone. The header, weight and zone are optional.\n"
+    "One input file may be '-', for standard input.";
 
 struct wishes {
   std::string nodes;
   std::string keys;
+  bool exact_keys = false;
   answer_form form;
 
   shares_pictures shares;
@@ -35,24 +37,31 @@ struct wishes {
   plan_wishes plan;
 };
 
-std::vector<synod::ring_node> nodes_in(std::string const& file) {
-  return parse_nodes(read_file(file), file == "-" ? "standard input" : file);
-}
-
 void answer(CLI::App const& command_line, wishes const& wanted) {
   if (wanted.nodes == "-" && wanted.keys == "-") {
     throw bad_input{"nodes and keys cannot both be the standard input"};
   }
+  if (wanted.after == "-" && (wanted.nodes == "-" || wanted.keys == "-")) {
+    throw bad_input{"--after and another file cannot both be the standard input"};
+  }
+  auto const warn = tool::warnings_of(command_line);
+  auto const nodes_in = [&](std::string const& file) {
+    return read_nodes(tool::open_input(file), warn);
+  };
+  auto const read_keys = [&] {
+    auto const syntax = wanted.exact_keys ? tool::key_syntax::exact : tool::key_syntax::text;
+    return tool::key_list{tool::open_input(wanted.keys), syntax, warn};
+  };
   auto const nodes = nodes_in(wanted.nodes);
   if (command_line.got_subcommand("shares")) {
     show_shares(nodes, wanted.shares, wanted.form, std::cout);
   } else if (command_line.got_subcommand("owners")) {
-    key_list const keys{read_file(wanted.keys)};
+    auto const keys = read_keys();
     show_owners(nodes, keys.keys(), wanted.replicas, wanted.how, wanted.form, std::cout);
   } else {
     auto const base = wanted.after.empty() ? nodes : nodes_in(wanted.after);
     auto const after = changed(base, wanted.changes);
-    key_list const keys{wanted.plan.keys ? read_file(wanted.keys) : std::string{}};
+    auto const keys = wanted.plan.keys ? read_keys() : tool::key_list{};
     if (wanted.plan.keys && keys.keys().empty()) throw bad_input{wanted.keys + ": no keys"};
     show_plan(nodes, after, keys.keys(), wanted.plan, wanted.form, std::cout);
   }
@@ -76,7 +85,7 @@ void describe(CLI::App& all, wishes& wanted) {
 
   auto& owners = *all.add_subcommand("owners", "the replica set of each key");
   describe_common(owners, wanted);
-  owners.add_option("KEYS", wanted.keys, "keys, one a line")->required();
+  owners.add_option("KEYS", wanted.keys, "keys, one per line")->required();
   owners.add_option("--replicas", wanted.replicas, "nodes for each key")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
@@ -87,13 +96,19 @@ void describe(CLI::App& all, wishes& wanted) {
 
   auto& plan = *all.add_subcommand("plan", "what a change would move");
   describe_common(plan, wanted);
-  plan.add_option("--after", wanted.after, "the nodes after the change, CSV (default: NODES)");
+  plan.add_option("--after", wanted.after, "the nodes after the change, CSV (default: NODES)")
+      ->check(tool::file_name_error);
   plan.add_option("--add", wanted.changes.added, "a further node: name[,weight[,zone]]");
   plan.add_option("--remove", wanted.changes.removed, "a node that goes: name");
   plan.add_option("--reweight", wanted.changes.reweighted, "another weight: name,weight");
   plan.add_flag("--intervals", wanted.plan.intervals, "every interval, instead of sums");
-  plan.add_option("--keys", wanted.keys, "count these keys, one a line, instead of hashes");
+  plan.add_option("--keys", wanted.keys, "count these keys, one per line, instead of hashes")
+      ->check(tool::file_name_error);
   plan.add_option("--svg", wanted.plan.picture, "a bar chart of what moves");
+  for (CLI::App* const command : {&owners, &plan}) {
+    command->add_flag("--exact-keys", wanted.exact_keys,
+                      "take each line of the key file byte for byte, without decoding or trimming");
+  }
   plan.final_callback([&wanted] { wanted.plan.keys = !wanted.keys.empty(); });
 }
 

@@ -2,154 +2,135 @@
 #include "apps/synod-ring/nodes.hpp"
 
 #include <algorithm>
-#include <charconv>
+#include <cmath>
 #include <cstddef>
-#include <optional>
+#include <cstdint>
+#include <deque>
+#include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 
-#include "apps/table/csv.hpp"
+#include "apps/synod-ring/node_row.hpp"
+#include "apps/text/escape.hpp"
 
 namespace synod_ring {
 namespace {
 
-std::optional<double> weight_of(std::string_view text) {
-  double weight = 0;
-  auto const [end, wrong] = std::from_chars(text.data(), text.data() + text.size(), weight);
-  bool const whole = wrong == std::errc{} && end == text.data() + text.size();
-  return whole && synod::is_valid_weight(weight) ? std::optional{weight} : std::nullopt;
-}
+constexpr std::size_t header_search_lines = 64;
 
-// Which column is what.
-struct columns {
-  std::size_t name = 0;
-  std::size_t weight = 1;
-  std::size_t zone = 2;
-  std::size_t count = 3;
+class node_list_reader {
+ public:
+  node_list_reader(text::source input, tool::warning_handler const& warn)
+      : rows_(std::move(input)), warn_(warn) {}
+
+  std::vector<synod::ring_node> read() {
+    skip_titles();
+    for (table::csv_row row; rows_.next(row);) {
+      try {
+        add(row);
+      } catch (bad_row const& wrong) {
+        throw bad_input{at(row.line) + wrong.cause};
+      }
+    }
+    if (packed_.empty()) throw bad_input{rows_.name() + ": no nodes"};
+    auto nodes = unpack();
+    reject_total_row(nodes);
+    return nodes;
+  }
+
+ private:
+  // Small, so that a list can reach the node limit before it exhausts memory. The file size limit
+  // keeps the numbers within 32 bits.
+  struct packed_node {
+    double weight;
+    std::uint32_t line;
+    std::uint32_t name_size;
+  };
+
+  std::string at(std::size_t line) const { return tool::position(rows_.name(), line) + ": "; }
+
+  void skip_titles() {
+    auto const first_rows = rows_.preview(header_search_lines);
+    auto header = std::find_if(first_rows.begin(), first_rows.end(), is_header);
+    if (header == first_rows.end()) return;
+    if (auto const other = std::find_if_not(first_rows.begin(), header, is_title);
+        other != header) {
+      if (header->fields.size() == 1 || header->fields[1].text.empty()) return;  // a valid node
+      throw bad_input{at(other->line) + "this row is above the header in line " +
+                      std::to_string(header->line) + "; move it down, or start it with #"};
+    }
+    for (auto title = first_rows.begin(); title != header; ++title) {
+      warn_(at(title->line) + "skipped a title above the header");
+    }
+    rows_.skip_to(header->line);
+  }
+
+  // As in concatenated files.
+  bool repeats_header(table::csv_row const& row) const {
+    return header_.size() > 1 &&
+           std::equal(header_.begin(), header_.end(), row.fields.begin(), row.fields.end(),
+                      [](auto const& a, auto const& b) { return a.text == b.text; });
+  }
+
+  void add(table::csv_row const& row) {
+    if (packed_.empty() && (header_.empty() || row.fields.size() > 1) && is_header(row)) {
+      layout_ = layout_of(row);
+      header_ = row.fields;
+      return;
+    }
+    if (repeats_header(row)) return;
+    if (packed_.size() == synod::max_ring_nodes) throw bad_row{"more than 2^24 nodes"};
+    auto const node = node_of(row, layout_);
+    if (row.line <= header_search_lines && row.fields.size() == 1 && !row.fields[0].quoted &&
+        column_named(node.name.substr(0, node.name.find('|'))) == column::name) {
+      warn_(at(row.line) + text::excerpt(node.name) + " looks like a header but is read as a node");
+    }
+    packed_.push_back({node.weight, static_cast<std::uint32_t>(row.line),
+                       static_cast<std::uint32_t>(node.name.size())});
+    texts_.append(node.name).append(node.zone).push_back('\0');
+  }
+
+  std::vector<synod::ring_node> unpack() const {
+    std::vector<synod::ring_node> nodes;
+    nodes.reserve(packed_.size());
+    std::unordered_map<std::string_view, std::uint32_t> lines(packed_.size());
+    std::string_view rest = texts_;
+    for (packed_node const& node : packed_) {
+      std::string_view const both = rest.substr(0, rest.find('\0'));
+      std::string_view const name = both.substr(0, node.name_size);
+      rest.remove_prefix(both.size() + 1);
+      if (auto const [first, is_new] = lines.emplace(name, node.line); !is_new) {
+        throw bad_input{at(node.line) + "duplicate node " + text::excerpt(name) +
+                        "; the first is in line " + std::to_string(first->second)};
+      }
+      nodes.push_back({name, node.weight, both.substr(node.name_size)});
+    }
+    return nodes;
+  }
+
+  void reject_total_row(std::vector<synod::ring_node> const& nodes) const {
+    if (nodes.size() < 3 || !is_total_label(nodes.back().name)) return;
+    double sum = 0;
+    for (std::size_t i = 0; i + 1 < nodes.size(); ++i) sum += nodes[i].weight;
+    if (std::abs(sum - nodes.back().weight) > sum / 100) return;
+    throw bad_input{
+        at(packed_.back().line) +
+        "this row is the total of the others; remove it, or move it up if it is a node"};
+  }
+
+  table::csv_reader rows_;
+  tool::warning_handler const& warn_;
+  row_layout layout_;
+  std::vector<table::csv_field> header_;
+  std::deque<packed_node> packed_;
+  std::string texts_;  // name, zone and NUL for each of packed_
 };
-
-columns columns_of(table::csv_row const& head, std::string const& place) {
-  columns made{head.fields.size(), head.fields.size(), head.fields.size(), head.fields.size()};
-  for (std::size_t i = 0; i < head.fields.size(); ++i) {
-    auto const& title = head.fields[i];
-    std::size_t* const column = title == "name"     ? &made.name
-                                : title == "weight" ? &made.weight
-                                : title == "zone"   ? &made.zone
-                                                    : nullptr;
-    if (column == nullptr) {
-      throw bad_input{place + ": a column '" + title + "'; there are name, weight and zone"};
-    }
-    if (*column != made.count) throw bad_input{place + ": two columns '" + title + "'"};
-    *column = i;
-  }
-  return made;
-}
-
-synod::ring_node node_of(table::csv_row const& row, columns const& at, std::string const& place) {
-  auto const& fields = row.fields;
-  auto const field = [&](std::size_t i) { return i < fields.size() ? fields[i] : std::string{}; };
-  if (fields.size() > at.count) {
-    throw bad_input{place + ": " + std::to_string(fields.size()) + " fields; there are only " +
-                    std::to_string(at.count)};
-  }
-  synod::ring_node made{field(at.name), 1.0, field(at.zone)};
-  if (made.name.empty()) throw bad_input{place + ": a node without a name"};
-  if (!row.quoted[at.name] && fields[at.name].find_first_of(" \t;") != std::string::npos) {
-    throw bad_input{place + ": '" + fields[at.name] +
-                    "': commas separate name, weight and zone; a name with a blank, a tab or a "
-                    "semicolon stands in quotes"};
-  }
-  if (auto const text = field(at.weight); !text.empty()) {
-    auto const weight = weight_of(text);
-    if (!weight) {
-      throw bad_input{place + ": the weight '" + text + "' is no number above zero"};
-    }
-    made.weight = *weight;
-  }
-  return made;
-}
-
-table::csv_row row_of(std::string const& argument, std::string const& option) {
-  auto parsed = table::parse_csv(argument);
-  if (parsed.error.line != 0) {
-    throw bad_input{option + " '" + argument + "', column " + std::to_string(parsed.error.column) +
-                    ": " + parsed.error.what};
-  }
-  if (parsed.rows.size() != 1) throw bad_input{option + ": one node a time, please"};
-  return parsed.rows[0];
-}
-
-auto find(std::vector<synod::ring_node>& nodes, std::string_view name) {
-  return std::find_if(nodes.begin(), nodes.end(), [&](auto const& n) { return n.name == name; });
-}
-
-auto find_known(std::vector<synod::ring_node>& nodes, std::string_view name,
-                std::string const& option) {
-  auto const at = find(nodes, name);
-  if (at == nodes.end()) throw bad_input{option + ": there is no node '" + std::string{name} + "'"};
-  return at;
-}
 
 }  // namespace
 
-std::vector<synod::ring_node> parse_nodes(std::string const& content, std::string const& file) {
-  auto const parsed = table::parse_csv(content);
-  if (parsed.error.line != 0) {
-    throw bad_input{file + ":" + std::to_string(parsed.error.line) + ":" +
-                    std::to_string(parsed.error.column) + ": " + parsed.error.what};
-  }
-  std::vector<synod::ring_node> nodes;
-  std::vector<std::size_t> lines;
-  columns at;
-  for (auto const& row : parsed.rows) {
-    std::string const place = file + ":" + std::to_string(row.line);
-    bool const head = std::find(row.fields.begin(), row.fields.end(), "name") != row.fields.end();
-    if (lines.empty() && head) {
-      at = columns_of(row, place);
-    } else {
-      nodes.push_back(node_of(row, at, place));
-      lines.push_back(row.line);
-    }
-  }
-  if (nodes.empty()) throw bad_input{file + ": no nodes"};
-
-  std::vector<std::size_t> order(nodes.size());
-  for (std::size_t i = 0; i < order.size(); ++i) order[i] = i;
-  std::stable_sort(order.begin(), order.end(),
-                   [&](auto a, auto b) { return nodes[a].name < nodes[b].name; });
-  auto const twice = std::adjacent_find(
-      order.begin(), order.end(), [&](auto a, auto b) { return nodes[a].name == nodes[b].name; });
-  if (twice != order.end()) {
-    throw bad_input{file + ":" + std::to_string(lines[*(twice + 1)]) + ": a second node '" +
-                    std::string{nodes[*twice].name} + "'; the first is in line " +
-                    std::to_string(lines[*twice])};
-  }
-  return nodes;
-}
-
-std::vector<synod::ring_node> changed(std::vector<synod::ring_node> nodes,
-                                      list_changes const& changes) {
-  for (auto const& argument : changes.removed) {
-    nodes.erase(find_known(nodes, argument, "--remove"));
-  }
-  for (auto const& argument : changes.reweighted) {
-    columns const name_and_weight{0, 1, 2, 2};
-    auto const row = row_of(argument, "--reweight");
-    auto const wanted = node_of(row, name_and_weight, "--reweight");
-    if (row.fields.size() < 2 || row.fields[1].empty()) {
-      throw bad_input{"--reweight '" + argument + "': a weight is missing; write name,weight"};
-    }
-    find_known(nodes, wanted.name, "--reweight")->weight = wanted.weight;
-  }
-  for (auto const& argument : changes.added) {
-    auto wanted = node_of(row_of(argument, "--add"), columns{}, "--add");
-    if (find(nodes, wanted.name) != nodes.end()) {
-      throw bad_input{"--add: there is a node '" + std::string{wanted.name} + "' already"};
-    }
-    nodes.push_back(std::move(wanted));
-  }
-  if (nodes.empty()) throw bad_input{"--remove: no node would be left"};
-  return nodes;
+std::vector<synod::ring_node> read_nodes(text::source input, tool::warning_handler const& warn) {
+  return node_list_reader{std::move(input), warn}.read();
 }
 
 }  // namespace synod_ring

@@ -2,15 +2,13 @@
 // The algorithms by name, and a placement of each.
 #pragma once
 
-#include <cstdint>
-#include <map>
 #include <string>
-#include <string_view>
 #include <tuple>
 #include <utility>
 #include <vector>
 
 #include "apps/synod-ring/nodes.hpp"
+#include "apps/text/escape.hpp"
 #include "synod/ring.hpp"
 #include "synod/ring/anchor.hpp"
 #include "synod/ring/envoy_ring.hpp"
@@ -24,56 +22,21 @@
 
 namespace synod_ring {
 
-template <class Placement>
-Placement placed(std::vector<synod::ring_node> const& nodes) {
-  auto made = Placement::make(nodes);
-  if (!made) {
-    auto const place = made.error().place;
-    throw bad_input{std::string{made.error().what} +
-                    (place < nodes.size() ? ": '" + std::string{nodes[place].name} + "'" : "")};
+/// Throws `bad_input`, naming the node at fault.
+template <class Placement, class Node>
+Placement value_or_throw(synod::result<Placement> made, std::vector<Node> const& nodes) {
+  if (made) return std::move(made).value();
+  synod::error const wrong = made.error();
+  std::string message = wrong.what;
+  if (wrong.code != synod::errc::exhausted && wrong.place < nodes.size()) {
+    message.append(": ").append(text::excerpt(nodes[wrong.place].name));
   }
-  return std::move(made).value();
+  throw bad_input{message};
 }
 
-/// The placement that follows `before` when the list becomes `after`: node by node, since for some
-/// algorithms the way matters. What goes, goes first, unless nobody would be left.
-template <class Placement>
-Placement followed(Placement before, std::vector<synod::ring_node> const& after) {
-  auto const place = [](std::string_view name) { return ": '" + std::string{name} + "'"; };
-  auto const become = [&](Placement& now, synod::result<Placement> next, std::string_view name) {
-    if (!next) throw bad_input{next.error().what + place(name)};
-    now = std::move(next).value();
-  };
-  std::map<std::string_view, synod::ring_node const*> wanted;
-  for (auto const& node : after) wanted[node.name] = &node;
-  std::vector<std::string> gone;
-  for (auto const& node : before.nodes()) {
-    if (!wanted.contains(node.name)) gone.emplace_back(node.name);
-  }
-
-  Placement now = before;
-  auto const remove = [&] {
-    // From the back: of numbered buckets only the last may go.
-    for (auto name = gone.rbegin(); name != gone.rend(); ++name) {
-      become(now, now.without(*name), *name);
-    }
-  };
-  bool const some_stay = gone.size() < before.size();
-  if (some_stay) remove();
-  for (auto const& node : after) {
-    std::uint32_t const index = now.index_of(node.name);
-    if (index == synod::no_node) {
-      become(now, now.with(node), node.name);
-    } else if (now.nodes()[index].weight != node.weight) {
-      if constexpr (synod::weighted_placement<Placement>) {
-        become(now, now.reweighted(node.name, node.weight), node.name);
-      } else {
-        throw bad_input{"this algorithm knows no weights" + place(node.name)};
-      }
-    }
-  }
-  if (!some_stay) remove();
-  return now;
+template <class Placement, class Node>
+Placement placed(std::vector<Node> const& nodes) {
+  return value_or_throw(Placement::make(nodes), nodes);
 }
 
 /// An algorithm by the name that the command line has for it.

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 #include <algorithm>
+#include <cstdint>
+#include <span>
 
 #include "apps/synod-ring/commands.hpp"
 #include "apps/synod-ring/placements.hpp"
@@ -15,12 +17,15 @@ void show(P const& placement, std::vector<std::string_view> const& keys, std::si
   if (replicas > 1) columns.push_back({"missing"});
 
   table::writer rows{out, form, columns};
+  std::vector<std::uint32_t> indices(replicas);
   for (std::string_view const key : keys) {
     std::vector<table::cell> row{std::string{key}};
-    auto const walk = placement.replicas(key, replicas, how);
-    for (auto const name : walk) row.emplace_back(std::string{name});
+    auto const count = placement.replicas(key, std::span{indices}, how);
+    for (std::size_t i = 0; i < count.found; ++i) {
+      row.emplace_back(std::string{placement.nodes()[indices[i]].name});
+    }
     row.resize(1 + replicas, std::string{});
-    if (replicas > 1) row.emplace_back(std::uint64_t{walk.shortfall()});
+    if (replicas > 1) row.emplace_back(std::uint64_t{count.shortfall});
     rows.row(row);
   }
   rows.end();

@@ -8,6 +8,7 @@
 #include "apps/synod-ring/pictures.hpp"
 #include "apps/synod-ring/placements.hpp"
 #include "apps/synod-ring/shares.hpp"
+#include "apps/synod-ring/transition.hpp"
 #include "synod/ring/movement.hpp"
 #include "synod/ring/plan.hpp"
 
@@ -118,7 +119,7 @@ void show_plan(std::vector<synod::ring_node> const& before,
                answer_form form, std::ostream& out) {
   with_algorithm(form.algorithm, [&]<class P>(algorithm<P>) {
     auto const now = placed<P>(before);
-    show(now, followed(now, after), keys, wishes, form.how, out);
+    show(now, transition(now, difference(now, after)), keys, wishes, form.how, out);
   });
 }
 

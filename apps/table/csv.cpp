@@ -1,122 +1,180 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/table/csv.hpp"
 
-#include <algorithm>
+#include <cstdint>
 #include <utility>
+
+#include "apps/text/escape.hpp"
+#include "apps/text/utf8.hpp"
 
 namespace table {
 namespace {
 
-class reader {
- public:
-  explicit reader(std::string_view content) : rest_(content) {
-    constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
-    if (rest_.starts_with(byte_order_mark)) rest_.remove_prefix(byte_order_mark.size());
-  }
+// A quoted field may hold empty lines and '#', so the rows are filtered here, not the lines.
+constexpr text::read_options csv_lines{.max_bytes = std::uint64_t{1} << 30,
+                                       .max_line_bytes = csv_reader::max_row_bytes,
+                                       .trim = false,
+                                       .skip_comments = false,
+                                       .require_utf8 = false};
 
-  csv_file read() {
-    csv_file file;
-    while (!rest_.empty() && error_.line == 0) {
-      skip_blanks();
-      if (rest_.starts_with('#')) {
-        rest_.remove_prefix(std::min(rest_.find_first_of("\r\n"), rest_.size()));
-        take_line_end();
-        continue;
-      }
-      csv_row row{line_, {}, {}};
-      do {
-        skip_blanks();
-        row.quoted.push_back(rest_.starts_with('"'));
-        row.fields.push_back(row.quoted.back() ? quoted() : plain());
-      } while (error_.line == 0 && take(','));
-      if (error_.line == 0 && !rest_.empty() && !take_line_end())
-        fail("text after a closing quote");
-      bool const blank = row.fields.size() == 1 && row.fields[0].empty();
-      if (error_.line == 0 && !blank) file.rows.push_back(std::move(row));
+char declared_separator(std::string_view line) {
+  if (line.starts_with('"')) line.remove_prefix(1);
+  bool const declares = line.size() > 4 && (line.starts_with("sep=") || line.starts_with("SEP=")) &&
+                        line.find_first_of(",;\t|:") == 4 &&
+                        line.find_first_not_of("\",;\t ", 5) == line.npos;
+  return declares ? line[4] : '\0';
+}
+
+// A tab is only padding at the end of the line and before another separator.
+char first_separator(std::string_view line) {
+  bool in_quotes = false;
+  bool after_tab = false;
+  for (char const c : line) {
+    if (!in_quotes) {
+      if (c == ',' || c == ';') return c;
+      if (after_tab && c != '\t' && c != ' ') return '\t';
+      after_tab = after_tab || c == '\t';
     }
-    file.error = std::move(error_);
-    return file;
+    if (c == '"') in_quotes = !in_quotes;
   }
+  return 0;
+}
 
- private:
-  bool take(char wanted) {
-    if (rest_.empty() || rest_[0] != wanted) return false;
-    rest_.remove_prefix(1);
-    ++column_;
-    return true;
-  }
-
-  bool take_line_end() {
-    bool const returned = take('\r');
-    if (!take('\n') && !returned) return false;
-    ++line_;
-    column_ = 1;
-    return true;
-  }
-
-  void skip_blanks() {
-    while (take(' ') || take('\t')) {
-    }
-  }
-
-  std::string plain() {
-    std::string made;
-    while (!rest_.empty() && std::string_view{",\r\n"}.find(rest_[0]) == std::string_view::npos) {
-      if (rest_[0] == '"') fail("a quote within a field that does not begin with one");
-      if (rest_[0] == '\0') fail("a byte of zero");
-      if (error_.line != 0) return made;
-      made += next();
-    }
-    made.erase(made.find_last_not_of(" \t") + 1);
-    return made;
-  }
-
-  std::string quoted() {
-    std::size_t const line = line_;
-    std::size_t const column = column_;
-    take('"');
-    std::string made;
-    while (!rest_.empty()) {
-      if (take('"')) {
-        if (!take('"')) {
-          skip_blanks();
-          return made;
-        }
-        made += '"';
-        continue;
-      }
-      if (rest_[0] == '\0') {
-        fail("a byte of zero");
-        return made;
-      }
-      bool const line_ends = rest_[0] == '\n';
-      made += next();
-      if (line_ends) {
-        ++line_;
-        column_ = 1;
-      }
-    }
-    error_ = {line, column, "a quote that is never closed"};
-    return made;
-  }
-
-  char next() {
-    char const c = rest_[0];
-    rest_.remove_prefix(1);
-    ++column_;
-    return c;
-  }
-
-  void fail(char const* what) { error_ = {line_, column_, what}; }
-
-  std::string_view rest_;
-  std::size_t line_ = 1;
-  std::size_t column_ = 1;
-  csv_error error_;
-};
+bool holds_no_row(std::string_view line) {
+  line = text::trimmed(line);
+  return line.starts_with('#') || line.find_first_not_of(",;\t ") == line.npos;
+}
 
 }  // namespace
 
-csv_file parse_csv(std::string_view content) { return reader{content}.read(); }
+csv_reader::csv_reader(text::source input, char separator)
+    : lines_(std::move(input), csv_lines), separator_(separator) {
+  text::line first;
+  while (lines_.next(first)) {
+    if (holds_no_row(first.text)) continue;
+    if (char const declared = declared_separator(first.text)) {
+      separator_ = declared;
+    } else {
+      ahead_.push_back(first);
+    }
+    break;
+  }
+}
+
+bool csv_reader::next(csv_row& into) {
+  into.fields.clear();
+  while (into.fields.empty()) {
+    row_bytes_ = 0;
+    if (!next_line()) return false;
+    if (holds_no_row(rest_)) continue;
+    check_encoding();
+    if (separator_ == 0) separator_ = first_separator(text::trimmed(rest_));
+    into.line = line_.number;
+    do into.fields.push_back(take_field());
+    while (take(separator_));
+    while (!into.fields.empty() && into.fields.back().text.empty()) into.fields.pop_back();
+  }
+  into.separator = separator_;
+  return true;
+}
+
+std::vector<csv_row> csv_reader::preview(std::size_t count) {
+  for (text::line line; ahead_.size() < count && lines_.next(line);) ahead_.push_back(line);
+  std::vector<csv_row> rows;
+  std::size_t bytes = 0;
+  for (text::line const& line : ahead_) {
+    bytes += line.text.size();
+    if (bytes > max_row_bytes) break;
+    csv_row row;
+    try {
+      if (!csv_reader{text::from_memory(line.text, name()), separator_}.next(row)) continue;
+    } catch (text::read_error const&) {
+      row.fields = {{line.text, false}};
+    }
+    row.line = line.number;
+    rows.push_back(std::move(row));
+  }
+  return rows;
+}
+
+void csv_reader::skip_to(std::size_t line) {
+  while (!ahead_.empty() && ahead_.front().number < line) ahead_.pop_front();
+}
+
+bool csv_reader::next_line() {
+  if (!ahead_.empty()) {
+    line_ = std::move(ahead_.front());
+    ahead_.pop_front();
+  } else if (!lines_.next(line_)) {
+    return false;
+  }
+  rest_ = line_.text;
+  row_bytes_ += rest_.size() + 1;
+  return true;
+}
+
+bool csv_reader::take(char wanted) {
+  if (!rest_.starts_with(wanted)) return false;
+  rest_.remove_prefix(1);
+  return true;
+}
+
+std::string_view csv_reader::up_to_separator() const {
+  return rest_.substr(0, rest_.find(separator_));
+}
+
+csv_field csv_reader::take_field() {
+  std::string_view const plain = up_to_separator();
+  std::size_t const quote = plain.find('"');
+  if (quote == plain.npos) {
+    rest_.remove_prefix(plain.size());
+    return {std::string{text::trimmed(plain)}, false};
+  }
+  rest_.remove_prefix(quote);
+  if (!text::trimmed(plain).starts_with('"'))
+    fail(line_.number, column(), "quote inside an unquoted field");
+  csv_field field{take_quoted(), true};
+  if (separator_ == 0) separator_ = first_separator(rest_);
+  std::string_view const padding = up_to_separator();
+  if (!text::trimmed(padding).empty()) fail(line_.number, column(), "text after a closing quote");
+  rest_.remove_prefix(padding.size());
+  return field;
+}
+
+std::string csv_reader::take_quoted() {
+  std::size_t const first_line = line_.number;
+  std::size_t const first_column = column();
+  take('"');
+  for (std::string content;;) {
+    std::string_view const part = rest_.substr(0, rest_.find('"'));
+    content += part;
+    rest_.remove_prefix(part.size());
+    if (take('"')) {
+      if (!take('"')) return content;
+      content += '"';
+      continue;
+    }
+    if (!next_line()) fail(first_line, first_column, "unclosed quote");
+    if (row_bytes_ > max_row_bytes)
+      fail(first_line, first_column, "unclosed quote, or a row over the limit of 1 MiB");
+    check_encoding();
+    content += '\n';
+  }
+}
+
+void csv_reader::check_encoding() const {
+  for (std::size_t at = 0; at < rest_.size();) {
+    if (rest_[at] == '\0')
+      fail(line_.number, at + 1, "NUL byte: binary data, or UTF-16 without a byte order mark");
+    std::size_t const length = text::character(rest_.substr(at));
+    if (length == 0) fail(line_.number, at + 1, "invalid UTF-8; save the file as UTF-8");
+    at += length;
+  }
+}
+
+void csv_reader::fail(std::size_t line, std::size_t at, std::string const& cause) const {
+  throw text::read_error{text::escaped(name()) + ":" + std::to_string(line) + ":" +
+                         std::to_string(at) + ": " + cause};
+}
 
 }  // namespace table

@@ -1,36 +1,64 @@
 // SPDX-License-Identifier: BSL-1.0
-// CSV as spreadsheets write it (RFC 4180): commas, quotes, lines that end as they like. And as
-// people do: with blanks around fields, and remarks.
+// Reads CSV (RFC 4180) as spreadsheets save it and people type it.
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "apps/text/lines.hpp"
+
 namespace table {
 
+struct csv_field {
+  std::string text;
+  bool quoted = false;
+};
+
 struct csv_row {
-  std::size_t line = 0;  ///< of the file, from 1
-  std::vector<std::string> fields;
-  std::vector<bool> quoted;  ///< by field: whether it stood in quotes
+  std::size_t line = 0;           ///< where the row begins, from 1
+  std::vector<csv_field> fields;  ///< up to the last one that is not empty
+  char separator = 0;             ///< 0 while the file has shown none
 };
 
-/// What is wrong with a file, and where.
-struct csv_error {
-  std::size_t line = 0;    ///< 0: nothing is wrong
-  std::size_t column = 0;  ///< in bytes, from 1
-  std::string what;
-};
+/// The separator is named by a `sep=` line, or is the first comma, semicolon or tab between fields.
+/// Skips empty rows, lines that begin with '#', and blanks around fields.
+/// Throws `text::read_error` with line and column.
+class csv_reader {
+ public:
+  static constexpr std::size_t max_row_bytes = std::size_t{1} << 20;
 
-struct csv_file {
-  std::vector<csv_row> rows;
-  csv_error error;
-};
+  explicit csv_reader(text::source input, char separator = 0);
 
-/// All rows but empty lines and those that begin with '#'. Blanks and tabs around a field are no
-/// part of it, unless they stand in its quotes. Errors: a quote that is never closed, text before
-/// or after a quoted field, a quote within an unquoted one, a byte of zero.
-csv_file parse_csv(std::string_view content);
+  /// Returns false at the end of the input.
+  bool next(csv_row& into);
+
+  /// Up to `count` of the coming lines, each parsed as if it were the first row. Finds a header
+  /// below a title, whose punctuation must not decide the separator. A malformed line is one field.
+  std::vector<csv_row> preview(std::size_t count);
+  /// Discards the previewed lines above this one.
+  void skip_to(std::size_t line);
+
+  std::string const& name() const { return lines_.name(); }
+
+ private:
+  bool next_line();
+  bool take(char wanted);
+  std::string_view up_to_separator() const;
+  csv_field take_field();
+  std::string take_quoted();
+  void check_encoding() const;
+  std::size_t column() const { return line_.text.size() - rest_.size() + 1; }
+  [[noreturn]] void fail(std::size_t line, std::size_t at, std::string const& cause) const;
+
+  text::line_reader lines_;
+  std::deque<text::line> ahead_;
+  text::line line_;
+  std::string_view rest_;  // of line_
+  std::size_t row_bytes_ = 0;
+  char separator_;
+};
 
 }  // namespace table

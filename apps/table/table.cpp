@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "apps/text/escape.hpp"
 #include "apps/text/utf8.hpp"
 
 namespace table {
@@ -28,13 +29,23 @@ std::string for_people(cell const& what, int digits) {
     return {text.data(), static_cast<std::size_t>(length)};
   }
   if (auto const* count = std::get_if<std::uint64_t>(&what)) return std::to_string(*count);
-  return std::get<std::string>(what);
+  return text::escaped(std::get<std::string>(what));
+}
+
+// Whether a spreadsheet would evaluate the cell. A plain negative number is harmless.
+bool is_formula(std::string_view value) {
+  if (value.starts_with('\t') || value.starts_with('\r')) return true;
+  if (value.starts_with('-') && value.find_first_not_of("0123456789.", 1) == value.npos)
+    return false;
+  std::size_t const first = value.find_first_not_of(" \t\r\n");
+  return first != value.npos && value.find_first_of("=+-@") == first;
 }
 
 std::string for_csv(cell const& what) {
   if (auto const* number = std::get_if<double>(&what)) return shortest(*number);
   if (auto const* count = std::get_if<std::uint64_t>(&what)) return std::to_string(*count);
-  auto const& text = std::get<std::string>(what);
+  std::string text = std::get<std::string>(what);
+  if (is_formula(text)) text.insert(text.begin(), '\'');
   if (text.find_first_of("\",\r\n") == std::string::npos) return text;
   std::string quoted = "\"";
   for (char const c : text) quoted += c == '"' ? std::string{"\"\""} : std::string{c};
@@ -59,9 +70,10 @@ std::string json_string(std::string const& what) {
       made += "\\ufffd";
     } else if (rest[0] == '"' || rest[0] == '\\') {
       made += std::string{'\\', rest[0]};
-    } else if (static_cast<unsigned char>(rest[0]) < 0x20) {
+    } else if (char32_t const code = text::code_point(rest.substr(0, length));
+               text::is_control(code)) {
       std::array<char, 8> escape{};
-      std::snprintf(escape.data(), escape.size(), "\\u%04x", static_cast<unsigned>(rest[0]));
+      std::snprintf(escape.data(), escape.size(), "\\u%04x", unsigned{code} & 0xffffu);
       made += escape.data();
     } else {
       made += rest.substr(0, length);
@@ -115,15 +127,19 @@ void writer::write_json(std::vector<cell> const& cells) {
 }
 
 void writer::write_table() {
+  // A wider cell overflows its column instead of padding every other row.
+  constexpr std::size_t max_width = 512;
   std::vector<std::size_t> widths(columns_.size());
   for (auto const& row : kept_) {
-    for (std::size_t i = 0; i < row.size(); ++i)
-      widths[i] = std::max(widths[i], text::width(row[i].text));
+    for (std::size_t i = 0; i < row.size(); ++i) {
+      std::size_t const width = text::width(row[i].text);
+      if (width <= max_width) widths[i] = std::max(widths[i], width);
+    }
   }
   for (auto const& row : kept_) {
     std::string line;
     for (std::size_t i = 0; i < row.size(); ++i) {
-      std::string const blanks(widths[i] - text::width(row[i].text), ' ');
+      std::string const blanks(widths[i] - std::min(widths[i], text::width(row[i].text)), ' ');
       // Numbers stand to the right, and the head as what stands below it.
       bool const right = kept_.size() > 1 && kept_[1][i].is_number;
       line += right ? blanks + row[i].text : row[i].text + blanks;

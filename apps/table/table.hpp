@@ -22,6 +22,7 @@ using cell = std::variant<std::string, double, std::uint64_t>;
 
 /// Takes rows one by one. CSV (RFC 4180) and JSON (an array of objects; numbers that JSON has no
 /// word for are null) are written as they come; a table when it is ended, for its columns' widths.
+/// Text is escaped in tables, and gets a leading apostrophe in CSV if it would be a formula.
 class writer {
  public:
   writer(std::ostream& out, format how, std::vector<column> columns);

@@ -5,6 +5,19 @@
 #include <array>
 
 namespace text {
+namespace {
+
+std::size_t columns_of(char32_t code) {
+  if (code < 0x300) return 1;
+  auto const in = [code](char32_t first, char32_t last) { return code >= first && code <= last; };
+  if (in(0x300, 0x36f) || in(0x200b, 0x200f) || in(0x3099, 0x309a) || in(0xfe00, 0xfe0f)) return 0;
+  bool const wide = in(0x1100, 0x115f) || in(0x2e80, 0xa4cf) || in(0xac00, 0xd7a3) ||
+                    in(0xf900, 0xfaff) || in(0xff01, 0xff60) || in(0x1f300, 0x1faff) ||
+                    in(0x20000, 0x3fffd);
+  return wide ? 2 : 1;
+}
+
+}  // namespace
 
 std::size_t character(std::string_view text) {
   auto const byte = [text](std::size_t i) {
@@ -45,8 +58,13 @@ bool is_utf8(std::string_view text) {
 }
 
 std::size_t width(std::string_view text) {
-  auto const begins = [](char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; };
-  return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), begins));
+  std::size_t columns = 0;
+  while (!text.empty()) {
+    std::size_t const length = character(text);
+    columns += length > 1 ? columns_of(code_point(text.substr(0, length))) : 1;
+    text.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  return columns;
 }
 
 }  // namespace text

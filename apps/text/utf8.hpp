@@ -22,7 +22,8 @@ void append_utf8(std::string& out, char32_t code);
 
 bool is_utf8(std::string_view text);
 
-/// How many columns a text takes in a terminal, near enough: one a character.
+/// How many columns a text takes in a terminal, approximately: two for East Asian characters and
+/// emoji, none for combining accents.
 std::size_t width(std::string_view text);
 
 }  // namespace text

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
+#include <functional>
 #include <iostream>
 #include <string>
 #include <utility>
@@ -13,7 +14,8 @@
 
 namespace tool {
 
-inline constexpr char exit_codes[] = "Exit: 0 done, 1 the input is wrong, 2 the command line is.";
+inline constexpr char exit_codes[] =
+    "Exit: 0 success, 1 invalid input or failed output, 2 invalid command line.";
 
 /// An option that takes one of a few words; the first is what it is without.
 template <class Value>
@@ -33,7 +35,7 @@ void add_choice(CLI::App& command, std::string const& name, Value& value, std::s
 
 inline void add_format(CLI::App& command, table::format& how) {
   add_choice(
-      command, "--format", how, "how the answer is written",
+      command, "--format", how, "output format",
       {{"table", table::format::text}, {"csv", table::format::csv}, {"json", table::format::json}});
 }
 
@@ -41,25 +43,16 @@ inline void add_format(CLI::App& command, table::format& how) {
 /// what is wrong with it. Returns the exit code.
 int refuse(CLI::App& command_line, CLI::ParseError const& wrong);
 
-/// Reads the command line and answers to the standard output; `answer` throws `bad_input`. Returns
-/// the exit code.
-template <class Answer>
-int run(CLI::App& command_line, int count, char** words, Answer answer) {
-  command_line.footer(exit_codes);
-  try {
-    command_line.parse(count, words);
-  } catch (CLI::ParseError const& wrong) {
-    return refuse(command_line, wrong);
-  }
-  try {
-    answer();
-    std::cout.flush();
-    if (!std::cout) throw bad_input{"the standard output cannot be written"};
-  } catch (bad_input const& wrong) {
-    std::cerr << command_line.get_name() << ": " << wrong.what << '\n';
-    return 1;
-  }
-  return 0;
+/// For `Option::check`: an unset shell variable must not silently disable an input file.
+inline std::string file_name_error(std::string const& name) {
+  return name.empty() ? "the file name is empty" : "";
 }
+
+/// Prints warnings to standard error under the program's name.
+warning_handler warnings_of(CLI::App const& command_line);
+
+/// Parses the command line, calls `command` and returns the exit status. Reports `bad_input`,
+/// `text::read_error`, lack of memory and the first failed write to `std::cout`.
+int run(CLI::App& command_line, int count, char** words, std::function<void()> const& command);
 
 }  // namespace tool

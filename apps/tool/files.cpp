@@ -1,35 +1,25 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/tool/files.hpp"
 
-#include <filesystem>
-#include <fstream>
-#include <iostream>
-#include <iterator>
+#include <cerrno>
+#include <cstdio>
 #include <system_error>
 
 namespace tool {
 
-std::string read_file(std::string const& name) {
-  auto const all_of = [](std::istream& in) {
-    return std::string{std::istreambuf_iterator<char>{in}, std::istreambuf_iterator<char>{}};
-  };
-  if (name == "-") return all_of(std::cin);
-  std::error_code unknown;
-  if (std::filesystem::is_directory(name, unknown)) throw bad_input{name + ": is a directory"};
-  std::ifstream file{name, std::ios::binary};
-  if (!file) throw bad_input{name + ": cannot be read"};
-  try {
-    return all_of(file);
-  } catch (std::ios_base::failure const&) {  // by the buffer itself: a disk that fails
-    throw bad_input{name + ": cannot be read"};
-  }
+text::source open_input(std::string const& name) {
+  return name == "-" ? text::from_standard_input() : text::from_file(name);
 }
 
 void write_file(std::string const& name, std::string const& content) {
-  std::ofstream file{name, std::ios::binary};
-  file << content;
-  file.close();
-  if (!file) throw bad_input{name + ": cannot be written"};
+  auto const failure = [&name](int error) {
+    return bad_input{name + ": cannot be written: " + std::generic_category().message(error)};
+  };
+  std::FILE* const file = std::fopen(name.c_str(), "wbe");  // e: close-on-exec
+  if (file == nullptr) throw failure(errno);
+  int error = std::fwrite(content.data(), 1, content.size(), file) == content.size() ? 0 : errno;
+  if (std::fclose(file) != 0 && error == 0) error = errno;
+  if (error != 0) throw failure(error);
 }
 
 }  // namespace tool

@@ -8,10 +8,18 @@ foreach(target IN LISTS targets)
   target_compile_options(synod-fuzz-${name} PRIVATE -fsanitize=fuzzer)
   target_link_options(synod-fuzz-${name} PRIVATE -fsanitize=fuzzer)
 endforeach()
-target_sources(synod-fuzz-node_list PRIVATE
-  "${PROJECT_SOURCE_DIR}/apps/table/csv.cpp"
-  "${PROJECT_SOURCE_DIR}/apps/synod-ring/nodes.cpp"
-  "${PROJECT_SOURCE_DIR}/apps/tool/files.cpp")
+
+# Adds the text reader and further sources from apps/ to a target.
+function(synod_fuzz_reader name)
+  set(sources text/escape.cpp text/lines.cpp text/utf8.cpp ${ARGN})
+  list(TRANSFORM sources PREPEND "${PROJECT_SOURCE_DIR}/apps/")
+  target_sources(synod-fuzz-${name} PRIVATE ${sources})
+endfunction()
+synod_fuzz_reader(text_lines)
+synod_fuzz_reader(key_list tool/keys.cpp)
+synod_fuzz_reader(node_list table/csv.cpp synod-ring/node_row.cpp synod-ring/nodes.cpp)
+synod_fuzz_reader(quorum_file synod-quorum/systems.cpp)
+
 target_sources(synod-fuzz-resp_request PRIVATE
   "${PROJECT_SOURCE_DIR}/apps/server/commands.cpp"
   "${PROJECT_SOURCE_DIR}/apps/server/database.cpp"

@@ -11,13 +11,16 @@
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
   std::string const content(reinterpret_cast<char const*>(data), size);
   try {
-    auto const nodes = synod_ring::parse_nodes(content, "list");
+    auto const nodes =
+        synod_ring::read_nodes(text::from_memory(content, "list"), [](auto const&) {});
     double points = 0;
     for (auto const& node : nodes) points += 160 * node.weight;
     if (points > 100'000) return 0;  // right, and slow
     auto const made = synod::hash_ring::make(nodes);
     if (!made || made.value().size() != nodes.size()) std::abort();
     if (made.value().owner("key").empty()) std::abort();
+  } catch (text::read_error const& wrong) {
+    if (!std::string{wrong.what()}.starts_with("list:")) std::abort();
   } catch (synod_ring::bad_input const& wrong) {
     if (wrong.what.find("list") == std::string::npos) std::abort();
   }

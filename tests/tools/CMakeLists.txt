@@ -10,3 +10,10 @@ foreach(transcript IN LISTS transcripts)
     set_tests_properties(tools.${tool} PROPERTIES TIMEOUT 120)
   endif()
 endforeach()
+
+if(TARGET synod-log) # for tests/programs/log_text_test.py
+  add_executable(synod-empty-log empty_log.cpp)
+  target_link_libraries(synod-empty-log PRIVATE synod::synod)
+  get_target_property(folder synod-log RUNTIME_OUTPUT_DIRECTORY)
+  set_target_properties(synod-empty-log PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${folder}")
+endif()
