@@ -367,6 +367,7 @@ set(SYNOD_HEADERS
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp
+  synod/adapters/detail/private_directory.hpp
   synod/base/detail/supported_system.hpp
   synod/adapters/files/direct_writes.hpp
   synod/adapters/files/file_log.hpp
@@ -522,6 +523,7 @@ set(SYNOD_ROCKSDB_HEADERS
   synod/adapters/rocksdb/detail/migration.hpp
   synod/adapters/rocksdb/detail/open_database.hpp
   synod/adapters/rocksdb/detail/opening.hpp
+  synod/adapters/rocksdb/detail/private_files.hpp
   synod/adapters/rocksdb/detail/quiet_logger.hpp
   synod/adapters/rocksdb/detail/record_type_check.hpp
   synod/adapters/rocksdb/detail/records.hpp

@@ -64,7 +64,7 @@ using node = election::node<store, udp>;
 // end node
 
 struct process {
-  int socket = ::socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+  int socket = ::socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   store disk;
   std::optional<node> member;
 

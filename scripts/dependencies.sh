@@ -26,6 +26,8 @@ openssl-tool  | openssl               | openssl
 git           | git                   | git
 redis         | redis-tools           | redis-cli
 curl          | curl                  | curl
+systemd       | systemd               | systemd-analyze
+strace        | strace                | strace
 faketime      | faketime              | faketime
 iproute2      | iproute2              | ip
 etcd          | etcd-server           | etcd

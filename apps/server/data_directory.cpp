@@ -8,6 +8,7 @@
 
 #include "apps/server/failure.hpp"
 #include "synod/adapters/asio/node_notes.hpp"
+#include "synod/adapters/detail/private_directory.hpp"
 #include "synod/adapters/files/file_log.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/replica/snapshots.hpp"
@@ -27,8 +28,8 @@ namespace adapters = synod::adapters;
 
 // What is in the directory is this server's, or nothing is.
 void check_directory(std::string const& data) {
-  std::error_code wrong;
-  if (!fs::exists(data, wrong)) fs::create_directories(data, wrong);
+  // The store syncs the new directories.
+  std::error_code wrong{adapters::detail::make_private_directories(data), std::generic_category()};
   if (wrong) throw failure{exit_data, data + ": cannot be created: " + wrong.message()};
   if (!fs::is_directory(data, wrong)) throw failure{exit_data, data + ": is no directory"};
   bool log = false;

@@ -23,7 +23,7 @@ class record_file {
   /// Opens or creates the file and passes each record to `replay`. Drops an incomplete last record.
   /// Throws on any other damage, which could affect acknowledged writes.
   record_file(std::filesystem::path const& path, auto replay)
-      : file_(::open(path.c_str(), O_RDWR | O_CREAT | O_APPEND, 0600), path.c_str()) {
+      : file_(::open(path.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600), path.c_str()) {
     std::vector<std::byte> bytes(static_cast<std::size_t>(file_size(path)));
     if (::read(file_.get(), bytes.data(), bytes.size()) != std::ssize(bytes)) {
       throw std::runtime_error("cannot read " + path.string());
@@ -44,7 +44,8 @@ class record_file {
     }
     resize_file(path, end);
     // A new file survives a power failure only once its directory is synced.
-    descriptor const parent(::open(absolute(path).parent_path().c_str(), O_RDONLY), path.c_str());
+    descriptor const parent(::open(absolute(path).parent_path().c_str(), O_RDONLY | O_CLOEXEC),
+                            path.c_str());
     if (::fsync(parent.get()) != 0) throw std::runtime_error("cannot sync " + path.string());
   }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -33,6 +34,7 @@ class udp_transport {
   /// Binds a free port and lists it in `addresses` for as long as the socket is open.
   udp_transport(synod::node_id self, address_book& addresses)
       : self_(self), addresses_(addresses), socket_(::socket(AF_INET, SOCK_DGRAM, 0), "socket") {
+    ::fcntl(socket_.get(), F_SETFD, FD_CLOEXEC);
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);

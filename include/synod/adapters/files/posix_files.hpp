@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "synod/adapters/detail/posix.hpp"
+#include "synod/adapters/detail/private_directory.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
@@ -112,7 +113,7 @@ class posix_files {
     if (struct stat there{}; ::stat(path.c_str(), &there) == 0 && !S_ISDIR(there.st_mode)) {
       return say({errc::bad_option, "is not a directory", 0});
     }
-    if (auto const bad = make_directory(path); bad.code != errc::ok) return say(bad);
+    if (int const failed = detail::prepare_store_directory(path)) return say(system_error(failed));
     posix_files files;
     files.directory_ = owned_descriptor{::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!files.directory_) return say(system_error());
@@ -224,21 +225,6 @@ class posix_files {
   static std::string text_of(error const& what) {
     if (what.place == 0) return what.what;
     return std::generic_category().message(static_cast<int>(what.place));
-  }
-
-  // With all that lead to it; each is on disk in the one above.
-  static error make_directory(std::string const& path) {
-    if (::mkdir(path.c_str(), 0700) != 0) {
-      if (errno == EEXIST) return {};
-      std::string const above = path.substr(0, path.rfind('/'));
-      if (errno != ENOENT || above.empty() || above == path) return system_error();
-      if (auto const bad = make_directory(above); bad.code != errc::ok) return bad;
-      if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return system_error();
-    }
-    std::string const above = path + "/..";
-    owned_descriptor const parent{::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (!parent || !detail::sync_directory(parent.get())) return system_error();
-    return {};
   }
 
   owned_descriptor directory_;

@@ -38,6 +38,7 @@ struct rocksdb_options {
   /// Added to every sync: for measuring and tests.
   duration sync_delay;
   /// The file system as RocksDB sees it, which outlives the log; null: that of the machine.
+  /// With your own, the modes of new files are up to it.
   ::rocksdb::Env* env = nullptr;
   /// Called by the log's own thread, after each sync and when a write has failed: ask `poll` and
   /// `failure` again, from the thread that owns the log. Must not call the log, must not throw,

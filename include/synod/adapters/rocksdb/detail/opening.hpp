@@ -17,9 +17,11 @@
 #include <system_error>
 #include <utility>
 
+#include "synod/adapters/detail/private_directory.hpp"
 #include "synod/adapters/rocksdb/detail/loading.hpp"
 #include "synod/adapters/rocksdb/detail/migration.hpp"
 #include "synod/adapters/rocksdb/detail/open_database.hpp"
+#include "synod/adapters/rocksdb/detail/private_files.hpp"
 #include "synod/adapters/rocksdb/detail/quiet_logger.hpp"
 #include "synod/adapters/rocksdb/detail/record_type_check.hpp"
 #include "synod/adapters/rocksdb/detail/wal_check.hpp"
@@ -82,6 +84,7 @@ class opening {
     if (exists) {
       if (auto const bad = check_content(all.content, sequence); bad.code != errc::ok) return bad;
     }
+    restrict_database_files(path_);
     lock.release();
     return finish(std::move(all), exists, sequence);
   }
@@ -124,7 +127,7 @@ class opening {
     if (std::filesystem::exists(there) && !std::filesystem::is_directory(there)) {
       return say(errc::bad_option, "is not a directory", "");
     }
-    std::filesystem::create_directories(path_, failed);
+    failed.assign(prepare_store_directory(path_), std::generic_category());
     if (failed) return say(errc::write_failed, "cannot be created", failed.message());
     return {};
   }
@@ -172,7 +175,7 @@ class opening {
     table.block_size = 16u << 10;
     table.format_version = 5;  // RocksDB 7.8 reports later table formats as corruption
     ::rocksdb::Options o;
-    if (options_.env != nullptr) o.env = options_.env;
+    o.env = options_.env != nullptr ? options_.env : private_files_environment();
     o.table_factory.reset(::rocksdb::NewBlockBasedTableFactory(table));
     all.warnings = std::make_shared<quiet_logger>();
     o.info_log = all.warnings;
@@ -188,6 +191,7 @@ class opening {
     o.max_bgerror_resume_count = 0;
     o.max_manifest_file_size = 1u << 20;
     o.manifest_preallocation_size = 64u << 10;
+    o.max_open_files = 32;  // by default it keeps every table open
     o.max_file_opening_threads = 1;
     o.table_cache_numshardbits = 0;
     o.stats_dump_period_sec = 0;
