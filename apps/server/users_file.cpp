@@ -28,9 +28,8 @@ bool has_hash_syntax(std::string_view hash) {
 // Whether `field` begins with a number in the range, followed by '$'.
 bool has_cost(std::string_view field, unsigned least, unsigned most) {
   unsigned cost = 0;
-  char const* const end = field.data() + field.size();
-  char const* const after = std::from_chars(field.data(), end, cost).ptr;
-  return after != end && *after == '$' && cost >= least && cost <= most;
+  char const* const after = std::from_chars(field.data(), field.data() + field.size(), cost).ptr;
+  return after != field.data() + field.size() && *after == '$' && cost >= least && cost <= most;
 }
 
 // `setting` is a hash without its last field.

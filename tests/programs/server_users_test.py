@@ -11,34 +11,52 @@ from server_support import HASH, ROOT, ServerTest
 
 
 class Users(ServerTest):
-    def test_files_as_editors_save_them(self):
+    def test_files_as_editors_save_them(self) -> None:
         for encoding, end in (("utf-8-sig", "\n"), ("utf-16", "\r\n"), ("utf-8", "\r")):
             with self.subTest(encoding):
-                self.write_users(end.join([f"ann:{HASH} ", " ", "  # note", f"\tzoë : {HASH}"]), encoding)
+                self.write_users(
+                    end.join([f"ann:{HASH} ", " ", "  # note", f"\tzoë : {HASH}"]),
+                    encoding,
+                )
                 server = self.start("--users", self.users)
                 for name in ("ann", "zoë"):
                     self.assertEqual(server.call("AUTH", name, "secret"), "OK")
 
-    def test_hash_methods(self):
+    def test_hash_methods(self) -> None:
         server = self.start("--users", ROOT / "tests/fuzz/corpus/users_file/methods")
         for name in ("md5", "sha256", "sha512", "bcrypt", "yescrypt", "zoë"):
             self.assertEqual(server.call("AUTH", name, "secret"), "OK")
 
-    def test_unusable_hashes_stop_the_start(self):
-        for bad in ("", "secret", HASH[:-1], HASH + ":19000:0", HASH.replace("$6$", "$apr1$"),
-                    HASH.replace("$6$", "$6$rounds=1$"), HASH.replace("pepper", "p" * 17), "$2b$99$" + "a" * 53):
+    def test_unusable_hashes_stop_the_start(self) -> None:
+        for bad in (
+            "",
+            "secret",
+            HASH[:-1],
+            HASH + ":19000:0",
+            HASH.replace("$6$", "$apr1$"),
+            HASH.replace("$6$", "$6$rounds=1$"),
+            HASH.replace("pepper", "p" * 17),
+            "$2b$99$" + "a" * 53,
+        ):
             with self.subTest(bad):
                 self.write_users(f"ann:{HASH}\nbob:{bad}\n")
-                self.assertNotRegex(self.assert_rejected("users:2: ", "--users", self.users), "secret|pepper")
+                self.assertNotRegex(
+                    self.assert_rejected("users:2: ", "--users", self.users),
+                    "secret|pepper",
+                )
 
-    def test_unusable_files_stop_the_start(self):
+    def test_unusable_files_stop_the_start(self) -> None:
         self.assert_rejected("No such file", "--users", self.users)
         self.assert_rejected("directory", "--users", self.folder)
-        for text, cause in (("# nobody\n", "no users"), (f"a:{HASH}\n a :{HASH}", "twice"), ("x" * 10**6, "users:1")):
+        for text, cause in (
+            ("# nobody\n", "no users"),
+            (f"a:{HASH}\n a :{HASH}", "twice"),
+            ("x" * 10**6, "users:1"),
+        ):
             self.write_users(text)
             self.assert_rejected(cause, "--users", self.users)
 
-    def test_failed_reload_is_reported_once_and_keeps_the_users(self):
+    def test_failed_reload_is_reported_once_and_keeps_the_users(self) -> None:
         self.write_users(f"ann:{HASH}")
         server = self.start("--users", self.users)
         self.write_users("ann")
@@ -56,7 +74,7 @@ class Users(ServerTest):
         self.assertRegex(server.call("AUTH", "ann", "secret"), "^WRONGPASS")
 
     @unittest.skipUnless(hasattr(resource, "prlimit"), "needs Linux")
-    def test_recovers_from_a_lack_of_descriptors(self):
+    def test_recovers_from_a_lack_of_descriptors(self) -> None:
         self.write_users(f"ann:{HASH}")
         server = self.start("--users", self.users)
         with server.connect() as client:
@@ -72,7 +90,7 @@ class Users(ServerTest):
             server.wait_for("read again")
             self.assertEqual(client.call("AUTH", "bob", "secret"), "OK")
 
-    def test_sighup_reloads(self):
+    def test_sighup_reloads(self) -> None:
         self.write_users("".join(f"user{n}:{HASH}\n" for n in range(2000)))
         server = self.start("--users", self.users)
         for times in (1, 2):
