@@ -364,6 +364,33 @@ set(SYNOD_HEADERS
   synod/store/storage_check_options.hpp
   synod/store/storage_report.hpp
   # adapters that need no more than the system
+  synod/node/call_limits.hpp
+  synod/node/checked_options.hpp
+  synod/node/client_calls.hpp
+  synod/node/detail/cluster_member.hpp
+  synod/node/detail/cluster_node.hpp
+  synod/node/detail/node_driver.hpp
+  synod/node/detail/peer_table.hpp
+  synod/node/detail/replica_group.hpp
+  synod/node/node_list.hpp
+  synod/node/node_notes.hpp
+  synod/node/node_reports.hpp
+  synod/node/reconfiguration.hpp
+  synod/node/redial_pause.hpp
+  synod/node/replica_host_options.hpp
+  synod/node/report_once.hpp
+  synod/node/service_tuning.hpp
+  synod/service/protocol_agreement.hpp
+  synod/service/required_versions.hpp
+  synod/service/version_announcer.hpp
+  synod/wire/byte_buffer.hpp
+  synod/wire/detail/peer_link.hpp
+  synod/wire/detail/single_line.hpp
+  synod/wire/peer_address.hpp
+  synod/wire/peer_frames.hpp
+  synod/wire/peer_handler.hpp
+  synod/wire/peer_hello.hpp
+  synod/wire/peer_options.hpp
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp
@@ -554,12 +581,12 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/peer_acceptor.hpp
   synod/adapters/asio/detail/peer_connection.hpp
   synod/adapters/asio/detail/peer_dialer.hpp
-  synod/adapters/asio/detail/peer_hub.hpp
   synod/adapters/asio/detail/running_call.hpp
-  synod/adapters/asio/detail/single_line.hpp
   synod/adapters/asio/detail/sockets.hpp
   synod/adapters/asio/detail/status_http.hpp
   synod/adapters/asio/detail/tcp_connector.hpp
+  synod/adapters/asio/detail/node_runner.hpp
+  synod/adapters/asio/detail/tcp_network.hpp
   synod/adapters/asio/encryption.hpp
   synod/adapters/asio/large_machine.hpp
   synod/adapters/asio/node_list.hpp
@@ -580,9 +607,6 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/snapshot_saver.hpp
   synod/adapters/asio/status_pages.hpp
   synod/service/asio.hpp
-  synod/service/protocol_agreement.hpp
-  synod/service/required_versions.hpp
-  synod/service/version_announcer.hpp
   synod/service_implementation.hpp
 )
 

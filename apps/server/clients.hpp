@@ -21,8 +21,8 @@
 #include "apps/server/log.hpp"
 #include "apps/server/node.hpp"
 #include "apps/server/users.hpp"
-#include "synod/adapters/asio/byte_buffer.hpp"
 #include "synod/adapters/asio/encryption.hpp"
+#include "synod/wire/byte_buffer.hpp"
 
 namespace synod_server {
 

@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "apps/server/failure.hpp"
-#include "synod/adapters/asio/node_notes.hpp"
 #include "synod/adapters/detail/private_directory.hpp"
 #include "synod/adapters/files/file_log.hpp"
 #include "synod/adapters/random_bits.hpp"
+#include "synod/node/node_notes.hpp"
 #include "synod/replica/snapshots.hpp"
 #include "synod/service/go_on_alone.hpp"
 #include "synod/text.hpp"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/adapters/asio/peer_address.hpp"
+#include "synod/wire/peer_address.hpp"
 
 namespace synod_server {
 

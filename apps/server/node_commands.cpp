@@ -5,8 +5,8 @@
 #include <charconv>
 
 #include "apps/server/log.hpp"
-#include "synod/adapters/asio/node_list.hpp"
 #include "synod/machine/session_nodes.hpp"
+#include "synod/node/node_list.hpp"
 
 namespace synod_server {
 

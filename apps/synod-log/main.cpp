@@ -12,7 +12,6 @@
 
 #include "apps/text/escape.hpp"
 #include "apps/tool/command_line.hpp"
-#include "synod/adapters/asio/peer_address.hpp"
 #include "synod/adapters/files/data_log.hpp"
 #include "synod/adapters/files/posix_files.hpp"
 #include "synod/adapters/random_bits.hpp"
@@ -23,6 +22,7 @@
 #include "synod/sim/raft_trace.hpp"
 #include "synod/store/file_log/recovery.hpp"
 #include "synod/text.hpp"
+#include "synod/wire/peer_address.hpp"
 #include "synod/zab.hpp"
 
 namespace {

@@ -15,9 +15,9 @@
 #include <string>
 #include <utility>
 
-#include "synod/adapters/asio/client_calls.hpp"
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/node/client_calls.hpp"
 #include "synod/service/byte_calls.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/service/future.hpp"

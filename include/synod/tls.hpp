@@ -17,13 +17,13 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/adapters/asio/detail/single_line.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/openssl/certificates.hpp"
 #include "synod/adapters/openssl/tls_stream.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/service/service_options.hpp"
+#include "synod/wire/detail/single_line.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

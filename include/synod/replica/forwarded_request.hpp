@@ -19,7 +19,7 @@ enum class forwarded_type : std::uint8_t {
   propose,
   query,
   answer,
-  // The remaining types are for joining and leaving (adapters/asio/reconfiguration.hpp). The list
+  // The remaining types are for joining and leaving (node/reconfiguration.hpp). The list
   // of nodes (`node_list`), kept in a service's log, has each intended member's id and address.
   /// bytes: the newcomer's entry for the list of nodes; number: the id of the member that it
   /// replaces, or 0; entries: 1 if it can read a `required_versions` reply.

@@ -14,16 +14,17 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/detail/peer_hub.hpp"
-#include "synod/adapters/asio/peer_address.hpp"
-#include "synod/adapters/asio/peer_handler.hpp"
-#include "synod/adapters/asio/peer_hello.hpp"
-#include "synod/adapters/asio/peer_options.hpp"
+#include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/node/detail/peer_table.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/replica/transport.hpp"
+#include "synod/wire/peer_address.hpp"
+#include "synod/wire/peer_handler.hpp"
+#include "synod/wire/peer_hello.hpp"
+#include "synod/wire/peer_options.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 
@@ -32,7 +33,7 @@ namespace synod::inline SYNOD_ABI::adapters {
 /// transport. Destroying it closes all connections without another call to the handler.
 template <reflected Message, peer_handler<Message> Handler>
 class asio_transport {
-  using hub = detail::peer_hub<Message, Handler>;
+  using hub = detail::peer_table<Message, Handler>;
 
  public:
   /// `nodes` are all nodes of the cluster with their addresses; the entry of this node itself is
@@ -47,12 +48,18 @@ class asio_transport {
                      self.cluster.size() <= max_peer_text && self.about.size() <= max_peer_text &&
                          self.founders.size() <= max_peer_text,
                      "asio_transport: a text of more than 64 characters");
-    hub_ = std::make_shared<hub>(loop, self, chosen, nodes, handler);
+    runner_ = std::make_shared<detail::node_runner>(loop);
+    hub_ = std::make_shared<hub>(runner_->node(), self, chosen, nodes, handler);
   }
   asio_transport(asio_transport&&) noexcept = default;
   asio_transport& operator=(asio_transport&&) = delete;
   ~asio_transport() {
-    if (hub_) hub_->stop();
+    if (!hub_) return;
+    hub_->stop();
+    // A handler may destroy the transport while the table is calling it.
+    if (runner_->loop().get_executor().running_in_this_thread()) {
+      detail::post_to(runner_->loop(), [kept = std::pair{runner_, hub_}] {});
+    }
   }
 
   /// Binds the address and listens; port 0: one of the system's choice. Resolves a host name while
@@ -119,6 +126,7 @@ class asio_transport {
   static_assert(transport<endpoint, Message> && forwards_requests<endpoint>);
 
  private:
+  std::shared_ptr<detail::node_runner> runner_;
   std::shared_ptr<hub> hub_;
 };
 

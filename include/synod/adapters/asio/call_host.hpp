@@ -26,29 +26,21 @@
 
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/blocked_signals.hpp"
-#include "synod/adapters/asio/detail/single_line.hpp"
-#include "synod/adapters/asio/node_list.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/byte_queue.hpp"
 #include "synod/base/chrono.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/session_nodes.hpp"
+#include "synod/node/call_limits.hpp"
+#include "synod/node/node_list.hpp"
 #include "synod/service/call_target.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/service/outstanding_calls.hpp"
 #include "synod/service/service_options.hpp"
+#include "synod/wire/detail/single_line.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
-
-/// Of the calls that wait in one host.
-struct call_limits {
-  duration timeout;
-  std::size_t max_calls = 0;
-  std::size_t max_call_bytes = std::size_t{1} << 20;      ///< of one
-  std::size_t max_waiting_bytes = std::size_t{64} << 20;  ///< of all
-  session_use sessions = {};
-};
 
 /// Code that runs in the loop of a host, and calls without a lock and without a copy of the answer:
 /// a server for clients of another protocol.
@@ -271,7 +263,7 @@ class call_host : public synod::detail::call_target,
   ~call_host() = default;
 
   /// Commands of a session keep it open for so long.
-  static constexpr duration session_timeout = seconds(60);
+  static constexpr duration session_timeout = detail::call_session_timeout;
 
   static instant now() { return from_chrono(std::chrono::steady_clock::now()); }
   static std::optional<instant> earlier(std::optional<instant> a, std::optional<instant> b) {

@@ -28,22 +28,22 @@
 #include <vector>
 
 #include "synod/adapters/asio/call_host.hpp"
-#include "synod/adapters/asio/client_calls.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
 #include "synod/adapters/asio/detail/peer_connection.hpp"
 #include "synod/adapters/asio/detail/sockets.hpp"
 #include "synod/adapters/asio/encryption.hpp"
-#include "synod/adapters/asio/peer_address.hpp"
-#include "synod/adapters/asio/peer_frames.hpp"
-#include "synod/adapters/asio/peer_hello.hpp"
-#include "synod/adapters/asio/peer_options.hpp"
-#include "synod/adapters/asio/report_once.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/session_commands.hpp"
+#include "synod/node/client_calls.hpp"
+#include "synod/node/report_once.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/replica/forwarded_request.hpp"
+#include "synod/wire/peer_address.hpp"
+#include "synod/wire/peer_frames.hpp"
+#include "synod/wire/peer_hello.hpp"
+#include "synod/wire/peer_options.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 

@@ -16,21 +16,21 @@
 #include <vector>
 
 #include "synod/adapters/asio/call_host.hpp"
-#include "synod/adapters/asio/checked_options.hpp"
-#include "synod/adapters/asio/client_calls.hpp"
 #include "synod/adapters/asio/client_connections.hpp"
 #include "synod/adapters/asio/detail/peer_connection.hpp"
 #include "synod/adapters/asio/detail/peer_dialer.hpp"
 #include "synod/adapters/asio/encryption.hpp"
-#include "synod/adapters/asio/peer_frames.hpp"
-#include "synod/adapters/asio/peer_hello.hpp"
-#include "synod/adapters/asio/report_once.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/machine/detail/append.hpp"
+#include "synod/node/checked_options.hpp"
+#include "synod/node/client_calls.hpp"
+#include "synod/node/report_once.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/service/service_options.hpp"
+#include "synod/wire/peer_frames.hpp"
+#include "synod/wire/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 

@@ -10,8 +10,8 @@
 #include <span>
 #include <string>
 
-#include "synod/adapters/asio/byte_buffer.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/wire/byte_buffer.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 

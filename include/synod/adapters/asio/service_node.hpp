@@ -15,35 +15,16 @@
 #include <vector>
 
 #include "synod/adapters/asio/call_host.hpp"
-#include "synod/adapters/asio/node_reports.hpp"
-#include "synod/adapters/asio/peer_address.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/machine/sessions.hpp"
+#include "synod/node/node_reports.hpp"
+#include "synod/node/service_tuning.hpp"
 #include "synod/service/any_log.hpp"
 #include "synod/service/metrics.hpp"
 #include "synod/service/service_options.hpp"
+#include "synod/wire/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI {
-
-/// What a program may choose beside `service_options`, if its machine works on bytes.
-struct service_tuning {
-  /// Bytes that stand around a call in a message at most: its session, and the time.
-  static constexpr std::size_t overhead = outstanding_calls::proposal_overhead + 64;
-
-  /// The same on all nodes, for all time: they decide what the machine refuses.
-  machine::session_limits limits = {.max_sessions = 4096,
-                                    .max_outstanding = machine::session_client::max_window,
-                                    .max_reply_bytes = std::uint32_t{1} << 20};
-  session_use sessions = {};
-  std::size_t max_call_bytes = adapters::call_limits{}.max_call_bytes;  ///< the same on all nodes
-  std::size_t max_waiting_bytes = adapters::call_limits{}.max_waiting_bytes;
-  duration heartbeat = {};               ///< of a leader; 0: a tenth of the election time-out
-  duration answer_timeout = seconds(2);  ///< as of `replica_options`
-  std::uint64_t keep_entries = 10'000;   ///< as of `replica_options`
-  std::string about = {};                ///< for `service_node::about` of the others
-  adapters::reporter reports = {};       ///< instead of `events`, which knows no levels
-  std::function<std::string()> more_metrics = {};  ///< lines at the end of `/metrics`
-};
 
 namespace adapters {
 

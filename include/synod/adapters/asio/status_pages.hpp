@@ -22,12 +22,12 @@
 
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
-#include "synod/adapters/asio/detail/single_line.hpp"
 #include "synod/adapters/asio/detail/status_http.hpp"
-#include "synod/adapters/asio/peer_address.hpp"
-#include "synod/adapters/asio/report_once.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/node/report_once.hpp"
+#include "synod/wire/detail/single_line.hpp"
+#include "synod/wire/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 

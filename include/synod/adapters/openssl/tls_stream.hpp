@@ -19,10 +19,10 @@
 #include <utility>
 
 #include "synod/adapters/asio/encryption.hpp"
-#include "synod/adapters/asio/peer_hello.hpp"
 #include "synod/adapters/openssl/certificates.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/wire/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 

@@ -19,8 +19,8 @@
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/name_lookup.hpp"
 #include "synod/adapters/asio/detail/sockets.hpp"
-#include "synod/adapters/asio/peer_address.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/wire/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 

@@ -15,32 +15,16 @@
 #include <string>
 #include <utility>
 
-#include "synod/adapters/asio/byte_buffer.hpp"
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/sockets.hpp"
 #include "synod/adapters/asio/encryption.hpp"
-#include "synod/adapters/asio/peer_frames.hpp"
-#include "synod/adapters/asio/peer_options.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/wire/byte_buffer.hpp"
+#include "synod/wire/detail/peer_link.hpp"
+#include "synod/wire/peer_frames.hpp"
+#include "synod/wire/peer_options.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
-
-/// | stage         | this side  | waits for                                  |
-/// |---------------|------------|--------------------------------------------|
-/// | hello_sent    | dialled    | the other's hello, or a refusal            |
-/// | hello_awaited | was dialled| a hello                                    |
-/// | ready_awaited | was dialled| that its own hello is accepted             |
-/// | open          | both       | messages and forwarded requests                       |
-/// | refused       | both       | the other side to read why, and to close   |
-/// | closed        |            | nothing; no callback comes any more        |
-enum class link_stage : std::uint8_t {
-  hello_sent,
-  hello_awaited,
-  ready_awaited,
-  open,
-  refused,
-  closed
-};
 
 /// Owned by its pending operations and by whoever keeps it. The owner hears
 ///   on_frame(connection, kind, body) -> optional<error>   a whole frame; an error ends the
@@ -49,7 +33,8 @@ enum class link_stage : std::uint8_t {
 ///   on_end(connection, reason)                            once, unless it was closed by `close`
 /// and lives until the connection is closed.
 template <class Owner>
-class peer_connection : public std::enable_shared_from_this<peer_connection<Owner>> {
+class peer_connection final : public peer_link,
+                              public std::enable_shared_from_this<peer_connection<Owner>> {
  public:
   using tcp = boost::asio::ip::tcp;
   using error_code = boost::system::error_code;
@@ -57,9 +42,8 @@ class peer_connection : public std::enable_shared_from_this<peer_connection<Owne
   /// `tls`: none where the connection is plain.
   peer_connection(Owner& owner, tcp::socket socket, peer_options const& chosen, link_stage first,
                   std::unique_ptr<encrypted_stream> tls)
-      : stage(first),
+      : peer_link(chosen, first),
         owner_(owner),
-        options_(chosen),
         socket_(std::move(socket)),
         tls_(std::move(tls)),
         timer_(socket_.get_executor()) {
@@ -70,15 +54,10 @@ class peer_connection : public std::enable_shared_from_this<peer_connection<Owne
     port = remote.port();
   }
 
-  link_stage stage;
-  std::optional<node_id> dialled;   ///< whom this side dialled
-  std::optional<peer_hello> hello;  ///< what the other side said
-  std::string address;              ///< of the other side
-  std::uint16_t port = 0;
   bool is_to_blame = false;  ///< at `on_end`: it ended by what the other side said
 
   /// At `on_end`: because TLS would not go on with it.
-  bool is_refused_by_tls() const noexcept { return !refused_.empty(); }
+  bool is_refused_by_tls() const noexcept override { return !refused_.empty(); }
 
   /// Begins to read, and to count the time until both sides know each other.
   void begin() {
@@ -88,51 +67,23 @@ class peer_connection : public std::enable_shared_from_this<peer_connection<Owne
   }
 
   /// Both sides know each other.
-  void open() {
+  void open() override {
     stage = link_stage::open;
     heard_ = sent_ = true;
     silent_ = duration{};
     watch(options_.keep_alive);
   }
 
-  /// Queues a frame, whose values and tail are copied. False where it finds no room: `share` is the
-  /// part of the queue that it may fill, in halves.
-  template <class... Values>
-  bool send(unsigned share, frame_kind kind, std::span<std::byte const> tail,
-            Values const&... values) {
-    std::size_t const size = peer_frame_bytes(tail.size(), values...);
-    if (stage == link_stage::closed || size > options_.max_frame_bytes + frame_overhead ||
-        out_.size() + size > options_.max_queue_bytes / 2 * share ||
-        frames_ >= options_.max_queue_frames / 2 * share) {
-      return false;
-    }
-    append_frame(out_, kind, tail, values...);
-    ++frames_;
-    wake();
-    return true;
-  }
-
   /// Lets what is queued be read, and then closes.
-  void end_gently() {
+  void end_gently() override {
     stage = link_stage::refused;
     watch(options_.hello_timeout);
   }
 
-  /// Says these values, where they find room in the socket right now, and closes.
-  template <class... Values>
-  void close_with(frame_kind kind, Values const&... values) {
-    if (stage == link_stage::open && !is_writing_) {
-      append_frame(out_, kind, {}, values...);
-      auto const bytes = next_bytes().bytes();
-      error_code ignored;
-      socket_.non_blocking(true, ignored);
-      socket_.write_some(boost::asio::buffer(bytes.data(), bytes.size()), ignored);
-    }
-    close();
-  }
+  std::shared_ptr<peer_link> shared() override { return this->shared_from_this(); }
 
   /// Closes without a word to the owner.
-  void close() {
+  void close() override {
     if (stage == link_stage::closed) return;
     stage = link_stage::closed;
     error_code ignored;
@@ -224,13 +175,21 @@ class peer_connection : public std::enable_shared_from_this<peer_connection<Owne
 
   // --- out ------------------------------------------------------------------------------------
   // What is sent in one turn of the loop leaves in one write.
-  void wake() {
+  void wake() override {
     if (is_writing_ || is_woken_) return;
     is_woken_ = true;
     boost::asio::post(socket_.get_executor(), any_handler{[self = this->shared_from_this()] {
                         self->is_woken_ = false;
                         self->write();
                       }});
+  }
+
+  void try_flush() override {
+    if (is_writing_) return;
+    auto const bytes = next_bytes().bytes();
+    error_code ignored;
+    socket_.non_blocking(true, ignored);
+    socket_.write_some(boost::asio::buffer(bytes.data(), bytes.size()), ignored);
   }
 
   /// What the socket takes next. Frames wait for as long as TLS does not know the other side.
@@ -294,16 +253,13 @@ class peer_connection : public std::enable_shared_from_this<peer_connection<Owne
   }
 
   Owner& owner_;
-  peer_options const& options_;
   tcp::socket socket_;
   std::unique_ptr<encrypted_stream> tls_;
   boost::asio::steady_timer timer_;
   byte_buffer sealed_;   // as it comes from the socket, where that is not what was said
   std::string refused_;  // why TLS would not go on: the other side is to read that, and to close
   byte_buffer in_;
-  byte_buffer out_;      // waits
   byte_buffer writing_;  // is being written
-  std::size_t frames_ = 0;
   std::size_t needed_ = 0;
   std::uint64_t taken_ = 0;
   duration silent_;

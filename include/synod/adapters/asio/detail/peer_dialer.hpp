@@ -17,10 +17,10 @@
 #include "synod/adapters/asio/detail/name_lookup.hpp"
 #include "synod/adapters/asio/detail/sockets.hpp"
 #include "synod/adapters/asio/detail/tcp_connector.hpp"
-#include "synod/adapters/asio/peer_address.hpp"
-#include "synod/adapters/asio/peer_options.hpp"
-#include "synod/adapters/asio/redial_pause.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/node/redial_pause.hpp"
+#include "synod/wire/peer_address.hpp"
+#include "synod/wire/peer_options.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -43,22 +43,14 @@ class peer_dialer {
   redial_pause& pause() noexcept { return pause_; }
 
   void dial_later(std::shared_ptr<Owner> const& owner) {
-    is_pausing_ = true;
     wait(pause_.next(), [this, owner] { dial(owner); });
   }
 
   /// The next dial goes there; not while one is under way.
   void redirect(peer_address const& at) { to_.at = at; }
 
-  /// The other side is there: no pause goes on.
-  void hurry(std::shared_ptr<Owner> const& owner) {
-    pause_.reset();
-    if (is_pausing_) dial(owner);
-  }
-
   void dial(std::shared_ptr<Owner> const& owner) {
     if (is_stopped_) return;
-    is_pausing_ = false;
     wait(longest_dial_, [this, owner] {
       lookup_.cancel();
       on_lookup(owner, {boost::asio::error::timed_out, {}});
@@ -69,6 +61,9 @@ class peer_dialer {
 
   void stop() {
     is_stopped_ = true;
+    cancel();
+  }
+  void cancel() {
     stop_waiting();
     lookup_.cancel();
     connector_.cancel();
@@ -135,7 +130,6 @@ class peer_dialer {
   boost::asio::steady_timer timer_;
   std::uint64_t waits_ = 0;
   bool is_stopped_ = false;
-  bool is_pausing_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -6,45 +6,38 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <chrono>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/detail/any_handler.hpp"
-#include "synod/adapters/asio/detail/peer_acceptor.hpp"
-#include "synod/adapters/asio/detail/peer_connection.hpp"
-#include "synod/adapters/asio/detail/peer_dialer.hpp"
-#include "synod/adapters/asio/encryption.hpp"
-#include "synod/adapters/asio/peer_handler.hpp"
-#include "synod/adapters/asio/peer_hello.hpp"
-#include "synod/adapters/asio/report_once.hpp"
+#include "synod/node/detail/cluster_node.hpp"
+#include "synod/node/redial_pause.hpp"
+#include "synod/node/report_once.hpp"
+#include "synod/wire/peer_handler.hpp"
+#include "synod/wire/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
 template <class Message, class Handler>
-class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>> {
+class peer_table final : private link_events {
  public:
-  using tcp = boost::asio::ip::tcp;
-  using connection = peer_connection<peer_hub>;
+  using connection = peer_link;
 
-  peer_hub(boost::asio::io_context& loop, peer_identity const& self, peer_options const& chosen,
-           std::vector<peer_location> const& nodes, Handler& handler)
-      : loop_(loop),
-        self_(self),
+  peer_table(cluster_node& host, peer_identity self, peer_options const& chosen,
+             std::vector<peer_location> const& nodes, Handler& handler)
+      : host_(host),
+        self_(std::move(self)),
         options_(chosen),
         handler_(handler),
-        acceptor_(loop),
-        unmet_timer_(loop) {
+        network_(host.driver().make_network(chosen, *this)) {
     for (peer_location const& each : nodes) {
-      if (each.node != self.node) add(each);
+      if (each.node != self_.node) add(each);
     }
   }
+  ~peer_table() { stop(); }
 
   /// One more peer, or another address of one, which is tried in turn with the one before; after
   /// `begin`.
@@ -56,7 +49,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
       known->other_address = known->location.at;
     }
     if (known != nullptr) {
-      replace_dialer(*known, at);
+      restart_dialing(*known, at);
       known->is_guest = false;
     }
     dial_if_due(known != nullptr ? *known : add(at));
@@ -79,7 +72,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     for (peer& p : peers_) {
       if (p.is_guest || !is_gone(p.location.node)) continue;
       p.is_guest = true;
-      replace_dialer(p, p.location);
+      restart_dialing(p, p.location);
     }
   }
   std::size_t connected() const noexcept {
@@ -87,21 +80,31 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     return static_cast<std::size_t>(std::count_if(peers_.begin(), peers_.end(), is_linked));
   }
 
-  std::optional<std::string> listen(peer_address const& at) { return acceptor_.listen(at); }
-  std::uint16_t port() const { return acceptor_.port(); }
+  std::optional<std::string> listen(peer_address const& at) { return network_->listen(at); }
+  std::uint16_t port() const { return network_->port(); }
 
   void begin() {
-    acceptor_.accept(this->shared_from_this());
+    network_->start_accepting();
     for (peer& p : peers_) dial(p);  // also who has to dial: to say that this node is there
-    watch_for_unmet(options_.unmet_after);
+    unmet_alarm_.set(now() + options_.unmet_after);
   }
 
+  /// Closes an open link, tells the peer why, and calls the handler's `on_disconnected`.
+  void disconnect(node_id node, peer_refusal const& why) {
+    connection* const link = open_link(node);
+    if (link == nullptr) return;
+    link->close_with(frame_kind::refusal, why);
+    lost(*find(node), to_text(why));
+  }
+
+  /// Closes all links. The handler is not called any more.
   void stop() {
-    is_stopped_ = true;
-    acceptor_.stop();
-    unmet_timer_.cancel();
+    if (std::exchange(is_stopped_, true)) return;
+    network_->stop();
+    unmet_alarm_.cancel();
+    redial_alarm_.cancel();
+    loopback_alarm_.cancel();
     for (peer& p : peers_) {
-      p.dialer->stop();
       if (p.link)
         p.link->close_with(frame_kind::refusal, peer_refusal{hello_refusal::stops, {}, {}});
     }
@@ -109,6 +112,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     strangers_.clear();
   }
 
+  peer_table& sender() noexcept { return *this; }
   bool send(node_id to, Message const& message, payload entries) {
     if (to == self_.node) return send_to_self(message, entries);
     connection* const link = open_link(to);
@@ -131,22 +135,20 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     return link == nullptr ? std::string() : printable(link->hello->from.about);
   }
 
-  // --- of the acceptor, the dialers and the connections -----------------------------------------
-  void on_accepted(tcp::socket socket) {
+ private:
+  // --- link_events ---
+
+  void on_accepted(connection& c) override {
     make_room_for_strangers();
-    auto const c =
-        std::make_shared<connection>(*this, std::move(socket), options_, link_stage::hello_awaited,
-                                     begin_stream(options_.encryption, link_side::from_node));
-    strangers_.push_back(c);
-    c->begin();
+    strangers_.push_back(c.shared());
   }
 
-  void on_accept_failed(std::string const& reason) {
+  void on_accept_failed(std::string const& reason) override {
     had_shortage_ = true;
     report("*", "cannot accept: " + reason);
   }
 
-  void on_local_shortage(node_id node, std::string const& reason) {
+  void on_local_shortage(node_id node, std::string const& reason) override {
     had_shortage_ = true;
     peer& p = *find(node);
     p.is_dialling = false;
@@ -155,18 +157,14 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     report("*", reason);
   }
 
-  void on_dialled(node_id node, tcp::socket socket) {
+  void on_dialled(node_id node, connection& c) override {
     find(node)->is_dialling = false;
-    auto const c =
-        std::make_shared<connection>(*this, std::move(socket), options_, link_stage::hello_sent,
-                                     begin_stream(options_.encryption, link_side::to_node));
-    c->dialled = node;
-    strangers_.push_back(c);
-    say_hello(*c, node);
-    c->begin();
+    c.dialled = node;
+    strangers_.push_back(c.shared());
+    say_hello(c, node);
   }
 
-  void on_dial_failed(node_id node, std::string const& reason) {
+  void on_dial_failed(node_id node, std::string const& reason) override {
     peer& p = *find(node);
     p.is_dialling = false;
     if (p.link) return;  // it has come meanwhile
@@ -175,7 +173,8 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     dial_again(p);
   }
 
-  std::optional<error> on_frame(connection& c, frame_kind kind, std::span<std::byte const> body) {
+  std::optional<error> on_frame(connection& c, frame_kind kind,
+                                std::span<std::byte const> body) override {
     switch (kind) {
       case frame_kind::hello: return on_hello(c, body);
       case frame_kind::ready:
@@ -208,8 +207,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     return error{errc::bad_input, "frame: not one that belongs here", 0};
   }
 
-  void on_late(connection& c) {
-    auto const keep = c.shared_from_this();
+  void on_late(connection& c) override {
     peer_refusal const late =
         refused_for(hello_refusal::no_hello, 0, options_.hello_timeout.ns / 1'000'000);
     if (c.stage != link_stage::refused && !c.dialled) return refuse(c, late);
@@ -219,7 +217,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     if (!is_told) on_dial_failed(*c.dialled, to_text(late));
   }
 
-  void on_end(connection& c, link_stage before, std::string const& reason) {
+  void on_end(connection& c, link_stage before, std::string const& reason) override {
     if (before == link_stage::open) return lost(*find(c.hello->from.node), reason);
     forget(c);
     if (before == link_stage::refused) return;
@@ -231,11 +229,11 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     }
   }
 
- private:
   struct peer {
     peer_location location;
     std::optional<peer_address> other_address;  // that it had before, or still has
-    std::unique_ptr<peer_dialer<peer_hub>> dialer;
+    redial_pause pause;
+    std::optional<instant> redial_at;
     std::shared_ptr<connection> link;   // open
     std::optional<synod::life> life;    // the latest that was met
     std::uint64_t process = 0;          // of that life
@@ -246,25 +244,25 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     bool is_guest = false;  // has left, or is not known yet: it may come, and is not dialled
   };
 
-  std::unique_ptr<peer_dialer<peer_hub>> make_dialer(peer_location const& to) {
-    return std::make_unique<peer_dialer<peer_hub>>(loop_, to, options_);
-  }
-  void replace_dialer(peer& p, peer_location const& to) {
-    p.dialer->stop();
-    retired_.push_back(std::move(p.dialer));
+  struct loopback_message {
+    Message message;
+    std::uint32_t entries = 0;
+    std::vector<std::byte> bytes;
+  };
+
+  void restart_dialing(peer& p, peer_location const& to) {
+    network_->cancel_dial(to.node);
     p.location = to;
-    p.dialer = make_dialer(to);
+    p.pause = {options_.least_pause, options_.longest_pause, mix64(options_.seed + to.node.value)};
+    p.redial_at.reset();
     p.is_dialling = false;
   }
   void turn_to_other_address(peer& p) {
-    if (!p.other_address) return;
-    std::swap(p.location.at, *p.other_address);
-    p.dialer->redirect(p.location.at);
+    if (p.other_address) std::swap(p.location.at, *p.other_address);
   }
   peer& add(peer_location const& each) {
     peer& p = peers_.emplace_back();
-    p.location = each;
-    p.dialer = make_dialer(each);
+    restart_dialing(p, each);
     return p;
   }
 
@@ -285,7 +283,7 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     return self_.node > p.location.node && (p.life || !has_told_unmet_);
   }
   void dial(peer& p) {
-    if (!std::exchange(p.is_dialling, true)) p.dialer->dial(this->shared_from_this());
+    if (!is_stopped_ && !std::exchange(p.is_dialling, true)) network_->dial(p.location);
   }
   void dial_if_due(peer& p) {
     if (has_to_dial(p)) dial(p);
@@ -317,13 +315,15 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
 
   // A core may speak to itself: that takes a turn of the loop, like everything else.
   bool send_to_self(Message const& message, payload entries) {
-    boost::asio::post(loop_,
-                      [self = this->shared_from_this(), message, count = entries.entries,
-                       bytes = std::vector<std::byte>(entries.bytes.begin(), entries.bytes.end())] {
-                        if (!self->is_stopped_)
-                          self->handler_.on_message(self->self_.node, message, {bytes, count});
-                      });
+    if (is_stopped_) return false;
+    loopback_.push_back({message, entries.entries, {entries.bytes.begin(), entries.bytes.end()}});
+    loopback_alarm_.set({});
     return true;
+  }
+  void deliver_to_self() {
+    for (loopback_message const& each : std::exchange(loopback_, {})) {
+      if (!is_stopped_) handler_.on_message(self_.node, each.message, {each.bytes, each.entries});
+    }
   }
 
   void say_hello(connection& c, node_id to) {
@@ -402,14 +402,14 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
       p.link.reset();
       handler_.on_disconnected(from.node, parting::broken, "the node connected anew");
     }
-    p.link = c.shared_from_this();
+    p.link = c.shared();
     p.life = from.life;
     p.process = from.process;
     p.is_in_trouble = false;
     p.wrong_way_dials = 0;
     forget(c);
     c.open();
-    p.dialer->pause().reset();
+    p.pause.reset();
     handler_.on_connected(from.node, from.life);
   }
 
@@ -420,29 +420,37 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
   }
 
   void dial_again(peer& p) {
-    if (has_to_dial(p) && !std::exchange(p.is_dialling, true)) {
-      p.dialer->dial_later(this->shared_from_this());
+    if (has_to_dial(p) && !std::exchange(p.is_dialling, true)) redial(p, now() + p.pause.next());
+  }
+  void redial(peer& p, instant at) {
+    p.redial_at = at;
+    if (!is_stopped_) redial_alarm_.set(at);
+  }
+  void redial_due_peers() {
+    for (peer& p : peers_) {
+      if (!p.redial_at) continue;
+      if (now() < *p.redial_at) {
+        redial_alarm_.set(*p.redial_at);
+      } else {
+        p.redial_at.reset();
+        network_->dial(p.location);
+      }
     }
   }
 
   // Who should dial this node and was never met may not know it, or have another address of it. It
   // refuses a node that dials the wrong way, and says by that what it knows.
-  void watch_for_unmet(duration pause) {
-    unmet_timer_.expires_after(to_chrono(pause));
-    wait_on(unmet_timer_,
-            [this, self = this->shared_from_this()](boost::system::error_code stopped) {
-              if (stopped || is_stopped_) return;
-              has_told_unmet_ = true;
-              std::vector<node_id> unmet;
-              for (peer& p : peers_) {
-                if (p.life || p.is_guest) continue;
-                unmet.push_back(p.location.node);
-                self->dial(p);
-              }
-              if (unmet.empty()) return;
-              if (!std::exchange(had_shortage_, false)) handler_.on_unmet(unmet);
-              watch_for_unmet(report_once::quiet);
-            });
+  void look_for_unmet() {
+    has_told_unmet_ = true;
+    std::vector<node_id> unmet;
+    for (peer& p : peers_) {
+      if (p.life || p.is_guest) continue;
+      unmet.push_back(p.location.node);
+      dial(p);
+    }
+    if (unmet.empty()) return;
+    unmet_alarm_.set(now() + report_once::quiet);
+    if (!std::exchange(had_shortage_, false)) handler_.on_unmet(unmet);
   }
 
   void refuse(connection& c, peer_refusal const& why) {
@@ -454,7 +462,6 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
   std::optional<error> on_refusal(connection& c, std::span<std::byte const> body) {
     auto const why = decode<peer_refusal>(body);
     if (!why) return why.error();
-    auto const keep = c.shared_from_this();
     bool const was_open = c.stage == link_stage::open;
     bool const stops = why->why == hello_refusal::stops;
     std::string const text = (stops ? "" : "it refuses this node: ") + to_text(*why);
@@ -479,14 +486,15 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
       if (!is_greeting(p) && !(is_wrong_way && p.is_refused)) report(c, text);
       // It may be somebody else who listens there.
       if (SYNOD_MUTANT(refusals_keep_the_address, !is_wrong_way, false)) turn_to_other_address(p);
-      p.dialer->pause().lengthen();
+      p.pause.lengthen();
       return dial_again(p);
     }
     peer* const p = c.hello ? find(c.hello->from.node) : nullptr;
     if (p != nullptr && is_wrong_way) {
       if (p->link) return;
       ++p->wrong_way_dials;
-      p->dialer->hurry(this->shared_from_this());
+      p->pause.reset();
+      if (p->redial_at) redial(*p, {});
       return;
     }
     if (p != nullptr) p->is_refused = true;
@@ -518,17 +526,19 @@ class peer_hub : public std::enable_shared_from_this<peer_hub<Message, Handler>>
     std::erase_if(strangers_, [&](auto const& each) { return each.get() == &c; });
   }
 
-  static instant now() { return from_chrono(std::chrono::steady_clock::now()); }
+  instant now() const noexcept { return host_.now(); }
 
-  boost::asio::io_context& loop_;
+  cluster_node& host_;
   peer_identity self_;
   peer_options options_;
   Handler& handler_;
-  peer_acceptor acceptor_;
-  boost::asio::steady_timer unmet_timer_;
-  std::vector<peer> peers_;
-  std::vector<std::unique_ptr<peer_dialer<peer_hub>>> retired_;  // what they began still ends
-  std::vector<std::shared_ptr<connection>> strangers_;           // not open, the oldest first
+  std::shared_ptr<peer_network> network_;
+  cluster_node::alarm unmet_alarm_{host_, [this] { look_for_unmet(); }};
+  cluster_node::alarm redial_alarm_{host_, [this] { redial_due_peers(); }};
+  cluster_node::alarm loopback_alarm_{host_, [this] { deliver_to_self(); }};
+  std::vector<loopback_message> loopback_;
+  std::deque<peer> peers_;  // a handler may add one while a reference to another is in use
+  std::vector<std::shared_ptr<connection>> strangers_;  // not open, the oldest first
   report_once reports_;
   bool has_told_unmet_ = false;
   bool had_shortage_ = false;  // since the last check for unmet peers, which are then not to blame

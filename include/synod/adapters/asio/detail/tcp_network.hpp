@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: BSL-1.0
+// The `peer_network` on TCP, with or without TLS.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "synod/adapters/asio/detail/peer_acceptor.hpp"
+#include "synod/adapters/asio/detail/peer_connection.hpp"
+#include "synod/adapters/asio/detail/peer_dialer.hpp"
+#include "synod/adapters/asio/encryption.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/node/detail/node_driver.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+class tcp_network final : public peer_network, public std::enable_shared_from_this<tcp_network> {
+ public:
+  tcp_network(boost::asio::io_context& loop, peer_options const& options, link_events& events)
+      : loop_(loop), options_(options), events_(events), acceptor_(loop) {}
+
+  std::optional<std::string> listen(peer_address const& at) override {
+    return acceptor_.listen(at);
+  }
+  std::uint16_t port() const override { return acceptor_.port(); }
+  void start_accepting() override { acceptor_.accept(shared_from_this()); }
+
+  void dial(peer_location const& to) override {
+    auto& dialer = dialers_.try_emplace(to.node, loop_, to, options_).first->second;
+    dialer.redirect(to.at);
+    dialer.dial(shared_from_this());
+  }
+  void cancel_dial(node_id node) override {
+    if (auto const found = dialers_.find(node); found != dialers_.end()) found->second.cancel();
+  }
+  void stop() override {
+    acceptor_.stop();
+    for (auto& each : dialers_) each.second.stop();
+  }
+
+  // --- called by the acceptor and the dialers ---
+
+  void on_accepted(boost::asio::ip::tcp::socket socket) {
+    events_.on_accepted(
+        *connect(std::move(socket), link_stage::hello_awaited, link_side::from_node));
+  }
+  void on_dialled(node_id node, boost::asio::ip::tcp::socket socket) {
+    events_.on_dialled(node,
+                       *connect(std::move(socket), link_stage::hello_sent, link_side::to_node));
+  }
+  void on_accept_failed(std::string const& reason) { events_.on_accept_failed(reason); }
+  void on_dial_failed(node_id node, std::string const& reason) {
+    events_.on_dial_failed(node, reason);
+  }
+  void on_local_shortage(node_id node, std::string const& reason) {
+    events_.on_local_shortage(node, reason);
+  }
+
+ private:
+  std::shared_ptr<peer_link> connect(boost::asio::ip::tcp::socket socket, link_stage stage,
+                                     link_side side) {
+    auto link = std::make_shared<peer_connection<link_events>>(
+        events_, std::move(socket), options_, stage, begin_stream(options_.encryption, side));
+    link->begin();
+    return link;
+  }
+
+  boost::asio::io_context& loop_;
+  peer_options options_;
+  link_events& events_;
+  peer_acceptor acceptor_;
+  std::map<node_id, peer_dialer<tcp_network>> dialers_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: BSL-1.0
+// What is checked of the options of a service and of its clients.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/time.hpp"
+#include "synod/service/service_options.hpp"
+#include "synod/wire/detail/single_line.hpp"
+#include "synod/wire/peer_address.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+inline constexpr duration longest_call_timeout = hours(1);
+
+[[noreturn]] inline void refuse(std::string const& option, std::string const& why,
+                                failure_kind kind = failure_kind::option) {
+  throw service_error(option + ": " + single_line(why), kind);
+}
+
+inline peer_address read_address(std::string const& option, std::string_view text) {
+  auto const read = parse_peer_address(text);
+  if (!read) refuse(option, "'" + std::string(text) + "': " + read.error().what);
+  return *read;
+}
+
+inline void check_calls(std::string const& cluster, duration call_timeout, std::size_t max_calls) {
+  if (cluster.empty() || cluster.size() > 64) refuse("cluster", "not 1 to 64 characters");
+  if (call_timeout == duration{}) refuse("call_timeout", "is zero or negative");
+  if (call_timeout > longest_call_timeout) refuse("call_timeout", "is more than an hour");
+  if (max_calls == 0) refuse("max_calls", "is zero");
+}
+
+/// Whether the node comes to a service that runs.
+inline bool joins(service_options const& o) noexcept { return o.joins || o.replaces != 0; }
+
+/// Gives the nodes. Throws `service_error`.
+inline std::vector<peer_location> check(service_options const& o) {
+  std::vector<peer_location> nodes;
+  if (auto const wrong = parse_peers(o.peers, nodes)) refuse("peers", *wrong);
+  bool is_named = false;
+  for (auto const& node : nodes) is_named = is_named || node.node.value == o.id;
+  if (!is_named) refuse("id", "node " + std::to_string(o.id) + " is not among the peers");
+  if (o.replaces == o.id) refuse("replaces", "a node that replaces another one needs a new number");
+  if (joins(o) && nodes.size() == 1)
+    refuse("peers", "a node that joins must know one of the others");
+  check_calls(o.cluster, o.call_timeout, o.max_calls);
+  if (o.election_timeout < milliseconds(10) || o.election_timeout > minutes(1)) {
+    refuse("election_timeout", "not from 10 ms to a minute");
+  }
+  if (!o.clients.empty()) (void)read_address("clients", o.clients);
+  if (!o.status.empty()) (void)read_address("status", o.status);
+  if (o.snapshot_entries == 0) refuse("snapshot_entries", "is zero");
+  if (!o.data.empty() && o.open_log) refuse("open_log", "beside `data`: one log is enough");
+  return nodes;
+}
+inline std::vector<peer_address> check(client_options const& o) {
+  std::vector<peer_address> servers;
+  auto const wrong =
+      read_entries(o.servers, [&](std::string_view entry) -> std::optional<std::string> {
+        if (entry.find('=') != entry.npos) {
+          return "an address alone is wanted, without NUMBER=: the `clients` address of a node";
+        }
+        auto const read = parse_peer_address(entry);
+        if (!read) return read.error().what;
+        servers.push_back(*read);
+        return std::nullopt;
+      });
+  if (wrong) refuse("servers", *wrong);
+  check_calls(o.cluster, o.call_timeout, o.max_calls);
+  return servers;
+}
+
+/// None where none is wanted. Throws `service_error`.
+inline std::shared_ptr<encryption> open(open_encryption const& tls, bool is_node,
+                                        std::function<void(std::string_view)> events) {
+  if (!tls) return nullptr;
+  std::string wrong;
+  auto opened = tls({is_node, std::move(events)}, wrong);
+  if (!opened) refuse("tls", wrong);
+  return opened;
+}
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

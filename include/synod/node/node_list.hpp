@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: BSL-1.0
+// What follows from a list of nodes: the next one, the changes that lead to it, and who is to lead.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/ids.hpp"
+#include "synod/consensus/log_protocol.hpp"
+#include "synod/machine/session_nodes.hpp"
+#include "synod/quorum/membership.hpp"
+#include "synod/wire/peer_address.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters {
+
+using node_list = std::vector<peer_location>;
+
+/// Null where it is not among them.
+inline peer_location const* find_node(node_list const& nodes, node_id node) noexcept {
+  for (peer_location const& each : nodes) {
+    if (each.node == node) return &each;
+  }
+  return nullptr;
+}
+
+/// Whether it names learners or priorities, which programs of protocol version 5 cannot read.
+inline bool has_roles(node_list const& nodes) noexcept {
+  return std::any_of(nodes.begin(), nodes.end(),
+                     [](peer_location const& each) { return each.learner || each.priority != 0; });
+}
+
+/// The group that these nodes found.
+inline membership founding_members(node_list const& nodes) noexcept {
+  membership who;
+  for (peer_location const& each : nodes) who.add_voter(each.node);
+  for (group_member& one : who.members) {
+    one.learner = find_node(nodes, one.node)->learner;
+    one.incoming = !one.learner;
+  }
+  return who;
+}
+
+/// Adds the node that `comes`, if any, and takes out the one that `goes`, unless that is 0. Gives
+/// what is wrong, in words, and then changes nothing.
+[[nodiscard]] inline std::optional<std::string> amend(node_list& nodes,
+                                                      std::optional<peer_location> const& comes,
+                                                      node_id goes) {
+  node_list next = nodes;
+  auto const gone =
+      std::erase_if(next, [&](peer_location const& each) { return each.node == goes; });
+  if (goes != node_id{} && gone == 0) {
+    return "node " + std::to_string(goes.value) + " is not among the nodes " + list_of(nodes);
+  }
+  if (comes && nodes.size() == max_group_size) return "there are 7 nodes already: remove one first";
+  if (comes) next.push_back(*comes);
+  if (next.empty()) return "it is the last node";
+  std::string const text = text_of_peers(next);
+  if (text.size() > machine::max_node_list_bytes)
+    return "the list of nodes would be longer than 1024 bytes";
+  if (auto wrong = parse_peers(text, next)) return wrong;
+  nodes = next;
+  return std::nullopt;
+}
+
+/// Calls `use` with the command that makes these the nodes: the older one wherever that will do.
+void with_nodes_command(node_list const& nodes, auto&& use) {
+  std::string const text = text_of_peers(nodes);
+  auto const list = std::as_bytes(std::span{text});
+  has_roles(nodes) ? use(machine::session_amend_nodes{list, {}})
+                   : use(machine::session_nodes{list});
+}
+
+/// What a leader asks its core for.
+struct next_change {
+  std::vector<membership_change> changes;
+  leave_joint leave = leave_joint::automatically;
+};
+
+/// The next change on the way from a group to the list; none where it is there, or on its way.
+/// Voters become learners last, when those who take their votes have come.
+inline std::optional<next_change> change_toward(node_list const& wanted, membership const& now) {
+  if (now.is_joint()) return now.auto_leave ? std::nullopt : std::optional{next_change{}};
+  next_change first;
+  next_change last{{}, leave_joint::explicitly};
+  for (peer_location const& each : wanted) {
+    group_member const* const member = now.find(each.node);
+    role_change const role = each.learner ? role_change::learner : role_change::voter;
+    if (member != nullptr && member->retiring) {
+      first.changes.push_back({each.node, role_change::voter});
+    } else if (member != nullptr && member->votes()) {
+      if (each.learner) last.changes.push_back({each.node, role});
+    } else if (member == nullptr || member->joining == each.learner) {
+      first.changes.push_back({each.node, role});
+    }
+  }
+  for (group_member const& one : now.members) {
+    if (find_node(wanted, one.node) != nullptr || one.retiring) continue;
+    first.changes.insert(first.changes.begin(), {one.node, role_change::removed});  // makes room
+  }
+  if (!first.changes.empty()) return first;
+  if (last.changes.empty() || now.awaits_anybody()) return std::nullopt;
+  return last;
+}
+
+/// The members that wait for the vote which the list gives them, and of which `is_there(node)` is
+/// false.
+node_list absent_newcomers(node_list const& wanted, membership const& now, auto const& is_there) {
+  node_list absent;
+  for (group_member const& one : now.members) {
+    peer_location const* const listed = one.learner ? find_node(wanted, one.node) : nullptr;
+    if (listed != nullptr && !listed->learner && !is_there(one.node)) absent.push_back(*listed);
+  }
+  return absent;
+}
+
+/// The list to go by while those newcomers are absent: they only learn until the others have their
+/// votes. But the list does not say who leaves for whom, so all wait where more voters would leave
+/// than come.
+inline node_list postpone(node_list const& absent, node_list wanted, membership const& now) {
+  std::size_t come = 0;
+  std::size_t stay = 0;
+  for (peer_location const& each : wanted) {
+    group_member const* const member = now.find(each.node);
+    if (member == nullptr || find_node(absent, each.node) != nullptr) continue;
+    stay += member->votes();
+    come += !member->votes() && !each.learner;
+  }
+  if (come == 0 || stay + come < now.counts().incoming) return wanted;
+  for (peer_location& each : wanted) each.learner |= find_node(absent, each.node) != nullptr;
+  return wanted;
+}
+
+/// Of the nodes for which `could_lead(node)` the one of the highest priority, if that is higher
+/// than the leader's; otherwise 0.
+template <class CouldLead>
+node_id preferred_leader(node_list const& nodes, node_id leader, CouldLead&& could_lead) {
+  peer_location const* const own = find_node(nodes, leader);
+  peer_location const* best = own;
+  if (own == nullptr) return {};  // it leaves, and hands over for that
+  for (peer_location const& each : nodes) {
+    if (each.priority > best->priority && could_lead(each.node)) best = &each;
+  }
+  return best == own ? node_id{} : best->node;
+}
+
+}  // namespace synod::inline SYNOD_ABI::adapters

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: BSL-1.0
+// What a node notes beside its log: of which cluster it is, and which disks the others have.
+#pragma once
+
+#include <charconv>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <system_error>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/base/result.hpp"
+#include "synod/node/node_list.hpp"
+#include "synod/service/any_log.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters {
+
+/// How many calls the program had retired that last started on this log.
+inline constexpr std::string_view retired_calls_note = "retired calls";
+/// It was founded beside a cluster that runs.
+inline constexpr std::string_view second_cluster_note = "second cluster";
+/// Ends the `incarnation_note` of a node that has left.
+inline constexpr char const* left_mark = " left";
+
+/// What people are told of a log with the `old_copy_note`.
+inline constexpr char const* old_copy_advice =
+    "the others have met this node on another copy of its directory, so this one may lack votes "
+    "and entries that it has promised. Replace the node by one with a new number and an empty "
+    "directory";
+
+/// On disk when it returns.
+inline error write_note(any_log& log, std::string_view name, std::string_view text) {
+  log.put_note(name, text);
+  return log.sync();
+}
+
+inline std::optional<std::uint64_t> noted_incarnation(any_log const& log, node_id peer) {
+  auto const noted = log.note(incarnation_note(peer));
+  if (!noted) return std::nullopt;
+  std::uint64_t incarnation = 0;
+  auto const [end, wrong] =
+      std::from_chars(noted->data(), noted->data() + noted->size(), incarnation);
+  return wrong == std::errc{} ? std::optional{incarnation} : std::nullopt;
+}
+
+/// Whether a node was a member, and is none now.
+inline bool has_left(any_log const& log, node_id peer) {
+  return log.note(incarnation_note(peer)).value_or("").ends_with(left_mark);
+}
+/// The disk of a node that is met for the first time, which may be after it has left. On disk when
+/// it returns.
+inline error note_incarnation(any_log& log, node_id peer, std::uint64_t incarnation) {
+  return write_note(log, incarnation_note(peer),
+                    std::to_string(incarnation) + (has_left(log, peer) ? left_mark : ""));
+}
+/// A node is no member any more. Other disks are still refused under its number.
+inline void note_departure(any_log& log, node_id peer) {
+  auto const disk = noted_incarnation(log, peer);
+  log.put_note(incarnation_note(peer), (disk ? std::to_string(*disk) : "") + left_mark);
+}
+/// A node has become a member. True: the disk that it had when it left is forgotten. It is not
+/// where the node `is_connected`, and so still has it.
+inline bool note_arrival(any_log& log, node_id peer, bool is_connected) {
+  auto const disk = noted_incarnation(log, peer);
+  bool const was_away = has_left(log, peer) || disk == 0u;  // 0: `go_on_alone`
+  if (!disk && !was_away) return false;
+  bool const forgets = SYNOD_MUTANT(forgets_disks_of_newcomers, was_away && !is_connected, true);
+  log.put_note(incarnation_note(peer), forgets || !disk ? "" : std::to_string(*disk));
+  return forgets;
+}
+
+/// The nodes that the log is of, as `list_of` writes them.
+inline std::string members_in(any_log const& log) {
+  node_list held;
+  if (auto const last = log.configuration_before({max_index})) {
+    for (group_member const& one : last->who.members) held.push_back({one.node, {}, one.learner});
+  }
+  return list_of(held);
+}
+
+/// Whether the log holds nothing but the list that it was founded with.
+inline bool is_unused(any_log const& log) {
+  return log.base().index == log_index{} && !log.run_at({2});
+}
+
+/// Whether the log tells who the nodes are, and not the list that it was founded with: of a node
+/// that joins, and once they have changed.
+inline bool tells_nodes(any_log const& log) {
+  auto const last = log.configuration_before({max_index});
+  return !last || last->at.index > log_index{1};
+}
+
+/// Founds a log that is empty, unless its node `joins`: true, it did. Errors: those of the log;
+/// `bad_option` where no node that `agrees_by` that protocol may start on it in this way.
+inline result<bool> found_if_empty(any_log& log, node_list const& nodes, bool joins,
+                                   std::string const& agrees_by) {
+  auto const refused = [](char const* why) { return error{errc::bad_option, why, 0}; };
+  if (log.note(second_cluster_note)) {
+    return refused(
+        "it is of a cluster that was founded beside one that runs. Remove it. If this node has "
+        "another directory, start it there. If not: with the list that the others have, if it is "
+        "one of their founders and has never run with them; otherwise as one that joins, under a "
+        "new number");
+  }
+  if (SYNOD_MUTANT(old_copies_start_again, !log.note(old_copy_note).value_or("").empty(), false)) {
+    return refused(old_copy_advice);
+  }
+  if (log.note(protocol_note).value_or(agrees_by) != agrees_by) {
+    return refused(
+        "it is of nodes that agree by another protocol. Start with the one that it was made "
+        "with. If this node never got into its cluster, remove the directory instead");
+  }
+  if (joins) return false;
+  auto const founded = log.bootstrap(founding_members(nodes));
+  if (!founded && founded.error().code != errc::not_empty) return founded.error();
+  if (members_in(log).empty()) {
+    return refused("it waits for a cluster to take it in: start this node as one that joins");
+  }
+  if (!log.note(founders_note) && !tells_nodes(log)) {
+    error const wrong = write_note(log, founders_note, members_in(log));
+    if (wrong.code != errc::ok) return wrong;
+  }
+  return static_cast<bool>(founded);
+}
+
+}  // namespace synod::inline SYNOD_ABI::adapters

@@ -1,0 +1,328 @@
+// SPDX-License-Identifier: BSL-1.0
+// Brings a running group to the list of nodes in its log; lets newcomers into that list; and hands
+// leadership to the node of the highest priority.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/base/protocol_version.hpp"
+#include "synod/machine/session_nodes.hpp"
+#include "synod/node/node_list.hpp"
+#include "synod/node/node_notes.hpp"
+#include "synod/node/node_reports.hpp"
+#include "synod/replica/forwarded_request.hpp"
+#include "synod/service/required_versions.hpp"
+#include "synod/text.hpp"
+#include "synod/wire/peer_hello.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters {
+
+struct reconfiguration_options {
+  node_id self;
+  node_list nodes;   ///< as this node was told them, with itself
+  node_id replaces;  ///< of a newcomer: who is to leave for it; 0: nobody
+  duration election_timeout;
+};
+
+/// Of a replica of `sessions` whose core is `reconfigurable`. All that it is given outlives it.
+template <class Replica, class Transport>
+class reconfiguration {
+ public:
+  reconfiguration(reconfiguration_options chosen, Replica& node, Transport& net, any_log& log,
+                  node_reports const& reports)
+      : options_(std::move(chosen)),
+        replica_(node),
+        transport_(net),
+        log_(log),
+        reports_(reports),
+        last_members_(members().who),
+        knows_founders_(log.note(founders_note).has_value()),
+        asks_to_join_(SYNOD_MUTANT(the_removed_ask_to_join, last_members_.members.empty(), true)) {}
+
+  /// Who the group is to have, and where: as the log says, or else as this node was told.
+  node_list const& nodes() const noexcept { return wanted_.empty() ? options_.nodes : wanted_; }
+
+  /// At the end of every turn of the loop.
+  void serve(instant now) {
+    read_wanted();
+    learn_founders();
+    watch_newcomers(now);
+    if (leader()) asks_to_join_ = false;
+    if (replica_.core().leadership().leads) {
+      if (!wanted_.empty()) change_members(now);
+      prefer_leader(now);
+    } else {
+      preferred_ = {};
+      if (now >= asks_next_) ask_others(now);
+    }
+    if (members_at_ != members().at) members_changed();
+  }
+  /// Another node can be asked. If it leads, its answer comes before its entries.
+  void connected(node_id peer) {
+    asks_next_ = {};
+    if (has_versions && members().who.members.empty()) ask_to_join(peer, true);
+  }
+
+  /// What hosts say to each other (`is_between_hosts`).
+  void receive(node_id from, forwarded_request const& what, std::span<std::byte const> bytes,
+               instant now) {
+    switch (what.type) {
+      case forwarded_type::join:
+        if (what.entries != 0) return send_required_versions(from);
+        return handle_join(from, as_text(bytes), {what.number}, now);
+      case forwarded_type::required_versions: return handle_required_versions(from, bytes, now);
+      case forwarded_type::join_reply: return handle_join_reply(as_text(bytes));
+      case forwarded_type::check_member: return handle_check_member(from);
+      default: return handle_not_member({what.number}, now);
+    }
+  }
+
+ private:
+  static constexpr bool has_versions =
+      requires(Replica& node) { node.machine().inner().known_versions(); };
+
+  configuration const& members() const noexcept { return replica_.core().members(); }
+  peer_location const& own() const noexcept { return *find_node(options_.nodes, options_.self); }
+  std::optional<node_id> leader() const noexcept { return replica_.core().leadership().leader; }
+  static std::string_view as_text(std::span<std::byte const> bytes) noexcept {
+    return {reinterpret_cast<char const*>(bytes.data()), bytes.size()};
+  }
+  void send(node_id to, forwarded_type type, std::uint64_t number, std::string_view text = {}) {
+    forwarded_request what;
+    what.type = type;
+    what.number = number;
+    transport_.sender().send(to, what, std::as_bytes(std::span{text}));
+  }
+
+  // --- following the list ---
+
+  void read_wanted() {
+    std::string_view const text = as_text(replica_.machine().nodes());
+    if (text == read_) return;
+    read_ = text;
+    if (parse_peers(text, wanted_)) wanted_.clear();  // from a newer version
+    for (peer_location const& each : wanted_) transport_.meet(each);
+    peer_location const* const listed = find_node(wanted_, options_.self);
+    if (listed != nullptr && listed->at != own().at) {
+      reports_.warn("the list of nodes has this one at " + to_text(listed->at) +
+                    ", and it listens at " + to_text(own().at));
+    }
+  }
+  void watch_newcomers(instant now) {
+    node_list absent = absent_newcomers(wanted_, members().who, [&](node_id node) {
+      return node == options_.self || transport_.is_connected(node);
+    });
+    if (absent != absent_) warns_of_absent_ = now + options_.election_timeout;
+    absent_ = std::move(absent);
+    if (absent_.empty() || !warns_of_absent_ || now < *warns_of_absent_) return;
+    warns_of_absent_.reset();
+    reports_.warn("newcomer " + text_of_peers(absent_) +
+                  " is not connected; a change that would leave fewer voters waits for it. Start "
+                  "it, replace it, or remove it from the list of nodes");
+  }
+  void change_members(instant now) {
+    auto const& who = members().who;
+    auto const next = SYNOD_MUTANT(waits_for_absent_newcomers, absent_.empty(), true)
+                          ? change_toward(wanted_, who)
+                          : change_toward(postpone(absent_, wanted_, who), who);
+    std::optional<refusal> why;
+    if (next) why = replica_.change_members(next->changes, now, next->leave);
+    if (std::exchange(stuck_by_, why) == why) return;
+    if (why == refusal::no_quorum)
+      reports_.warn("the nodes cannot change yet: too few of them are there");
+    if (why == refusal::impossible) {
+      reports_.warn(
+          "the nodes cannot become " + read_ +
+          ": with those that leave, they are more than 7, or no safe quorums are known for them");
+    }
+  }
+  void members_changed() {
+    auto const& who = members().who;
+    members_at_ = members().at;
+    bool const is_news = who != last_members_;  // a snapshot moves `at`, whatever it says
+    forget_disks(who);
+    if (members_at_.index == log_index{1}) return;
+    transport_.follow_log();
+    if (who.members.empty()) return;
+    if (!who.is_joint() && !who.awaits_anybody()) {
+      transport_.part_with_all([&](node_id node) {
+        return who.find(node) == nullptr && find_node(wanted_, node) == nullptr;
+      });
+    }
+    if (is_news) reports_.info("the nodes are now: " + to_text(who));
+  }
+  /// Only a node that has left the group may come back with another disk.
+  void forget_disks(membership const& who) {
+    for (group_member const& one : last_members_.members) {
+      if (who.find(one.node) == nullptr) note_departure(log_, one.node);
+    }
+    for (group_member const& one : who.members) {
+      if (last_members_.find(one.node) != nullptr) continue;
+      if (note_arrival(log_, one.node, transport_.is_connected(one.node)))
+        transport_.forget_life(one.node);
+    }
+    last_members_ = who;
+  }
+  /// A node that has joined a cluster is of that one for ever.
+  void learn_founders() {
+    if (knows_founders_ || !leader() || members().who.members.empty()) return;
+    std::string const founders = transport_.founders_of(*leader());
+    if (founders.empty() || founders == any_founders) return;
+    transport_.set_founders(founders);
+    knows_founders_ = write_note(log_, founders_note, founders).code == errc::ok;
+  }
+
+  // --- joining ---
+
+  /// Only a node that started with an empty log asks to join, and only until it is in the list: who
+  /// was removed stays out. A voter learns of its removal when it campaigns; a learner has to ask.
+  void ask_others(instant now) {
+    asks_next_ = now + duration{options_.election_timeout.ns / 2};
+    if (leader()) return;
+    group_member const* const member = members().who.find(options_.self);
+    for (peer_location const& each : nodes()) {
+      if (asks_to_join_) {
+        std::uint32_t const version = transport_.protocol_of(each.node);
+        if (version != 0 && version < amended_nodes_version) handle_join_reply(not_upgraded);
+        ask_to_join(each.node, has_versions);
+      } else if (member != nullptr && member->learner) {
+        send(each.node, forwarded_type::check_member, 0);
+      }
+    }
+  }
+  /// An older program overlooks `versions_first`, and takes this node in at once.
+  void ask_to_join(node_id whom, bool versions_first) {
+    forwarded_request what;
+    what.type = forwarded_type::join;
+    what.number = options_.replaces.value;
+    what.entries = SYNOD_MUTANT(old_programs_join, versions_first, false) ? 1 : 0;
+    std::string const entry = asks_to_join_ ? text_of_peers({own()}) : "";
+    transport_.sender().send(whom, what, std::as_bytes(std::span{entry}));
+  }
+  void send_required_versions(node_id to) {
+    if constexpr (has_versions) {
+      send(to, forwarded_type::required_versions, 0,
+           as_text(synod::detail::required_versions(replica_.machine().inner())));
+    } else {
+      send(to, forwarded_type::join_reply, 0, "the others run another kind of machine");
+    }
+  }
+  void handle_required_versions(node_id from, [[maybe_unused]] std::span<std::byte const> required,
+                                [[maybe_unused]] instant now) {
+    if constexpr (has_versions) {
+      error const why =
+          synod::detail::check_required_versions(replica_.machine().inner(), required);
+      if (why.code != errc::ok) return replica_.stop(why, now);
+    }
+    if (asks_to_join_) ask_to_join(from, false);
+  }
+  /// Any node that knows a leader proposes the new list. Of several that do, the first counts.
+  void handle_join(node_id from, std::string_view entry, node_id replaces, instant now) {
+    peer_location comes;
+    if (entry.size() > machine::max_node_list_bytes || detail::read_peer(entry, comes)) return;
+    if (comes.node != from || members().who.find(options_.self) == nullptr) return;
+    read_wanted();
+    node_list next = nodes();
+    auto reply = reply_to_join(comes, replaces);
+    if (!reply) reply = amend(next, comes, replaces);
+    if (reply) return send(from, forwarded_type::join_reply, 0, *reply);
+    std::string const list = text_of_peers(next);
+    auto const framed = machine::framed_command(
+        machine::session_amend_nodes{std::as_bytes(std::span{list}), replica_.machine().nodes()});
+    if (replica_.core().leadership().leads) return replica_.propose(payload{framed, 1}, now);
+    forwarded_request proposal;  // of no number: nobody waits for the answer
+    proposal.entries = 1;
+    transport_.sender().send(*leader(), proposal, framed);
+  }
+  /// Why it cannot; an empty text: it is in the list; nothing: it is to be.
+  std::optional<std::string> reply_to_join(peer_location const& comes, node_id replaces) const {
+    if (!leader())
+      return "the others have no leader. A majority of them must run; if it is lost, let one go on "
+             "alone first";
+    if (peer_location const* const listed = find_node(nodes(), comes.node)) {
+      return listed->at == comes.at ? ""
+                                    : "its number is that of the node at " + to_text(listed->at);
+    }
+    if (replica_.machine().protocol() < amended_nodes_version) return std::string(not_upgraded);
+    if (comes.at.host == "0.0.0.0" || comes.at.host == "::")
+      return "its own address must be one that the others can dial";
+    if (auto const* const old = members().who.find(replaces); old != nullptr && old->retiring) {
+      return "that node is being replaced already (" + to_text(members().who) +
+             "). If a newcomer is lost, replace that one";
+    }
+    return std::nullopt;
+  }
+  void handle_join_reply(std::string_view why_not) {
+    if (why_not.empty()) asks_to_join_ = false;
+    if (!asks_to_join_ || why_not == refused_for_) return;
+    refused_for_ = why_not;
+    reports_.warn("cannot join: " + printable(why_not, 256));
+  }
+  void handle_check_member(node_id from) {
+    if (members().who.find(from) != nullptr || replica_.core().commit() < members().at.index)
+      return;
+    if (find_node(wanted_, from) == nullptr)
+      send(from, forwarded_type::not_member, members().at.index.value);
+  }
+  void handle_not_member(log_index since, instant now) {
+    if (leader() || since <= members().at.index) return;
+    replica_.stop({errc::removed, "this node was removed from its group", since.value}, now);
+  }
+
+  // --- priorities ---
+
+  /// A node must have kept up for three election time-outs, so that one that comes and goes does
+  /// not lead. A transfer that fails holds up clients: each attempt doubles the time before the
+  /// next.
+  void prefer_leader(instant now) {
+    node_id const best = preferred_leader(nodes(), options_.self, [&](node_id node) {
+      return transport_.is_connected(node) && replica_.core().keeps_up(node, now) &&
+             members().who.find(node)->incoming;
+    });
+    if (std::exchange(preferred_, best) != best) {
+      preferred_since_ = now;
+      transfers_ = 0;
+    }
+    if (best == node_id{} ||
+        (now - preferred_since_).ns >> transfers_ < 3 * options_.election_timeout.ns)
+      return;
+    ++transfers_;
+    reports_.info("hands over to node " + std::to_string(best.value) +
+                  ", which has a higher priority");
+    replica_.transfer_leadership(best, now);
+  }
+
+  static constexpr std::string_view not_upgraded =
+      "not all nodes have been seen with a version that lets newcomers ask. Upgrade them, or say "
+      "the whole new list at one of them";
+
+  reconfiguration_options options_;
+  Replica& replica_;
+  Transport& transport_;
+  any_log& log_;
+  node_reports const& reports_;
+  std::string read_;                  // the last list of nodes in the log
+  node_list wanted_;                  // that list
+  std::optional<refusal> stuck_by_;   // why the change to it does not begin
+  log_position members_at_{{1}, {}};  // of the members that were told last
+  membership last_members_;
+  node_list absent_;  // newcomers that are not connected
+  std::optional<instant> warns_of_absent_;
+  bool knows_founders_;
+  bool asks_to_join_;
+  instant asks_next_;
+  std::string refused_for_;  // why it cannot join, as it was last reported
+  node_id preferred_;
+  instant preferred_since_;
+  unsigned transfers_ = 0;  // to it, in vain
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters

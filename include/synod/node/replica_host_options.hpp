@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: BSL-1.0
+// The settings of one member of a group.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/node/node_reports.hpp"
+#include "synod/replica/options.hpp"
+#include "synod/service/service_options.hpp"
+#include "synod/wire/peer_address.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters {
+
+struct replica_host_options {
+  std::string cluster;
+  node_id self;
+  std::vector<peer_location> nodes;  ///< all of the cluster, this one too
+  bool joins = false;                ///< an empty log is not founded: the others will fill it
+  node_id replaces;                  ///< of a node that joins: who is to leave for it; 0: nobody
+  std::string about;                 ///< `peer_identity::about`
+  duration election_timeout = seconds(1);
+  duration heartbeat = milliseconds(100);
+  std::shared_ptr<encryption> tls;  ///< of the connections with the other nodes; none: plain
+  replica_options replica;          ///< but for `max_response_bytes`, which the machine knows
+  reporter reports;                 ///< hears what people are to know
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"
