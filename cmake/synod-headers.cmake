@@ -391,6 +391,11 @@ set(SYNOD_HEADERS
   synod/wire/peer_handler.hpp
   synod/wire/peer_hello.hpp
   synod/wire/peer_options.hpp
+  synod/node/detail/cluster_history.hpp
+  synod/node/detail/durable_marks.hpp
+  synod/node/detail/fence_error.hpp
+  synod/node/detail/history_claim.hpp
+  synod/node/detail/history_guard.hpp
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp

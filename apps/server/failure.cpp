@@ -23,6 +23,8 @@ exit_code code_of(synod::failure_kind kind) noexcept {
 
 failure failure_of(synod::service_error const& why, std::string const& data) {
   constexpr std::pair<std::string_view, std::string_view> words[] = {
+      {"`bootstrap`", "--bootstrap"},
+      {"peer_listen:", "peer-listen:"},
       {"`joins`", "--join"},
       {"`replaces`", "--replace"},
       {"call `change_nodes`", "say SYNOD NODES"}};

@@ -112,7 +112,9 @@ synod::service_options service_options_of(server_options const& options) {
           .election_timeout = synod::milliseconds(options.election_timeout_ms),
           .max_calls = std::size_t{1} << 20,
           .snapshot_entries = options.snapshot_entries,
-          .events = {}};
+          .events = {},
+          .bootstrap = options.bootstrap,
+          .peer_listen = options.peer_listen ? to_text(*options.peer_listen) : ""};
 }
 
 synod::service_tuning tuning_of(server_options const& options, event_log& out) {

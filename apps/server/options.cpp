@@ -88,6 +88,13 @@ void describe(CLI::App& line, server_options& o) {
            "ID=HOST:PORT,...",
            [&o](std::string const& text) { return synod::adapters::parse_peers(text, o.peers); })
       ->required();
+  add_text(line, "--peer-listen", "address to bind for peers, if not the one in --peers",
+           "HOST:PORT", reads_address(o.peer_listen));
+  tool::add_choice(line, "--bootstrap", o.bootstrap,
+                   "which of --peers must meet before empty directories form a new cluster",
+                   {{"majority", synod::bootstrap_policy::majority},
+                    {"all", synod::bootstrap_policy::all},
+                    {"never", synod::bootstrap_policy::never}});
   add_text(line, "--status", "HTTP address for /metrics (Prometheus), /livez, /readyz", "HOST:PORT",
            reads_address(o.status));
   line.add_option("--data", o.data, "data directory; an empty one is bootstrapped")

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "apps/server/log.hpp"
+#include "synod/service/service_options.hpp"
 #include "synod/wire/peer_address.hpp"
 
 namespace synod_server {
@@ -45,6 +46,8 @@ struct server_options {
   std::string key;
   std::string authorities;
   std::string users;  ///< a file
+  std::optional<synod::adapters::peer_address> peer_listen;
+  synod::bootstrap_policy bootstrap = synod::bootstrap_policy::majority;
   bool joins = false;
   std::uint64_t replaces = 0;
   bool alone = false;

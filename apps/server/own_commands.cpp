@@ -88,6 +88,7 @@ std::string status_text(clients const& all) {
   add_line(text, "connections", all.connected());
   add_line(text, "protocol", behind.protocol);
   add_line(text, "protocol_version", now.protocol);
+  add_line(text, "cluster_id", now.cluster_id);
   add_line(text, "members", synod::to_text(now.members));
   for (auto const& peer : behind->nodes()) {
     if (peer.node.value == behind.id) continue;

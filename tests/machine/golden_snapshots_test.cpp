@@ -69,6 +69,8 @@ auto raw(std::string_view text) { return std::as_bytes(std::span{text}); }
 template <class Inner>
 auto filled(replica_of<Inner> node, std::uint32_t protocol, bytes const& call) {
   node.tell(command(machine::session_protocol{protocol}));
+  if (protocol >= cluster_id_version)
+    node.tell(command(machine::session_cluster_id{0x1122334455667788, 0}));
   node.tell(command(machine::session_nodes{raw("1=a:1")}));
   node.tell(advance(seconds(3)));
   node.tell(request(node.opened(), 1, 1, call));

@@ -21,11 +21,12 @@ enum class session_verb : std::uint8_t {
   nodes,
   protocol,
   amend_nodes,
+  cluster_id,
 };
-constexpr session_verb last_value(session_verb) noexcept { return session_verb::amend_nodes; }
+constexpr session_verb last_value(session_verb) noexcept { return session_verb::cluster_id; }
 constexpr char const* name_of(session_verb what) noexcept {
-  constexpr char const* names[] = {"open",   "request", "keep_alive", "close",      "advance",
-                                   "direct", "nodes",   "protocol",   "amend_nodes"};
+  constexpr char const* names[] = {"open",   "request", "keep_alive", "close",       "advance",
+                                   "direct", "nodes",   "protocol",   "amend_nodes", "cluster_id"};
   return names[static_cast<int>(what)];
 }
 using synod::operator<<;

@@ -38,6 +38,14 @@ struct session_protocol {
   std::uint32_t version = 0;
 };
 
+/// Sets the cluster ID if it equals `expected` (0: none); otherwise the status is `stale`. A
+/// `bad_command` until `cluster_id_version` is in force.
+struct session_cluster_id {
+  static constexpr session_verb verb = session_verb::cluster_id;
+  std::uint64_t id = 0;
+  std::uint64_t expected = 0;
+};
+
 /// A command as one entry of a log.
 template <class Command>
 std::vector<std::byte> framed_command(Command const& command) {
@@ -53,3 +61,4 @@ std::vector<std::byte> framed_command(Command const& command) {
 BOOST_HANA_ADAPT_STRUCT(synod::machine::session_nodes, list);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::session_amend_nodes, list, instead_of);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::session_protocol, version);
+BOOST_HANA_ADAPT_STRUCT(synod::machine::session_cluster_id, id, expected);

@@ -95,6 +95,7 @@ class sessions {
     fold.add(now_);
     if (!nodes_.empty()) fold.add(nodes_);
     if (protocol_ != 0) fold.number(protocol_);
+    if (cluster_id_ != 0) fold.number(cluster_id_);
     fold.number(open_.size());
     open_.for_each([&](session const& each) { each.add_to(fold); });
     return fold.value();
@@ -104,7 +105,7 @@ class sessions {
   void save(std::vector<std::byte>& out) const
     requires saveable<Inner>
   {
-    detail::save(now_, nodes_, protocol_, open_, out);
+    detail::save(now_, nodes_, protocol_, cluster_id_, open_, out);
     inner_.save(out);
   }
   /// Linear in the sessions and their responses, which are saved at once.
@@ -112,7 +113,7 @@ class sessions {
     requires freezable<Inner>
   {
     detail::frozen_sessions<decltype(inner_.freeze())> view{{}, inner_.freeze()};
-    detail::save(now_, nodes_, protocol_, open_, view.own);
+    detail::save(now_, nodes_, protocol_, cluster_id_, open_, view.own);
     return view;
   }
   /// What was saved, under the limits of this one. Errors, the place an offset into `bytes`:
@@ -133,6 +134,7 @@ class sessions {
     whole.now_ = read->now;
     whole.nodes_ = std::move(read->nodes);
     whole.protocol_ = read->protocol;
+    whole.cluster_id_ = read->cluster_id;
     whole.open_ = std::move(read->open);
     return whole;
   }
@@ -144,6 +146,8 @@ class sessions {
   std::span<std::byte const> nodes() const noexcept { return nodes_; }
   /// The highest `protocol_version` that every node knows, as the log says; 0: it says nothing yet.
   std::uint32_t protocol() const noexcept { return protocol_; }
+  /// Set by `session_cluster_id`; 0: none yet.
+  std::uint64_t cluster_id() const noexcept { return cluster_id_; }
   /// The replicated time.
   instant now() const noexcept { return now_; }
   /// When a session or something in `Inner` ends by itself.
@@ -211,6 +215,7 @@ class sessions {
       case session_verb::nodes: return take_nodes(body, false);
       case session_verb::amend_nodes: return take_nodes(body, true);
       case session_verb::protocol: return take_protocol(body);
+      case session_verb::cluster_id: return answered(take_cluster_id(body));
       case session_verb::direct: break;  // `direct` below
     }
     return answered(session_status::bad_command);
@@ -298,6 +303,16 @@ class sessions {
     if (!version) return answered(session_status::bad_command);
     if (SYNOD_MUTANT(protocol_falls, *version > protocol_, true)) protocol_ = *version;
     return answered(session_status::ok);
+  }
+  session_status take_cluster_id(std::span<std::byte const> body) noexcept {
+    synod::detail::byte_reader from{body};
+    std::uint64_t id = 0;
+    std::uint64_t expected = 0;
+    bool const is_valid = from.get(id) && from.get(expected) && from.at() == body.size() && id != 0;
+    if (!is_valid || protocol_ < cluster_id_version) return session_status::bad_command;
+    if (expected != cluster_id_) return session_status::stale;
+    cluster_id_ = id;
+    return session_status::ok;
   }
   // A `session_nodes` or a `session_amend_nodes`. Until all nodes know the second, this one does
   // with it what older programs do.
@@ -393,6 +408,7 @@ class sessions {
   instant now_;
   std::vector<std::byte> nodes_;
   std::uint32_t protocol_ = 0;
+  std::uint64_t cluster_id_ = 0;
   session_table open_;
   Inner inner_{};
   scratch scratch_{std::vector<std::byte>(limits_.max_reply_bytes)};

@@ -60,6 +60,7 @@ inline std::vector<peer_location> check(service_options const& o) {
     refuse("election_timeout", "not from 10 ms to a minute");
   }
   if (!o.clients.empty()) (void)read_address("clients", o.clients);
+  if (!o.peer_listen.empty()) (void)read_address("peer_listen", o.peer_listen);
   if (!o.status.empty()) (void)read_address("status", o.status);
   if (o.snapshot_entries == 0) refuse("snapshot_entries", "is zero");
   if (!o.data.empty() && o.open_log) refuse("open_log", "beside `data`: one log is enough");

@@ -30,6 +30,13 @@ inline constexpr char const* old_copy_advice =
     "and entries that it has promised. Replace the node by one with a new number and an empty "
     "directory";
 
+namespace detail {
+inline constexpr char const* conflict_advice =
+    "the cluster was bootstrapped twice, and this node has met the other history. Keep all "
+    "directories, choose the history that holds your data, and recover from it "
+    "(docs/data-safety.md)";
+}  // namespace detail
+
 /// On disk when it returns.
 inline error write_note(any_log& log, std::string_view name, std::string_view text) {
   log.put_note(name, text);
@@ -107,6 +114,8 @@ inline result<bool> found_if_empty(any_log& log, node_list const& nodes, bool jo
   if (SYNOD_MUTANT(old_copies_start_again, !log.note(old_copy_note).value_or("").empty(), false)) {
     return refused(old_copy_advice);
   }
+  if (!log.note(synod::detail::conflict_note).value_or("").empty())
+    return refused(detail::conflict_advice);
   if (log.note(protocol_note).value_or(agrees_by) != agrees_by) {
     return refused(
         "it is of nodes that agree by another protocol. Start with the one that it was made "

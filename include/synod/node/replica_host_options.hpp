@@ -29,6 +29,8 @@ struct replica_host_options {
   std::shared_ptr<encryption> tls;  ///< of the connections with the other nodes; none: plain
   replica_options replica;          ///< but for `max_response_bytes`, which the machine knows
   reporter reports;                 ///< hears what people are to know
+  bootstrap_policy bootstrap = bootstrap_policy::majority;
+  std::optional<peer_address> peer_listen = {};  ///< empty: its address in `nodes`
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

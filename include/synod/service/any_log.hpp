@@ -206,6 +206,12 @@ std::string name_of_protocol() {
 inline constexpr std::string_view founders_note = "founders";
 /// Not empty: another node has met a later state of this disk. `go_on_alone` empties it.
 inline constexpr std::string_view old_copy_note = "old copy";
+namespace detail {
+/// The cluster ID in decimal, then the rest of a `cluster_history`.
+inline constexpr std::string_view history_note = "history";
+/// Not empty: this node met another history of its cluster. `go_on_alone` empties it.
+inline constexpr std::string_view conflict_note = "history conflict";
+}  // namespace detail
 /// The note by which a node knows the disk of another one again.
 inline std::string incarnation_note(node_id peer) {
   return "incarnation of node " + std::to_string(peer.value);

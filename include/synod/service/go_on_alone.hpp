@@ -85,6 +85,8 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
   log.put_note(founders_note,
                std::to_string(self.value) + " alone, as cluster " + std::to_string(entropy));
   if (log.note(old_copy_note)) log.put_note(old_copy_note, "");
+  if (log.note(detail::conflict_note)) log.put_note(detail::conflict_note, "");
+  log.put_note(detail::history_note, std::to_string(entropy == 0 ? 1 : entropy));
   return log.sync();
 }
 

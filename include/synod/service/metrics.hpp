@@ -27,6 +27,7 @@ struct service_metrics {
   std::uint32_t protocol = 0;  ///< the `protocol_version` that all nodes have agreed on
   /// The earliest expiry in the certificate chain, in seconds since 1970; 0: there is no TLS.
   std::uint64_t certificate_expires_at = 0;
+  std::uint64_t cluster_id = 0;  ///< 0 until all members have been connected to a leader
 };
 
 /// In the text format of Prometheus: two lines for each number, such as
@@ -66,6 +67,7 @@ Stream& operator<<(Stream& out, service_metrics const& m) {
   now("protocol_version", m.protocol);
   if (m.certificate_expires_at != 0)
     now("certificate_expiry_timestamp_seconds", m.certificate_expires_at);
+  out << "# TYPE synod_cluster_info gauge\nsynod_cluster_info{id=\"" << m.cluster_id << "\"} 1\n";
   all("applied_total", m.counters.applied);
   all("commands_total", m.counters.commands);
   all("batches_total", m.counters.batches);

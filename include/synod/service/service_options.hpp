@@ -56,6 +56,13 @@ struct encryption_opening {
 using open_encryption =
     std::function<std::shared_ptr<adapters::encryption>(encryption_opening const&, std::string&)>;
 
+/// What a node does with an empty log, unless it joins.
+enum class bootstrap_policy : std::uint8_t {
+  majority,  ///< start a new cluster as soon as a majority of `peers` has met
+  all,       ///< wait for all of `peers`, so that nodes which lost their disks cannot start one
+  never,     ///< fail to start
+};
+
 struct service_options {
   /// Of this node, as in `peers`; not 0. For all time: a node that lost its disk needs a new one.
   std::uint64_t id = 0;
@@ -98,6 +105,11 @@ struct service_options {
   /// Opens another log than that of `data`; an empty one, with the reason in the second argument,
   /// where it cannot.
   std::function<any_log(log_opening const&, std::string&)> open_log = {};
+  /// In production, use `all`, or `never` after the first start.
+  bootstrap_policy bootstrap = bootstrap_policy::majority;
+  /// The address to bind for peers, such as "0.0.0.0:7379". Empty: this node's address in `peers`,
+  /// which the others dial in either case.
+  std::string peer_listen = {};
 };
 
 struct client_options {

@@ -75,8 +75,12 @@ enum class hello_refusal : std::uint8_t {
   other_founders,       ///< the same, and neither of the two has a leader yet
   another_agreement,    ///< `peer_identity::agrees_by`
   another_machine,      ///< of a client; `found`: the number of a call that differs
+  another_history,    ///< the two nodes come from different bootstraps, and the sender has entries
+  another_bootstrap,  ///< the same, but the sender has no entries
+  lost_state,         ///< the sender has less than it acknowledged
+  lost_disk,          ///< the sender, node `found`, does not have the disk that the cluster knows
 };
-constexpr hello_refusal last_value(hello_refusal) { return hello_refusal::another_machine; }
+constexpr hello_refusal last_value(hello_refusal) { return hello_refusal::lost_disk; }
 
 /// A refusal as it travels. `found` is what the hello said, `expected` what it had to say; of what,
 /// depends on `why`.
@@ -149,6 +153,13 @@ inline std::string to_text(peer_refusal const& r) {
       return "another list of nodes" + instead;
     case hello_refusal::another_machine:
       return "another machine: call " + found + " has other types there than in the client";
+    case hello_refusal::another_history:
+    case hello_refusal::another_bootstrap:
+      return "the two nodes come from different bootstraps" + instead;
+    case hello_refusal::lost_state:
+      return "state was lost: the log has " + found + ", but acknowledged " + expected;
+    case hello_refusal::lost_disk:
+      return "node " + found + " has another disk than the one known for it";
   }
   return "a reason unknown here";
 }

@@ -55,7 +55,6 @@ class service_host final : public service_node<Machine>, private detail::group_o
                               options.events),
         options_(options),
         tuning_(tuning),
-        nodes_(detail::check(options)),
         tls_(detail::open(options.tls, true, [this](std::string_view event) { warn(event); })),
         group_(loop, options, tuning, calls_, *this, tls_) {}
 
@@ -116,8 +115,8 @@ class service_host final : public service_node<Machine>, private detail::group_o
   /// it.
   void check_own_address() const {
     detail::peer_acceptor trial{loop_};
-    if (auto const wrong = trial.listen(find_node(nodes_, {options_.id})->at))
-      detail::refuse("peers", *wrong, failure_kind::address);
+    if (auto const wrong = trial.listen(node_.listen_address()))
+      detail::refuse(group_.listen_option(), *wrong, failure_kind::address);
   }
   void open_log() {
     log_opening const by{options_.cluster, {options_.id}, random_bits(), [this] { node_.wake(); }};
@@ -196,7 +195,6 @@ class service_host final : public service_node<Machine>, private detail::group_o
 
   service_options options_;
   service_tuning tuning_;
-  std::vector<peer_location> nodes_;
   std::shared_ptr<encryption> tls_;
   std::shared_ptr<client_connections> clients_;
   std::shared_ptr<status_pages> status_;

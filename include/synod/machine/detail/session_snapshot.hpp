@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "synod/base/mutant.hpp"
+#include "synod/base/protocol_version.hpp"
 #include "synod/base/result.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/machine/session_table.hpp"
@@ -19,6 +20,7 @@ inline constexpr error newer_program{
     "sessions: all nodes ran a newer program already: start that one, or a later one", 0};
 
 /// A snapshot is this, in the later formats the list of nodes and the protocol's version,
+/// the cluster ID (from protocol 8 on),
 /// `sessions` sessions by their ids, each followed by its replies by their sequence, and the
 /// snapshot of the machine inside.
 struct session_snapshot_head {
@@ -68,7 +70,7 @@ inline void save(session const& which, std::vector<std::byte>& out) {
 }
 
 inline void save(instant now, std::span<std::byte const> nodes, std::uint32_t protocol,
-                 session_table const& open, std::vector<std::byte>& out) {
+                 std::uint64_t cluster_id, session_table const& open, std::vector<std::byte>& out) {
   using head = session_snapshot_head;
   std::uint8_t const format = protocol != 0    ? head::with_protocol
                               : !nodes.empty() ? head::with_nodes
@@ -76,6 +78,7 @@ inline void save(instant now, std::span<std::byte const> nodes, std::uint32_t pr
   append(out, head{format, now, static_cast<std::uint32_t>(open.size())});
   if (format != head::plain) append(out, nodes);
   if (format == head::with_protocol) append(out, protocol);
+  if (protocol >= cluster_id_version) append(out, cluster_id);
   open.for_each([&](session const& each) { save(each, out); });
 }
 
@@ -105,6 +108,7 @@ class session_snapshot_reader {
     std::uint32_t protocol = 0;
     session_table open;
     std::size_t size = 0;  // the bytes that were read
+    std::uint64_t cluster_id = 0;
   };
 
   session_snapshot_reader(std::span<std::byte const> bytes, session_limits const& limits) noexcept
@@ -141,6 +145,7 @@ class session_snapshot_reader {
         return error{errc::bad_input, "sessions: a protocol that is never agreed on", place};
       }
       if (read.protocol > limits_.known_protocol) return newer_program;
+      if (read.protocol >= cluster_id_version && !took(in_.get(read.cluster_id))) return error_;
     }
     for (std::uint32_t i = 0; i < head.sessions; ++i) {
       if (!read_session(read)) return error_;

@@ -19,6 +19,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/protocol_version.hpp"
 #include "synod/node/detail/cluster_node.hpp"
+#include "synod/node/detail/history_guard.hpp"
 #include "synod/node/detail/peer_table.hpp"
 #include "synod/node/node_notes.hpp"
 #include "synod/node/node_reports.hpp"
@@ -54,6 +55,7 @@ class cluster_member {
     }
     void on_forwarded(node_id from, forwarded_request const& what,
                       std::span<std::byte const> bytes) noexcept {
+      if (what.type == forwarded_type::history) return host.guard_->receive_claim(from, bytes);
       if (!is_between_hosts(what.type)) return host.forwarded(from, what, bytes);
       if constexpr (reconfigurable<Core>) {
         if (host.is_running()) host.changes_->receive(from, what, bytes, host.now());
@@ -61,6 +63,7 @@ class cluster_member {
       }
     }
     void on_connected(node_id peer, life in) noexcept {
+      host.guard_->connected(host.table_->identity_of(peer));
       host.reports_.connected(peer, in);
       if constexpr (reconfigurable<Core>) {
         if (host.changes_) host.changes_->connected(peer);
@@ -79,7 +82,11 @@ class cluster_member {
     void on_refused(std::string_view who, std::string_view why) noexcept {
       host.reports_.refused(who, why);
     }
-    void on_refusal(peer_refusal const& why) noexcept { host.refused_by_peer(why); }
+    void on_refusal(peer_refusal const& why) noexcept { host.guard_->rejected(why); }
+    std::vector<std::byte> hello_extension(node_id to) const { return host.guard_->claim_for(to); }
+    std::optional<peer_refusal> inspect_hello_extension(std::span<std::byte const> bytes) {
+      return host.guard_->inspect(bytes);
+    }
     std::optional<std::uint64_t> incarnation_of(node_id peer) noexcept {
       return noted_incarnation(host.log_, peer);
     }
@@ -93,17 +100,18 @@ class cluster_member {
   /// The transport says hello with the life of the node, which the replica's start gives.
   class endpoint {
    public:
-    explicit endpoint(transport* const& to) noexcept : to_(&to) {}
+    explicit endpoint(cluster_member& from) noexcept : from_(&from) {}
     bool send(node_id to, message const& m, payload entries) noexcept {
-      return *to_ && (*to_)->send(to, m, entries);
+      return from_->transport_ && from_->guard_->takes_part() &&
+             from_->transport_->send(to, m, entries);
     }
     bool send(node_id to, forwarded_request const& what,
               std::span<std::byte const> bytes) noexcept {
-      return *to_ && (*to_)->send(to, what, bytes);
+      return from_->transport_ && from_->transport_->send(to, what, bytes);
     }
 
    private:
-    transport* const* to_;
+    cluster_member* from_;
   };
   using running = replica<Core, endpoint, Machine, Owner>;
 
@@ -122,7 +130,20 @@ class cluster_member {
   /// which `last_error` tells in full.
   result<bool> open(any_log log) {
     log_ = std::move(log);
-    return found_if_empty(log_, options_.nodes, options_.joins, name_of_protocol<Core>());
+    if (options_.bootstrap == bootstrap_policy::never && !options_.joins &&
+        members_in(log_).empty()) {
+      return error{errc::bad_option,
+                   "the log is empty, and `bootstrap` is never. Check the volume; replace a node "
+                   "that lost its disk by one with a new ID",
+                   0};
+    }
+    auto const founded =
+        found_if_empty(log_, options_.nodes, options_.joins, name_of_protocol<Core>());
+    if (!founded) return founded;
+    auto history = open_history(log_, options_.self, options_.joins);
+    if (!history) return history.error();
+    opened_history_ = std::move(history).value();
+    return founded;
   }
 
   /// Recovers, and takes part as soon as it listens.
@@ -139,8 +160,8 @@ class cluster_member {
     replica_options chosen = options_.replica;
     chosen.max_response_bytes = initial.max_response_bytes();
     chosen.max_apply_entries = std::min<std::uint64_t>(chosen.max_apply_entries, 512);
-    auto started = running::start(protocol, log_, endpoint{transport_}, std::move(initial), owner_,
-                                  now(), chosen);
+    auto started =
+        running::start(protocol, log_, endpoint{*this}, std::move(initial), owner_, now(), chosen);
     if (!started) return started.error();
     replica_.emplace(std::move(started).value());
     if (!log_.note(protocol_note)) log_.put_note(protocol_note, name_of_protocol<Core>());
@@ -166,7 +187,10 @@ class cluster_member {
                   "replica_host: a text of more than 64 characters");
     table_ = std::make_unique<transport>(host_, who, chosen, options_.nodes, peers_);
     transport_ = table_.get();
-    if (auto wrong = transport_->listen(own_location().at)) return wrong;
+    guard_.emplace(options_, opened_history_, *replica_, *table_, log_,
+                   [this](peer_refusal const& why) { owner_.on_final_refusal(why); });
+    if (auto wrong = transport_->listen(listen_address())) return wrong;
+    if (!guard_->takes_part()) reports_.info(guard_->unready());
     if constexpr (reconfigurable<Core>) {
       changes_.emplace(reconfiguration_options{options_.self, options_.nodes, options_.replaces,
                                                options_.election_timeout},
@@ -176,6 +200,7 @@ class cluster_member {
     transport_->begin();
     return std::nullopt;
   }
+  peer_address listen_address() const { return options_.peer_listen.value_or(own_location().at); }
   /// Answers what waits, and closes the connections.
   void end() noexcept {
     alarm_.cancel();
@@ -280,6 +305,7 @@ class cluster_member {
   /// Why this node is not as good as the others yet, for `/readyz`; empty: it is. It knows a
   /// leader, and has applied what was committed when it heard of that one.
   std::string unready() const {
+    if (guard_ && !guard_->takes_part()) return guard_->unready();
     if (replica_ && replica_->core().leadership().leads) return {};
     if (!has_leader() || !catches_up_to_) return "no leader";
     if (replica_->applied() >= *catches_up_to_) return {};
@@ -313,7 +339,9 @@ class cluster_member {
             log_.base().index,
             calls,
             replica_->counters(),
-            protocol()};
+            protocol(),
+            0,
+            guard_ ? guard_->cluster_id() : 0};
   }
   instant now() const noexcept { return host_.now(); }
   any_log const& log() const noexcept { return log_; }
@@ -339,23 +367,6 @@ class cluster_member {
   std::optional<running> replica_;
 
  private:
-  /// The log remembers what is final: each start raises the life of a copy, until it is let in.
-  void refused_by_peer(peer_refusal const& answered) {
-    bool const is_copy =
-        is_for_a_copy(answered.why) && answered.found == std::to_string(log_.current_life().value);
-    if (!is_copy && !founds_second_cluster(answered)) return;
-    (void)write_note(log_, is_copy ? old_copy_note : second_cluster_note, "1");
-    owner_.on_final_refusal(answered);
-  }
-  /// Whether this node, by what another one has answered, founded a cluster beside one that runs:
-  /// with another list, or in place of a disk that it had. With others of its kind it might become
-  /// a second one.
-  bool founds_second_cluster(peer_refusal const& answered) const {
-    bool const had_a_disk = answered.why == hello_refusal::another_incarnation &&
-                            answered.found == std::to_string(log_.incarnation());
-    if (answered.why != hello_refusal::other_members && !had_a_disk) return false;
-    return !options_.joins && !has_leader() && is_unused(log_);
-  }
   /// This node, and where it listens.
   peer_location const& own_location() const noexcept {
     return *find_node(options_.nodes, options_.self);
@@ -377,7 +388,7 @@ class cluster_member {
   }
 
   void received(node_id from, message const& what, payload beside) noexcept {
-    if (!replica_) return;
+    if (!replica_ || !guard_->accepts(from, what)) return;
     replica_->receive(from, what, beside, now());
     if constexpr (requires { what.commit; }) {
       bool const is_news = !catches_up_to_ && what.commit != log_index{};
@@ -401,9 +412,10 @@ class cluster_member {
   }
 
   void agree_on_protocol(instant at) noexcept {
-    if (!is_running()) return;
+    if (!is_running() || !transport_) return;
     auto const hello_of = [this](node_id node) { return transport_->protocol_of(node); };
-    auto const entry = agreement_.due(replica_->core(), replica_->machine(), nodes(), hello_of, at);
+    auto entry = agreement_.due(replica_->core(), replica_->machine(), nodes(), hello_of, at);
+    if (entry.empty()) entry = guard_->serve(at, host_.driver());
     propose_here(entry);
     if (!entry.empty()) owner_.happened();
   }
@@ -414,6 +426,8 @@ class cluster_member {
   peers peers_{*this};
   std::unique_ptr<transport> table_;  // outlives `end`, which may be called from one of its events
   transport* transport_ = nullptr;    // from `listen` to `end`
+  cluster_history opened_history_;
+  std::optional<history_guard<running, transport>> guard_;  // from `listen` on
   stall_watch stalls_;
   std::optional<reconfiguration<running, transport>> changes_;  // where the core allows them
   std::optional<log_index> catches_up_to_;                      // of the leader that was heard

@@ -130,6 +130,15 @@ class peer_table final : private link_events {
     connection const* const link = open_link(node);
     return link == nullptr ? 0 : link->hello->protocol;
   }
+  /// The node must be connected.
+  peer_identity const& identity_of(node_id node) noexcept { return open_link(node)->hello->from; }
+  std::vector<node_id> connected_peers() const {
+    std::vector<node_id> all;
+    for (peer const& p : peers_) {
+      if (p.link) all.push_back(p.location.node);
+    }
+    return all;
+  }
   std::string about(node_id node) {
     connection const* const link = open_link(node);
     return link == nullptr ? std::string() : printable(link->hello->from.about);
@@ -244,6 +253,9 @@ class peer_table final : private link_events {
     bool is_guest = false;  // has left, or is not known yet: it may come, and is not dialled
   };
 
+  static constexpr bool extends_hello =
+      requires(Handler& host) { host.hello_extension(node_id{}); };
+
   struct loopback_message {
     Message message;
     std::uint32_t entries = 0;
@@ -330,7 +342,9 @@ class peer_table final : private link_events {
     peer_hello hello;
     hello.from = self_;
     hello.to = to;
-    c.send(2, frame_kind::hello, {}, hello);
+    std::vector<std::byte> extension;
+    if constexpr (extends_hello) extension = handler_.hello_extension(to);
+    c.send(2, frame_kind::hello, extension, hello);
   }
   // What only later versions know is as if lost: they say nothing so that cannot be repeated.
   static std::optional<error> unless_newer(connection const& c, error const& unreadable) {
@@ -345,6 +359,8 @@ class peer_table final : private link_events {
     auto const hello = read_hello(body);
     if (!hello) return hello.error();
     c.hello = *hello;
+    auto const extension = body.subspan(std::min(encoded_size(*hello), body.size()));
+    c.hello_extension.assign(extension.begin(), extension.end());
     if (auto const refused = judge(c)) {
       refuse(c, *refused);
     } else if (!is_recorded(hello->from)) {
@@ -381,9 +397,17 @@ class peer_table final : private link_events {
       refused->expected = to_text(p->location.at);
     }
     if constexpr (requires { handler_.has_leader(); }) {
-      if (refused && refused->why == hello_refusal::other_members && !handler_.has_leader()) {
+      if (refused && refused->why == hello_refusal::other_members &&
+          (!handler_.has_leader() || c.hello->to != self_.node)) {
         refused->why = hello_refusal::other_founders;
       }
+    }
+    if constexpr (extends_hello) {
+      if (refused && refused->why != hello_refusal::another_incarnation &&
+          refused->why != hello_refusal::wrong_direction)
+        return refused;
+      auto verdict = handler_.inspect_hello_extension(c.hello_extension);
+      if (verdict && (!refused || refused->why == hello_refusal::wrong_direction)) return verdict;
     }
     return refused;
   }
@@ -464,15 +488,15 @@ class peer_table final : private link_events {
     if (!why) return why.error();
     bool const was_open = c.stage == link_stage::open;
     bool const stops = why->why == hello_refusal::stops;
-    std::string const text = (stops ? "" : "it refuses this node: ") + to_text(*why);
+    bool const is_about_itself = stops || why->why >= hello_refusal::lost_state;
+    std::string const text = (is_about_itself ? "" : "it refuses this node: ") + to_text(*why);
     c.close();
     forget(c);
-    if (was_open) {
-      lost(*find(c.hello->from.node), text, stops ? parting::goodbye : parting::broken);
-    } else {
-      if constexpr (requires { handler_.on_refusal(*why); }) handler_.on_refusal(*why);
-      refused(c, *why, text);
+    if (was_open) lost(*find(c.hello->from.node), text, stops ? parting::goodbye : parting::broken);
+    if constexpr (requires { handler_.on_refusal(*why); }) {
+      if (!is_stopped_ && !(was_open && stops)) handler_.on_refusal(*why);
     }
+    if (!was_open) refused(c, *why, text);
     return std::nullopt;
   }
 
@@ -483,7 +507,9 @@ class peer_table final : private link_events {
       peer& p = *find(*c.dialled);
       if (p.link) return;  // it has come meanwhile
       // Where this node only greets, the other one dials, and gets to know the same.
-      if (!is_greeting(p) && !(is_wrong_way && p.is_refused)) report(c, text);
+      if (why.why >= hello_refusal::another_history ||
+          (!is_greeting(p) && !(is_wrong_way && p.is_refused)))
+        report(c, text);
       // It may be somebody else who listens there.
       if (SYNOD_MUTANT(refusals_keep_the_address, !is_wrong_way, false)) turn_to_other_address(p);
       p.pause.lengthen();

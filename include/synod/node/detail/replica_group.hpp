@@ -20,6 +20,7 @@
 #include "synod/node/checked_options.hpp"
 #include "synod/node/client_calls.hpp"
 #include "synod/node/detail/cluster_member.hpp"
+#include "synod/node/detail/fence_error.hpp"
 #include "synod/node/service_tuning.hpp"
 #include "synod/service/outstanding_calls.hpp"
 #include "synod/service/service_options.hpp"
@@ -106,7 +107,7 @@ class replica_group {
     }
     drop_retired_commands();
     announce_version(node_.now());
-    if (auto const wrong = node_.listen()) refuse("peers", *wrong, failure_kind::address);
+    if (auto const wrong = node_.listen()) refuse(listen_option(), *wrong, failure_kind::address);
   }
 
   /// One turn. Call it after `on_activity`, after adding calls, and at their next deadline.
@@ -143,6 +144,9 @@ class replica_group {
     if constexpr (is_versioned) return calls_in(state().inner().known_versions());
     return {};
   }
+  char const* listen_option() const noexcept {
+    return options_.peer_listen.empty() ? "peers" : "peer_listen";
+  }
   char const* log_option() const noexcept { return options_.open_log ? "open_log" : "data"; }
 
  private:
@@ -158,6 +162,9 @@ class replica_group {
     chosen.self = self();
     chosen.nodes = nodes_;
     chosen.joins = detail::joins(options_);
+    chosen.bootstrap = options_.bootstrap;
+    if (!options_.peer_listen.empty())
+      chosen.peer_listen = read_address("peer_listen", options_.peer_listen);
     chosen.replaces = {options_.replaces};
     chosen.election_timeout = options_.election_timeout;
     chosen.heartbeat = tuning_.heartbeat;
@@ -200,19 +207,8 @@ class replica_group {
   /// with its majority it might found a second one. So does one on an old copy of its directory.
   void refused(peer_refusal const& why) {
     if (std::exchange(has_failed_, true)) return;
-    if (is_for_a_copy(why.why)) {
-      return observer_.on_failure(std::string("data: ") + old_copy_advice, failure_kind::data);
-    }
-    if (why.why == hello_refusal::another_incarnation) {
-      return observer_.on_failure("data: " + to_text(why) + ", an empty directory, and `replaces`",
-                                  failure_kind::data);
-    }
-    observer_.on_failure(
-        "peers: another list of nodes: this node was given the nodes " + why.found +
-            "; the service was founded by " + why.expected +
-            ". Remove the directory of this node, which holds nothing yet, and start it "
-            "with the same list, or, where it is to join a service that runs, with `joins`",
-        failure_kind::option);
+    service_error const failure = fence_error(why, !is_unused(node_.log()));
+    observer_.on_failure(failure.what(), failure.kind);
   }
 
   /// Before anything is called, so that the log tells from its beginning by which version.

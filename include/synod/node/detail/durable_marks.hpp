@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: BSL-1.0
+// What each peer has shown to be on its disk. A peer gets its own mark back in every handshake, and
+// so learns if its disk has gone back in time.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <compare>
+#include <concepts>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "synod/base/abi.hpp"
+#include "synod/raft/message.hpp"
+#include "synod/service/any_log.hpp"
+#include "synod/wire/peer_hello.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// Never decreases on one disk: an acknowledged entry is removed only in a later term.
+struct durable_position {
+  std::uint64_t term = 0;
+  std::uint64_t index = 0;
+
+  std::string text() const {
+    return "index " + std::to_string(index) + " in term " + std::to_string(term);
+  }
+  friend auto operator<=>(durable_position const&, durable_position const&) = default;
+};
+
+inline durable_position position_in(any_log const& log, ballot term) noexcept {
+  log_index last = log.base().index;
+  while (auto const run = log.run_at(next(last))) last = run->last;
+  return {term.value, last.value};
+}
+
+struct durable_mark {
+  std::uint64_t incarnation = 0;
+  synod::life life;  ///< in which the peer reached the position
+  durable_position position;
+};
+
+class durable_marks {
+ public:
+  void connected(peer_identity const& peer) {
+    entry& known = peers_[peer.node];
+    if (known.mark.incarnation != peer.incarnation) known.mark = {peer.incarnation, {}, {}};
+    known.current = peer.life;
+  }
+
+  /// Understands the messages of Raft, Paxos and Zab, and ignores others.
+  template <class Message>
+  void observe([[maybe_unused]] node_id from, [[maybe_unused]] Message const& message) noexcept {
+    if constexpr (std::same_as<Message, raft::message>) {
+      bool const acknowledges = message.type == raft::message_type::append_reply && message.yes;
+      bool const votes = message.type == raft::message_type::vote_reply && message.yes;
+      if (!acknowledges && !votes && message.type != raft::message_type::append) return;
+      durable_position const reached{message.term.value,
+                                     acknowledges ? message.position.index.value : 0};
+      auto const found = peers_.find(from);
+      if (found == peers_.end() || reached <= found->second.mark.position) return;
+      found->second.mark.position = reached;
+      found->second.mark.life = found->second.current;
+    }
+  }
+
+  durable_mark of(node_id peer) const noexcept {
+    auto const found = peers_.find(peer);
+    return found == peers_.end() ? durable_mark{} : found->second.mark;
+  }
+
+ private:
+  struct entry {
+    durable_mark mark;
+    life current;
+  };
+  std::map<node_id, entry> peers_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: BSL-1.0
+// Tells the operator why a node was fenced, and what to do.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <string>
+
+#include "synod/base/abi.hpp"
+#include "synod/node/node_notes.hpp"
+#include "synod/service/service_options.hpp"
+#include "synod/wire/peer_hello.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+inline service_error fence_error(peer_refusal const& cause, bool has_entries) {
+  auto const data = [](std::string const& text) {
+    return service_error("data: " + text, failure_kind::data);
+  };
+  if (is_for_a_copy(cause.why)) return data(old_copy_advice);
+  if (cause.why == hello_refusal::lost_state) return data(to_text(cause) + ": " + old_copy_advice);
+  if (cause.why == hello_refusal::another_incarnation)
+    return data(to_text(cause) + ", an empty directory, and `replaces`");
+  if (cause.why == hello_refusal::another_history) {
+    return data(to_text(cause) + ": " +
+                (has_entries
+                     ? conflict_advice
+                     : "this node holds no entries. Remove its directory and start it again"));
+  }
+  return service_error(
+      "peers: another list of nodes: this node was given the nodes " + printable(cause.found) +
+      "; the service was founded by " + printable(cause.expected) +
+      (has_entries
+           ? ". Both clusters have entries. Stop the one that was started by mistake; a node that "
+             "is added to a running service needs an empty directory and `joins`"
+           : ". Remove the directory of this node, which holds nothing yet, and start it with the "
+             "same list, or, where it is to join a service that runs, with `joins`"));
+}
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

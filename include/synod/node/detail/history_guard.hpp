@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: BSL-1.0
+// Keeps a member away from other histories, and fences it if its own may be wrong.
+// docs/data-safety.md states the rules.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/base/protocol_version.hpp"
+#include "synod/machine/session_nodes.hpp"
+#include "synod/node/detail/history_claim.hpp"
+#include "synod/node/detail/node_driver.hpp"
+#include "synod/node/replica_host_options.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// `Replica` runs `sessions`, and `Table` is a `peer_table`. All references outlive the guard.
+template <class Replica, class Table>
+class history_guard {
+ public:
+  /// Construct it right after recovery. `on_fenced` is called at most once.
+  history_guard(replica_host_options const& options, cluster_history history, Replica& node,
+                Table& table, any_log& log, std::function<void(peer_refusal const&)> on_fenced)
+      : options_(options),
+        history_(std::move(history)),
+        replica_(node),
+        table_(table),
+        log_(log),
+        on_fenced_(std::move(on_fenced)),
+        recovered_(position()),
+        is_waiting_(!missing_members().empty()) {}
+
+  std::uint64_t cluster_id() const noexcept { return history_.cluster_id; }
+  /// Whether consensus messages may be sent and received.
+  bool takes_part() const noexcept { return !is_waiting_ && !is_fenced_; }
+  std::string unready() const {
+    if (is_fenced_) return "fenced";
+    return is_waiting_ ? "bootstrap waits for node " + list_of(missing_members()) : "";
+  }
+
+  // --- the handshake ---
+
+  std::vector<std::byte> claim_for(node_id peer) const {
+    return encode_claim({history_, !is_unused(log_), marks_.of(peer)});
+  }
+  /// Why the sender of this claim is rejected; empty if it is admitted. May fence this node.
+  std::optional<peer_refusal> inspect(std::span<std::byte const> bytes) {
+    if (is_fenced_) return peer_refusal{hello_refusal::stops, {}, {}};
+    auto const claim = decode_claim(bytes);
+    return claim ? inspect(*claim) : std::nullopt;  // older protocols send none
+  }
+  /// A peer has rejected this node.
+  void rejected(peer_refusal const& answer) {
+    bool const is_new = !options_.joins && !replica_.core().leadership().leader && is_unused(log_);
+    if (is_for_a_copy(answer.why)) {
+      if (answer.found == std::to_string(log_.current_life().value)) fence(answer, old_copy_note);
+    } else if (answer.why == hello_refusal::another_incarnation) {
+      if (answer.found == std::to_string(log_.incarnation()) && (is_new || yields()))
+        abandon_history(answer);
+    } else if (answer.why == hello_refusal::another_history) {
+      if (yields()) abandon_history(answer);
+    } else if (answer.why == hello_refusal::other_members) {
+      // A node with entries may start again: the peer's list may be the wrong one.
+      if (is_new || yields()) fence(answer, is_new ? second_cluster_note : "");
+    }
+  }
+
+  // --- open links ---
+
+  void connected(peer_identity const& peer) {
+    marks_.connected(peer);
+    deferred_.erase(peer.node);
+    send_claim(peer.node);
+    is_waiting_ = is_waiting_ && !missing_members().empty();
+  }
+  void receive_claim(node_id from, std::span<std::byte const> bytes) {
+    auto claim = decode_claim(bytes);
+    if (!claim || is_fenced_) return;
+    // A newcomer belongs to no cluster until one replicates to it.
+    if (history_ == cluster_history{} && is_unused(log_)) {
+      deferred_[from] = std::move(*claim);
+    } else {
+      learn(from, *claim);
+    }
+  }
+  /// Whether the replica may handle this consensus message.
+  bool accepts(node_id from, auto const& message) {
+    if (!takes_part()) return false;
+    if (!deferred_.empty()) {
+      auto const claim = deferred_.extract(from);
+      if (claim && !learn(from, claim.mapped())) return false;
+    }
+    marks_.observe(from, message);
+    return true;
+  }
+
+  /// Call this in every turn. Returns a framed entry to propose; usually none.
+  std::vector<std::byte> serve(instant now, node_driver& driver) {
+    if (!unsent_.empty()) {
+      for (node_id const peer : std::exchange(unsent_, {})) send_claim(peer);
+    }
+    if constexpr (requires { replica_.machine().cluster_id(); }) {
+      std::uint64_t const logged = replica_.machine().cluster_id();
+      if (logged != 0 && cluster_id() == 0) merge({logged, false, {}});
+      // After a forced recovery the log still has the previous ID.
+      bool const is_due = (logged == 0 || logged != cluster_id()) && now >= proposes_next_;
+      if (is_due && replica_.core().leadership().leads &&
+          replica_.machine().protocol() >= cluster_id_version) {
+        proposes_next_ = now + options_.election_timeout;
+        return machine::framed_command(machine::session_cluster_id{
+            cluster_id() != 0 ? cluster_id() : driver.random_bits(), logged});
+      }
+    }
+    return {};
+  }
+
+ private:
+  durable_position position() const noexcept {
+    return position_in(log_, replica_.core().leadership().ballot);
+  }
+  /// Whether another history stops this node. A cluster that has met all its members goes on.
+  bool yields() const noexcept {
+    return SYNOD_MUTANT(second_history_keeps_serving, history_.is_provisional(), false);
+  }
+
+  /// The initial members that `bootstrap_policy::all` still waits for.
+  node_list missing_members() const {
+    node_list missing;
+    if (options_.bootstrap == bootstrap_policy::majority || !history_.is_provisional() ||
+        !is_unused(log_))
+      return missing;
+    for (peer_location const& each : options_.nodes) {
+      std::uint32_t const protocol = table_.protocol_of(each.node);
+      bool const sends_no_claim = protocol != 0 && protocol < cluster_id_version;
+      if (!history_.disk_of(each.node) && !sends_no_claim) missing.push_back(each);
+    }
+    return missing;
+  }
+
+  std::optional<peer_refusal> inspect(history_claim const& claim) {
+    auto conflict = history_.conflict_with(claim.history);
+    if (SYNOD_MUTANT(histories_mix, !conflict, true)) return inspect(claim.receiver);
+    std::uint64_t const own = log_.incarnation();
+    std::uint64_t const known = claim.history.disk_of(options_.self).value_or(own);
+    bool const has_entries = !is_unused(log_);
+    if (yields() && known != own && history_.disk_of(options_.self) == own) {
+      abandon_history(refused_for(hello_refusal::another_incarnation, own, known));
+      if (!has_entries) return refused_for(hello_refusal::lost_disk, options_.self.value, 0);
+    }
+    if (yields() && claim.has_entries) abandon_history(*conflict);
+    if (!has_entries) conflict->why = hello_refusal::another_bootstrap;
+    return conflict;
+  }
+  std::optional<peer_refusal> inspect(durable_mark const& mark) {
+    if (SYNOD_MUTANT(reverted_disk_votes, mark.incarnation != log_.incarnation(), true))
+      return std::nullopt;
+    // A later term, learned from a third node since the restart, must not hide the loss.
+    durable_position const held = mark.life < log_.current_life() ? recovered_ : position();
+    if (held >= mark.position) return std::nullopt;
+    peer_refusal const lost{hello_refusal::lost_state, held.text(), mark.position.text()};
+    fence(lost, old_copy_note);
+    return lost;
+  }
+
+  bool learn(node_id from, history_claim const& claim) {
+    auto why = inspect(claim);
+    if (!why && !merge(claim.history))
+      why = refused_for(hello_refusal::not_recorded, log_.incarnation(), 0);
+    if (why) table_.disconnect(from, *why);
+    return !why;
+  }
+  /// Links keep their order, so every peer has the result before any later message.
+  bool merge(cluster_history const& other) {
+    cluster_history merged = history_;
+    merged.merge(other);
+    if (merged == history_) return true;
+    if (write_note(log_, synod::detail::history_note, history_text(merged)).code != errc::ok)
+      return false;
+    history_ = std::move(merged);
+    for (node_id const peer : table_.connected_peers()) send_claim(peer);
+    is_waiting_ = is_waiting_ && !missing_members().empty();
+    return true;
+  }
+  void send_claim(node_id to) {
+    if (table_.protocol_of(to) < cluster_id_version) return;
+    forwarded_request what;
+    what.type = forwarded_type::history;
+    if (!table_.send(to, what, claim_for(to))) unsent_.insert(to);
+  }
+
+  /// Also stops the connected members, which may not reach the node that showed the other history.
+  void abandon_history(peer_refusal const& cause) {
+    if (is_fenced_) return;
+    if (is_unused(log_)) return fence(cause, second_cluster_note);
+    peer_refusal const conflict{hello_refusal::another_history, cause.found, cause.expected};
+    fence(conflict, synod::detail::conflict_note);
+    for (node_id const peer : table_.connected_peers()) table_.disconnect(peer, conflict);
+  }
+  /// The note, if any, makes later starts fail too.
+  void fence(peer_refusal const& cause, std::string_view note) {
+    if (std::exchange(is_fenced_, true)) return;
+    if (!note.empty()) (void)write_note(log_, note, "1");
+    on_fenced_(cause);
+  }
+
+  replica_host_options const& options_;
+  cluster_history history_;
+  Replica& replica_;
+  Table& table_;
+  any_log& log_;
+  std::function<void(peer_refusal const&)> on_fenced_;
+  durable_position recovered_;
+  durable_marks marks_;
+  std::map<node_id, history_claim> deferred_;
+  std::set<node_id> unsent_;  // their queues were full
+  instant proposes_next_;
+  bool is_waiting_;
+  bool is_fenced_ = false;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"
