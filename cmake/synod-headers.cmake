@@ -396,6 +396,7 @@ set(SYNOD_HEADERS
   synod/node/detail/fence_error.hpp
   synod/node/detail/history_claim.hpp
   synod/node/detail/history_guard.hpp
+  synod/node/detail/catch_up_watch.hpp
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp

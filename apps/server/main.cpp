@@ -114,7 +114,8 @@ synod::service_options service_options_of(server_options const& options) {
           .snapshot_entries = options.snapshot_entries,
           .events = {},
           .bootstrap = options.bootstrap,
-          .peer_listen = options.peer_listen ? to_text(*options.peer_listen) : ""};
+          .peer_listen = options.peer_listen ? to_text(*options.peer_listen) : "",
+          .state_check_percent = options.state_check_percent};
 }
 
 synod::service_tuning tuning_of(server_options const& options, event_log& out) {

@@ -116,6 +116,10 @@ void describe(CLI::App& line, server_options& o) {
   security_file("--tls-authorities", o.authorities,
                 "CA certificates for verifying clients and peers");
   security_file("--users", o.users, "require AUTH; one NAME:HASH per line");
+  line.add_option("--state-check-percent", o.state_check_percent,
+                  "share of one core for comparing state hashes; 0 turns the comparison off")
+      ->check(CLI::Range(0, 100))
+      ->capture_default_str();
   line.add_flag("--join", o.joins, "join a running cluster through the nodes in --peers");
   line.add_option("--replace", o.replaces, "join, and remove that node once this one has caught up")
       ->type_name("ID")

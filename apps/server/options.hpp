@@ -48,6 +48,7 @@ struct server_options {
   std::string users;  ///< a file
   std::optional<synod::adapters::peer_address> peer_listen;
   synod::bootstrap_policy bootstrap = synod::bootstrap_policy::majority;
+  std::uint32_t state_check_percent = 2;
   bool joins = false;
   std::uint64_t replaces = 0;
   bool alone = false;

@@ -89,6 +89,8 @@ std::string status_text(clients const& all) {
   add_line(text, "protocol", behind.protocol);
   add_line(text, "protocol_version", now.protocol);
   add_line(text, "cluster_id", now.cluster_id);
+  add_line(text, "state_verified", now.state_verified.value);
+  add_line(text, "state_diverged", now.state_diverged.value);
   add_line(text, "members", synod::to_text(now.members));
   for (auto const& peer : behind->nodes()) {
     if (peer.node.value == behind.id) continue;

@@ -62,6 +62,7 @@ inline std::vector<peer_location> check(service_options const& o) {
   if (!o.clients.empty()) (void)read_address("clients", o.clients);
   if (!o.peer_listen.empty()) (void)read_address("peer_listen", o.peer_listen);
   if (!o.status.empty()) (void)read_address("status", o.status);
+  if (o.state_check_percent > 100) refuse("state_check_percent", "is more than 100");
   if (o.snapshot_entries == 0) refuse("snapshot_entries", "is zero");
   if (!o.data.empty() && o.open_log) refuse("open_log", "beside `data`: one log is enough");
   return nodes;

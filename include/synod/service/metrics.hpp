@@ -27,7 +27,9 @@ struct service_metrics {
   std::uint32_t protocol = 0;  ///< the `protocol_version` that all nodes have agreed on
   /// The earliest expiry in the certificate chain, in seconds since 1970; 0: there is no TLS.
   std::uint64_t certificate_expires_at = 0;
-  std::uint64_t cluster_id = 0;  ///< 0 until all members have been connected to a leader
+  std::uint64_t cluster_id = 0;   ///< 0 until all members have been connected to a leader
+  log_index state_verified = {};  ///< the last index at which a majority had this node's state hash
+  log_index state_diverged = {};  ///< the index of an unresolved hash mismatch; 0: none
 };
 
 /// In the text format of Prometheus: two lines for each number, such as
@@ -63,6 +65,8 @@ Stream& operator<<(Stream& out, service_metrics const& m) {
   now("committed_index", m.committed.value);
   now("applied_index", m.applied.value);
   now("compacted_index", m.compacted.value);
+  now("state_verified_index", m.state_verified.value);
+  now("state_diverged_index", m.state_diverged.value);
   now("waiting_calls", m.calls);
   now("protocol_version", m.protocol);
   if (m.certificate_expires_at != 0)

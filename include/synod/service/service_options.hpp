@@ -110,6 +110,8 @@ struct service_options {
   /// The address to bind for peers, such as "0.0.0.0:7379". Empty: this node's address in `peers`,
   /// which the others dial in either case.
   std::string peer_listen = {};
+  /// The share of one core, 0 to 100, that may go into comparing state hashes. 0: no comparison.
+  std::uint32_t state_check_percent = 2;
 };
 
 struct client_options {

@@ -18,6 +18,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/protocol_version.hpp"
+#include "synod/node/detail/catch_up_watch.hpp"
 #include "synod/node/detail/cluster_node.hpp"
 #include "synod/node/detail/history_guard.hpp"
 #include "synod/node/detail/peer_table.hpp"
@@ -263,7 +264,7 @@ class cluster_member {
     instant const at = now();
     stalls_.turn(at);
     agree_on_protocol(at);
-    if (!has_leader()) catches_up_to_.reset();
+    if (replica_) catch_up_.turn(*replica_, at);
   }
   /// Reports what is new, and sees to it that what is due is not forgotten.
   void end_turn() noexcept {
@@ -306,11 +307,13 @@ class cluster_member {
   /// leader, and has applied what was committed when it heard of that one.
   std::string unready() const {
     if (guard_ && !guard_->takes_part()) return guard_->unready();
-    if (replica_ && replica_->core().leadership().leads) return {};
-    if (!has_leader() || !catches_up_to_) return "no leader";
-    if (replica_->applied() >= *catches_up_to_) return {};
-    return "catches up: entry " + std::to_string(replica_->applied().value) + " of " +
-           std::to_string(catches_up_to_->value);
+    return replica_ ? catch_up_.unready(*replica_, now()) : "no leader";
+  }
+  /// Classifies the error that stopped the replica.
+  failure_kind stop_kind() const noexcept {
+    errc const why = replica_->stopped().code;
+    if (why == errc::write_failed || why == errc::corrupt) return failure_kind::disk;
+    return why == errc::removed ? failure_kind::removed : failure_kind::internal;
   }
   /// An error with what the log says of it.
   std::string in_words(error const& what) const {
@@ -389,11 +392,9 @@ class cluster_member {
 
   void received(node_id from, message const& what, payload beside) noexcept {
     if (!replica_ || !guard_->accepts(from, what)) return;
-    replica_->receive(from, what, beside, now());
-    if constexpr (requires { what.commit; }) {
-      bool const is_news = !catches_up_to_ && what.commit != log_index{};
-      if (is_news && has_leader()) catches_up_to_ = what.commit;
-    }
+    instant const at = now();
+    replica_->receive(from, what, beside, at);
+    catch_up_.received(*replica_, what, at);
     owner_.happened();
   }
   void forwarded(node_id from, forwarded_request const& what,
@@ -430,7 +431,7 @@ class cluster_member {
   std::optional<history_guard<running, transport>> guard_;  // from `listen` on
   stall_watch stalls_;
   std::optional<reconfiguration<running, transport>> changes_;  // where the core allows them
-  std::optional<log_index> catches_up_to_;                      // of the leader that was heard
+  catch_up_watch catch_up_;
   protocol_agreement agreement_{options_.self, seconds(1)};
   bool may_be_cut_off_ = false;  // a connection has ended, and no command was accepted since
 };

@@ -108,7 +108,7 @@ class peer_table final : private link_events {
       if (p.link)
         p.link->close_with(frame_kind::refusal, peer_refusal{hello_refusal::stops, {}, {}});
     }
-    for (auto const& c : strangers_) c->close();
+    for (auto const& c : strangers_) c->flush_and_close();  // a fenced node still says why
     strangers_.clear();
   }
 

@@ -121,7 +121,7 @@ class replica_group {
     } while (node_.complete_writes());
     node_.end_turn();
     if (!node_.is_running() && !std::exchange(has_failed_, true)) {
-      observer_.on_failure(node_.in_words(node_->stopped()), kind_of(node_->stopped().code));
+      observer_.on_failure(node_.in_words(node_->stopped()), node_.stop_kind());
     }
   }
   /// For a remote client, which retries by itself.
@@ -165,6 +165,7 @@ class replica_group {
     chosen.bootstrap = options_.bootstrap;
     if (!options_.peer_listen.empty())
       chosen.peer_listen = read_address("peer_listen", options_.peer_listen);
+    chosen.state_check_percent = options_.state_check_percent;
     chosen.replaces = {options_.replaces};
     chosen.election_timeout = options_.election_timeout;
     chosen.heartbeat = tuning_.heartbeat;
@@ -230,10 +231,6 @@ class replica_group {
       for (struct_layout const& call : list) retired += call.is_retired;
     }
     if (SYNOD_MUTANT(newcomers_get_retired_calls, true, false)) node_.compact_for(retired);
-  }
-  static failure_kind kind_of(errc why) noexcept {
-    if (why == errc::write_failed || why == errc::corrupt) return failure_kind::disk;
-    return why == errc::removed ? failure_kind::removed : failure_kind::internal;
   }
 
   service_options options_;

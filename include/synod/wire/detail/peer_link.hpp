@@ -70,10 +70,11 @@ class peer_link {
   /// Sends a last frame if that is possible without waiting, and closes.
   template <class... Values>
   void close_with(frame_kind kind, Values const&... values) {
-    if (stage == link_stage::open) {
-      append_frame(out_, kind, {}, values...);
-      try_flush();
-    }
+    if (stage == link_stage::open) append_frame(out_, kind, {}, values...);
+    flush_and_close();
+  }
+  void flush_and_close() {
+    if (stage == link_stage::open || stage == link_stage::refused) try_flush();
     close();
   }
 
