@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: BSL-1.0
+// Any bytes as a history claim and as a history note: what is accepted survives a round trip.
+#include "synod/node/detail/history_claim.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+#include <span>
+
+extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
+  namespace node = synod::adapters::detail;
+  auto const bytes = std::as_bytes(std::span{data, size});
+  if (auto const claim = node::decode_claim(bytes)) {
+    auto const again = node::encode_claim(*claim);
+    if (again.size() > size || !std::equal(again.begin(), again.end(), bytes.begin())) std::abort();
+  }
+  if (auto const history = node::parse_history({reinterpret_cast<char const*>(data), size})) {
+    if (node::parse_history(node::history_text(*history)) != history) std::abort();
+  }
+  return 0;
+}
