@@ -8,6 +8,7 @@
 #include <pthread.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 #if defined(__linux__)
 #include <sys/prctl.h>
@@ -17,7 +18,9 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstdint>
 #include <ctime>
+#include <optional>
 
 #include "synod/base/abi.hpp"
 
@@ -87,6 +90,12 @@ inline void lower_thread_priority() noexcept {
 inline void exit_with_parent() noexcept {}
 
 #endif
+
+/// Free space for unprivileged users. Empty if the file system reports no size, as ramfs does.
+inline std::optional<std::uint64_t> available_bytes(struct statvfs const& volume) noexcept {
+  if (volume.f_blocks == 0) return std::nullopt;
+  return std::uint64_t{volume.f_bavail} * volume.f_frsize;
+}
 
 /// Closes every descriptor except the standard streams and `kept`. Safe after `fork`.
 inline void close_other_descriptors(int kept) noexcept {

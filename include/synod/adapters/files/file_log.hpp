@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -90,6 +91,10 @@ class file_log : public basic_file_log<log_thread<posix_files>> {
   std::uint64_t syncs() const noexcept { return writer().syncs(); }
   /// Parts of what `keep_snapshot` was given that wait in memory for the disk.
   std::size_t unwritten_snapshot_parts() const noexcept { return writer().outgoing_parts(); }
+  /// Free space on the volume; empty if it is unknown. Makes one system call.
+  std::optional<std::uint64_t> available_bytes() const {
+    return writer().files().available_bytes();
+  }
 
  private:
   file_log(posix_files&& files, wal::recovered_directory<posix_files>&& held,

@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <system_error>
@@ -215,6 +216,12 @@ class posix_files {
     return done ? error{} : system_error();
   }
   std::string explain(error const& what) const { return text_of(what); }
+  /// Free space on the volume; empty if it is unknown. Makes one system call.
+  std::optional<std::uint64_t> available_bytes() const {
+    struct statvfs volume{};
+    if (::fstatvfs(directory_.get(), &volume) != 0) return std::nullopt;
+    return detail::available_bytes(volume);
+  }
 
  private:
   posix_files() = default;

@@ -21,6 +21,7 @@
 #include <string_view>
 #include <utility>
 
+#include "synod/adapters/detail/posix.hpp"
 #include "synod/adapters/rocksdb/detail/log_writer.hpp"
 #include "synod/adapters/rocksdb/detail/opening.hpp"
 #include "synod/adapters/rocksdb/detail/snapshot_shelf.hpp"
@@ -243,6 +244,12 @@ class rocksdb_log : public completes_writes {
   std::uint64_t incarnation() const noexcept { return m_->incarnation; }
   /// Syncs that succeeded since it was opened.
   std::uint64_t syncs() const noexcept { return m_->writer.syncs(); }
+  /// Free space on the volume; empty if it is unknown. Makes one system call.
+  std::optional<std::uint64_t> available_bytes() const {
+    struct statvfs volume{};
+    if (::statvfs(m_->writer.db().GetName().c_str(), &volume) != 0) return std::nullopt;
+    return detail::available_bytes(volume);
+  }
   /// RocksDB's memtables, block cache and table readers.
   std::uint64_t memory_bytes() const {
     std::uint64_t tables = 0;
