@@ -31,6 +31,7 @@ enum class forwarded_type : std::uint8_t {
   /// (service/required_versions.hpp).
   required_versions,
   history,  ///< bytes: the sender's `cluster_history` (node/detail/cluster_history.hpp)
+  state_check,  ///< bytes: a `check_message` (node/detail/state_check_formats.hpp)
 };
 /// Whether this message type is handled by the embedding program. The replica itself ignores it.
 constexpr bool is_between_hosts(forwarded_type type) noexcept {

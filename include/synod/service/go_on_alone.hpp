@@ -20,6 +20,7 @@
 #include "synod/quorum/membership.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/service/any_log.hpp"
+#include "synod/service/detail/divergence_note.hpp"
 #include "synod/service/raft_on_any_log.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -86,6 +87,7 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
                std::to_string(self.value) + " alone, as cluster " + std::to_string(entropy));
   if (log.note(old_copy_note)) log.put_note(old_copy_note, "");
   if (log.note(detail::conflict_note)) log.put_note(detail::conflict_note, "");
+  if (log.note(detail::divergence_note)) log.put_note(detail::divergence_note, "");
   log.put_note(detail::history_note, std::to_string(entropy == 0 ? 1 : entropy));
   return log.sync();
 }

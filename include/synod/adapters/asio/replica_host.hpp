@@ -17,6 +17,7 @@
 
 #include "synod/adapters/asio/asio_transport.hpp"
 #include "synod/adapters/asio/detail/any_handler.hpp"
+#include "synod/adapters/asio/detail/background_hasher.hpp"
 #include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/large_machine.hpp"
@@ -28,7 +29,7 @@
 namespace synod::inline SYNOD_ABI::adapters {
 
 /// A `cluster_member` (node/detail/cluster_member.hpp, which describes `Owner` and the other member
-/// functions) on an Asio loop, with TLS and background snapshots.
+/// functions) on an Asio loop, with TLS and with snapshots and state hashes in the background.
 template <class Machine, class Owner, log_protocol Core = raft::core<raft_on_any_log>>
 class replica_host : private detail::runner_owner,
                      public detail::cluster_member<Machine, Owner, Core> {
@@ -57,6 +58,7 @@ class replica_host : private detail::runner_owner,
   }
   void end() noexcept {
     large_.reset();
+    hasher_.cancel();
     member::end();
   }
 
@@ -106,6 +108,7 @@ class replica_host : private detail::runner_owner,
   /// begin.
   static constexpr std::uint64_t in_place_bytes = freezable<Machine> ? 128 << 10 : 4 << 20;
 
+  detail::state_hasher<typename member::state_type>& hasher() noexcept override { return hasher_; }
   void before_poll() noexcept override {
     if (options_.tls) options_.tls->look();
   }
@@ -113,6 +116,7 @@ class replica_host : private detail::runner_owner,
     return options_.tls ? options_.tls->expires_at() : 0;
   }
 
+  detail::background_hasher<typename member::state_type> hasher_;
   std::atomic<bool> is_woken_{false};
   std::optional<large_machine<Machine>> large_;  // where it can be saved
 };

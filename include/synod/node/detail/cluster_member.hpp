@@ -12,6 +12,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -22,6 +23,8 @@
 #include "synod/node/detail/cluster_node.hpp"
 #include "synod/node/detail/history_guard.hpp"
 #include "synod/node/detail/peer_table.hpp"
+#include "synod/node/detail/replica_events.hpp"
+#include "synod/node/detail/state_check.hpp"
 #include "synod/node/node_notes.hpp"
 #include "synod/node/node_reports.hpp"
 #include "synod/node/reconfiguration.hpp"
@@ -57,6 +60,10 @@ class cluster_member {
     void on_forwarded(node_id from, forwarded_request const& what,
                       std::span<std::byte const> bytes) noexcept {
       if (what.type == forwarded_type::history) return host.guard_->receive_claim(from, bytes);
+      if (what.type == forwarded_type::state_check) {
+        host.check_.receive(from, bytes);
+        return host.wake();
+      }
       if (!is_between_hosts(what.type)) return host.forwarded(from, what, bytes);
       if constexpr (reconfigurable<Core>) {
         if (host.is_running()) host.changes_->receive(from, what, bytes, host.now());
@@ -66,6 +73,7 @@ class cluster_member {
     void on_connected(node_id peer, life in) noexcept {
       host.guard_->connected(host.table_->identity_of(peer));
       host.reports_.connected(peer, in);
+      host.check_.connected();
       if constexpr (reconfigurable<Core>) {
         if (host.changes_) host.changes_->connected(peer);
       }
@@ -114,7 +122,9 @@ class cluster_member {
    private:
     cluster_member* from_;
   };
-  using running = replica<Core, endpoint, Machine, Owner>;
+  using inner_machine = std::remove_cvref_t<decltype(std::declval<Machine const&>().inner())>;
+  using events = replica_events<Owner, state_check<inner_machine>>;
+  using running = replica<Core, endpoint, Machine, events>;
 
  public:
   /// The host and the owner outlive it.
@@ -144,6 +154,7 @@ class cluster_member {
     auto history = open_history(log_, options_.self, options_.joins);
     if (!history) return history.error();
     opened_history_ = std::move(history).value();
+    if (error const why = divergence_.open(check_.is_enabled()); why.code != errc::ok) return why;
     return founded;
   }
 
@@ -161,8 +172,9 @@ class cluster_member {
     replica_options chosen = options_.replica;
     chosen.max_response_bytes = initial.max_response_bytes();
     chosen.max_apply_entries = std::min<std::uint64_t>(chosen.max_apply_entries, 512);
+    check_.start(initial.inner(), hasher());
     auto started =
-        running::start(protocol, log_, endpoint{*this}, std::move(initial), owner_, now(), chosen);
+        running::start(protocol, log_, endpoint{*this}, std::move(initial), events_, now(), chosen);
     if (!started) return started.error();
     replica_.emplace(std::move(started).value());
     if (!log_.note(protocol_note)) log_.put_note(protocol_note, name_of_protocol<Core>());
@@ -264,6 +276,7 @@ class cluster_member {
     instant const at = now();
     stalls_.turn(at);
     agree_on_protocol(at);
+    check_state(at);
     if (replica_) catch_up_.turn(*replica_, at);
   }
   /// Reports what is new, and sees to it that what is due is not forgotten.
@@ -307,16 +320,19 @@ class cluster_member {
   /// leader, and has applied what was committed when it heard of that one.
   std::string unready() const {
     if (guard_ && !guard_->takes_part()) return guard_->unready();
+    if (divergence_.is_raised() && check_.is_enabled()) return divergence_.headline();
     return replica_ ? catch_up_.unready(*replica_, now()) : "no leader";
   }
   /// Classifies the error that stopped the replica.
   failure_kind stop_kind() const noexcept {
+    if (divergence_.is_fenced()) return failure_kind::data;
     errc const why = replica_->stopped().code;
     if (why == errc::write_failed || why == errc::corrupt) return failure_kind::disk;
     return why == errc::removed ? failure_kind::removed : failure_kind::internal;
   }
   /// An error with what the log says of it.
   std::string in_words(error const& what) const {
+    if (divergence_.is_fenced()) return divergence_.explanation();
     std::string const more = log_.last_error();
     return what.what + (more.empty() ? "" : ": " + more);
   }
@@ -344,7 +360,8 @@ class cluster_member {
             replica_->counters(),
             protocol(),
             0,
-            guard_ ? guard_->cluster_id() : 0};
+            guard_ ? guard_->cluster_id() : 0,
+ divergence_.verified(), divergence_.diverged()};
   }
   instant now() const noexcept { return host_.now(); }
   any_log const& log() const noexcept { return log_; }
@@ -353,6 +370,7 @@ class cluster_member {
   running const* operator->() const noexcept { return &*replica_; }
 
  protected:
+  using state_type = inner_machine;
   static constexpr bool takes_snapshots = running::takes_snapshots;
 
   void poll() noexcept {
@@ -363,6 +381,7 @@ class cluster_member {
     owner_.happened();
   }
   virtual void before_poll() noexcept {}
+  virtual state_hasher<state_type>& hasher() noexcept { return in_place_hasher_; }
 
   replica_host_options options_;
   Owner& owner_;
@@ -388,6 +407,8 @@ class cluster_member {
     auto due = replica_->next_deadline();
     if (due && stalls_.timers_held_until()) due = std::max(*due, *stalls_.timers_held_until());
     if (due) alarm_.set(*due);
+    if (auto const check = check_.next_deadline()) alarm_.set(*check);
+    if (auto const verdict = divergence_.next_deadline()) alarm_.set(*verdict);
   }
 
   void received(node_id from, message const& what, payload beside) noexcept {
@@ -420,6 +441,14 @@ class cluster_member {
     propose_here(entry);
     if (!entry.empty()) owner_.happened();
   }
+  void check_state(instant at) noexcept {
+    if (!is_running() || !transport_) return;
+    auto const marker = check_.serve(*replica_, *transport_, at);
+    divergence_.serve(at, [this](node_id node) { return is_connected(node); });
+    if (divergence_.is_fenced()) return replica_->stop(divergence_.failure(), at);
+    propose_here(marker);
+    if (!marker.empty()) owner_.happened();
+  }
 
   cluster_node& host_;
   node_reports reports_;
@@ -433,6 +462,10 @@ class cluster_member {
   std::optional<reconfiguration<running, transport>> changes_;  // where the core allows them
   catch_up_watch catch_up_;
   protocol_agreement agreement_{options_.self, seconds(1)};
+  divergence_guard divergence_{options_.self, log_, reports_};
+  state_hasher<state_type> in_place_hasher_;
+  state_check<state_type> check_{options_, host_.driver(), log_, reports_, divergence_};
+  events events_{owner_, check_};
   bool may_be_cut_off_ = false;  // a connection has ended, and no command was accepted since
 };
 

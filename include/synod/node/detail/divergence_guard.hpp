@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: BSL-1.0
+// Collects state digests and acts on mismatches: warns, raises the alarm or fences the node.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/base/time.hpp"
+#include "synod/node/detail/state_check_formats.hpp"
+#include "synod/node/detail/state_tally.hpp"
+#include "synod/node/node_notes.hpp"
+#include "synod/node/node_reports.hpp"
+#include "synod/service/detail/divergence_note.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// The log and the reports outlive it.
+class divergence_guard {
+ public:
+  divergence_guard(node_id self, any_log& log, node_reports const& reports) : self_(self), log_(log), reports_(reports) {}
+
+  /// Reads what an earlier process found. Switching the check off is the operator's override: the
+  /// node then serves, and has the alarm again once the check is back on.
+  error open(bool is_enabled) {
+    auto const noted = parse_divergence(log_.note(synod::detail::divergence_note).value_or(""));
+    if (!noted) return {errc::corrupt, "the note on state divergence is unreadable"};
+    found_ = *noted;
+    last_dispute_ = found_.index;
+    if (!is_raised()) return {};
+    if (!is_enabled) {
+      reports_.warn(headline() + "; serving anyway, because `state_check_percent` is 0");
+      record({found_.index, false});
+    } else if (!found_.is_minority) {
+      reports_.warn(explanation());
+    }
+    return SYNOD_MUTANT(diverged_node_restarts, failure(), error{});
+  }
+
+  log_index verified() const noexcept { return verified_; }
+  log_index diverged() const noexcept { return found_.index; }
+  bool is_raised() const noexcept { return found_.index != log_index{}; }
+  bool is_fenced() const noexcept { return found_.is_minority; }
+  error failure() const noexcept {
+    if (!is_fenced()) return {};
+    return {errc::corrupt, "state diverged from the majority's (at index)", found_.index.value};
+  }
+  std::string headline() const { return "state diverged at or before index " + std::to_string(found_.index.value); }
+  std::string explanation() const {
+    return headline() + (is_fenced() ? ": a majority has another state than this node. Check that `apply` is deterministic and the same in all programs, then replace this node"
+                                     : ": the nodes' states differ, and none has a majority") + " (docs/divergence.md)";
+  }
+
+  /// A peer's digest may arrive before this node's.
+  void add(node_id from, log_index index, state_digest const& digest) {
+    rounds_[index].digests.emplace(from, digest);
+    if (rounds_.size() > max_rounds) rounds_.erase(rounds_.begin());
+    due_ = instant{};
+  }
+  /// Until `patience`, a mismatch raises no alarm while a connected voter may still break the tie.
+  void add_own(log_index index, state_digest const& digest, membership const& group, instant patience) {
+    rounds_[index].group = group;
+    rounds_[index].patience = patience;
+    add(self_, index, digest);
+  }
+
+  std::optional<instant> next_deadline() const noexcept { return due_; }
+  void serve(instant now, auto const& is_connected) {
+    if (!due_ || now < *due_) return;
+    due_.reset();
+    for (auto const& [index, each] : rounds_) {
+      if (is_fenced() || !each.digests.contains(self_)) continue;
+      switch (tally_states(each.group, each.digests, each.digests.at(self_))) {
+        case state_verdict::open: break;
+        case state_verdict::verified: verify(index, each); break;
+        case state_verdict::minority: record({index, SYNOD_MUTANT(minority_keeps_serving, true, false)}); break;
+        case state_verdict::disputed:
+          if (now >= each.patience || !awaits_voter(each, is_connected)) {
+            dispute(index);
+          } else {
+            due_ = std::min(due_.value_or(each.patience), each.patience);
+          }
+      }
+    }
+    rounds_.erase(rounds_.begin(), rounds_.lower_bound(verified_));
+  }
+
+  /// How many checks a node may lag behind the others and still be compared.
+  static constexpr std::size_t max_rounds = 64;
+
+ private:
+  struct round {
+    digests_by_node digests;
+    membership group;
+    instant patience;
+  };
+
+  static bool awaits_voter(round const& of, auto const& is_connected) {
+    return std::any_of(of.group.members.begin(), of.group.members.end(), [&](group_member one) {
+      return one.votes() && !of.digests.contains(one.node) && is_connected(one.node);
+    });
+  }
+  void verify(log_index index, round const& in) {
+    verified_ = std::max(verified_, index);
+    std::string const at = " at index " + std::to_string(index.value);
+    for (auto const& [node, digest] : in.digests) {
+      if (compare_states(in.digests.at(self_), digest) == comparison::different && named_.insert(node).second)
+        reports_.warn("the state of node " + std::to_string(node.value) + " has diverged from the majority's" + at);
+    }
+    if (!is_raised() || index < last_dispute_) return;
+    record({});
+    reports_.info("a majority has this node's state" + at + ": the alarm is over");
+  }
+  void dispute(log_index index) {
+    last_dispute_ = std::max(last_dispute_, index);
+    if (is_raised()) return;
+    record({index, false});
+    reports_.warn(explanation());
+  }
+  void record(divergence const& found) {
+    found_ = found;
+    if (write_note(log_, synod::detail::divergence_note, divergence_text(found)).code != errc::ok)
+      reports_.warn("cannot store the result of the state check: " + log_.last_error());
+  }
+
+  node_id self_;
+  any_log& log_;
+  node_reports const& reports_;
+  std::map<log_index, round> rounds_;
+  std::set<node_id> named_;  // in a warning
+  std::optional<instant> due_;
+  divergence found_;
+  log_index verified_;
+  log_index last_dispute_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

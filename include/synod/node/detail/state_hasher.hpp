@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: BSL-1.0
+// Hashes the state of a machine for the comparison between nodes.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/random.hpp"
+#include "synod/base/time.hpp"
+#include "synod/hash/xxh3_digest.hpp"
+#include "synod/machine/state_machine.hpp"
+#include "synod/node/detail/state_digest.hpp"
+
+namespace synod::inline SYNOD_ABI::machine {
+class kv;
+}  // namespace synod::inline SYNOD_ABI::machine
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// A machine whose saved bytes depend on neither platform nor program version. Its `fingerprint`
+/// does not have that property: it changes when a typed machine gains a member.
+template <class State>
+concept saves_canonically = std::same_as<State, machine::kv> || requires(State const& state) { state.has_agreed(); };
+
+struct hashed_state {
+  std::optional<state_digest> digest;  ///< empty: hashing failed
+  std::uint64_t bytes = 0;             ///< the saved size
+  duration cost;                       ///< CPU time
+};
+
+/// `save(sink)` passes the saved bytes to `sink`, in chunks of any size.
+template <class State>
+hashed_state hash_saved_bytes(auto&& save) noexcept try {
+  XXH3_state_t ordered{};
+  XXH3_64bits_reset(&ordered);
+  std::uint64_t unordered = 0;
+  std::uint64_t bytes = 0;
+  save([&](std::span<std::byte const> chunk) {
+    if (!chunk.empty()) XXH3_64bits_update(&ordered, chunk.data(), chunk.size());
+    bytes += chunk.size();
+    if constexpr (!saves_canonically<State>) {
+      for (std::byte const each : chunk) unordered += mix64(std::to_integer<std::uint64_t>(each) + 1);
+    }
+  });
+  std::uint64_t const saved = synod::detail::xxh3_digest(ordered);
+  return {state_digest{saved, saves_canonically<State> ? saved : unordered}, bytes, {}};
+} catch (...) {
+  return {};
+}
+
+template <class State>
+hashed_state hash_state(State const& state) noexcept {
+  if constexpr (saveable<State>) {
+    hashed_state hashed = hash_saved_bytes<State>([&](auto const& sink) {
+      std::vector<std::byte> bytes;
+      state.save(bytes);
+      sink(bytes);
+    });
+    if constexpr (!saves_canonically<State>) {
+      if (hashed.digest) hashed.digest->fingerprint = state.fingerprint();
+    }
+    return hashed;
+  } else {
+    std::uint64_t const hash = state.fingerprint();
+    return {state_digest{hash, hash, hash}, 0, {}};
+  }
+}
+
+/// Hashes in place and at no cost, as a simulation needs. A real driver overrides it.
+template <class State>
+class state_hasher {
+ public:
+  state_hasher() = default;
+  state_hasher(state_hasher const&) = delete;
+  state_hasher& operator=(state_hasher const&) = delete;
+  virtual ~state_hasher() = default;
+
+  /// The state was replaced by one of this saved size.
+  virtual void replaced(std::uint64_t /*bytes*/) noexcept {}
+  /// One at a time. `state` may change as soon as this returns.
+  virtual void begin(State const& state) noexcept { result_ = hash_state(state); }
+  /// Empty until the hash is complete. Does not block.
+  virtual std::optional<hashed_state> take() noexcept { return std::exchange(result_, {}); }
+
+ protected:
+  std::optional<hashed_state> result_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"
