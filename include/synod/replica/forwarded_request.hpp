@@ -30,8 +30,9 @@ enum class forwarded_type : std::uint8_t {
   /// bytes: the versions of the machine that a newcomer's program must support
   /// (service/required_versions.hpp).
   required_versions,
-  history,  ///< bytes: the sender's `cluster_history` (node/detail/cluster_history.hpp)
+  history,      ///< bytes: the sender's `cluster_history` (node/detail/cluster_history.hpp)
   state_check,  ///< bytes: a `check_message` (node/detail/state_check_formats.hpp)
+  space,  ///< number: the sender's quota; entries: its disk headroom (node/detail/space_guard.hpp)
 };
 /// Whether this message type is handled by the embedding program. The replica itself ignores it.
 constexpr bool is_between_hosts(forwarded_type type) noexcept {

@@ -23,7 +23,8 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 inline instant thread_cpu_clock() noexcept {
   std::timespec used{};
   ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
-  return {static_cast<std::uint64_t>(used.tv_sec) * 1'000'000'000 + static_cast<std::uint64_t>(used.tv_nsec)};
+  return {static_cast<std::uint64_t>(used.tv_sec) * 1'000'000'000 +
+          static_cast<std::uint64_t>(used.tv_nsec)};
 }
 
 /// The resident set in bytes; on macOS, its peak. Empty if it cannot be read.

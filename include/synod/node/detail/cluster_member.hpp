@@ -64,6 +64,9 @@ class cluster_member {
         host.check_.receive(from, bytes);
         return host.wake();
       }
+      if constexpr (requires { host.owner_.on_space_report(from, what); }) {
+        if (what.type == forwarded_type::space) return host.owner_.on_space_report(from, what);
+      }
       if (!is_between_hosts(what.type)) return host.forwarded(from, what, bytes);
       if constexpr (reconfigurable<Core>) {
         if (host.is_running()) host.changes_->receive(from, what, bytes, host.now());
@@ -244,6 +247,15 @@ class cluster_member {
     replica_->query(id, question, now());
   }
   bool take_snapshot() noexcept { return replica_ && replica_->take_snapshot(now()); }
+  /// Drops all entries that the snapshot covers.
+  void compact_log() noexcept {
+    if (auto const held = log_.snapshot()) log_.compact(held->at.index);
+  }
+  /// False if the peer is not connected, or its protocol version is below `since`.
+  bool send_to_peer(node_id to, forwarded_request const& what, std::uint32_t since) noexcept {
+    return transport_ && transport_->protocol_of(to) >= since &&
+           transport_->send(to, what, std::span<std::byte const>{});
+  }
 
   /// Drops all entries that the snapshot covers, so that no other node is sent them, unless this
   /// log was last started with as many retired calls.
@@ -251,7 +263,7 @@ class cluster_member {
     std::string const count = std::to_string(retired_calls);
     bool const is_new = log_.note(retired_calls_note).value_or("0") != count;
     if (SYNOD_MUTANT(compacts_at_every_start, !is_new, retired_calls == 0)) return;
-    if (auto const held = log_.snapshot()) log_.compact(held->at.index);
+    compact_log();
     log_.put_note(retired_calls_note, count);
   }
 
@@ -361,7 +373,8 @@ class cluster_member {
             protocol(),
             0,
             guard_ ? guard_->cluster_id() : 0,
- divergence_.verified(), divergence_.diverged()};
+            divergence_.verified(),
+            divergence_.diverged()};
   }
   instant now() const noexcept { return host_.now(); }
   any_log const& log() const noexcept { return log_; }

@@ -25,7 +25,8 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// The log and the reports outlive it.
 class divergence_guard {
  public:
-  divergence_guard(node_id self, any_log& log, node_reports const& reports) : self_(self), log_(log), reports_(reports) {}
+  divergence_guard(node_id self, any_log& log, node_reports const& reports)
+      : self_(self), log_(log), reports_(reports) {}
 
   /// Reads what an earlier process found. Switching the check off is the operator's override: the
   /// node then serves, and has the alarm again once the check is back on.
@@ -52,10 +53,15 @@ class divergence_guard {
     if (!is_fenced()) return {};
     return {errc::corrupt, "state diverged from the majority's (at index)", found_.index.value};
   }
-  std::string headline() const { return "state diverged at or before index " + std::to_string(found_.index.value); }
+  std::string headline() const {
+    return "state diverged at or before index " + std::to_string(found_.index.value);
+  }
   std::string explanation() const {
-    return headline() + (is_fenced() ? ": a majority has another state than this node. Check that `apply` is deterministic and the same in all programs, then replace this node"
-                                     : ": the nodes' states differ, and none has a majority") + " (docs/divergence.md)";
+    return headline() +
+           (is_fenced() ? ": a majority has another state than this node. Check that `apply` is "
+                          "deterministic and the same in all programs, then replace this node"
+                        : ": the nodes' states differ, and none has a majority") +
+           " (docs/divergence.md)";
   }
 
   /// A peer's digest may arrive before this node's.
@@ -65,7 +71,8 @@ class divergence_guard {
     due_ = instant{};
   }
   /// Until `patience`, a mismatch raises no alarm while a connected voter may still break the tie.
-  void add_own(log_index index, state_digest const& digest, membership const& group, instant patience) {
+  void add_own(log_index index, state_digest const& digest, membership const& group,
+               instant patience) {
     rounds_[index].group = group;
     rounds_[index].patience = patience;
     add(self_, index, digest);
@@ -80,7 +87,9 @@ class divergence_guard {
       switch (tally_states(each.group, each.digests, each.digests.at(self_))) {
         case state_verdict::open: break;
         case state_verdict::verified: verify(index, each); break;
-        case state_verdict::minority: record({index, SYNOD_MUTANT(minority_keeps_serving, true, false)}); break;
+        case state_verdict::minority:
+          record({index, SYNOD_MUTANT(minority_keeps_serving, true, false)});
+          break;
         case state_verdict::disputed:
           if (now >= each.patience || !awaits_voter(each, is_connected)) {
             dispute(index);
@@ -111,8 +120,10 @@ class divergence_guard {
     verified_ = std::max(verified_, index);
     std::string const at = " at index " + std::to_string(index.value);
     for (auto const& [node, digest] : in.digests) {
-      if (compare_states(in.digests.at(self_), digest) == comparison::different && named_.insert(node).second)
-        reports_.warn("the state of node " + std::to_string(node.value) + " has diverged from the majority's" + at);
+      if (compare_states(in.digests.at(self_), digest) == comparison::different &&
+          named_.insert(node).second)
+        reports_.warn("the state of node " + std::to_string(node.value) +
+                      " has diverged from the majority's" + at);
     }
     if (!is_raised() || index < last_dispute_) return;
     record({});

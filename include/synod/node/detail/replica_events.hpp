@@ -24,7 +24,8 @@ struct replica_events {
   }
   void applied(log_index index, std::span<std::byte const> command, auto const& state) noexcept {
     check.applied(index, command, state);
-    if constexpr (requires { owner.applied(index, command, state); }) owner.applied(index, command, state);
+    if constexpr (requires { owner.applied(index, command, state); })
+      owner.applied(index, command, state);
   }
   void restored([[maybe_unused]] log_index index, [[maybe_unused]] auto const& state) noexcept {
     check.restored();

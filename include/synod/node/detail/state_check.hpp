@@ -33,7 +33,8 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 template <class State>
 class state_check {
  public:
-  state_check(replica_host_options const& options, node_driver& driver, any_log const& log, node_reports const& reports, divergence_guard& guard)
+  state_check(replica_host_options const& options, node_driver& driver, any_log const& log,
+              node_reports const& reports, divergence_guard& guard)
       : options_(options), driver_(driver), log_(log), reports_(reports), guard_(guard) {}
 
   /// Call this before recovery.
@@ -118,19 +119,25 @@ class state_check {
 
   static expiry_state expiry_state_of(auto const& sessions) noexcept {
     expiry_state found{std::nullopt, sessions.open_sessions()};
-    if constexpr (keeps_time<State> || expires<State>) found.first = sessions.inner().next_deadline();
+    if constexpr (keeps_time<State> || expires<State>)
+      found.first = sessions.inner().next_deadline();
     return found;
   }
   /// A node without peers checks only to end an alarm, as the last voter.
   bool can_check(auto const& replica, auto& peers) const {
-    return replica.machine().protocol() >= state_check_version && (peers.connected() != 0 || guard_.is_raised());
+    return replica.machine().protocol() >= state_check_version &&
+           (peers.connected() != 0 || guard_.is_raised());
   }
   bool wants_check() const noexcept { return is_unchecked_ && is_enabled(); }
 
-  SYNOD_NOINLINE void inspect(log_index index, std::span<std::byte const> command, auto const& sessions) noexcept {
+  SYNOD_NOINLINE void inspect(log_index index, std::span<std::byte const> command,
+                              auto const& sessions) noexcept {
     if (auto const token = marker_token(command)) return reached(index, *token, sessions);
-    auto const is = [&](machine::session_verb verb) { return !command.empty() && command.front() == static_cast<std::byte>(verb); };
-    bool const only_time = is(machine::session_verb::advance) || is(machine::session_verb::keep_alive);
+    auto const is = [&](machine::session_verb verb) {
+      return !command.empty() && command.front() == static_cast<std::byte>(verb);
+    };
+    bool const only_time =
+        is(machine::session_verb::advance) || is(machine::session_verb::keep_alive);
     if (!only_time || expiry_state_of(sessions) != expiry_) is_unchecked_ = true;
   }
   void reached(log_index index, std::uint64_t token, auto const& sessions) noexcept {
@@ -167,9 +174,11 @@ class state_check {
     job_->poll_at = now + poll_interval;
     if (!hashed) return;
     hash_job const job = *std::exchange(job_, {});
-    duration const pause = std::min(duration{hashed->cost.ns * 100 / options_.state_check_percent}, max_pause);
+    duration const pause =
+        std::min(duration{hashed->cost.ns * 100 / options_.state_check_percent}, max_pause);
     if (!hashed->digest) {
-      if (!std::exchange(has_failed_, true)) reports_.warn("cannot hash the state: this node is not compared with the others");
+      if (!std::exchange(has_failed_, true))
+        reports_.warn("cannot hash the state: this node is not compared with the others");
       hash_at_ = now + std::max(pause, retry_pause);
       is_unchecked_ = true;
       return;
@@ -179,7 +188,8 @@ class state_check {
     marker_at_ = std::max(marker_at_, now + pause);
     hashed->digest->format = format_;
     broadcast(peers, {check_step::report, job.index.value, *hashed->digest, pause});
-    guard_.add_own(job.index, *hashed->digest, job.group, now + min_patience + duration{4 * (now - job.began).ns});
+    guard_.add_own(job.index, *hashed->digest, job.group,
+                   now + min_patience + duration{4 * (now - job.began).ns});
   }
 
   void broadcast(auto& peers, check_message const& message) {

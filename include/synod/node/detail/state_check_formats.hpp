@@ -59,7 +59,8 @@ struct check_message {
 inline std::vector<std::byte> encode_check(check_message const& message) {
   auto const& [step, number, digest, pause] = message;
   std::vector<std::byte> bytes;
-  machine::detail::append(bytes, static_cast<std::uint8_t>(step), number, digest.saved, digest.unordered, digest.fingerprint, digest.format, pause.ns);
+  machine::detail::append(bytes, static_cast<std::uint8_t>(step), number, digest.saved,
+                          digest.unordered, digest.fingerprint, digest.format, pause.ns);
   return bytes;
 }
 /// Ignores trailing bytes, which later protocols may add.
@@ -69,7 +70,8 @@ inline std::optional<check_message> decode_check(std::span<std::byte const> byte
   synod::detail::byte_reader from{bytes};
   auto const read = [&](auto&... fields) { return (from.get(fields) && ...); };
   std::uint8_t step = 0;
-  if (!read(step, message.number, digest.saved, digest.unordered, digest.fingerprint, digest.format, message.pause.ns) ||
+  if (!read(step, message.number, digest.saved, digest.unordered, digest.fingerprint, digest.format,
+            message.pause.ns) ||
       step > static_cast<std::uint8_t>(check_step::report))
     return std::nullopt;
   message.step = static_cast<check_step>(step);

@@ -24,7 +24,8 @@ enum class comparison : std::uint8_t { equal, different, incomparable };
 /// the platform. So one matching hash is enough.
 inline comparison compare_states(state_digest const& a, state_digest const& b) noexcept {
   bool const has_fingerprints = a.fingerprint != 0 && b.fingerprint != 0;
-  if (a.saved == b.saved || (has_fingerprints ? a.fingerprint == b.fingerprint : a.unordered == b.unordered))
+  if (a.saved == b.saved ||
+      (has_fingerprints ? a.fingerprint == b.fingerprint : a.unordered == b.unordered))
     return comparison::equal;
   return a.format == b.format ? comparison::different : comparison::incomparable;
 }

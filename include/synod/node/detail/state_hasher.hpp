@@ -28,7 +28,8 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// A machine whose saved bytes depend on neither platform nor program version. Its `fingerprint`
 /// does not have that property: it changes when a typed machine gains a member.
 template <class State>
-concept saves_canonically = std::same_as<State, machine::kv> || requires(State const& state) { state.has_agreed(); };
+concept saves_canonically =
+    std::same_as<State, machine::kv> || requires(State const& state) { state.has_agreed(); };
 
 struct hashed_state {
   std::optional<state_digest> digest;  ///< empty: hashing failed
@@ -47,7 +48,8 @@ hashed_state hash_saved_bytes(auto&& save) noexcept try {
     if (!chunk.empty()) XXH3_64bits_update(&ordered, chunk.data(), chunk.size());
     bytes += chunk.size();
     if constexpr (!saves_canonically<State>) {
-      for (std::byte const each : chunk) unordered += mix64(std::to_integer<std::uint64_t>(each) + 1);
+      for (std::byte const each : chunk)
+        unordered += mix64(std::to_integer<std::uint64_t>(each) + 1);
     }
   });
   std::uint64_t const saved = synod::detail::xxh3_digest(ordered);

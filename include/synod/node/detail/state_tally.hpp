@@ -24,7 +24,8 @@ enum class state_verdict : std::uint8_t {
 using digests_by_node = std::map<node_id, state_digest>;
 
 /// A joint configuration needs a majority of both halves.
-bool holds_for_majority(membership const& group, digests_by_node const& digests, auto const& holds) {
+bool holds_for_majority(membership const& group, digests_by_node const& digests,
+                        auto const& holds) {
   auto const in_half = [&](bool group_member::* half, bool if_empty) {
     int voters = 0;
     int matches = 0;
@@ -40,9 +41,14 @@ bool holds_for_majority(membership const& group, digests_by_node const& digests,
 }
 
 /// `group` is the configuration at the index of the digests, so all nodes count the same voters.
-inline state_verdict tally_states(membership const& group, digests_by_node const& digests, state_digest const& own) {
-  auto const is_own = [&](state_digest const& other) { return compare_states(own, other) == comparison::equal; };
-  auto const differs = [&](state_digest const& other) { return compare_states(own, other) == comparison::different; };
+inline state_verdict tally_states(membership const& group, digests_by_node const& digests,
+                                  state_digest const& own) {
+  auto const is_own = [&](state_digest const& other) {
+    return compare_states(own, other) == comparison::equal;
+  };
+  auto const differs = [&](state_digest const& other) {
+    return compare_states(own, other) == comparison::different;
+  };
   if (holds_for_majority(group, digests, is_own)) return state_verdict::verified;
   state_verdict verdict = state_verdict::open;
   for (group_member const& one : group.members) {

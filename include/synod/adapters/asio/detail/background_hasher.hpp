@@ -89,12 +89,18 @@ class background_hasher final : public state_hasher<State> {
   bool is_small([[maybe_unused]] State const& state) const {
     if constexpr (std::same_as<State, machine::kv>) {
       return state.bytes() + std::uint64_t{32} * state.size() <= small_bytes;
+    } else if constexpr (requires { state.saves_within(small_bytes); }) {
+      return state.saves_within(4 * small_bytes);  // it charges for elements as well as bytes
     } else {
-      return resident_ && resident_when_small_ && *resident_ <= *resident_when_small_ + small_growth;
+      return resident_ && resident_when_small_ &&
+             *resident_ <= *resident_when_small_ + small_growth;
     }
   }
   void begin_in_background(State const& state) {
     blocked_signals const inherited;
+    if constexpr (requires { state.can_freeze(); }) {
+      if (!state.can_freeze()) return begin_child(state);
+    }
     if constexpr (freezable<State>) {
       begin_thread(state.freeze());
     } else {
