@@ -90,6 +90,12 @@ class connection : public std::enable_shared_from_this<connection> {
   request& new_request();
   /// The request gets this error, in its place.
   void finish(request& r, std::string_view error);
+  /// The request gets this bulk string.
+  void succeed(request& r, std::string_view text) {
+    r.stands = request::state::done;
+    reply_writer{r.reply, r.protocol}.bulk(text);
+    held_ += r.reply.size();
+  }
   /// After the replies to all that came so far.
   void close_when_answered() noexcept { closing_ = true; }
 

@@ -309,7 +309,7 @@ class translator {
     }
     if (same_word(sub, "session") && words_.size() > 2) return session(words_[2]);
     refuse(
-        "ERR SYNOD knows STATUS, SNAPSHOT, NODES, REMOVE, TRANSFER, SESSION "
+        "ERR SYNOD knows STATUS, SNAPSHOT, BACKUP, NODES, REMOVE, TRANSFER, SESSION "
         "OPEN|CALL|KEEPALIVE|CLOSE, UNLOCK, "
         "RENEW");
   }

@@ -152,6 +152,7 @@ exit_code serve(server_options const& options, event_log& out) {
   clients all{loop, limits, out, tls.get(), who.get()};
   node behind{options.id, options.cluster, name_of(options.by),
               text_of_listener(acceptors, options.listen)};
+  behind.backup_dir = options.backup_dir;
 
   auto chosen = service_options_of(options);
   if (tls) chosen.tls = [&](synod::encryption_opening const&, std::string&) { return tls; };

@@ -20,6 +20,7 @@ struct node {
   std::string clients_at;  ///< where it listens for them
   std::function<log_figures()> figures = {};
   synod::adapters::service_node<synod::machine::kv>* service = nullptr;
+  std::string backup_dir = {};  ///< empty: SYNOD BACKUP is disabled
 
   auto* operator->() const noexcept { return service; }
 };

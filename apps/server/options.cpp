@@ -100,6 +100,9 @@ void describe(CLI::App& line, server_options& o) {
   line.add_option("--data", o.data, "data directory; an empty one is bootstrapped")
       ->required()
       ->type_name("DIR");
+  line.add_option("--backup-dir", o.backup_dir,
+                  "directory for SYNOD BACKUP, which is disabled without it")
+      ->type_name("DIR");
   auto const file = [&](std::string const& name, std::string& into, std::string const& help) {
     return line.add_option(name, into, help)->type_name("FILE");
   };

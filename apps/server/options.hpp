@@ -46,6 +46,7 @@ struct server_options {
   std::string key;
   std::string authorities;
   std::string users;  ///< a file
+  std::string backup_dir;
   std::optional<synod::adapters::peer_address> peer_listen;
   synod::bootstrap_policy bootstrap = synod::bootstrap_policy::majority;
   std::uint32_t state_check_percent = 2;
