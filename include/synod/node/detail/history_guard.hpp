@@ -205,7 +205,9 @@ class history_guard {
   void abandon_history(peer_refusal const& cause) {
     if (is_fenced_) return;
     if (is_unused(log_)) return fence(cause, second_cluster_note);
-    peer_refusal const conflict{hello_refusal::another_history, cause.found, cause.expected};
+    peer_refusal conflict{hello_refusal::another_history, cause.found, cause.expected};
+    if (cause.why == hello_refusal::another_incarnation)
+      conflict.found = "node " + std::to_string(options_.self.value) + " on disk " + cause.found;
     fence(conflict, synod::detail::conflict_note);
     for (node_id const peer : table_.connected_peers()) table_.disconnect(peer, conflict);
   }
