@@ -42,6 +42,11 @@ if(TARGET synod::asio)
   add_executable(synod-bench-service service.cpp)
   target_link_libraries(synod-bench-service PRIVATE synod-service-node)
 endif()
+if(TARGET synod::asio) # how long a snapshot stalls the loop
+  add_executable(synod-bench-snapshot snapshot.cpp)
+  target_link_libraries(synod-bench-snapshot PRIVATE synod-service-node benchmark::benchmark_main)
+  target_include_directories(synod-bench-snapshot PRIVATE "${PROJECT_SOURCE_DIR}")
+endif()
 if(TARGET synod::asio AND TARGET synod::tls) # what TLS takes of them
   add_executable(synod-bench-service-tls service_tls.cpp)
   target_link_libraries(synod-bench-service-tls PRIVATE synod::tls synod-service-node)

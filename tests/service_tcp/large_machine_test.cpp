@@ -118,8 +118,8 @@ TEST_CASE("a large machine is saved and restored while commands go on", "[servic
   };
   write(1'000);  // 11 MB
   auto const taken = [&] { return nodes[0]->metrics().counters.snapshots_taken; };
+  CHECK(test::eventually([&] { return taken() >= 1; }));
   std::uint64_t const before = taken();
-  CHECK(before >= 1);
   write(1'000);
   CHECK(test::eventually([&] { return write(1), taken() > before; }));
   CHECK(nodes[0]->call(sum{}).value() == expected);

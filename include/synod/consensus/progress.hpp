@@ -96,6 +96,10 @@ struct progress {
     if (chunk_timeout < 80) chunk_timeout = static_cast<std::uint8_t>(2 * chunk_timeout);
     return true;
   }
+  /// Called for a heartbeat's reply. After a reconnect, ends a long wait for the lost chunk.
+  constexpr void resume_transfer() noexcept {
+    if (!has_replied && chunk_timeout > 20) chunk_elapsed = chunk_timeout = 5;
+  }
   constexpr std::uint64_t snapshot_offset() const noexcept { return next_index.value; }
   /// Enters the `probe` state to resume appends. The follower's log matches up to `upto`.
   constexpr void become_probe(log_index upto) noexcept {

@@ -24,19 +24,17 @@
 #include "synod/machine/calls.hpp"
 #include "synod/machine/context.hpp"
 #include "synod/machine/detail/append.hpp"
+#include "synod/machine/detail/frozen_copy.hpp"
+#include "synod/machine/detail/typed_checks.hpp"
 #include "synod/machine/part.hpp"
 #include "synod/machine/state_machine.hpp"
+#include "synod/reflect/encoding_budget.hpp"
 #include "synod/reflect/fingerprint.hpp"
 #include "synod/reflect/open_struct.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
 namespace detail {
-
-template <class Answer>
-inline constexpr bool waits = false;
-template <class T>
-inline constexpr bool waits<blocking<T>> = true;
 
 template <class T>
 struct_layout layout_of() {
@@ -59,76 +57,6 @@ consteval auto list_offsets(calls<Lists...>) {
   static_assert(((count_of<Lists> <= numbers_per_list) && ...), "calls: more than 2048 in a list");
   std::size_t sum = 0;
   return std::array<std::size_t, sizeof...(Lists) + 1>{0, (sum += count_of<Lists>)...};
-}
-
-// Says in the first line of the error what of a machine cannot be bytes.
-template <class T>
-consteval bool expect_reflected() {
-  static_assert(
-      !std::is_class_v<T> || std::is_aggregate_v<T> || reflected<T> ||
-          requires { typename T::value_type; },
-      "calls: a struct with a constructor, private members or a base class has to be "
-      "described: BOOST_HANA_ADAPT_STRUCT, see docs/reflection.md");
-  static_assert(
-      std::is_void_v<T> || reflected<T>,
-      "calls: a member cannot be written as bytes, such as a pointer or a string_view. Use "
-      "numbers, enumerations with a last_value, strings, optional, pair, tuple, variant, the "
-      "containers that docs/reflection.md lists, and structs of up to 16 of these; describe "
-      "others with BOOST_HANA_ADAPT_STRUCT");
-  return true;
-}
-
-// Says in the first line of the error what is wrong with a machine in which something ends.
-template <class Machine>
-consteval bool expect_deadlines() {
-  constexpr bool says_when = requires(Machine const& machine) {
-    { machine.next_deadline() } -> std::convertible_to<std::optional<instant>>;
-  };
-  constexpr bool ends = requires(Machine& machine, instant now) { machine.expire(now); };
-  static_assert(says_when || !ends,
-                "machine: `expire(instant)` needs std::optional<instant> next_deadline() const");
-  static_assert(ends || !says_when, "machine: `next_deadline` needs void expire(instant now)");
-  return true;
-}
-
-// Says in the first line of the error what is wrong with the parts of a machine.
-template <class... Parts>
-consteval bool expect_parts(calls<Parts...>) {
-  return ((expect_reflected<Parts>() && expect_deadlines<Parts>()) && ...);
-}
-template <class Machine>
-consteval bool expect_parts() {
-  if constexpr (is_composed<Machine>) {
-    return expect_parts(typename routing<Machine>::parts{});
-  } else if constexpr (is_open<Machine>) {
-    constexpr std::size_t parts = members_of<Machine>::sum_over_types(
-        []<class Member>() { return std::size_t{is_part<Member>}; });
-    static_assert(parts == 0,
-                  "part: a machine with parts lists its calls in synod::calls_with_parts<...>");
-  }
-  return true;
-}
-
-// Says in the first line of the error what is wrong with a call.
-template <class Machine, class Call>
-consteval bool expect_call() {
-  constexpr bool asks = requires(Machine& machine, Call const& call) {
-    detail::receiver_of<Call>(machine).query(call);
-  };
-  constexpr bool only_looks = question_of<Call, Machine>;
-  constexpr bool changes = command_of<Call, Machine>;
-  static_assert(!asks || only_looks, "calls: a `query` that is not const");
-  static_assert(changes || asks,
-                "calls: the machine has no apply and no const query for one of them");
-  static_assert(!changes || !asks, "calls: the machine has both apply and query for one of them");
-  if constexpr (changes && !asks) {
-    static_assert(!waits<typename answer_type<Machine, Call>::type>,
-                  "calls: an `apply` cannot wait for its answer; let a `query` return `blocking`");
-  }
-  if constexpr (expect_reflected<Call>() && (changes || only_looks)) {
-    return expect_reflected<typename answer_type<Machine, Call>::type>();
-  }
-  return true;
 }
 
 /// Ends the program: a command has thrown, and would do so on every node.
@@ -289,6 +217,24 @@ class typed_machine {
     detail::byte_writer to{out.data() + before};
     detail::put_open(to, machine_);
     for (agreed_version const& each : agreed_parts_) machine::detail::append(out, each);
+  }
+  /// The number of bytes that `save` appends. Linear in the number of elements.
+  std::uint64_t saved_size() const noexcept {
+    std::uint64_t size = encoded_size(agreed_) + detail::open_size(machine_);
+    for (agreed_version const& each : agreed_parts_) size += encoded_size(each);
+    return size;
+  }
+  /// Whether `save` costs at most as much as encoding `budget` bytes. O(budget).
+  bool saves_within(std::uint64_t budget) const noexcept {
+    detail::encoding_budget cost{budget};
+    detail::put_open(cost, machine_);
+    return !cost.is_exceeded();
+  }
+  /// See `freezable`. For a machine that declares `snapshot_by_copy`.
+  auto freeze() const
+    requires detail::offers_frozen_copy<Machine>
+  {
+    return detail::frozen_copy<typed_machine>{*this};
   }
   /// Errors: as of `decode` and `halted`.
   result<typed_machine> restored(std::span<std::byte const> bytes) const {

@@ -366,6 +366,7 @@ class core {
     if (f.term != s_.term || place == s_.member_count()) return;
     if (f.type == message_type::vote_reply || f.type == message_type::pre_vote_reply) return;
     s_.last_contact[place] = node.now;
+    if (f.type == message_type::confirm_reply) s_.peers[place].resume_transfer();
     s_.peers[place].has_replied = true;
     if (f.type == message_type::append_reply) [[likely]] {
       handle_append_reply(node, place, f);

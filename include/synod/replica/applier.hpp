@@ -109,15 +109,19 @@ class applier {
   bool snapshot_is_due(bool sending, Store const& store) const noexcept
     requires takes_snapshots
   {
-    return snapshots_.due(applied_, sending) && applied_ >= store.base().index;
+    if (hold_.keeps_snapshot) return false;
+    return snapshots_.due(applied_, sending && !has_hold_) && applied_ >= store.base().index;
   }
   /// Whether the machine is small enough to be saved in the replica's thread. A `freezable` machine
   /// is cheap to save in another thread, so its size estimate also includes the commands applied
-  /// since the last snapshot.
+  /// since the last snapshot. A typed machine is also measured: one command can add any amount.
   bool saves_in_place() const noexcept
     requires takes_snapshots
   {
-    return snapshots_.bytes() + (freezable<Machine> ? snapshots_.since() : 0) <= in_place_bytes_;
+    if (in_place_bytes_ == ~std::uint64_t{0}) return true;
+    return snapshots_.bytes() + (freezable<Machine> ? snapshots_.since() : 0) <= in_place_bytes_ &&
+           SYNOD_MUTANT(growth_is_saved_in_place,
+                        detail::saves_within(machine_, in_place_bytes_, true), true);
   }
   /// Begins a snapshot; `add_to_snapshot` supplies its bytes. Returns false if nothing was applied
   /// since the last snapshot, or if another is still being written or waiting to be installed.
@@ -125,8 +129,9 @@ class applier {
     requires takes_snapshots
   {
     compact(store);
-    if (snapshots_.in_progress() || applied_ == snapshots_.at()) return false;
+    if (snapshots_.in_progress() || (applied_ == snapshots_.at() && !has_failed_)) return false;
     if (applied_ < store.base().index) return false;  // a snapshot waits to be installed
+    has_failed_ = false;
     snapshots_.began(info_of(applied_, store));
     return true;
   }
@@ -150,7 +155,19 @@ class applier {
   void give_up_snapshot() noexcept
     requires takes_snapshots
   {
-    if (snapshots_.awaits_bytes()) snapshots_.ended();
+    if (!snapshots_.awaits_bytes()) return;
+    snapshots_.ended();
+    has_failed_ = true;
+    ++failed_;
+  }
+  bool snapshot_needs_retry() const noexcept { return has_failed_ && !hold_.keeps_snapshot; }
+  /// Replaces the hold, and completes a compaction that only the previous hold prevented.
+  void hold_log(log_hold const& hold, Store& store) noexcept
+    requires takes_snapshots
+  {
+    hold_ = hold;
+    has_hold_ = true;
+    if (compact_to_ != log_index{} && compact_to_ <= hold.after) compact_unheld(store);
   }
   /// Compacts the log once the snapshot in progress is on disk. Keeps a tail of the covered entries
   /// for slow followers.
@@ -161,17 +178,20 @@ class applier {
     std::optional<snapshot_info> const newest = store.snapshot();
     if (!newest || newest->at.index < snapshots_.at()) return;
     snapshots_.ended();
-    if (log_index const upto = snapshots_.compaction_index(store); upto > store.base().index) {
-      store.compact(upto);
-    }
+    compact_to_ = snapshots_.compaction_index(store);
+    compact_unheld(store);
   }
-  /// Returns the snapshot waiting to be installed, if it is too large to restore in this thread.
+  /// Returns the snapshot waiting to be installed, if it is too large to restore in this thread,
+  /// or the machine that it replaces is too large to destroy here.
   std::optional<snapshot_info> snapshot_to_restore(Store const& store) const noexcept
     requires takes_snapshots
   {
     if (applied_ >= store.base().index || store.run_at(next(applied_))) return std::nullopt;
     std::optional<snapshot_info> const whole = store.snapshot();
-    return whole && whole->bytes > in_place_bytes_ ? whole : std::nullopt;
+    if (!whole || in_place_bytes_ == ~std::uint64_t{0}) return std::nullopt;
+    bool const is_small =
+        whole->bytes <= in_place_bytes_ && detail::saves_within(machine_, in_place_bytes_, true);
+    return is_small ? std::nullopt : whole;
   }
   /// Replaces the machine with `saved`, and returns the old one.
   template <class Tell, class Observer>
@@ -182,6 +202,7 @@ class applier {
     std::swap(machine_, saved);
     applied_ = info.at.index;
     ++installed_;
+    has_failed_ = false;
     snapshots_.restored(applied_, info.bytes);
     if constexpr (requires { observer.restored(applied_, machine_); }) {
       observer.restored(applied_, std::as_const(machine_));
@@ -196,8 +217,20 @@ class applier {
   }
   std::uint64_t snapshots_taken() const noexcept { return taken_; }
   std::uint64_t snapshots_installed() const noexcept { return installed_; }
+  std::uint64_t snapshots_failed() const noexcept { return failed_; }
+  std::uint64_t catch_ups_abandoned() const noexcept { return abandoned_; }
 
  private:
+  void compact_unheld(Store& store) noexcept
+    requires takes_snapshots
+  {
+    log_index const upto = hold_.after < compact_to_ ? hold_.after : compact_to_;
+    if (upto == compact_to_) compact_to_ = {};
+    if (upto <= store.base().index) return;
+    store.compact(upto);
+    if (hold_.is_exceeded) ++abandoned_;
+  }
+
   /// Returns the metadata for a snapshot at `applied`, with the length unset.
   static snapshot_info info_of(log_index applied, Store const& store) noexcept {
     std::optional<entry_run> const stored = store.run_at(applied);
@@ -269,7 +302,13 @@ class applier {
   std::uint64_t commands_ = 0;
   std::uint64_t taken_ = 0;
   std::uint64_t installed_ = 0;
+  std::uint64_t failed_ = 0;
+  std::uint64_t abandoned_ = 0;
   std::uint64_t in_place_bytes_;
+  log_hold hold_;
+  log_index compact_to_;     // of a compaction that the hold delays; otherwise 0
+  bool has_hold_ = false;    // `hold_log` is in use
+  bool has_failed_ = false;  // the last snapshot was given up
   [[no_unique_address]] detail::part_if<takes_snapshots, snapshot_watch> snapshots_;
 };
 

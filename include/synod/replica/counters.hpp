@@ -18,8 +18,10 @@ struct replica_counters {
   std::uint64_t read_rounds = 0;
   std::uint64_t snapshots_taken = 0;
   std::uint64_t snapshots_installed = 0;
-  std::uint64_t forwarded = 0;          ///< requests forwarded to a leader
-  std::uint64_t served_for_others = 0;  ///< requests that other nodes forwarded here
+  std::uint64_t forwarded = 0;            ///< requests forwarded to a leader
+  std::uint64_t served_for_others = 0;    ///< requests that other nodes forwarded here
+  std::uint64_t snapshots_failed = 0;     ///< failed attempts to save or restore in the background
+  std::uint64_t catch_ups_abandoned = 0;  ///< compactions that ignored a live follower's needs
 
   friend constexpr bool operator==(replica_counters const&, replica_counters const&) = default;
 };

@@ -14,6 +14,23 @@
 
 namespace synod::inline SYNOD_ABI {
 
+namespace detail {
+
+/// Whether `machine.freeze()` exists and is cheap. A type-erased machine knows only at run time.
+template <class Machine>
+bool can_freeze([[maybe_unused]] Machine const& machine) noexcept {
+  if constexpr (freezable<Machine>) {
+    if constexpr (requires { machine.can_freeze(); }) {
+      return machine.can_freeze();
+    } else if constexpr (requires { machine.inner().can_freeze(); }) {
+      return machine.inner().can_freeze();
+    }
+  }
+  return freezable<Machine>;
+}
+
+}  // namespace detail
+
 /// Calls `sink(bytes, total)` for each chunk until it returns false. The bytes equal `snapshot_of`
 /// the machine when it was frozen (see `freezable`). May run in any thread. Reads the view three
 /// times, since length and checksum precede the data; twice if the view has `saved_size()`.

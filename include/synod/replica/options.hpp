@@ -52,6 +52,9 @@ struct replica_options {
   /// while the machine has a deadline, such as a key expiry. The lag may be larger while such an
   /// entry is being committed or during a leadership transfer. Must be > 0.
   duration time_resolution = milliseconds(100);
+  /// Maximum log bytes that `log_retention` keeps for a follower that is catching up. 0 means three
+  /// times the snapshot's size plus four times `snapshot_bytes`.
+  std::uint64_t catch_up_bytes = 0;
 
   friend constexpr bool operator==(replica_options const&, replica_options const&) = default;
 };

@@ -3,9 +3,9 @@
 //
 // Each part is defined in its own file. Read them in this order: options, answer, transport, parts,
 // core_host, waiting_list, snapshots, applier, forwarded_request, forwarding, batcher,
-// pending_queries, replicated_time. The embedding program can use stall_watch and frozen_snapshot.
-// record_host runs cores without a log. Statistics, printing and serialization are in counters,
-// print and description.
+// pending_queries, replicated_time. The embedding program can use stall_watch, frozen_snapshot and
+// log_retention. record_host runs cores without a log. Statistics, printing and serialization are
+// in counters, print and description.
 //
 // long because it puts all parts together (other files have at most 500 lines)
 #pragma once
@@ -232,7 +232,7 @@ class replica {
   bool snapshot_due() const noexcept
     requires takes_snapshots
   {
-    return is_running() && !applier_.saves_in_place() && snapshot_is_due();
+    return is_running() && snapshot_is_due() && !applier_.saves_in_place();
   }
   bool saves_in_place() const noexcept
     requires takes_snapshots
@@ -253,13 +253,23 @@ class replica {
     detail::no_reentry const in(busy_);
     return is_running() && applier_.add_to_snapshot(bytes, total, host_.store());
   }
-  /// Aborts a snapshot that could not be saved. It still counts as taken: the next snapshot is due
-  /// when a threshold is reached again, and cannot begin until more entries are applied.
+  /// Aborts a snapshot that could not be saved. `snapshot_due` waits for the next threshold;
+  /// retry earlier, after a pause, while `snapshot_needs_retry`.
   void give_up_snapshot() noexcept
     requires takes_snapshots
   {
     detail::no_reentry const in(busy_);
     applier_.give_up_snapshot();
+  }
+  bool snapshot_needs_retry() const noexcept { return applier_.snapshot_needs_retry(); }
+  /// Counts a failed attempt to restore `snapshot_to_restore`, which remains due.
+  void give_up_restore() noexcept { ++counters_.snapshots_failed; }
+  /// Limits compaction and automatic snapshots until the next call; see `log_retention`.
+  void hold_log(log_hold const& hold) noexcept
+    requires takes_snapshots
+  {
+    detail::no_reentry const in(busy_);
+    if (is_running()) applier_.hold_log(hold, host_.store());
   }
 
   /// Returns the stored snapshot that the machine must be restored from, or nullopt if none. The
@@ -342,6 +352,8 @@ class replica {
   }
 
   Core const& core() const noexcept { return host_.core(); }
+  store_type const& log() const noexcept { return host_.store(); }
+  replica_options const& settings() const noexcept { return settings_; }
   Machine const& machine() const noexcept { return applier_.machine(); }
   log_index applied() const noexcept { return applier_.applied(); }
   /// Returns the error that stopped the node, or errc::ok while it is running.
@@ -351,6 +363,8 @@ class replica {
     all.applied = applier_.commands();
     all.snapshots_taken = applier_.snapshots_taken();
     all.snapshots_installed = applier_.snapshots_installed();
+    all.snapshots_failed += applier_.snapshots_failed();
+    all.catch_ups_abandoned = applier_.catch_ups_abandoned();
     return all;
   }
 
@@ -404,8 +418,7 @@ class replica {
         applier_(std::move(machine)),
         handler_(&handler),
         max_batch_bytes_(o.max_batch_bytes),
-        max_apply_entries_(o.max_apply_entries),
-        time_resolution_(o.time_resolution),
+        settings_(o),
         batcher_(detail::make_part<decltype(batcher_)>(o)),
         queries_(detail::make_part<decltype(queries_)>(o)),
         forwarding_(detail::make_part<decltype(forwarding_)>(of, o)) {}
@@ -447,8 +460,8 @@ class replica {
     log_index upto = core().commit();
     if constexpr (collects) {
       std::uint64_t const due = upto > applied() ? upto.value - applied().value : 0;
-      if ((due > max_apply_entries_ || keep_backlog != 0) && !core().leadership().leads) {
-        upto = {applied().value + std::min(due - keep_backlog, max_apply_entries_)};
+      if ((due > settings_.max_apply_entries || keep_backlog != 0) && !core().leadership().leads) {
+        upto = {applied().value + std::min(due - keep_backlog, settings_.max_apply_entries)};
       }
     }
     error const bad = applier_.apply(upto, host_.store(), to_requester(), *handler_);
@@ -487,7 +500,7 @@ class replica {
       }
       if constexpr (answers_questions) more |= serve_questions(now);
       if constexpr (takes_snapshots) {
-        if (applier_.saves_in_place() && snapshot_is_due()) take_snapshot_now();
+        if (snapshot_is_due() && applier_.saves_in_place()) take_snapshot_now();
       }
     }
     if (!is_running()) end_all();
@@ -698,7 +711,8 @@ class replica {
   log_index refresh_time(instant now) noexcept
     requires moves_time
   {
-    if (!leads_ || !machine().next_deadline() || time_.clock.ahead(now) < time_resolution_) {
+    if (!leads_ || !machine().next_deadline() ||
+        time_.clock.ahead(now) < settings_.time_resolution) {
       return {};
     }
     if (SYNOD_MUTANT(reads_chase_the_time, time_.for_reads <= applied(), true)) {
@@ -777,8 +791,7 @@ class replica {
   replica_counters counters_;
   std::size_t max_batch_bytes_;
   std::uint64_t max_uncommitted_ = 0;
-  std::uint64_t max_apply_entries_;
-  duration time_resolution_;
+  replica_options settings_;
   [[no_unique_address]] detail::part_if<collects, batcher> batcher_;
   [[no_unique_address]] detail::part_if<answers_questions, pending_queries> queries_;
   [[no_unique_address]] detail::part_if<forwards, forwarding> forwarding_;

@@ -71,6 +71,28 @@ result<Machine> machine_in(Store const& store, snapshot_info const& info, Machin
   return machine_of(bytes, like);
 }
 
+namespace detail {
+
+/// `typed_machine::saves_within`, also inside `sessions`. Returns `fallback` for other machines.
+template <class Machine>
+bool saves_within(Machine const& machine, std::uint64_t budget, bool fallback) noexcept {
+  if constexpr (requires { machine.saves_within(budget); }) {
+    return machine.saves_within(budget);
+  } else if constexpr (requires { machine.inner().saves_within(budget); }) {
+    return machine.inner().saves_within(budget);
+  }
+  return fallback;
+}
+
+}  // namespace detail
+
+/// What lagging followers need from their leader; see log_retention.hpp.
+struct log_hold {
+  log_index after{~std::uint64_t{0}};  ///< later entries are not compacted
+  bool keeps_snapshot = false;         ///< the snapshot is being sent, so no new one is due
+  bool is_exceeded = false;            ///< some follower needs more than may be kept
+};
+
 /// Tracks the entries and bytes applied since the last snapshot, and any snapshot in progress.
 class snapshot_watch {
  public:

@@ -47,6 +47,11 @@ class any_typed_machine {
   error halted() const noexcept { return held_->halted(); }
   std::uint64_t fingerprint() const noexcept { return held_->fingerprint(); }
   void save(std::vector<std::byte>& out) const { held_->save(out); }
+  std::uint64_t saved_size() const noexcept { return held_->saved_size(); }
+  bool saves_within(std::uint64_t budget) const noexcept { return held_->saves_within(budget); }
+  /// Whether the machine offers a frozen view. If not, `freeze` copies the whole state.
+  bool can_freeze() const noexcept { return held_->can_freeze(); }
+  auto freeze() const { return frozen_copy<any_typed_machine>{*this}; }
   result<any_typed_machine> restored(std::span<std::byte const> bytes) const {
     return held_->restored(bytes);
   }
@@ -84,6 +89,9 @@ class any_typed_machine {
     virtual error halted() const noexcept = 0;
     virtual std::uint64_t fingerprint() const noexcept = 0;
     virtual void save(std::vector<std::byte>&) const = 0;
+    virtual std::uint64_t saved_size() const noexcept = 0;
+    virtual bool saves_within(std::uint64_t) const noexcept = 0;
+    virtual bool can_freeze() const noexcept = 0;
     virtual result<any_typed_machine> restored(std::span<std::byte const>) const = 0;
     virtual agreed_version const& agreed(std::size_t) const noexcept = 0;
     virtual std::vector<machine_version> known_versions() const = 0;
@@ -118,6 +126,11 @@ struct any_typed_machine::holder final : base {
   error halted() const noexcept override { return value.halted(); }
   std::uint64_t fingerprint() const noexcept override { return value.fingerprint(); }
   void save(std::vector<std::byte>& out) const override { value.save(out); }
+  std::uint64_t saved_size() const noexcept override { return value.saved_size(); }
+  bool saves_within(std::uint64_t budget) const noexcept override {
+    return value.saves_within(budget);
+  }
+  bool can_freeze() const noexcept override { return offers_frozen_copy<Machine>; }
   result<any_typed_machine> restored(std::span<std::byte const> bytes) const override {
     auto made = value.restored(bytes);
     if (!made) return made.error();

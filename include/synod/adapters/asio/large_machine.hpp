@@ -7,13 +7,16 @@
 #include <sys/mman.h>
 
 #include <algorithm>
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
+#include <system_error>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -29,7 +32,7 @@
 namespace synod::inline SYNOD_ABI::adapters {
 
 /// Of one replica, by one loop, which both outlive it. The machine is saved by a `snapshot_saver`,
-/// and restored, and ended, by a thread.
+/// and restored, and ended, by a thread. A failed attempt is counted and retried after a pause.
 template <class Machine>
 class large_machine {
  public:
@@ -51,25 +54,36 @@ class large_machine {
     if (is_saving_) return read_saved(log);
     if (is_restoring_) return;
     if (saving_ && saving_->is_over()) saving_.reset();
-    if (of.snapshot_due()) begin_snapshot(of, log);
+    if (retry_at_ && clock::now() < *retry_at_) return;
+    retry_at_.reset();
+    if (of.snapshot_due() || needs_retry(of)) begin_snapshot(of, log);
+    if (is_thread_busy_) return;  // it still destroys the previous machine
     if (auto const whole = of.snapshot_to_restore()) {
       is_restoring_ = true;
       bytes_.clear();
-      read(log, *whole, std::forward<Became>(became));
+      read(of, log, *whole, std::forward<Became>(became));
     }
   }
   /// Whether or not one is due. False: one is under way, or as of `replica::begin_snapshot`.
   template <class Replica, class Log>
   bool begin_snapshot(Replica& of, Log const& log) {
     if (saving_ || is_restoring_ || !of.begin_snapshot()) return false;
+    if (is_cheaper_than_fork(of.machine())) {
+      std::vector<std::byte> const bytes = snapshot_of(of.machine());
+      last_bytes_ = bytes.size();
+      return of.add_to_snapshot(bytes, bytes.size());
+    }
     auto const part = [this, &of, &log](std::span<std::byte const> bytes, std::uint64_t total) {
+      last_bytes_ = total;
       bool const wants_more = of.add_to_snapshot(bytes, total);
       read_saved(log);
       return wants_more;
     };
     auto const ended = [this, &of](bool all) {
       is_saving_ = false;
-      if (!all) of.give_up_snapshot();
+      if (all) return void(pause_ = first_pause);
+      of.give_up_snapshot();
+      if (needs_retry(of)) back_off();
     };
     saving_ = std::make_shared<snapshot_saver>(loop_, snapshot_saver::listener{part, ended});
     is_saving_ = true;
@@ -80,6 +94,26 @@ class large_machine {
 
  private:
   static constexpr std::uint64_t part_bytes = std::uint64_t{256} << 10;
+  static constexpr std::uint64_t fork_bytes = std::uint64_t{4} << 20;
+  using clock = std::chrono::steady_clock;
+  static constexpr std::chrono::milliseconds first_pause{100};
+  static constexpr std::chrono::milliseconds longest_pause{10'000};
+
+  /// The last size accounts for the responses that sessions keep, which are not measured.
+  bool is_cheaper_than_fork(Machine const& machine) const noexcept {
+    return !synod::detail::can_freeze(machine) && last_bytes_ <= fork_bytes &&
+           synod::detail::saves_within(machine, fork_bytes, false);
+  }
+  static bool needs_retry([[maybe_unused]] auto const& of) noexcept {
+    if constexpr (requires { of.snapshot_needs_retry(); }) {
+      return SYNOD_MUTANT(failed_snapshots_are_forgotten, of.snapshot_needs_retry(), false);
+    }
+    return false;
+  }
+  void back_off() noexcept {
+    retry_at_ = clock::now() + pause_;
+    pause_ = std::min(2 * pause_, longest_pause);
+  }
 
   /// No faster than the disk takes it.
   template <class Log>
@@ -90,20 +124,20 @@ class large_machine {
 
   /// A part a turn.
   template <class Log, class Became>
-  void read(Log const& log, snapshot_info const& whole, Became became) {
+  void read(auto& of, Log const& log, snapshot_info const& whole, Became became) {
     std::uint64_t const count = std::min(part_bytes, whole.bytes - bytes_.size());
     auto const part = log.read_snapshot(
         {whole.at, bytes_.size(), static_cast<std::uint32_t>(count), whole.bytes});
     if (!part) return void(is_restoring_ = false);  // there is a newer one
     if (bytes_.empty()) bytes_.reserve(static_cast<std::size_t>(whole.bytes));
     bytes_.insert(bytes_.end(), part->begin(), part->end());
-    later([this, &log, whole, became] {
-      bytes_.size() < whole.bytes ? read(log, whole, became) : restore(whole, became);
+    later([this, &of, &log, whole, became] {
+      bytes_.size() < whole.bytes ? read(of, log, whole, became) : restore(of, whole, became);
     });
   }
   template <class Became>
-  void restore(snapshot_info const& whole, Became became) {
-    run([this, whole, became] {
+  void restore([[maybe_unused]] auto& of, snapshot_info const& whole, Became became) {
+    bool const has_begun = run([this, whole, became] {
       auto made = std::make_shared<result<Machine>>(machine_of(bytes_, like_));
       free_bytes();
       later([this, whole, became, made] {
@@ -112,6 +146,11 @@ class large_machine {
         run([before = std::move(before)]() mutable { before.reset(); });
       });
     });
+    if (has_begun) return;
+    free_bytes();
+    is_restoring_ = false;
+    if constexpr (requires { of.give_up_restore(); }) of.give_up_restore();
+    back_off();
   }
 
   /// Piece by piece: while the system takes memory back, no other thread gets any from it.
@@ -129,11 +168,21 @@ class large_machine {
     });
   }
   /// One thread at a time; who comes second has nothing but the end of the first to wait for.
+  /// Returns false, and destroys `act`, if no thread can be started.
   template <class Do>
-  void run(Do&& act) {
+  bool run(Do&& act) {
     if (thread_.joinable()) thread_.join();
     detail::blocked_signals const inherited;
-    thread_ = std::thread(std::forward<Do>(act));
+    is_thread_busy_ = true;
+    try {
+      thread_ = std::thread([this, work = std::forward<Do>(act)]() mutable {
+        work();
+        is_thread_busy_ = false;
+      });
+    } catch (std::system_error const&) {
+      is_thread_busy_ = false;
+    }
+    return thread_.joinable();
   }
 
   boost::asio::io_context& loop_;
@@ -145,6 +194,10 @@ class large_machine {
   bool is_restoring_ = false;
   std::vector<std::byte> bytes_;  // of the snapshot that is restored
   std::thread thread_;
+  std::atomic<bool> is_thread_busy_{false};
+  std::uint64_t last_bytes_ = 0;  // of the last snapshot saved here
+  std::optional<clock::time_point> retry_at_;
+  std::chrono::milliseconds pause_ = first_pause;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

@@ -72,8 +72,10 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
     }
     // A signal to the process group must neither end the child nor run the parent's handlers in it.
     detail::blocked_signals const inherited;
-    if constexpr (freezable<Machine>) {
-      if (begin_thread(machine.freeze(), ends[1])) return;
+    if (synod::detail::can_freeze(machine)) {
+      if constexpr (freezable<Machine>) {
+        if (succeeds([&] { begin_thread(machine.freeze(), ends[1]); })) return;
+      }
     } else {
       child_ = ::fork();
       if (child_ == 0) save_in_child(machine, ends[1]);
@@ -126,7 +128,7 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
     }
   }
   template <class View>
-  bool begin_thread(View view, int to) noexcept {
+  void begin_thread(View view, int to) {
     auto save = [this, to, view = std::move(view)]() mutable {
       detail::lower_thread_priority();
       succeeds([&] {
@@ -136,7 +138,7 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
       ::close(to);
       has_thread_ended_ = true;
     };
-    return succeeds([&] { thread_ = std::thread(std::move(save)); });
+    thread_ = std::thread(std::move(save));
   }
   template <class Machine>
   [[noreturn]] static void save_in_child(Machine const& machine, int to) noexcept {

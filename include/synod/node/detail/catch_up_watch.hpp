@@ -1,41 +1,101 @@
 // SPDX-License-Identifier: BSL-1.0
-// Whether a follower has caught up with its leader, for readiness.
+// Catching up: a leader keeps the log for it, and a follower is not ready until it is done.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <optional>
+#include <algorithm>
+#include <cstdint>
 #include <string>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
+#include "synod/consensus/log_protocol.hpp"
+#include "synod/replica/log_retention.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
+/// A follower measures its lag as the time it takes to apply up to a commit index that it has
+/// received. The thresholds for becoming ready and unready are far apart, so that bursts of writes
+/// do not make readiness flap.
 class catch_up_watch {
  public:
+  /// See `log_retention::set_spare_disk`.
+  void set_spare_disk(std::uint64_t bytes) noexcept { retention_.set_spare_disk(bytes); }
+
   /// Call this after the replica has handled the message.
-  void received(auto const& node, [[maybe_unused]] auto const& message, instant) noexcept {
-    if constexpr (requires { message.commit; }) {
-      bool const is_news = !target_ && message.commit != log_index{};
-      if (is_news && node.core().leadership().leader) target_ = message.commit;
+  template <class Replica>
+  void received(Replica const& node, [[maybe_unused]] auto const& message, instant now) noexcept {
+    leadership const known = node.core().leadership();
+    if (!known.leader) return;
+    if constexpr (requires { message.term < known.ballot; }) {
+      if (message.term < known.ballot) return;
     }
+    if constexpr (installs_snapshots<typename Replica::core_type>) {
+      auto const chunk = Replica::core_type::chunk_of(message);
+      if (chunk && chunk->at.index > node.applied()) {
+        commit_ = std::max(commit_, chunk->at.index);
+        phase_ = SYNOD_MUTANT(stays_ready_when_behind, phase::snapshot, phase_);
+      }
+    }
+    if constexpr (requires { message.commit; }) {
+      if (message.commit == log_index{}) return;
+      commit_ = std::max(commit_, message.commit);
+      if (!knows_commit()) {
+        phase_ = phase::behind;
+        take_sample(now);
+      }
+    }
+    measure(node, now);
   }
-  void turn(auto const& node, instant) noexcept {
-    if (!node.core().leadership().leader) target_.reset();
+  void turn(auto& node, instant now) noexcept {
+    retention_.turn(node, now);
+    if (!node.core().leadership().leader) phase_ = phase::no_leader;
+    measure(node, now);
   }
   /// Empty if the node is ready.
   std::string unready(auto const& node, instant) const {
-    if (node.core().leadership().leads) return {};
-    if (!node.core().leadership().leader || !target_) return "no leader";
-    if (node.applied() >= *target_) return {};
+    leadership const known = node.core().leadership();
+    // A node can win an election while it still restores a snapshot.
+    if (known.leads && node.applied() >= node.log().base().index) return {};
+    if (!known.leads) {
+      if (!known.leader || phase_ == phase::no_leader) return "no leader";
+      if (phase_ == phase::current) return {};
+    }
     return "catches up: entry " + std::to_string(node.applied().value) + " of " +
-           std::to_string(target_->value);
+           std::to_string(std::max(commit_, node.core().commit()).value);
   }
 
  private:
-  std::optional<log_index> target_;  // the leader's commit index when it was first heard
+  enum class phase : std::uint8_t { no_leader, snapshot, behind, current };
+
+  static constexpr duration ready_lag = milliseconds(100);
+  static constexpr duration unready_lag = seconds(3);
+
+  /// Snapshot chunks do not carry the leader's commit index.
+  bool knows_commit() const noexcept { return phase_ == phase::behind || phase_ == phase::current; }
+  void take_sample(instant now) noexcept {
+    sample_ = commit_;
+    sampled_at_ = now;
+  }
+  void measure(auto const& node, instant now) noexcept {
+    if (!knows_commit()) return;
+    duration const lag = now - sampled_at_;
+    if (node.applied() >= sample_) {
+      if (lag <= ready_lag || node.applied() >= commit_) phase_ = phase::current;
+      take_sample(now);
+    } else if (SYNOD_MUTANT(stays_ready_when_behind, lag > unready_lag, false)) {
+      phase_ = phase::behind;
+    }
+  }
+
+  log_retention retention_;
+  phase phase_ = phase::no_leader;
+  log_index commit_;  // the highest index known to be committed
+  log_index sample_;  // `commit_` as of `sampled_at_`
+  instant sampled_at_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

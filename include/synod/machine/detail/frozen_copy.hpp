@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: BSL-1.0
+// The frozen view of a typed machine.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// `static constexpr bool snapshot_by_copy = true;` promises that a copy of the machine is cheap,
+/// and that another thread may read and destroy it while commands change the original.
+template <class Machine>
+concept offers_frozen_copy = requires { requires Machine::snapshot_by_copy; };
+
+/// A view as `freezable` describes it. The copy is encoded once, by the thread that first uses it.
+template <class Machine>
+class frozen_copy {
+ public:
+  explicit frozen_copy(Machine copy) : copy_(std::move(copy)) {}
+
+  Machine const& machine() const noexcept { return copy_; }
+  std::uint64_t saved_size() { return encoded().size(); }
+  void save(auto&& sink) { sink(encoded()); }
+
+ private:
+  std::span<std::byte const> encoded() {
+    if (bytes_.empty()) copy_.save(bytes_);
+    return bytes_;
+  }
+
+  Machine copy_;
+  std::vector<std::byte> bytes_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: BSL-1.0
+// Compile-time checks of a typed machine and its calls.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <concepts>
+#include <cstddef>
+#include <optional>
+#include <type_traits>
+
+#include "synod/base/abi.hpp"
+#include "synod/machine/calls.hpp"
+#include "synod/machine/part.hpp"
+#include "synod/reflect/open_struct.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+template <class Answer>
+inline constexpr bool waits = false;
+template <class T>
+inline constexpr bool waits<blocking<T>> = true;
+
+// Says in the first line of the error what of a machine cannot be bytes.
+template <class T>
+consteval bool expect_reflected() {
+  static_assert(
+      !std::is_class_v<T> || std::is_aggregate_v<T> || reflected<T> ||
+          requires { typename T::value_type; },
+      "calls: a struct with a constructor, private members or a base class has to be "
+      "described: BOOST_HANA_ADAPT_STRUCT, see docs/reflection.md");
+  static_assert(
+      std::is_void_v<T> || reflected<T>,
+      "calls: a member cannot be written as bytes, such as a pointer or a string_view. Use "
+      "numbers, enumerations with a last_value, strings, optional, pair, tuple, variant, the "
+      "containers that docs/reflection.md lists, and structs of up to 16 of these; describe "
+      "others with BOOST_HANA_ADAPT_STRUCT");
+  return true;
+}
+
+// Says in the first line of the error what is wrong with a machine in which something ends.
+template <class Machine>
+consteval bool expect_deadlines() {
+  constexpr bool says_when = requires(Machine const& machine) {
+    { machine.next_deadline() } -> std::convertible_to<std::optional<instant>>;
+  };
+  constexpr bool ends = requires(Machine& machine, instant now) { machine.expire(now); };
+  static_assert(says_when || !ends,
+                "machine: `expire(instant)` needs std::optional<instant> next_deadline() const");
+  static_assert(ends || !says_when, "machine: `next_deadline` needs void expire(instant now)");
+  return true;
+}
+
+// Says in the first line of the error what is wrong with the parts of a machine.
+template <class... Parts>
+consteval bool expect_parts(calls<Parts...>) {
+  return ((expect_reflected<Parts>() && expect_deadlines<Parts>()) && ...);
+}
+template <class Machine>
+consteval bool expect_parts() {
+  if constexpr (is_composed<Machine>) {
+    return expect_parts(typename routing<Machine>::parts{});
+  } else if constexpr (is_open<Machine>) {
+    constexpr std::size_t parts = members_of<Machine>::sum_over_types(
+        []<class Member>() { return std::size_t{is_part<Member>}; });
+    static_assert(parts == 0,
+                  "part: a machine with parts lists its calls in synod::calls_with_parts<...>");
+  }
+  return true;
+}
+
+// Says in the first line of the error what is wrong with a call.
+template <class Machine, class Call>
+consteval bool expect_call() {
+  constexpr bool asks = requires(Machine& machine, Call const& call) {
+    detail::receiver_of<Call>(machine).query(call);
+  };
+  constexpr bool only_looks = question_of<Call, Machine>;
+  constexpr bool changes = command_of<Call, Machine>;
+  static_assert(!asks || only_looks, "calls: a `query` that is not const");
+  static_assert(changes || asks,
+                "calls: the machine has no apply and no const query for one of them");
+  static_assert(!changes || !asks, "calls: the machine has both apply and query for one of them");
+  if constexpr (changes && !asks) {
+    static_assert(!waits<typename answer_type<Machine, Call>::type>,
+                  "calls: an `apply` cannot wait for its answer; let a `query` return `blocking`");
+  }
+  if constexpr (expect_reflected<Call>() && (changes || only_looks)) {
+    return expect_reflected<typename answer_type<Machine, Call>::type>();
+  }
+  return true;
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"
