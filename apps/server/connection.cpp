@@ -37,6 +37,12 @@ char const* error_of(synod::call_status status, translation const& asked) noexce
     case call_status::too_large:
       return "ERR the command is longer than the log takes: not executed";
     case call_status::overloaded: return "TRYAGAIN as many commands wait as may: not executed";
+    // "Now": an earlier attempt of a SYNOD SESSION CALL may have been executed.
+    case call_status::over_quota:
+      return "OOM not executed now: the database has reached --quota-mib; delete keys or raise it";
+    case call_status::disk_full:
+      return "OOM not executed now: a node's disk is nearly full (--disk-reserve-mib); delete keys "
+             "or add space";
     case call_status::out_of_order:
       return "TRYAGAIN not executed: it could not keep its place among those of this connection";
     case call_status::response_too_large:

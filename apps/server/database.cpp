@@ -490,6 +490,8 @@ void render_session_error(machine::session_status status, reply_writer& reply) {
       return reply.error("TRYAGAIN as many sessions are open as may be: not opened");
     case session_status::too_many_outstanding:
       return reply.error("TRYAGAIN too far ahead of first_outstanding: not executed");
+    case session_status::over_quota:
+    case session_status::disk_full: return reply.error("OOM not executed now");
     case session_status::bad_timeout:
       return reply.error("ERR a session's time-out is from 1 ms to what the server allows");
     case session_status::reply_too_large:

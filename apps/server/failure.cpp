@@ -21,18 +21,25 @@ exit_code code_of(synod::failure_kind kind) noexcept {
 
 }  // namespace
 
-failure failure_of(synod::service_error const& why, std::string const& data) {
+std::string with_flag_names(std::string_view message) {
   constexpr std::pair<std::string_view, std::string_view> words[] = {
       {"`bootstrap`", "--bootstrap"},
       {"peer_listen:", "peer-listen:"},
+      {"`quota_bytes`", "--quota-mib"},
+      {"`disk_reserve_bytes`", "--disk-reserve-mib"},
       {"`joins`", "--join"},
       {"`replaces`", "--replace"},
       {"call `change_nodes`", "say SYNOD NODES"}};
-  failure said{code_of(why.kind), why.what()};
+  std::string text{message};
   for (auto const& [of_service, of_server] : words) {
-    std::size_t const at = said.text.find(of_service);
-    if (at != said.text.npos) said.text.replace(at, of_service.size(), of_server);
+    std::size_t const at = text.find(of_service);
+    if (at != text.npos) text.replace(at, of_service.size(), of_server);
   }
+  return text;
+}
+
+failure failure_of(synod::service_error const& why, std::string const& data) {
+  failure said{code_of(why.kind), with_flag_names(why.what())};
   // These begin with the name of an option.
   if (said.code == exit_data) said.text.replace(0, said.text.find(':'), data);
   if (said.code == exit_command_line || said.code == exit_address) said.text.insert(0, "--");

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "apps/server/options.hpp"
 #include "synod/service/service_options.hpp"
@@ -17,5 +18,8 @@ struct failure {
 
 /// What the service says, in the words of the command line. `data`: the directory.
 failure failure_of(synod::service_error const& why, std::string const& data);
+
+/// Replaces the names of service options in a message by the server's flags.
+std::string with_flag_names(std::string_view message);
 
 }  // namespace synod_server

@@ -115,7 +115,9 @@ synod::service_options service_options_of(server_options const& options) {
           .events = {},
           .bootstrap = options.bootstrap,
           .peer_listen = options.peer_listen ? to_text(*options.peer_listen) : "",
-          .state_check_percent = options.state_check_percent};
+          .state_check_percent = options.state_check_percent,
+          .quota_bytes = std::uint64_t{options.quota_mib} << 20,
+          .disk_reserve_bytes = std::uint64_t{options.disk_reserve_mib} << 20};
 }
 
 synod::service_tuning tuning_of(server_options const& options, event_log& out) {
@@ -129,7 +131,8 @@ synod::service_tuning tuning_of(server_options const& options, event_log& out) {
           .answer_timeout = synod::milliseconds(options.request_timeout_ms),
           .keep_entries = options.keep_entries,
           .reports = [&out](synod::adapters::report_level level, std::string_view what) {
-            level == synod::adapters::report_level::info ? out.info(what) : out.warn(what);
+            level == synod::adapters::report_level::info ? out.info(what)
+                                                         : out.warn(with_flag_names(what));
           }};
 }
 

@@ -163,6 +163,11 @@ void describe(CLI::App& line, server_options& o) {
   number("--max-clients", o.max_clients, 1, 1'000'000, "maximum client connections");
   number("--client-memory-mib", o.client_memory_mib, 8, 65'536,
          "limit for all client buffers; above it, the largest client is disconnected");
+  number("--quota-mib", o.quota_mib, 0, 1024,
+         "reject writes that add data once the database has this size; 0: only the built-in 1 GiB");
+  number("--disk-reserve-mib", o.disk_reserve_mib, 0, 1U << 30,
+         "reject writes that add data unless this much disk is free beyond what snapshots need; 0: "
+         "no check");
   number("--max-value-bytes", o.max_value_bytes, 1, 1 << 20, "maximum size of a key or value");
   number("--max-arguments", o.max_arguments, 8, 1 << 20, "maximum arguments per command");
   number("--snapshot-entries", o.snapshot_entries, 1, 100'000'000,

@@ -68,6 +68,8 @@ struct server_options {
   std::uint32_t snapshot_entries = 100'000;
   std::uint32_t keep_entries = 10'000;
   std::uint32_t sync_delay_ms = 0;
+  std::uint32_t quota_mib = 0;
+  std::uint32_t disk_reserve_mib = 32;
 
   /// Where this node listens for the others.
   synod::adapters::peer_address const& own_address() const;

@@ -27,6 +27,10 @@ enum class call_status : std::uint8_t {
   cancelled,           ///< not done: the caller has cancelled it
   query_threw,         ///< not done: an exception left the machine's `query`
   out_of_order,        ///< not done: an `ordered` call that could not keep its place
+  over_quota,          ///< not done: the state has reached `quota_bytes`
+  disk_full,           ///< not done: a node's free space is down to `disk_reserve_bytes`
+  too_many_clients,    ///< not done: timed out while a node was at `max_clients`
+  too_many_sessions,   ///< not done: timed out while the service was at `max_sessions`
 };
 
 constexpr char const* name_of(call_status status) noexcept {
@@ -45,6 +49,15 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::cancelled: return "not done: cancelled";
     case call_status::query_threw: return "not done: the machine's query threw an exception";
     case call_status::out_of_order: return "not done: it could not be executed in its order";
+    case call_status::over_quota:
+      return "not done: the state has reached its quota; delete data or raise quota_bytes";
+    case call_status::disk_full:
+      return "not done: a node's disk is nearly full (disk_reserve_bytes); delete data or add "
+             "space";
+    case call_status::too_many_clients:
+      return "not done: too many connections; raise the service's max_clients or its ulimit -n";
+    case call_status::too_many_sessions:
+      return "not done: too many sessions; raise the service's max_sessions";
   }
   return "?";
 }

@@ -117,8 +117,7 @@ class kv {
 
   /// Appends the state. n log n in the keys, of which 16 bytes each are taken meanwhile.
   void save(std::vector<std::byte>& out) const {
-    out.reserve(out.size() + detail::kv_snapshot_head::size + static_cast<std::size_t>(bytes()) +
-                (detail::kv_snapshot_record::least_size + sizeof(instant)) * size());
+    out.reserve(out.size() + static_cast<std::size_t>(state_bytes()));
     freeze().append_from(0, out, ~std::size_t{0});
   }
   /// O(1). While the view lives, what is changed is copied first: the key, and its segment.
@@ -139,6 +138,18 @@ class kv {
   std::uint32_t size() const noexcept { return table_.size(); }
   /// Of all keys and values.
   std::uint64_t bytes() const noexcept { return table_.bytes(); }
+  /// An upper bound on the size of what `save` writes. O(1).
+  std::uint64_t state_bytes() const noexcept {
+    return detail::kv_snapshot_head::size + bytes() +
+           (detail::kv_snapshot_record::least_size + sizeof(instant)) * std::uint64_t{size()};
+  }
+  /// Whether a service accepts the command at its quota or disk reserve: it stores no value.
+  static bool allowed_when_full(std::span<std::byte const> command) noexcept {
+    if (command.empty()) return true;
+    auto const verb = static_cast<kv_verb>(command.front());
+    return verb != kv_verb::set && verb != kv_verb::add && verb != kv_verb::set_all &&
+           verb != kv_verb::set_all_new && verb != kv_verb::append;
+  }
   /// Room for any response.
   std::size_t max_response_bytes() const noexcept {
     kv_response largest;

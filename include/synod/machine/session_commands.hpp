@@ -83,10 +83,11 @@ enum class session_status : std::uint8_t {
   too_many_outstanding,  ///< further ahead than responses are kept: not executed
   bad_timeout,           ///< zero, or beyond the limit: not opened
   reply_too_large,       ///< executed once, but its response is larger than what is kept
+  // From a node that kept this attempt out of the log. An earlier attempt may have been executed.
+  over_quota,
+  disk_full,
 };
-constexpr session_status last_value(session_status) noexcept {
-  return session_status::reply_too_large;
-}
+constexpr session_status last_value(session_status) noexcept { return session_status::disk_full; }
 constexpr char const* name_of(session_status status) noexcept {
   switch (status) {
     case session_status::ok: return "ok";
@@ -97,6 +98,8 @@ constexpr char const* name_of(session_status status) noexcept {
     case session_status::too_many_outstanding: return "too_many_outstanding";
     case session_status::bad_timeout: return "bad_timeout";
     case session_status::reply_too_large: return "reply_too_large";
+    case session_status::over_quota: return "over_quota";
+    case session_status::disk_full: return "disk_full";
   }
   return "?";
 }

@@ -23,6 +23,12 @@ struct session_limits {
   /// The highest `protocol_version` that the machine follows. With a lower one than this program's
   /// it stands for an older program; only this limit may differ between nodes.
   std::uint32_t known_protocol = protocol_version;
+  /// If higher, replaces `max_sessions` once protocol 8 is in force.
+  std::uint32_t raised_max_sessions = 0;
+
+  constexpr std::uint32_t max_sessions_at(std::uint32_t protocol) const noexcept {
+    return protocol >= 8 && raised_max_sessions > max_sessions ? raised_max_sessions : max_sessions;
+  }
 
   friend constexpr bool operator==(session_limits const&, session_limits const&) = default;
 };
@@ -80,6 +86,10 @@ class session {
   /// The kept reply to a request in the window; its sequence is 0 where there is none.
   stored_reply& reply_to(std::uint64_t sequence) noexcept {
     return replies_[static_cast<std::size_t>(sequence % replies_.size())];
+  }
+  bool has_reply(std::uint64_t sequence) const noexcept {
+    return sequence != 0 &&
+           replies_[static_cast<std::size_t>(sequence % replies_.size())].sequence == sequence;
   }
   /// Calls f(reply) for all that are kept, in the order of their sequence.
   template <class F>
@@ -143,6 +153,10 @@ class session_table {
   session* find(log_index id) noexcept {
     std::uint32_t const number = number_of(id);
     return number == none ? nullptr : &rows_[number].what;
+  }
+  bool has_reply(log_index id, std::uint64_t sequence) const noexcept {
+    std::uint32_t const number = number_of(id);
+    return number != none && rows_[number].what.has_reply(sequence);
   }
   /// The session has just been used.
   void refresh(session& which, instant now) noexcept {

@@ -142,6 +142,10 @@ class sessions {
   Inner const& inner() const noexcept { return inner_; }
   session_limits const& limits() const noexcept { return limits_; }
   std::size_t open_sessions() const noexcept { return open_.size(); }
+  /// Whether this request was executed, and a retry would get the stored response.
+  bool has_reply(session_request const& request) const noexcept {
+    return open_.has_reply(request.session, request.sequence);
+  }
   /// The last list that a `session_nodes` brought; empty: none has.
   std::span<std::byte const> nodes() const noexcept { return nodes_; }
   /// The highest `protocol_version` that every node knows, as the log says; 0: it says nothing yet.
@@ -231,7 +235,8 @@ class sessions {
     if (command.timeout == duration{} || command.timeout > limits_.max_timeout) {
       return answered(session_status::bad_timeout);
     }
-    if (open_.size() >= limits_.max_sessions) return answered(session_status::too_many_sessions);
+    if (open_.size() >= limits_.max_sessions_at(protocol_))
+      return answered(session_status::too_many_sessions);
     session const* const last = open_.last();
     SYNOD_EXPECTS(last == nullptr || last->id() < index,
                   "sessions: an index was applied twice, or out of order");

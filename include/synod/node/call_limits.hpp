@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
+#include <cstdint>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/time.hpp"
@@ -24,6 +25,8 @@ struct call_limits {
 namespace detail {
 /// A session expires after this much replicated time without a command.
 inline constexpr duration call_session_timeout = seconds(60);
+/// The first protocol version with space reports and with rejections that name a limit.
+inline constexpr std::uint32_t limits_version = 8;
 }  // namespace detail
 
 }  // namespace synod::inline SYNOD_ABI::adapters

@@ -63,6 +63,9 @@ inline std::vector<peer_location> check(service_options const& o) {
   if (!o.peer_listen.empty()) (void)read_address("peer_listen", o.peer_listen);
   if (!o.status.empty()) (void)read_address("status", o.status);
   if (o.state_check_percent > 100) refuse("state_check_percent", "is more than 100");
+  if (o.max_clients == 0) refuse("max_clients", "is zero");
+  if (o.max_sessions == 0 || o.max_sessions > 1'000'000)
+    refuse("max_sessions", "not from 1 to 1,000,000");
   if (o.snapshot_entries == 0) refuse("snapshot_entries", "is zero");
   if (!o.data.empty() && o.open_log) refuse("open_log", "beside `data`: one log is enough");
   return nodes;

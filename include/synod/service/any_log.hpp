@@ -77,8 +77,17 @@ class any_log : public completes_writes {
 
   void keep_snapshot(snapshot_info const& info, std::span<std::byte const> bytes,
                      std::uint64_t offset = 0) noexcept {
+    kept_at_ = info.at.index;
+    kept_bytes_ = offset + bytes.size();
     store_->keep_snapshot(info, bytes, offset);
   }
+  /// What `keep_snapshot` was given of a snapshot that has not replaced the current one yet.
+  std::uint64_t unfinished_snapshot_bytes() const noexcept {
+    auto const current = snapshot();
+    return current && current->at.index >= kept_at_ ? 0 : kept_bytes_;
+  }
+  /// Free space on the store's volume; empty if unknown. Optional for a store.
+  std::optional<std::uint64_t> available_bytes() const { return store_->available_bytes(); }
   std::optional<snapshot_info> snapshot() const noexcept { return store_->snapshot(); }
   std::optional<std::span<std::byte const>> read_snapshot(
       snapshot_chunk const& part) const noexcept {
@@ -118,6 +127,7 @@ class any_log : public completes_writes {
     virtual std::optional<std::span<std::byte const>> read_snapshot(
         snapshot_chunk const&) const noexcept = 0;
     virtual std::size_t unwritten_snapshot_parts() const noexcept = 0;
+    virtual std::optional<std::uint64_t> available_bytes() const = 0;
     virtual void compact(log_index) noexcept = 0;
     virtual void committed(log_index) noexcept = 0;
     virtual std::uint64_t incarnation() const = 0;
@@ -171,6 +181,10 @@ class any_log : public completes_writes {
         return store->unwritten_snapshot_parts();
       return 0;
     }
+    std::optional<std::uint64_t> available_bytes() const override {
+      if constexpr (requires { store->available_bytes(); }) return store->available_bytes();
+      return std::nullopt;
+    }
     void compact(log_index upto) noexcept override { store->compact(upto); }
     void committed([[maybe_unused]] log_index upto) noexcept override {
       if constexpr (requires { store->committed(upto); }) store->committed(upto);
@@ -190,6 +204,8 @@ class any_log : public completes_writes {
 
   std::unique_ptr<face> store_;
   life life_;
+  log_index kept_at_;
+  std::uint64_t kept_bytes_ = 0;
 };
 
 static_assert(snapshot_store<any_log> && fallible_store<any_log>);

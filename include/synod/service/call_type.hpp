@@ -42,7 +42,27 @@ struct call_type {
   void (*write)(void const* call, std::span<std::byte> to) noexcept = nullptr;
   /// Tells what the machine answered.
   void (*tell)(call_listener const& to, std::span<std::byte const> answer) = nullptr;
+  call_number number = 0;  ///< its first two bytes
+  bool allowed_when_full = false;
 };
+
+template <class Call>
+consteval bool is_allowed_when_full() {
+  if constexpr (requires { &Call::allowed_when_full; }) {
+    static_assert(!std::is_member_pointer_v<decltype(&Call::allowed_when_full)>,
+                  "calls: write `static constexpr bool allowed_when_full = true;`");
+    return Call::allowed_when_full;
+  }
+  return false;
+}
+template <class Call, class... Lists>
+consteval call_number number_in(calls<Lists...>) {
+  std::size_t number = 0;
+  (void)((number += is_listed<Call, Lists> ? place_in<Call, Lists> : numbers_per_list,
+          is_listed<Call, Lists>) ||
+         ...);
+  return static_cast<call_number>(number);
+}
 
 template <class Machine, class Call>
 struct typed_call {
@@ -72,7 +92,12 @@ constexpr call_type type_of() noexcept {
     return {};
   } else {
     using typed = typed_call<Machine, Call>;
-    return {question_of<Call, Machine>, &typed::size, &typed::write, &typed::tell};
+    return {question_of<Call, Machine>,
+            &typed::size,
+            &typed::write,
+            &typed::tell,
+            number_in<Call>(typename routing<Machine>::lists{}),
+            is_allowed_when_full<Call>()};
   }
 }
 

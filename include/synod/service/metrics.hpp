@@ -15,6 +15,22 @@
 
 namespace synod::inline SYNOD_ABI {
 
+/// Usage and rejections at this node; see docs/limits.md.
+struct limit_metrics {
+  std::uint64_t state_bytes = 0;  ///< as counted against the quota
+  std::uint64_t quota_bytes = 0;  ///< the lowest among the connected nodes; 0: none
+  std::uint64_t disk_available_bytes = 0;
+  std::uint64_t disk_required_bytes = 0;  ///< reserve and snapshots; 0: free space is not watched
+  bool is_over_quota = false;
+  bool is_disk_full = false;  ///< here or on a connected node
+  std::uint64_t quota_rejections = 0;
+  std::uint64_t disk_rejections = 0;
+  std::size_t sessions = 0;
+  std::uint64_t session_rejections = 0;
+  std::size_t clients = 0;
+  std::uint64_t client_rejections = 0;
+};
+
 struct service_metrics {
   leadership who_leads;
   std::size_t connected = 0;  ///< other nodes
@@ -30,6 +46,7 @@ struct service_metrics {
   std::uint64_t cluster_id = 0;   ///< 0 until all members have been connected to a leader
   log_index state_verified = {};  ///< the last index at which a majority had this node's state hash
   log_index state_diverged = {};  ///< the index of an unresolved hash mismatch; 0: none
+  limit_metrics limits = {};
 };
 
 /// In the text format of Prometheus: two lines for each number, such as
@@ -72,6 +89,18 @@ Stream& operator<<(Stream& out, service_metrics const& m) {
   if (m.certificate_expires_at != 0)
     now("certificate_expiry_timestamp_seconds", m.certificate_expires_at);
   out << "# TYPE synod_cluster_info gauge\nsynod_cluster_info{id=\"" << m.cluster_id << "\"} 1\n";
+  now("state_bytes", m.limits.state_bytes);
+  now("quota_bytes", m.limits.quota_bytes);
+  now("disk_available_bytes", m.limits.disk_available_bytes);
+  now("disk_required_bytes", m.limits.disk_required_bytes);
+  now("sessions", m.limits.sessions);
+  now("clients", m.limits.clients);
+  now("over_quota", m.limits.is_over_quota ? 1 : 0);
+  now("disk_full", m.limits.is_disk_full ? 1 : 0);
+  all("quota_rejections_total", m.limits.quota_rejections);
+  all("disk_rejections_total", m.limits.disk_rejections);
+  all("session_rejections_total", m.limits.session_rejections);
+  all("client_rejections_total", m.limits.client_rejections);
   all("applied_total", m.counters.applied);
   all("commands_total", m.counters.commands);
   all("batches_total", m.counters.batches);

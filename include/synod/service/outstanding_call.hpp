@@ -64,6 +64,18 @@ struct outstanding_call {
   duration leeway = milliseconds(100);
 };
 
+namespace detail {
+/// Decides on a command before its first attempt.
+class command_gate {
+ public:
+  /// Returns `done` to admit it, or else the reason for the rejection.
+  virtual call_status admit(delivery how, std::span<std::byte const> bytes) = 0;
+
+ protected:
+  ~command_gate() = default;
+};
+}  // namespace detail
+
 /// What became of it; where it is done, what the machine said stands beside it.
 struct finished_call {
   outstanding_call what;

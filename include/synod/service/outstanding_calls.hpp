@@ -64,6 +64,12 @@ class outstanding_calls {
   void add(outstanding_call const& call, std::span<std::byte const> bytes) {
     look_in_time_for(call);
     bool const is_question = call.how == delivery::question;
+    if (!is_question) {
+      call_status const verdict =
+          gate_ != nullptr ? gate_->admit(call.how, bytes) : call_status::done;
+      command_bytes_ += call.bytes;
+      if (verdict != call_status::done) return tell(call, verdict);
+    }
     if (call.order == 0 && (is_question || call.how == delivery::exactly_once)) {
       return (is_question ? questions_ : commands_).push(bytes, call);
     }
@@ -74,6 +80,13 @@ class outstanding_calls {
     one.command_size = bytes.size();
     orders_.append(call.order, added);
   }
+
+  /// Null: every command is admitted.
+  void set_gate(detail::command_gate* gate) noexcept { gate_ = gate; }
+  /// The sum of `outstanding_call::bytes` over the unfinished commands.
+  std::size_t command_bytes() const noexcept { return command_bytes_; }
+  /// While set, calls that time out end as `too_many_clients`.
+  void set_connection_rejected(bool is_rejected) noexcept { is_connection_rejected_ = is_rejected; }
 
   /// A command, such as a `session_direct`, that is executed before anything is called. It may be
   /// executed more than once.
@@ -131,6 +144,7 @@ class outstanding_calls {
   }
   /// Nobody will answer what was sent: the connection is gone.
   void disconnected() {
+    is_session_rejected_ = false;
     for (std::size_t i = 0; i < sent_.size(); ++i) {
       if (!std::exchange(sent_[i].answered, true)) hear(sent_[i].place, answer{});
     }
@@ -464,6 +478,8 @@ class outstanding_calls {
 
   void opened(std::size_t which, machine::session_response const& said) {
     std::uint32_t const in = places_[which].session;
+    is_session_rejected_ =
+        use_.waits_for_session && said.status == machine::session_status::too_many_sessions;
     if (said.status == machine::session_status::ok) {
       sessions_.opened(in, said.session, now_);
     } else if (use_.waits_for_session) {  // as many are open as may be: later
@@ -488,7 +504,16 @@ class outstanding_calls {
       its_order->has_lost_session = true;
       return;
     }
+    bool const is_over_quota = said.status == machine::session_status::over_quota;
+    bool const is_rejected = is_over_quota || said.status == machine::session_status::disk_full;
+    // The rejection covers only this attempt.
+    if (is_rejected && SYNOD_MUTANT(rejections_forget_attempts, one.may_be_in_log, false)) {
+      return give_up(which, call_status::unknown);
+    }
     if (!sessions_.on_response(one.session, said)) return no_answer(which);  // of something else
+    if (is_rejected) {
+      return finish(which, is_over_quota ? call_status::over_quota : call_status::disk_full);
+    }
     // A response that is too long to be kept comes with the first answer alone.
     if (said.status == machine::session_status::ok || !said.response.empty()) {
       return finish(which, call_status::done, said.response);
@@ -618,6 +643,12 @@ class outstanding_calls {
   }
   void tell(outstanding_call const& call, call_status status,
             std::span<std::byte const> response = {}) {
+    bool const is_command = call.how != delivery::question;
+    if (is_command) command_bytes_ -= call.bytes;
+    if (status == call_status::timed_out) {
+      if (is_session_rejected_ && is_command) status = call_status::too_many_sessions;
+      if (is_connection_rejected_) status = call_status::too_many_clients;
+    }
     if (call.handler != nullptr) return call.handler->on_reply(call, status, response);
     finished_.push(response, call, status);
   }
@@ -679,6 +710,10 @@ class outstanding_calls {
   byte_queue<finished_call> finished_;
   std::uint64_t responses_ = 0;
   machine::session_status first_status_ = machine::session_status::ok;
+  detail::command_gate* gate_ = nullptr;
+  std::size_t command_bytes_ = 0;
+  bool is_connection_rejected_ = false;
+  bool is_session_rejected_ = false;
   bool refused_ = false;
   instant resumes_;  // nothing is sent before
   instant looks_;    // for calls whose time is up

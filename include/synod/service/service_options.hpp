@@ -112,6 +112,18 @@ struct service_options {
   std::string peer_listen = {};
   /// The share of one core, 0 to 100, that may go into comparing state hashes. 0: no comparison.
   std::uint32_t state_check_percent = 2;
+  /// Once the saved state has this size, commands end as `over_quota`, unless their struct has
+  /// `static constexpr bool allowed_when_full = true`. The lowest quota among the nodes applies. 0:
+  /// none.
+  std::uint64_t quota_bytes = 0;
+  /// Disk space to keep free, on top of what the next snapshots need. With less on any node, the
+  /// same commands end as `disk_full`. At least two log segments; 0: free space is not watched.
+  std::uint64_t disk_reserve_bytes = std::uint64_t{32} << 20;
+  /// Connections to this node's `clients` address.
+  std::uint32_t max_clients = 10'000;
+  /// This node opens no session for a new client while the service has this many. At most
+  /// 1,000,000.
+  std::uint32_t max_sessions = 32'768;
 };
 
 struct client_options {

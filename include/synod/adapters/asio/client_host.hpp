@@ -84,7 +84,10 @@ class client_host final : public call_host {
     link_->send(2, frame_kind::hello, behind_hello_, hello_);
     link_->begin();
   }
-  void on_dial_failed(node_id, std::string const& reason) { next_server(reason); }
+  void on_dial_failed(node_id, std::string const& reason) {
+    if (current_ == full_server_) calls_.set_connection_rejected(false);
+    next_server(reason);
+  }
   void on_local_shortage(node_id, std::string const& reason) { report_and_redial(reason); }
 
   std::optional<error> on_frame(detail::peer_connection<client_host>& c, frame_kind kind,
@@ -92,6 +95,7 @@ class client_host final : public call_host {
     bool const is_open = c.stage == detail::link_stage::open;
     if (kind == frame_kind::ready && !is_open) {
       c.open();
+      calls_.set_connection_rejected(false);
       servers_[current_]->pause().reset();
       answered_at_ = now();
       if (std::exchange(is_in_trouble_, false)) say("asks " + names_[current_]);
@@ -101,7 +105,12 @@ class client_host final : public call_host {
     if (kind == frame_kind::refusal) {
       auto const why = decode<peer_refusal>(body);
       if (!why) return why.error();
-      drop("it refuses: " + to_text(*why));
+      bool const is_full = detail::is_client_limit(*why);
+      if (is_full) {
+        full_server_ = current_;
+        calls_.set_connection_rejected(true);
+      }
+      drop("it refuses: " + (is_full ? printable(why->found) : to_text(*why)));
       return std::nullopt;
     }
     if (kind == frame_kind::alive && is_open) return std::nullopt;
@@ -187,6 +196,7 @@ class client_host final : public call_host {
   std::vector<std::unique_ptr<dialer>> servers_;
   std::vector<std::string> names_;
   std::size_t current_ = 0;
+  std::size_t full_server_ = 0;  // the last one that was at its limit of clients
   std::shared_ptr<connection> link_;
   std::uint64_t responses_ = 0;
   bool has_asked_ = false;  // something waited already in the last turn

@@ -56,7 +56,9 @@ class service_host final : public service_node<Machine>, private detail::group_o
         options_(options),
         tuning_(tuning),
         tls_(detail::open(options.tls, true, [this](std::string_view event) { warn(event); })),
-        group_(loop, options, tuning, calls_, *this, tls_) {}
+        group_(loop, options, tuning, calls_, *this, tls_) {
+    group_.set_call_types(types);
+  }
 
   /// Opens the log and takes part. Throws `service_error`.
   void start(Machine initial) {
@@ -78,10 +80,18 @@ class service_host final : public service_node<Machine>, private detail::group_o
     this->turn();
   }
 
-  service_metrics current_metrics() const override { return node_.metrics(this->waiting_calls()); }
+  service_metrics current_metrics() const override {
+    service_metrics all = node_.metrics(this->waiting_calls());
+    all.limits = group_.limits();
+    if (clients_) {
+      all.limits.clients = clients_->table().size();
+      all.limits.client_rejections = clients_->table().rejections();
+    }
+    return all;
+  }
   machine::sessions<Machine> const& state() const noexcept override { return node_->machine(); }
   any_log const& log() const noexcept override { return node_.log(); }
-  bool take_snapshot() noexcept override { return node_.take_snapshot(); }
+  bool take_snapshot() noexcept override { return group_.take_snapshot(); }
   std::vector<peer_location> const& nodes() const noexcept override { return node_.nodes(); }
   bool is_connected(node_id node) const override { return node_.is_connected(node); }
   std::string about(node_id node) const override { return node_.about(node); }
@@ -91,8 +101,9 @@ class service_host final : public service_node<Machine>, private detail::group_o
   bool reload_certificates() override { return !tls_ || tls_->reload_certificates(); }
 
   void propose(ticket id, payload entries) noexcept override {
-    client_connections::owns(id) ? group_.propose_for_client(id, entries)
-                                 : node_.propose(id, entries);
+    client_connections::owns(id)
+        ? group_.propose_for_client(id, entries, detail::is_legacy_ticket(id))
+        : node_.propose(id, entries);
   }
   void query(ticket id, std::span<std::byte const> question) noexcept override {
     node_.query(id, question);
@@ -143,7 +154,8 @@ class service_host final : public service_node<Machine>, private detail::group_o
         loop_, *this, options_.cluster, group_.known_calls(), tls_.get(),
         [this](std::string const& who, std::string const& why) {
           warn("no connection with " + who + ": " + why);
-        });
+        },
+        options_.max_clients);
     auto const at = detail::read_address("clients", options_.clients);
     if (auto const wrong = clients_->listen(at))
       detail::refuse("clients", *wrong, failure_kind::address);
@@ -183,7 +195,7 @@ class service_host final : public service_node<Machine>, private detail::group_o
   }
   /// The next start has less to do, and may be of a program that has retired calls in the log.
   void close() noexcept override {
-    if (!group_.has_failed() && !options_.data.empty() && node_.take_snapshot())
+    if (!group_.has_failed() && !options_.data.empty() && group_.take_snapshot())
       inform("stops: writes a snapshot");
     node_.close();
   }

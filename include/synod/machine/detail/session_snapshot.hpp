@@ -126,9 +126,6 @@ class session_snapshot_reader {
                        : "sessions: unknown snapshot format",
                    0};
     }
-    if (head.sessions > limits_.max_sessions) {
-      return error{errc::too_large, "sessions: more sessions than may be", 9};
-    }
     table read{head.now, {}, 0, {}, 0};
     if (has_nodes) {
       std::span<std::byte const> nodes;
@@ -146,6 +143,9 @@ class session_snapshot_reader {
       }
       if (read.protocol > limits_.known_protocol) return newer_program;
       if (read.protocol >= cluster_id_version && !took(in_.get(read.cluster_id))) return error_;
+    }
+    if (head.sessions > limits_.max_sessions_at(read.protocol)) {
+      return error{errc::too_large, "sessions: more sessions than may be", 9};
     }
     for (std::uint32_t i = 0; i < head.sessions; ++i) {
       if (!read_session(read)) return error_;

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -20,7 +21,9 @@
 #include "synod/node/checked_options.hpp"
 #include "synod/node/client_calls.hpp"
 #include "synod/node/detail/cluster_member.hpp"
+#include "synod/node/detail/command_admission.hpp"
 #include "synod/node/detail/fence_error.hpp"
+#include "synod/node/detail/space_guard.hpp"
 #include "synod/node/service_tuning.hpp"
 #include "synod/service/outstanding_calls.hpp"
 #include "synod/service/service_options.hpp"
@@ -52,7 +55,14 @@ class replica_group {
   struct member_events {
     replica_group& group;
 
-    void on_answer(ticket id, answer const& what) noexcept { group.observer_.on_answer(id, what); }
+    void on_answer(ticket id, answer const& what) noexcept {
+      group.admission_.on_answer(id);
+      group.observer_.on_answer(id, what);
+    }
+    void on_space_report(node_id from, forwarded_request const& what) noexcept {
+      group.space_.receive(from, what, group.node_.now());
+      happened();
+    }
     void happened() noexcept { group.observer_.on_activity(); }
     void on_final_refusal(peer_refusal const& why) noexcept { group.refused(why); }
   };
@@ -73,10 +83,18 @@ class replica_group {
         node_(host, node_options(std::move(tls)), events_) {}
 
   sessions make_machine(Machine initial) const {
-    auto made = sessions::make(tuning_.limits, std::move(initial));
+    machine::session_limits limits = tuning_.limits;
+    // Older nodes have the default built in. Without them, `service_options::max_sessions` applies.
+    if (limits.max_sessions == service_tuning{}.limits.max_sessions)
+      limits.raised_max_sessions = std::uint32_t{1} << 20;
+    auto made = sessions::make(limits, std::move(initial));
     if (!made) refuse("limits", made.error().what);
     check_tuning();
     return std::move(made).value();
+  }
+  /// Tells which commands of a typed machine are `allowed_when_full`. `types` outlives the group.
+  void set_call_types(std::span<synod::detail::call_type const> types) noexcept {
+    admission_.set_call_types(types);
   }
   /// Bootstraps an empty log, or checks an existing one. `directory` is for messages.
   void open(any_log log, std::string const& directory = {}) {
@@ -107,6 +125,7 @@ class replica_group {
     }
     drop_retired_commands();
     announce_version(node_.now());
+    watch_space(node_.now());
     if (auto const wrong = node_.listen()) refuse(listen_option(), *wrong, failure_kind::address);
   }
 
@@ -118,22 +137,29 @@ class replica_group {
     do {
       announce_version(at);
       calls_.send(node_, at);
+      watch_space(at);
     } while (node_.complete_writes());
     node_.end_turn();
     if (!node_.is_running() && !std::exchange(has_failed_, true)) {
       observer_.on_failure(node_.in_words(node_->stopped()), node_.stop_kind());
     }
   }
-  /// For a remote client, which retries by itself.
-  void propose_for_client(ticket id, payload entries) noexcept {
+  /// For a remote client, which retries by itself. `is_legacy`: it predates `limits_version`.
+  void propose_for_client(ticket id, payload entries, bool is_legacy = false) noexcept {
     if (!has_version()) return observer_.on_answer(id, synod::refused(refusal::full));
-    node_.propose(id, entries);
+    payload const admitted = admission_.admit_remote(
+        id, entries, is_legacy, [&](answer const& what) { observer_.on_answer(id, what); });
+    if (admitted.entries != 0) node_.propose(id, admitted);
   }
 
   member_type& member() noexcept { return node_; }
   member_type const& member() const noexcept { return node_; }
   sessions const& state() const noexcept { return node_->machine(); }
   bool has_failed() const noexcept { return has_failed_; }
+  /// All but the figures on connections, which `client_table` has.
+  limit_metrics limits() const noexcept { return admission_.metrics(); }
+  /// As the member's, but false if the snapshot would not fit on the disk.
+  bool take_snapshot() noexcept { return space_.take_snapshot(); }
   /// Why `/readyz` fails; empty if it succeeds.
   std::string unready() const {
     std::string const why = node_.unready();
@@ -182,6 +208,12 @@ class replica_group {
       observer_.report(level, what);
     };
     return chosen;
+  }
+
+  void watch_space(instant at) {
+    if (!node_.is_running() || has_failed_) return;
+    space_.serve(at);
+    admission_.serve();
   }
 
   void check_tuning() const {
@@ -240,6 +272,10 @@ class replica_group {
   group_observer& observer_;
   member_events events_{*this};
   member_type node_;
+  space_guard<member_type> space_{
+      node_, options_.quota_bytes, options_.disk_reserve_bytes,
+      [this](report_level level, std::string_view what) { observer_.report(level, what); }};
+  command_admission<member_type> admission_{node_, space_, calls_, options_.max_sessions};
   version_announcer announcer_{self(), seconds(1)};
   std::optional<node_id> leader_;  // in the last turn
   bool has_failed_ = false;
