@@ -21,6 +21,7 @@ def full_disk(context, leads):
         # below several times over: the others go on while it stops, and it catches up with all of that.
         victim = cluster.nodes[0]
         small_disk(victim.data, 128)
+        victim.extra = victim.extra + ["--disk-reserve-mib", "0"]  # so that a write fails
         start_with_leader(cluster, victim, leads)
         others = [node for node in cluster.nodes if node is not victim]
         with context.load(cluster, clients=4) as load:

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: BSL-1.0
+// Admission at the limits, on a scripted member.
+#include <array>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "synod/machine/kv.hpp"
+#include "synod/machine/session_nodes.hpp"
+#include "synod/machine/sessions.hpp"
+#include "synod/node/detail/command_admission.hpp"
+#include "synod/service/memory_disk.hpp"
+#include "synod/wire/peer_address.hpp"
+#include "tests/support/catch.hpp"
+
+namespace {
+namespace admission_test {
+
+using synod::call_status;
+using synod::machine::session_status;
+using kv_sessions = synod::machine::sessions<synod::machine::kv>;
+
+struct scripted_disk : synod::memory_disk {
+  using memory_disk::memory_disk;
+  std::optional<std::uint64_t> available_bytes() const { return free; }
+  std::uint64_t free = 1 << 20;
+};
+
+struct scripted_member {
+  std::shared_ptr<scripted_disk> disk = std::make_shared<scripted_disk>(1);
+  synod::any_log store{disk};
+  kv_sessions state;
+
+  scripted_member const* operator->() const { return this; }
+  kv_sessions const& machine() const { return state; }
+  synod::any_log const& log() const { return store; }
+  static synod::log_index applied() { return {}; }
+  static synod::replica_counters counters() { return {}; }
+  static std::vector<synod::adapters::peer_location> nodes() { return {}; }
+  static bool is_running() { return true; }
+  static bool is_connected(synod::node_id) { return true; }
+  static bool send_to_peer(synod::node_id, synod::forwarded_request const&, std::uint32_t) { return true; }
+  static bool take_snapshot() { return true; }
+  static void compact_log() {}
+  static void set_spare_disk(std::uint64_t) {}
+};
+
+/// A remote client, and the node that it talks to.
+struct admission_rig {
+  void propose(synod::ticket id, synod::payload entries) {
+    auto const respond = [&](synod::answer const& what) { client.on_answer(id, what); };
+    synod::payload const admitted = admission.admit_remote(id, entries, is_legacy, respond);
+    std::uint32_t offset = 0;
+    for (synod::payload_reader each{admitted}; executes && !each.done(); ++offset) {
+      auto const response = execute(each.next());
+      if (responds) respond({synod::outcome::response, offset, response, {}, {}});
+    }
+    admission.on_answer(id);
+  }
+  static void query(synod::ticket, std::span<std::byte const>) {}
+  std::span<std::byte const> execute(std::span<std::byte const> entry) {
+    return std::span{buffer}.first(member.state.apply({++index}, entry, buffer));
+  }
+  session_status tell(auto const& command) {
+    auto const framed = synod::machine::framed_command(command);
+    return synod::machine::read_response(execute(synod::payload_reader{{framed, 1}}.next())).value().status;
+  }
+  void submit() {
+    std::array<std::byte, 32> bytes{};
+    std::size_t const size = synod::machine::encode_command(synod::machine::kv_add{{}, 1}, bytes).value();
+    synod::outstanding_call call;
+    call.until = now + synod::seconds(1);
+    client.add(call, std::span{bytes}.first(size));
+    turn();
+  }
+  void turn() {
+    now = now + synod::milliseconds(100);
+    space.serve(now);
+    client.send(*this, now);
+  }
+  call_status wait() {
+    while (client.finished().empty()) turn();
+    call_status const status = client.finished().front().status;
+    client.finished().pop();
+    return status;
+  }
+
+  scripted_member member;
+  synod::outstanding_calls own;
+  synod::outstanding_calls client;
+  synod::adapters::detail::space_guard<scripted_member> space{member, 0, 1000, [](auto, auto) {}};
+  synod::adapters::detail::command_admission<scripted_member> admission{member, space, own, 10};
+  synod::instant now;
+  std::uint64_t index = 0;
+  std::array<std::byte, 128> buffer{};
+  bool executes = true;
+  bool responds = true;
+  bool is_legacy = false;
+};
+
+TEST_CASE_METHOD(admission_rig, "admission: a rejected retry is never reported as not done") {
+  submit();
+  REQUIRE(wait() == call_status::done);
+  bool const was_executed = GENERATE(true, false);
+  executes = was_executed;
+  responds = false;
+  submit();
+  member.disk->free = 0;
+  client.disconnected();
+  executes = responds = true;
+  CHECK(wait() == (was_executed ? call_status::done : call_status::unknown));
+  submit();
+  CHECK(wait() == call_status::disk_full);
+}
+
+TEST_CASE_METHOD(admission_rig, "admission: an older client times out as not done") {
+  is_legacy = true;
+  member.disk->free = 0;
+  submit();
+  CHECK(wait() == call_status::timed_out);
+  CHECK(member.state.inner().size() == 0);
+}
+
+TEST_CASE_METHOD(admission_rig, "admission: commands in flight count against the disk") {
+  turn();
+  admission.serve();
+  std::array const set{static_cast<std::byte>(synod::machine::kv_verb::set)};
+  synod::outstanding_call call;
+  call.bytes = 1 << 20;
+  own.add(call, set);
+  CHECK(own.finished().empty());
+  own.add(call, set);
+  REQUIRE_FALSE(own.finished().empty());
+  CHECK(own.finished().front().status == call_status::disk_full);
+  CHECK(own.command_bytes() == call.bytes);
+}
+
+TEST_CASE_METHOD(admission_rig, "admission: a peer's report expires") {
+  space.receive({2}, {}, now);
+  turn();
+  CHECK(space.verdict(0) == call_status::disk_full);
+  space.serve(now + synod::seconds(10));
+  CHECK(space.verdict(0) == call_status::done);
+}
+
+TEST_CASE_METHOD(admission_rig, "admission: no snapshot is requested that cannot fit") {
+  turn();
+  CHECK(space.take_snapshot());
+  member.disk->free = 0;
+  turn();
+  CHECK_FALSE(space.take_snapshot());
+}
+
+TEST_CASE_METHOD(admission_rig, "admission: the session table grows only with protocol 8") {
+  member.state = kv_sessions::make({.max_sessions = 1, .raised_max_sessions = 2}).value();
+  synod::machine::session_open const open{synod::seconds(60)};
+  CHECK(tell(open) == session_status::ok);
+  tell(synod::machine::session_protocol{7});
+  CHECK(tell(open) == session_status::too_many_sessions);
+  tell(synod::machine::session_protocol{8});
+  CHECK(tell(open) == session_status::ok);
+  CHECK(tell(open) == session_status::too_many_sessions);
+  std::vector<std::byte> saved;
+  member.state.save(saved);
+  CHECK(member.state.restored(saved).value().open_sessions() == 2);
+}
+
+}  // namespace admission_test
+}  // namespace
