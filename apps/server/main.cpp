@@ -168,7 +168,10 @@ exit_code serve(server_options const& options, event_log& out) {
   tuning.about = behind.clients_at;
   tuning.more_metrics = [&] {
     return text_of("# TYPE synod_keys gauge\nsynod_keys ", behind->state().inner().size(), "\n",
-                   "# TYPE synod_resp_clients gauge\nsynod_resp_clients ", all.connected(), "\n", "# TYPE synod_resp_client_rejections_total counter\n", "synod_resp_client_rejections_total ", all.counts().rejected, "\n", who ? who->metrics() : "");
+                   "# TYPE synod_resp_clients gauge\nsynod_resp_clients ", all.connected(), "\n",
+                   "# TYPE synod_resp_client_rejections_total counter\n",
+                   "synod_resp_client_rejections_total ", all.counts().rejected, "\n",
+                   who ? who->metrics() : "");
   };
   auto keys = synod::machine::kv::make({}, synod::adapters::random_bits());
   std::optional<synod::service_error> failed;

@@ -39,7 +39,9 @@ struct scripted_member {
   static std::vector<synod::adapters::peer_location> nodes() { return {}; }
   static bool is_running() { return true; }
   static bool is_connected(synod::node_id) { return true; }
-  static bool send_to_peer(synod::node_id, synod::forwarded_request const&, std::uint32_t) { return true; }
+  static bool send_to_peer(synod::node_id, synod::forwarded_request const&, std::uint32_t) {
+    return true;
+  }
   static bool take_snapshot() { return true; }
   static void compact_log() {}
   static void set_spare_disk(std::uint64_t) {}
@@ -63,11 +65,14 @@ struct admission_rig {
   }
   session_status tell(auto const& command) {
     auto const framed = synod::machine::framed_command(command);
-    return synod::machine::read_response(execute(synod::payload_reader{{framed, 1}}.next())).value().status;
+    return synod::machine::read_response(execute(synod::payload_reader{{framed, 1}}.next()))
+        .value()
+        .status;
   }
   void submit() {
     std::array<std::byte, 32> bytes{};
-    std::size_t const size = synod::machine::encode_command(synod::machine::kv_add{{}, 1}, bytes).value();
+    std::size_t const size =
+        synod::machine::encode_command(synod::machine::kv_add{{}, 1}, bytes).value();
     synod::outstanding_call call;
     call.until = now + synod::seconds(1);
     client.add(call, std::span{bytes}.first(size));
