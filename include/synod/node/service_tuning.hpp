@@ -35,6 +35,7 @@ struct service_tuning {
   std::string about = {};                ///< for `service_node::about` of the others
   adapters::reporter reports = {};       ///< instead of `events`, which knows no levels
   std::function<std::string()> more_metrics = {};  ///< lines at the end of `/metrics`
+  std::uint64_t catch_up_bytes = 0;                ///< as of `replica_options`
 };
 
 }  // namespace synod::inline SYNOD_ABI

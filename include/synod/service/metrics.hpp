@@ -108,6 +108,8 @@ Stream& operator<<(Stream& out, service_metrics const& m) {
   all("forwarded_total", m.counters.forwarded);
   all("snapshots_taken_total", m.counters.snapshots_taken);
   all("snapshots_installed_total", m.counters.snapshots_installed);
+  all("snapshots_failed_total", m.counters.snapshots_failed);
+  all("catch_ups_abandoned_total", m.counters.catch_ups_abandoned);
   return out;
 }
 

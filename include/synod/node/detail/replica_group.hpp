@@ -23,11 +23,11 @@
 #include "synod/node/detail/cluster_member.hpp"
 #include "synod/node/detail/command_admission.hpp"
 #include "synod/node/detail/fence_error.hpp"
+#include "synod/node/detail/group_turn.hpp"
 #include "synod/node/detail/space_guard.hpp"
 #include "synod/node/service_tuning.hpp"
 #include "synod/service/outstanding_calls.hpp"
 #include "synod/service/service_options.hpp"
-#include "synod/service/version_announcer.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -124,7 +124,7 @@ class replica_group {
       refuse(log_option(), node_.in_words(wrong), failure_kind::data);
     }
     drop_retired_commands();
-    announce_version(node_.now());
+    turn_.announce(node_, state(), calls_, node_.now());
     watch_space(node_.now());
     if (auto const wrong = node_.listen()) refuse(listen_option(), *wrong, failure_kind::address);
   }
@@ -132,13 +132,8 @@ class replica_group {
   /// One turn. Call it after `on_activity`, after adding calls, and at their next deadline.
   void serve(instant at) noexcept {
     node_.begin_turn();
-    auto const leader = node_->core().leadership().leader;
-    if (std::exchange(leader_, leader) != leader && leader) calls_.resume();
-    do {
-      announce_version(at);
-      calls_.send(node_, at);
-      watch_space(at);
-    } while (node_.complete_writes());
+    turn_.run(node_, state(), calls_, at);
+    watch_space(at);
     node_.end_turn();
     if (!node_.is_running() && !std::exchange(has_failed_, true)) {
       observer_.on_failure(node_.in_words(node_->stopped()), node_.stop_kind());
@@ -163,8 +158,7 @@ class replica_group {
   /// Why `/readyz` fails; empty if it succeeds.
   std::string unready() const {
     std::string const why = node_.unready();
-    return why.empty() && is_versioned && !announcer_.is_announced() ? "announces its version"
-                                                                     : why;
+    return why.empty() && is_versioned && !turn_.is_announced() ? "announces its version" : why;
   }
   client_calls known_calls() const {
     if constexpr (is_versioned) return calls_in(state().inner().known_versions());
@@ -202,6 +196,7 @@ class replica_group {
         std::max(tuning_.max_call_bytes, outstanding_calls::batch_bytes) + service_tuning::overhead;
     chosen.replica.answer_timeout = tuning_.answer_timeout;
     chosen.replica.keep_entries = tuning_.keep_entries;
+    chosen.replica.catch_up_bytes = tuning_.catch_up_bytes;
     chosen.replica.snapshot_entries = options_.snapshot_entries;
     chosen.replica.batching = !options_.data.empty() || options_.open_log;  // memory needs no time
     chosen.reports = [this](report_level level, std::string_view what) {
@@ -244,13 +239,6 @@ class replica_group {
     observer_.on_failure(failure.what(), failure.kind);
   }
 
-  /// Before anything is called, so that the log tells from its beginning by which version.
-  void announce_version([[maybe_unused]] instant at) {
-    if constexpr (is_versioned) {
-      if (!node_.is_running()) return;
-      node_.propose_here(announcer_.due(node_->core(), state().inner(), node_.nodes(), calls_, at));
-    }
-  }
   bool has_version() const noexcept {
     if constexpr (is_versioned) return state().inner().has_agreed();
     return true;
@@ -276,8 +264,7 @@ class replica_group {
       node_, options_.quota_bytes, options_.disk_reserve_bytes,
       [this](report_level level, std::string_view what) { observer_.report(level, what); }};
   command_admission<member_type> admission_{node_, space_, calls_, options_.max_sessions};
-  version_announcer announcer_{self(), seconds(1)};
-  std::optional<node_id> leader_;  // in the last turn
+  group_turn turn_{self(), seconds(1)};
   bool has_failed_ = false;
 };
 

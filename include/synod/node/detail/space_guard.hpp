@@ -198,7 +198,7 @@ class space_guard {
     std::uint64_t const syncs =
         std::min(minus(applied_.value, base.value), node_->counters().syncs - syncs_at_trim_);
     std::uint64_t const budget = std::max({4 * mib, next_snapshot_bytes_ / 4, slack / 4});
-    if constexpr (requires { node_.set_spare_disk(slack); }) node_.set_spare_disk(slack / 4);
+    if constexpr (requires { node_.set_spare_disk(slack); }) node_.set_spare_disk(slack);
     if (log_bytes_after(base) + syncs * padding < budget) return;
     if (snapshot_at_ <= std::max(base, trimmed_at_)) {
       take_snapshot();
@@ -225,6 +225,9 @@ class space_guard {
   }
   /// One pause is half a second, plus a second for every 10 MB of the snapshot.
   bool has_paused(std::uint64_t pauses, instant now) const noexcept {
+    if constexpr (requires { node_->core().sends_snapshot(); }) {
+      if (node_->core().sends_snapshot()) pauses *= 10;  // a new one would restart the transfer
+    }
     return now >=
            snapshot_time_ + duration{pauses * (milliseconds(500).ns + 100 * snapshot_bytes_)};
   }
