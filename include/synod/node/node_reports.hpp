@@ -85,6 +85,16 @@ class node_reports {
     seen_ = now;
   }
   void snapshots(replica_counters const& now, log_index applied) {
+    if (std::exchange(failed_, now.snapshots_failed) != now.snapshots_failed) {
+      warn(
+          "a snapshot failed and will be retried: check the limits on descriptors, threads, "
+          "processes and memory");
+    }
+    if (std::exchange(abandoned_, now.catch_ups_abandoned) != now.catch_ups_abandoned) {
+      warn(
+          "a follower needs more log than `catch_up_bytes` or the free disk space allows, and will "
+          "need a new snapshot");
+    }
     if (now.snapshots_taken == taken_ && now.snapshots_installed == installed_) return;
     std::string const upto = std::to_string(applied.value);
     if (now.snapshots_taken != taken_) info("takes a snapshot at " + upto);
@@ -104,6 +114,8 @@ class node_reports {
   bool campaigned_ = false;
   std::uint64_t taken_ = 0;
   std::uint64_t installed_ = 0;
+  std::uint64_t failed_ = 0;
+  std::uint64_t abandoned_ = 0;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

@@ -21,6 +21,7 @@
 #include "synod/base/protocol_version.hpp"
 #include "synod/node/detail/catch_up_watch.hpp"
 #include "synod/node/detail/cluster_node.hpp"
+#include "synod/node/detail/group_turn.hpp"
 #include "synod/node/detail/history_guard.hpp"
 #include "synod/node/detail/peer_table.hpp"
 #include "synod/node/detail/replica_events.hpp"
@@ -251,6 +252,7 @@ class cluster_member {
   void compact_log() noexcept {
     if (auto const held = log_.snapshot()) log_.compact(held->at.index);
   }
+  void set_spare_disk(std::uint64_t bytes) noexcept { catch_up_.set_spare_disk(bytes); }
   /// False if the peer is not connected, or its protocol version is below `since`.
   bool send_to_peer(node_id to, forwarded_request const& what, std::uint32_t since) noexcept {
     return transport_ && transport_->protocol_of(to) >= since &&
@@ -449,8 +451,9 @@ class cluster_member {
   void agree_on_protocol(instant at) noexcept {
     if (!is_running() || !transport_) return;
     auto const hello_of = [this](node_id node) { return transport_->protocol_of(node); };
-    auto entry = agreement_.due(replica_->core(), replica_->machine(), nodes(), hello_of, at);
-    if (entry.empty()) entry = guard_->serve(at, host_.driver());
+    if (raise_protocol(agreement_, *this, replica_->machine(), hello_of, at))
+      return owner_.happened();
+    auto const entry = guard_->serve(at, host_.driver());
     propose_here(entry);
     if (!entry.empty()) owner_.happened();
   }
