@@ -88,6 +88,12 @@ hashed_state outcome_of(auto& hasher) {
 bool verifies(auto& node, log_index at_least) {
   return eventually([&] { return node.metrics().state_verified >= at_least; });
 }
+/// Node 3 has to run for the protocol version to come into force, but must not break a tie.
+service_options abstaining(test::three_nodes const& three) {
+  service_options options = three.options(3);
+  options.state_check_percent = 0;
+  return options;
+}
 table holding(int value) { return {{{0, value}}}; }
 
 }  // namespace
@@ -97,15 +103,19 @@ TEST_CASE("a diverged node stops, names the index, and starts again only by forc
   {
     service<table> first{three.options(1), holding(1)};
     service<table> second{three.options(2)};
+    auto third = std::make_unique<service<table>>(abstaining(three));
+    auto const is_current = [](auto& node) { return node.metrics().protocol == protocol_version; };
+    REQUIRE(eventually([&] { return is_current(first) && is_current(second); }));
+    third.reset();
     REQUIRE(eventually([&] { return second.metrics().state_diverged != log_index{}; }));
     CHECK(second.call(fill{1}));  // an alarm does not stop calls
 
-    service<table> third{three.options(3)};
+    third = std::make_unique<service<table>>(three.options(3));
     REQUIRE(eventually([&] { return !first.failure().empty(); }));
     CHECK(first.failure().find("diverged at or before index") != std::string::npos);
     CHECK_FALSE(first.call(fill{1}));
     CHECK(eventually([&] { return second.metrics().state_diverged == log_index{}; }));
-    CHECK(third.call(fill{1}));
+    CHECK(third->call(fill{1}));
   }
   CHECK_THROWS_AS(service<table>{three.options(1)}, service_error);
 
@@ -120,6 +130,7 @@ TEST_CASE("an upgrade, a restored snapshot and unordered containers cause no ala
   service_options options = three.options(2);
   options.snapshot_entries = 2;
   service<table> old_node{three.options(1)};
+  service<table> const third{abstaining(three)};
   {
     service<table> second{options};
     for (int i = 0; i < 5; ++i) REQUIRE(second.call(fill{20}));
