@@ -8,12 +8,24 @@
 
 #include "examples/machines/accounts.hpp"
 #include "synod/local_cluster.hpp"
+#include "synod/machine/cow_map.hpp"
 #include "synod/sim/machine_laws.hpp"
 
 // begin enumeration
 enum class color : std::uint8_t { red, green, blue };
 constexpr color last_value(color) { return color::blue; }
 // end enumeration
+
+// begin frozen
+struct ledger {
+  using calls = synod::calls<deposit>;
+  static constexpr bool snapshot_by_copy = true;
+  synod::cow_map<std::string, std::int64_t> balances;
+
+  std::int64_t apply(deposit const& d) { return balances[d.to] += d.amount; }
+};
+// end frozen
+static_assert(synod::freezable<synod::typed_machine<ledger>>);
 
 // begin context
 struct take {
