@@ -32,6 +32,7 @@ faketime      | faketime              | faketime
 iproute2      | iproute2              | ip
 etcd          | etcd-server           | etcd
 etcdctl       | etcd-client           | etcdctl
+gcovr         | gcovr                 | gcovr
 valgrind      | valgrind              | valgrind
 pkg-config    | pkg-config            | pkg-config
 python        | python3               | python3
