@@ -32,15 +32,30 @@ struct disk_operation {
   int completed = 0;  // what the owner of the log had been told by then
 };
 
+inline constexpr error injected_error{errc::write_failed, "injected I/O error", 0};
+
 struct simulated_disk {
   disk_content files;
   std::vector<disk_operation> history;
   int completed = 0;
   std::size_t fails_at = std::numeric_limits<std::size_t>::max();  // place in the history
   std::size_t tried_after_failure = 0;
+  // A single transient failure, after so many operations of any kind.
+  std::uint64_t fails_once_after = UINT64_MAX;
+  std::string failed_operation;
+  std::string failed_file;
+
+  bool injects(char const* operation, std::string const& name) {
+    if (fails_once_after-- != 0) return false;
+    failed_operation = operation;
+    failed_file = name;
+    return true;
+  }
 
   error done(disk_operation::what does, std::string const& name, std::uint64_t offset = 0,
              std::span<std::byte const> bytes = {}) {
+    constexpr char const* names[] = {"write", "sync", "create", "remove"};
+    if (injects(names[static_cast<int>(does)], name)) return injected_error;
     if (history.size() >= fails_at) {
       ++tried_after_failure;
       return {errc::write_failed, "the disk has failed", 0};
@@ -58,8 +73,12 @@ class memory_files {
    public:
     file(simulated_disk& disk, std::string name) : disk_(&disk), name_(std::move(name)) {}
 
-    result<std::uint64_t> size() const noexcept { return std::uint64_t{bytes().size()}; }
+    result<std::uint64_t> size() const noexcept {
+      if (disk_->injects("size", name_)) return injected_error;
+      return std::uint64_t{bytes().size()};
+    }
     error read(std::uint64_t offset, std::span<std::byte> to) const noexcept {
+      if (disk_->injects("read", name_)) return injected_error;
       if (offset + to.size() > bytes().size()) return {errc::corrupt, "ends too early", 0};
       std::copy_n(bytes().begin() + static_cast<std::ptrdiff_t>(offset), to.size(), to.begin());
       return {};
@@ -74,7 +93,7 @@ class memory_files {
       return {};
     }
     error sync() noexcept { return disk_->done(what::sync, name_); }
-    error settle() noexcept { return {}; }
+    error settle() noexcept { return disk_->injects("settle", name_) ? injected_error : error{}; }
 
    private:
     std::vector<std::byte> const& bytes() const { return disk_->files.at(name_); }
@@ -86,11 +105,13 @@ class memory_files {
   explicit memory_files(simulated_disk& disk) : disk_(&disk) {}
 
   result<std::vector<std::string>> list() const {
+    if (disk_->injects("list", "")) return injected_error;
     std::vector<std::string> names;
     for (auto const& [name, bytes] : disk_->files) names.push_back(name);
     return names;
   }
   result<file> open(std::string const& name) const {
+    if (disk_->injects("open", name)) return injected_error;
     if (disk_->files.count(name) == 0) return error{errc::unknown, "no such file", 0};
     return file{*disk_, name};
   }

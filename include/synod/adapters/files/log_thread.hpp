@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <concepts>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -14,6 +15,8 @@
 #include <thread>
 #include <utility>
 
+#include "synod/adapters/detail/directory_watch.hpp"
+#include "synod/adapters/detail/file_log_check.hpp"
 #include "synod/adapters/files/direct_writes.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
@@ -63,7 +66,9 @@ class log_thread {
   std::uint64_t kept() const noexcept { return m_->kept.load(std::memory_order_acquire); }
   bool failed() const noexcept { return m_->failed.load(std::memory_order_acquire); }
   /// Only after `failed`.
-  std::string const& failure() const noexcept { return m_->journal.why(); }
+  std::string const& failure() const noexcept {
+    return m_->lost.empty() ? m_->journal.why() : m_->lost;
+  }
   Files const& files() const noexcept { return m_->journal.files(); }
   std::uint64_t syncs() const noexcept { return m_->syncs.load(std::memory_order_relaxed); }
   std::size_t outgoing_parts() const noexcept {
@@ -79,6 +84,8 @@ class log_thread {
   }
 
   struct shared {
+    using clock = detail::periodic_check::clock;
+
     shared(wal::journal<Files>&& to, log_thread_options&& how)
         : journal(std::move(to)), options(std::move(how)) {
       thread = std::thread{[this] { run(); }};
@@ -100,6 +107,8 @@ class log_thread {
           drained.notify_all();
           if (!wait_for_work(lock) && !unmarked) break;  // stopping, and all is marked
         }
+        check_files(lock);
+        if (failed) break;
         unmarked = queue.has_work();
         queue.take(in_hand, stopping ? 64 : 1);  // nothing more comes that would wait for them
         writing = true;
@@ -114,13 +123,29 @@ class log_thread {
     bool wait_for_work(std::unique_lock<std::mutex>& lock) {
       auto const woken = [&] { return stopping || queue.has_work(); };
       waiting = true;
-      if (unmarked) {
-        wake.wait_for(lock, to_chrono(options.mark_after), woken);
-      } else {
-        wake.wait(lock, woken);
+      auto const mark_at = clock::now() + to_chrono(options.mark_after);
+      while (!failed) {
+        bool const marks = unmarked && mark_at <= checks.due();
+        if (wake.wait_until(lock, marks ? mark_at : checks.due(), woken) || marks) break;
+        check_files(lock);
       }
       waiting = false;
       return queue.has_work();
+    }
+
+    void check_files(std::unique_lock<std::mutex>& lock) {
+      if (failed || clock::now() < checks.due()) return;
+      lock.unlock();
+      lost = checks.run([&] { return find_loss(); });
+      if (!lost.empty()) {
+        failed.store(true, std::memory_order_release);
+        if (options.on_progress) options.on_progress();
+      }
+      lock.lock();
+    }
+    std::string find_loss() {
+      if constexpr (std::same_as<Files, posix_files>) return file_check.run(journal);
+      return {};
     }
 
     void write() {
@@ -132,6 +157,8 @@ class log_thread {
         if (in_hand.kept != 0) kept.store(in_hand.kept, std::memory_order_release);
         durable.store(in_hand.sequence, std::memory_order_release);
       } else {
+        lost = find_loss();
+        if (!lost.empty()) lost = journal.why() + "; " + lost;
         failed.store(true, std::memory_order_release);
       }
       if (options.on_progress) options.on_progress();
@@ -185,6 +212,9 @@ class log_thread {
     // The thread's own.
     wal::queued_batch in_hand;
     direct_writes direct;
+    detail::periodic_check checks;
+    detail::file_log_check file_check;
+    std::string lost;       // other threads read it after `failed`
     bool unmarked = false;  // the last batch is one that a crash in its middle would lose
     bool made_none = false;
     std::string making;

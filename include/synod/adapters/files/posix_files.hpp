@@ -25,6 +25,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/detail/directory_watch.hpp"
 #include "synod/adapters/detail/posix.hpp"
 #include "synod/adapters/detail/private_directory.hpp"
 #include "synod/base/abi.hpp"
@@ -101,6 +102,8 @@ class posix_files {
     }
 
    private:
+    friend posix_files;
+
     owned_descriptor at_;
   };
 
@@ -116,6 +119,7 @@ class posix_files {
     }
     if (int const failed = detail::prepare_store_directory(path)) return say(system_error(failed));
     posix_files files;
+    files.watch_ = detail::directory_watch(path);
     files.directory_ = owned_descriptor{::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (!files.directory_) return say(system_error());
     files.lock_ = owned_descriptor{
@@ -131,12 +135,16 @@ class posix_files {
   result<std::vector<std::string>> list() const {
     int const again = ::openat(directory_.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     ::DIR* const entries = again < 0 ? nullptr : ::fdopendir(again);  // which closes it
-    if (entries == nullptr) return system_error();
+    if (entries == nullptr) {
+      owned_descriptor const unused{again};
+      return system_error();
+    }
     std::vector<std::string> names;
     errno = 0;
     while (::dirent const* const entry = ::readdir(entries)) {
       std::string name = entry->d_name;
-      if (name != "." && name != ".." && name != "LOCK") names.push_back(std::move(name));
+      if (name != "." && name != ".." && name != "LOCK" && name != "lost+found")
+        names.push_back(std::move(name));
     }
     int const failed = errno;
     ::closedir(entries);
@@ -223,6 +231,20 @@ class posix_files {
     return detail::available_bytes(volume);
   }
 
+  // These need no free descriptor. The `check` functions return what is wrong, or an empty string.
+
+  std::string const& path() const noexcept { return watch_.path(); }
+  std::string check_directory() const { return watch_.check(directory_.get()); }
+  std::string check_file(std::string const& name, file const& held) const {
+    return detail::check_link(directory_.get(), name, held.at_.get());
+  }
+  std::string check_exists(std::string const& name) const {
+    return detail::check_link(directory_.get(), name, -1);
+  }
+  std::string check_lock() const {
+    return detail::check_link(directory_.get(), "LOCK", lock_.get());
+  }
+
  private:
   posix_files() = default;
 
@@ -236,6 +258,7 @@ class posix_files {
 
   owned_descriptor directory_;
   owned_descriptor lock_;
+  detail::directory_watch watch_;
 };
 
 static_assert(wal::file_directory<posix_files>);

@@ -58,6 +58,14 @@ class journal {
 
   Files const& files() const noexcept { return files_; }
   log_summary const& state() const noexcept { return state_; }
+  std::span<segment_file<file> const> segments() const noexcept { return segments_; }
+  /// The header of the newest segment.
+  segment_header const& header() const noexcept { return header_; }
+  /// The first and the latest batch written since opening; empty before the first.
+  std::optional<sealed_write> const& first_write() const noexcept { return first_write_; }
+  std::optional<sealed_write> const& last_write() const noexcept { return last_write_; }
+  /// Whether recovery would read this segment.
+  bool needs(std::size_t segment) const noexcept { return !is_free(segment); }
 
   /// Brings a batch to disk, and before it the parts of snapshots that it brings along. `commit`:
   /// up to there the log is committed, as far as it is known.
@@ -83,6 +91,8 @@ class journal {
     return seal_at(end_.segment, end_.offset, batch.records, 0);
   }
   void written(sealed_write const& which, std::span<std::byte const> bytes) {
+    if (!first_write_) first_write_ = which;
+    last_write_ = which;
     end_ = {which.segment,     which.offset + whole_blocks(bytes.size()),
             which.head.number, which.head.checksum,
             which.head.needed, which.head.files};
@@ -267,6 +277,8 @@ class journal {
   std::vector<segment_file<file>> segments_;
   segment_header header_;  // of the newest segment
   log_end end_;
+  std::optional<sealed_write> first_write_;
+  std::optional<sealed_write> last_write_;
   log_summary state_;
   std::uint64_t segment_bytes_;
   std::string why_;

@@ -22,10 +22,12 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/rocksdb/detail/database_check.hpp"
 #include "synod/adapters/rocksdb/detail/disk_edit.hpp"
 #include "synod/adapters/rocksdb/rocksdb_options.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/base/mutant.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -58,6 +60,10 @@ class log_writer {
     }
     wake_.notify_one();
     thread_.join();
+    // Closing deletes the files at this path that RocksDB does not know, which may be another
+    // log's.
+    if (SYNOD_MUTANT(rocksdb_cleans_a_replaced_directory, !files_.check_directory().empty(), false))
+      db_->DisableFileDeletions().PermitUncheckedError();
   }
   log_writer(log_writer const&) = delete;
   log_writer& operator=(log_writer const&) = delete;
@@ -156,7 +162,8 @@ class log_writer {
         if (mark && !unmarked_) break;  // stopping, and all is marked
         if (mark) unmarked_ = false;
       }
-      write_next(lock);
+      check_files(lock);
+      if (!failed()) write_next(lock);
     }
     drained_.notify_all();
   }
@@ -165,13 +172,25 @@ class log_writer {
   bool wait_for_work(std::unique_lock<std::mutex>& lock) {
     auto const woken = [&] { return stopping_ || has_work(); };
     waiting_ = true;
-    if (unmarked_) {
-      wake_.wait_for(lock, to_chrono(options_.mark_after), woken);
-    } else {
-      wake_.wait(lock, woken);
+    auto const mark_at = periodic_check::clock::now() + to_chrono(options_.mark_after);
+    while (!failed()) {
+      bool const marks = unmarked_ && mark_at <= checks_.due();
+      if (wake_.wait_until(lock, marks ? mark_at : checks_.due(), woken) || marks) break;
+      check_files(lock);
     }
     waiting_ = false;
     return has_work();
+  }
+
+  void check_files(std::unique_lock<std::mutex>& lock) {
+    if (failed() || periodic_check::clock::now() < checks_.due()) return;
+    lock.unlock();
+    failure_ = checks_.run([&] { return files_.run(syncs()); });
+    if (!failure_.empty()) {
+      failed_.store(true, std::memory_order_release);
+      if (options_.on_progress) options_.on_progress();
+    }
+    lock.lock();
   }
 
   // All that was collected, and the state it leaves behind.
@@ -234,6 +253,8 @@ class log_writer {
     }
     if (!status.ok()) {
       failure_ = status.ToString();
+      if (std::string const cause = files_.check_directory(); !cause.empty())
+        failure_ += "; " + cause;
       failed_.store(true, std::memory_order_release);
     }
     writing_ = false;
@@ -296,6 +317,8 @@ class log_writer {
   std::string failure_;
   // The thread's own.
   finished_batch in_hand_;
+  periodic_check checks_;
+  database_check files_{*db_};
   std::uint64_t freed_for_ = 0;  // the snapshot behind which files were freed last
   // Between the threads.
   std::atomic<std::uint64_t> noted_;

@@ -17,6 +17,7 @@
 #include <system_error>
 #include <utility>
 
+#include "synod/adapters/detail/directory_watch.hpp"
 #include "synod/adapters/detail/private_directory.hpp"
 #include "synod/adapters/rocksdb/detail/loading.hpp"
 #include "synod/adapters/rocksdb/detail/migration.hpp"
@@ -46,7 +47,7 @@ struct opened {
 class directory_lock {
  public:
   explicit directory_lock(std::string const& directory) {
-    status_ = ::rocksdb::Env::Default()->LockFile(directory + "/LOCK", &lock_);
+    status_ = ::rocksdb::Env::Default()->LockFile(absolute_path(directory) + "/LOCK", &lock_);
   }
   ~directory_lock() { release(); }
   directory_lock(directory_lock const&) = delete;
@@ -261,7 +262,7 @@ class opening {
     ::rocksdb::Options o = rocks_options(all);
     o.create_if_missing = !exists;
     o.error_if_exists = !exists;
-    ::rocksdb::Status const status = open_database(o, path_, all.db);
+    ::rocksdb::Status const status = open_database(o, absolute_path(path_), all.db);
     if (!status.ok()) return open_error(status, all, "");
     if (all.db->GetLatestSequenceNumber() != sequence) {
       return say(errc::duplicate, "was written to while it was opened", "");
