@@ -81,7 +81,7 @@ constexpr std::array commands{
                  "Sets a key that is not there"},
     command_info{"strlen", verb::strlen, 2, reads, 1, 1, 1, "string", "Bytes of a value"},
     command_info{"synod", verb::synod, -2, "write", 0, 0, 0, "synod",
-                 "STATUS, SNAPSHOT, SESSION, UNLOCK, RENEW"},
+                 "STATUS, SNAPSHOT, BACKUP, SESSION, UNLOCK, RENEW"},
     command_info{"ttl", verb::ttl, 2, reads, 1, 1, 1, "generic", "Seconds that a key has left"},
     command_info{"type", verb::type, 2, reads, 1, 1, 1, "generic", "string, or none"},
     command_info{"unlink", verb::del, -2, "write fast", 1, -1, 1, "generic", "Removes keys"},

@@ -10,6 +10,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "apps/server/backup_command.hpp"
 #include "apps/server/clients.hpp"
 #include "apps/server/node_commands.hpp"
 #include "apps/text/escape.hpp"
@@ -446,6 +447,7 @@ void config(clients& all, connection& from, word_list const& words) {
 // --- SYNOD ---
 
 void synod_command(clients& all, connection& from, word_list const& words) {
+  if (same_word(words[1], "backup")) return run_backup_command(all, from, words);
   if (same_word(words[1], "status")) {
     return from.reply([&](reply_writer& r) { r.verbatim(status_text(all)); });
   }
@@ -486,7 +488,8 @@ void reset(connection& from) {
 bool is_own_command(command_info const& info, std::vector<std::string_view> const& words) noexcept {
   if (info.what == verb::synod)
     return same_word(words[1], "status") || same_word(words[1], "snapshot") ||
-           same_word(words[1], "transfer") || (same_word(words[1], "nodes") && words.size() == 2);
+           same_word(words[1], "backup") || same_word(words[1], "transfer") ||
+           (same_word(words[1], "nodes") && words.size() == 2);
   return info.group == "connection" || (info.group == "server" && info.what != verb::dbsize);
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/synod-log/backups.hpp"
 #include "apps/text/escape.hpp"
 #include "apps/tool/command_line.hpp"
 #include "synod/adapters/files/data_log.hpp"
@@ -34,7 +35,7 @@ using recovered = wal::recovered_directory<adapters::posix_files>;
 constexpr char about[] =
     "Reads the log of a node that does not run, and checks every byte of it that counts.\n"
     "DIRECTORY is the `data` of a service or of synod-server. Nothing in it is changed, but by "
-    "`alone`.";
+    "`alone`.\n`verify` and `restore` work on backups.";
 
 using player = std::size_t (*)(std::span<std::string const>);
 using any_storage = option::storage<any_log>;
@@ -214,7 +215,9 @@ int main(int count, char** words) {
                    {{"raft", wanted.plays},
                     {"paxos", player{replay<paxos::with<any_storage>>}},
                     {"zab", player{replay<zab::with<any_storage>>}}});
+  synod_log::backup_commands backups{command_line};
   return tool::run(command_line, count, words, [&] {
+    if (backups.run()) return;
     if (again.parsed()) return play_trace(wanted);
     if (std::error_code unknown;
         std::filesystem::is_directory(wanted.directory + "/log", unknown)) {

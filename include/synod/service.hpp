@@ -9,6 +9,7 @@
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <memory>
 #include <string>
@@ -45,6 +46,14 @@ class basic_service : protected adapters::running_host {
   std::string failure() const { return host().failure(); }
   /// How this node stands, and what it has done; from any thread, at any time, also after its end.
   service_metrics metrics() const { return node().metrics(); }
+  /// Writes a verified backup to a new file, while the service runs. It contains every write that
+  /// any node acknowledged before this call. `timeout`, at most an hour, limits the wait for those
+  /// writes, not the copy. Blocks, so do not call it on the service's thread. Throws
+  /// `service_error`. To restore, see adapters/files/restore.hpp.
+  backup_info backup(std::string const& path, clamped_duration timeout = seconds(10),
+                     std::source_location by = std::source_location::current()) {
+    return node().backup(path, std::min<duration>(timeout, hours(1)), by);
+  }
   /// For code that runs in the loop of the service.
   adapters::service_node<Machine>& node() const noexcept {
     return static_cast<adapters::service_node<Machine>&>(host());

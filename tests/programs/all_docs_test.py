@@ -65,6 +65,8 @@ class Docs(ToolCase):
         record_node(self.folder)
         covered = set()
         for page in [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]:
+            if page.name == "backups.md":  # needs a server: server_backup_test.py runs it
+                continue
             commands = list(commands_in(page.read_text(encoding="utf-8")))
             if not any(CALLS_TOOL.search(command) for command, _ in commands):
                 continue

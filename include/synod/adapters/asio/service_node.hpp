@@ -10,11 +10,14 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <source_location>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "synod/adapters/asio/call_host.hpp"
+#include "synod/adapters/asio/detail/backup_runner.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/node/node_reports.hpp"
@@ -61,6 +64,19 @@ class service_node : public call_host {
   /// See `encryption::reload_certificates`. Does nothing without TLS.
   virtual bool reload_certificates() { return true; }
 
+  /// See `basic_service::backup`. Not on the loop's thread.
+  backup_info backup(std::string const& path, duration timeout, std::source_location by) {
+    SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
+                     "backup: would block the service's thread; use node().start_backup there");
+    return backups_.take(path, timeout);
+  }
+  /// Takes a backup in the background. `done` runs on the loop, with an empty string or the error,
+  /// unless the node stops first. Throws `service_error` while another backup is in progress.
+  void start_backup(std::string const& path, duration timeout,
+                    std::function<void(std::string const&)> done) {
+    backups_.start(path, timeout, std::move(done));
+  }
+
  protected:
   using call_host::call_host;
   ~service_node() = default;
@@ -71,6 +87,7 @@ class service_node : public call_host {
   }
   /// What the node has done stays; it leads, follows and reaches nobody any more.
   void note_end() {
+    backups_.stop();
     std::lock_guard const lock(metrics_mutex_);
     metrics_.who_leads = {metrics_.who_leads.ballot, std::nullopt, false};
     metrics_.connected = metrics_.calls = 0;
@@ -79,6 +96,7 @@ class service_node : public call_host {
  private:
   mutable std::mutex metrics_mutex_;
   service_metrics metrics_;
+  detail::backup_runner<service_node> backups_{loop_, *this, calls_};
 };
 
 /// Opens the log and takes part. Throws `service_error`. Defined in service_host.hpp.

@@ -91,6 +91,15 @@ inline void exit_with_parent() noexcept {}
 
 #endif
 
+/// Gives a file a new name, atomically, unless that name exists. The old name may remain.
+inline bool publish_file(char const* from, char const* to) noexcept {
+#if defined(SYS_renameat2)  // NFS lacks this, and FAT and SMB lack hard links
+  constexpr unsigned no_replace = 1;
+  if (::syscall(SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, no_replace) == 0) return true;
+#endif
+  return ::link(from, to) == 0;
+}
+
 /// Free space for unprivileged users. Empty if the file system reports no size, as ramfs does.
 inline std::optional<std::uint64_t> available_bytes(struct statvfs const& volume) noexcept {
   if (volume.f_blocks == 0) return std::nullopt;

@@ -38,6 +38,9 @@ namespace synod::inline SYNOD_ABI::wal {
 inline std::string segment_name(std::size_t i) { return "segment-" + std::to_string(i + 1); }
 inline std::string snapshot_name(std::uint64_t id) { return "snapshot-" + std::to_string(id); }
 
+/// Not empty while a backup is being restored into the log.
+inline constexpr std::string_view restoring_note = "restoring";
+
 /// The file of a segment.
 template <open_file File>
 struct segment_file {
@@ -95,6 +98,10 @@ class recovery {
     }
     if (auto const bad = survey(); bad.code != errc::ok) return bad;
     if (auto const bad = replay(); bad.code != errc::ok) return bad;
+    if (auto const note = all_.state.notes.find(restoring_note);
+        note != all_.state.notes.end() && !note->second.empty()) {
+      return say(errc::corrupt, "", "holds an interrupted restore: empty it and restore again");
+    }
     if (auto const bad = check_snapshot_file(); bad.code != errc::ok) return bad;
     return std::move(all_);
   }

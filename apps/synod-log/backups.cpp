@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/synod-log/backups.hpp"
+
+#include <filesystem>
+#include <iostream>
+#include <system_error>
+
+#include "apps/text/escape.hpp"
+#include "synod/adapters/files/restore.hpp"
+
+namespace synod_log {
+
+backup_commands::backup_commands(CLI::App& command_line)
+    : verify_(*command_line.add_subcommand("verify", "check every byte of a backup")),
+      restore_(*command_line.add_subcommand("restore",
+                                            "create a new single-node cluster from a backup")) {
+  for (CLI::App* const each : {&verify_, &restore_})
+    each->add_option("FILE", file_, "the backup")->required();
+  restore_.add_option("DIRECTORY", directory_, "the new node's --data; missing or empty")
+      ->required();
+  restore_.add_option("NODE", node_, "the new node's --peers: ID=HOST:PORT")->required();
+  restore_.add_option("--cluster", cluster_, "the new cluster's name")->capture_default_str();
+  restore_.add_flag("--service", is_service_, "DIRECTORY is for a service, not for synod-server");
+}
+
+bool backup_commands::run() const {
+  try {
+    if (restore_.parsed()) restore();
+    if (verify_.parsed()) {
+      synod::backup_info const info = synod::verify_backup(file_);
+      std::cout << "intact: cluster ID " << info.cluster_id << ", " << info.protocol << ", index "
+                << info.index.value << ", " << info.bytes << " bytes\n";
+    }
+  } catch (synod::service_error const& failure) {
+    throw tool::bad_input{failure.what()};
+  }
+  return verify_.parsed() || restore_.parsed();
+}
+
+void backup_commands::restore() const {
+  synod::adapters::node_list nodes;
+  if (auto const problem = parse_peers(node_, nodes)) throw tool::bad_input{"NODE: " + *problem};
+  if (directory_.empty()) throw tool::bad_input{"DIRECTORY: the path is empty"};
+  std::error_code missing;
+  for (auto const& entry : std::filesystem::directory_iterator{directory_, missing}) {
+    auto const name = entry.path().filename();
+    if (!is_service_ && name != "log" && name != "lost+found")
+      throw tool::bad_input{directory_ + ": the directory is not empty"};
+  }
+  synod::backup_info const info =
+      synod::restore_backup(file_, {.id = nodes.front().node.value,
+                                    .peers = node_,
+                                    .data = is_service_ ? directory_ : directory_ + "/log",
+                                    .cluster = cluster_});
+  std::cout << "restored up to index " << info.index.value
+            << " as a new cluster. Start it with peers " << ::text::escaped(node_)
+            << " and protocol " << info.protocol << ", then let other nodes join.\n";
+}
+
+}  // namespace synod_log

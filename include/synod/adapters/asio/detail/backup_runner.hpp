@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: BSL-1.0
+// Takes a backup: the loop reads the log, and another thread writes and verifies the file.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <atomic>
+#include <boost/asio/io_context.hpp>
+#include <chrono>
+#include <exception>
+#include <functional>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "synod/adapters/asio/detail/loop_bridge.hpp"
+#include "synod/adapters/detail/backup_file.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/base/chrono.hpp"
+#include "synod/node/detail/backup_source.hpp"
+#include "synod/service/go_on_alone.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// `Node` is a `service_node`. Runs one backup at a time.
+template <class Node>
+class backup_runner {
+ public:
+  backup_runner(boost::asio::io_context& loop, Node& node, outstanding_calls& calls)
+      : bridge_(loop), node_(node), calls_(calls) {}
+  ~backup_runner() { stop(); }
+
+  /// Blocks the calling thread, which is not the loop's.
+  backup_info take(std::string const& path, duration timeout) {
+    claim const exclusive{is_busy_, path};
+    return write(path, timeout);
+  }
+  /// On the loop's thread. See `service_node::start_backup`.
+  void start(std::string const& path, duration timeout,
+             std::function<void(std::string const&)> done) {
+    std::optional<claim> claimed{std::in_place, is_busy_, path};
+    if (worker_.joinable()) worker_.join();
+    worker_ = std::thread(
+        [this, path, timeout, exclusive = std::move(claimed), tell = std::move(done)]() mutable {
+          std::string problem;
+          try {
+            write(path, timeout);
+          } catch (std::exception const& failure) {
+            problem = failure.what();
+          }
+          exclusive.reset();
+          bridge_.post([on_end = std::move(tell), problem] { on_end(problem); });
+        });
+  }
+  /// Cancels the running backup and all later ones.
+  void stop() {
+    bridge_.close();
+    if (worker_.joinable()) worker_.join();
+  }
+
+ private:
+  class claim {
+   public:
+    claim(std::atomic<bool>& flag, std::string const& path) : flag_(&flag) {
+      if (flag.exchange(true)) throw_backup_error(path, "another backup is in progress");
+    }
+    claim(claim&& other) noexcept : flag_(std::exchange(other.flag_, nullptr)) {}
+    ~claim() {
+      if (flag_ != nullptr) *flag_ = false;
+    }
+
+   private:
+    std::atomic<bool>* flag_;
+  };
+
+  static constexpr int max_attempts = 16;
+
+  static instant now() { return from_chrono(std::chrono::steady_clock::now()); }
+  static void pause() { std::this_thread::sleep_for(std::chrono::milliseconds(5)); }
+  void on_loop(std::string const& path, std::function<void()> const& step) {
+    bool const ran = bridge_.run([&] {
+      if (std::string const why = node_.failure(); !why.empty()) throw_backup_error(path, why);
+      step();
+    });
+    if (!ran) throw_backup_error(path, "the service has stopped");
+  }
+
+  backup_info write(std::string const& path, duration timeout) {
+    for (int attempt = 0; attempt < max_attempts; ++attempt) {
+      backup_output file{path};
+      attempt == 0 ? catch_up(path, now() + timeout) : pause();
+      if (copy(path, file)) return file.publish([&] { on_loop(path, [] {}); });
+    }
+    throw_backup_error(path,
+                       "new snapshots keep overtaking the backup; use a faster volume or reduce "
+                       "the write rate");
+  }
+  void catch_up(std::string const& path, instant deadline) {
+    on_loop(path, [&] {
+      if (!keeps_term_and_vote(node_.log().note(protocol_note).value_or("")))
+        throw_backup_error(path, "backups support Raft, Paxos and Zab only");
+      barrier_.start(calls_, node_.new_order(), deadline, node_.current_metrics());
+      node_.wake();
+    });
+    for (char const* obstacle = ""; obstacle != nullptr;) {
+      pause();
+      on_loop(path, [&] {
+        if (barrier_.is_pending()) return;
+        obstacle = barrier_.obstacle(node_.current_metrics());
+        if (obstacle != nullptr && now() >= deadline) throw_backup_error(path, obstacle);
+      });
+    }
+  }
+  bool copy(std::string const& path, backup_output& file) {
+    std::optional<backup_source> source;
+    on_loop(path, [&] { source.emplace(node_.log(), node_.current_metrics()); });
+    file.require_space(source->estimated_bytes());
+    for (auto bytes = source->first_frame(); !bytes.empty();) {
+      file.append(bytes);
+      if (source->is_done()) return true;
+      on_loop(path, [&] {
+        bytes = source->next_frame();
+        if (node_.log().failure()) throw_backup_error(path, node_.log().last_error());
+      });
+    }
+    return false;
+  }
+
+  loop_bridge bridge_;
+  Node& node_;
+  outstanding_calls& calls_;
+  backup_barrier barrier_;
+  std::atomic<bool> is_busy_{false};
+  std::thread worker_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: BSL-1.0
+// Decides what a backup must contain, and reads that from a live log in small steps.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/machine/sessions.hpp"
+#include "synod/service/any_log.hpp"
+#include "synod/service/metrics.hpp"
+#include "synod/service/outstanding_calls.hpp"
+#include "synod/store/detail/backup_format.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// Finds an index above every write acknowledged so far, at any node. It opens a short session,
+/// whose ID is its log index; leaders of every protocol version support that.
+class backup_barrier final : private reply_handler {
+ public:
+  /// Not while an earlier one `is_pending`.
+  void start(outstanding_calls& calls, std::uint64_t order, instant deadline,
+             service_metrics const& now) {
+    *this = {};
+    is_pending_ = true;
+    leader_ = now.who_leads;
+    machine::session_open const open{milliseconds(1)};
+    std::vector<std::byte> bytes(encoded_size(open) + 1);
+    bytes.resize(machine::encode_command(open, bytes).value());
+    calls.add(
+        {.how = delivery::entry_at_least_once, .until = deadline, .order = order, .handler = this},
+        bytes);
+  }
+  bool is_pending() const noexcept { return is_pending_; }
+  /// Why this node may still lack acknowledged writes; null once it has applied them all.
+  char const* obstacle(service_metrics const& now) const noexcept {
+    if (!index_) return "no leader with a quorum responded in time";
+    if (*index_ != log_index{})
+      return now.applied < *index_ ? "this node is too far behind" : nullptr;
+    bool const applied_it =
+        leader_.leads && now.who_leads.leads && leader_.ballot == now.who_leads.ballot;
+    return applied_it ? nullptr : "no session is free; take the backup at the leader";
+  }
+
+ private:
+  void on_reply(outstanding_call const&, call_status status,
+                std::span<std::byte const> answer) noexcept override {
+    is_pending_ = false;
+    auto const response = decode<machine::session_response>(answer);
+    if (status == call_status::done && response) index_ = response->session;
+  }
+
+  leadership leader_;
+  std::optional<log_index> index_;  // 0: committed, but the session was rejected
+  bool is_pending_ = false;
+};
+
+/// The frames of a backup: the log's snapshot, then the applied entries after it.
+class backup_source {
+ public:
+  backup_source(any_log const& log, service_metrics const& now) : log_(log) {
+    if (auto const snapshot = log.snapshot()) {
+      header_.base = snapshot->at;
+      header_.snapshot_bytes = snapshot->bytes;
+    }
+    copied_ = header_.base.index;
+    header_.info = {now.cluster_id, std::max(now.applied, copied_),
+                    log.note(protocol_note).value_or("")};
+    bytes_ = header_.snapshot_bytes;
+    if (copied_ < now.applied && log.run_at(next(copied_)))
+      bytes_ += log.bytes_of(next(copied_), now.applied);
+  }
+
+  std::uint64_t estimated_bytes() const noexcept { return bytes_; }
+  std::span<std::byte const> first_frame() { return encoder_.header(header_); }
+  bool is_done() const noexcept {
+    return offset_ == header_.snapshot_bytes && copied_ == header_.info.index;
+  }
+  /// Empty if a newer snapshot has replaced what was still to be read: start over.
+  std::span<std::byte const> next_frame() {
+    return offset_ < header_.snapshot_bytes ? snapshot_part() : entries();
+  }
+
+ private:
+  static constexpr std::uint64_t step_bytes = 256u << 10;
+
+  std::span<std::byte const> snapshot_part() {
+    auto const count =
+        static_cast<std::uint32_t>(std::min(step_bytes, header_.snapshot_bytes - offset_));
+    auto const part = log_.read_snapshot({header_.base, offset_, count, header_.snapshot_bytes});
+    if (!part) return {};
+    offset_ += count;
+    return encoder_.snapshot_part(*part);
+  }
+  // Configurations become no-ops: the restored cluster has other members.
+  std::span<std::byte const> entries() {
+    auto run = log_.run_at(next(copied_));
+    if (!run) return {};
+    run->first.index = next(copied_);
+    run->last = std::min(run->last, header_.info.index);
+    std::optional<payload> framed = payload{};
+    if (run->kind == entry_kind::payload) {
+      run->last = log_.fits(run->first.index, run->last, step_bytes);
+      framed = log_.read(*run);
+    } else {
+      run->last = std::min(run->last, log_index{copied_.value + synod::detail::max_backup_no_ops});
+    }
+    if (!framed) return {};
+    copied_ = run->last;
+    return encoder_.entries(*run, framed->bytes);
+  }
+
+  any_log const& log_;
+  synod::detail::backup_header header_;
+  synod::detail::backup_encoder encoder_;
+  std::uint64_t bytes_ = 0;
+  std::uint64_t offset_ = 0;  // in the snapshot
+  log_index copied_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: BSL-1.0
+// What a backup contains.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <string>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/ids.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+struct backup_info {
+  std::uint64_t cluster_id = 0;  ///< of the source cluster; 0 if it had none yet
+  log_index index;               ///< the last log entry in the backup
+  std::string protocol;          ///< raft, paxos or zab
+  std::uint64_t bytes = 0;       ///< the size of the file
+};
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: BSL-1.0
+"""SYNOD BACKUP, synod-log restore, and the commands of docs/backups.md."""
+
+import contextlib
+import itertools
+import os
+import re
+import shutil
+import signal
+import subprocess
+
+from server_support import PROGRAM, ROOT, Server, ServerTest, eventually, free_ports
+
+
+def status(server, name):
+    return re.search(rf"^{name}:(\S*)", server.call("SYNOD", "STATUS").decode(), re.M)[1]
+
+
+class Backups(ServerTest):
+    def tool(self, *words, under=()):
+        command = [*under, PROGRAM.with_name("synod-log"), *words]
+        return subprocess.run(command, cwd=self.folder, capture_output=True, text=True, check=False, timeout=120)
+
+    def fixture(self):
+        archive = ROOT / "tests/compatibility/fixtures/backup-1.tar.gz"
+        subprocess.run(["tar", "-xzf", archive], cwd=self.folder, check=True)
+        return "server.backup"
+
+    def restore(self, backup, name, *options):
+        peers = f"7=127.0.0.1:{free_ports(1)[0]}"
+        self.assertEqual(self.tool("restore", backup, f"{name}/data", peers).stderr, "")
+        server = Server(self.folder / name, ["--id", "7", "--peers", peers, *options])
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+        server.wait_for("ready:")
+        eventually(server.is_writable)
+        return server, peers
+
+    def test_a_follower_backup_grows_into_a_second_cluster(self):
+        for protocol in ("raft", "paxos", "zab"):
+            with self.subTest(protocol):
+                chosen = ("--protocol", protocol)
+                leader, follower, third = self.start_cluster("--backup-dir", self.folder, *chosen)
+                leader.call("SYNOD", "NODES", leader.call("SYNOD", "NODES"))
+                leader.call("SET", "large", "x" * 600_000)
+                if protocol != "zab":
+                    eventually(lambda node=follower: "begun" in str(node.call("SYNOD", "SNAPSHOT")))
+                leader.call("SET", "last", protocol)
+                backup = self.folder / f"{protocol}.backup"
+                self.assertEqual(follower.call("SYNOD", "BACKUP", protocol), bytes(backup))
+                self.assertEqual(backup.stat().st_mode & 0o77, 0)
+                leader.call("SET", "last", "later")
+
+                restored, peers = self.restore(backup, protocol, *chosen)
+                joined = self.start("--join", *chosen, node=2, peers=f"{peers},2=127.0.0.1:{free_ports(1)[0]}")
+                eventually(joined.is_writable)
+                self.assertEqual(joined.call("MGET", "last", "large"), [protocol.encode(), b"x" * 600_000])
+                self.assertNotEqual(status(restored, "cluster_id"), status(leader, "cluster_id"))
+                self.assertEqual(third.call("GET", "last"), b"later")
+                for node in (leader, follower, third, restored, joined):
+                    node.kill()
+
+    def test_each_restore_of_the_fixture_is_another_cluster(self):
+        first, second = (self.restore(self.fixture(), name)[0] for name in "ab")
+        self.assertEqual(first.call("MGET", "in-snapshot", "in-log"), [b"1", b"2"])
+        self.assertNotEqual(status(first, "cluster_id"), status(second, "cluster_id"))
+
+    def test_clients_cannot_choose_a_path_or_overwrite(self):
+        self.assertIn("--backup-dir", self.start().call("SYNOD", "BACKUP", "a"))
+        backups = self.folder / "backups"
+        backups.mkdir()
+        (backups / "link.backup").symlink_to(self.folder / "target")
+        server = self.start("--backup-dir", backups)
+        eventually(server.is_writable)
+        for names in ([], [""], ["../a"], ["a/../../a"], [str(self.folder / "a")], ["a\0"], ["a" * 129], ["a", "b"]):
+            self.assertIn("takes a name", server.call("SYNOD", "BACKUP", *names))
+        self.assertIn("exists", server.call("SYNOD", "BACKUP", "link"))
+        with server.connect() as client:  # leaves without waiting
+            client.pipeline(("SYNOD", "BACKUP", "a"))
+        server.wait_for("backup written")
+        self.assertEqual(sorted(path.name for path in backups.iterdir()), ["a.backup", "link.backup"])
+
+    def test_a_failed_system_call_never_leaves_a_partial_restore_that_opens(self):
+        trace = ["strace", "-f", "-o", "trace"]
+        if not shutil.which("strace") or self.tool("--help", under=trace).returncode != 0:
+            self.skipTest("strace does not work here")
+        restore = ("restore", self.fixture(), "data", "1=127.0.0.1:1")
+        self.tool(*restore)
+        complete = self.tool("entries", "data").stdout
+        for call in ("flock", "getdents64", "fsync", "fdatasync", "pwrite64"):
+            for nth in itertools.chain(range(1, 9), itertools.count(64)):  # skips most of the preallocation
+                shutil.rmtree(self.folder / "data")
+                done = self.tool(*restore, under=[*trace, "-e", call, "-e", f"inject={call}:error=EIO:when={nth}"])
+                if "INJECTED" not in (self.folder / "trace").read_text():
+                    break
+                left = self.tool("entries", "data")
+                with self.subTest(call=call, nth=nth):
+                    if done.returncode != 0:
+                        self.assertIn("Input/output error", done.stderr)
+                    if done.returncode == 0 or len(left.stdout.splitlines()) > 2:
+                        self.assertEqual(left.stdout, complete)
+
+    def test_the_documented_commands(self):
+        if not shutil.which("redis-cli"):
+            self.skipTest("redis-cli is missing")
+        script = "".join(re.findall(r"```sh\n(.*?)```", (ROOT / "docs/backups.md").read_text(), re.S))
+        ports = dict(zip(("6379", "7379", "6380", "7380"), free_ports(4), strict=True))
+        script = re.sub("|".join(ports), lambda found: str(ports[found[0]]), script)
+        environment = {**os.environ, "PATH": f"{PROGRAM.parent}:{os.environ['PATH']}"}
+        output = self.folder / "output"
+        with output.open("w") as out:
+            shell = subprocess.Popen(
+                ["bash", "-ec", script], cwd=self.folder, env=environment, stdout=out, stderr=out, start_new_session=True
+            )
+        try:
+            self.assertEqual(shell.wait(60), 0, output.read_text())
+            self.assertIn("hello\n", output.read_text())
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(shell.pid, signal.SIGKILL)
