@@ -3,7 +3,6 @@
 #include "tests/adapters_rocksdb/script.hpp"
 #include "tests/support/durable_log_crashes.hpp"
 #include "tests/support/durable_log_laws.hpp"
-#include "tests/support/durable_log_watch.hpp"
 
 using namespace synod;
 using namespace synod::test;
