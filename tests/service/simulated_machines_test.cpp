@@ -143,14 +143,16 @@ TEST_CASE("the example machines keep the laws") {
   CHECK(synod::check_laws<recipes>(any_recipe, 40));
 }
 
-TEST_CASE("the simulator finds nothing wrong with them, and says what it has not judged") {
+TEST_CASE("the simulator finds nothing wrong with them, and says what it has not exercised") {
   auto const bank = synod::simulate<audited_bank>(10, any_payment, the_sum_stands);
   auto const others = synod::simulate<recipes>(10, any_recipe, what_is_wrong);
   CHECK(bank);
   CHECK(others);
-  CHECK(synod::to_text(bank).find("may depend on time") == std::string::npos);
-  CHECK(synod::to_text(others).find(
-            "NOT JUDGED: the answers to clients, which may depend on time") != std::string::npos);
+  INFO(others);
+  CHECK(bank.unexercised().empty());
+  CHECK(synod::to_text(others).find("NOT EXERCISED: leader_but was never") != std::string::npos);
+  CHECK(synod::to_text(others).find("::expire") == std::string::npos);  // that of every part ran
+  CHECK(synod::to_text(others).find("NOT JUDGED") == std::string::npos);
 }
 
 TEST_CASE("an `expire` that ends nothing is found, and stands in the schedule") {

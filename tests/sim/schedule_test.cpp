@@ -115,6 +115,17 @@ TEST_CASE("a wrong answer is shown with all that led to it") {
   CHECK(operations <= 8);
 }
 
+TEST_CASE("an exhausted checker budget is reported, and hides no wrong response") {
+  auto const run = [](mistake one, synod::simulate_options const& options) {
+    made = one;
+    return synod::simulate<stack, right_stack>(1, any, is_low, options);
+  };
+  CHECK(count(synod::to_text(run(mistake::none, {.checker_steps = 1})), "budget in 1 of 1 runs") ==
+        1);
+  CHECK(run(mistake::none, {.checker_steps = 10'000'000}).summary().history().undecided == 0);
+  CHECK(count(run(mistake::in_answer, {.checker_steps = 1}).schedule(), "O-RESP") == 1);
+}
+
 TEST_CASE("a long answer is judged to its last byte") {
   CHECK(count(schedule_of(mistake::in_long_answer), "O-LIN") == 1);
 }

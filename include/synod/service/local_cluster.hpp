@@ -22,7 +22,8 @@
 #include "synod/replica/replica.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/service/call_type.hpp"
-#include "synod/service/exactly_once_client.hpp"
+#include "synod/service/exactly_once_client.hpp"  // released code may rely on this include
+#include "synod/service/outstanding_calls.hpp"
 #include "synod/store/memory_log.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -32,19 +33,25 @@ namespace detail {
 
 struct raft_in_memory : raft::with<option::storage<memory_log>> {};
 
-/// The answer to the one request under way.
-struct awaited_answer {
-  ticket expected;
-  bool told = false;
-  answer said;
-  std::vector<std::byte> response;
+/// The client of a `local_cluster`, and its connection to one node.
+struct local_client {
+  outstanding_calls calls{seconds(60), seconds(1)};
+  std::size_t node = 0;    // of the last request
+  std::size_t failed = 0;  // the node that last failed a request
+  ticket last;
+  std::optional<instant> gives_up;  // on the connection, if `last` is still unanswered
 
   void on_answer(ticket id, answer const& what) noexcept {
-    if (id != expected || told) return;
-    told = true;
-    response.assign(what.response.begin(), what.response.end());
-    said = what;
-    said.response = response;
+    if (id == last && gives_up) {
+      gives_up.reset();
+      if (what.what != outcome::response) failed = node;
+    }
+    calls.on_answer(id, what);
+  }
+  void disconnect() {
+    if (gives_up) failed = node;
+    gives_up.reset();
+    calls.disconnected();
   }
 };
 
@@ -92,13 +99,15 @@ class local_cluster {
     std::vector<std::byte> bytes(typed::call_size(call));
     bytes.resize(typed::encode_call(call, bytes).value());
     if (bytes.size() > max_command_bytes) return response{call_status::too_large};
-    if constexpr (question_of<Call, Machine>) {
-      return ask<Call>(bytes, at);
-    } else {
+    if constexpr (!question_of<Call, Machine>) {
       ++executed_;
       if (executed_ < 64 || executed_ % 64 == 0) compare_states(by);
-      return execute<Call>(bytes, at);
     }
+    std::vector<std::byte> said;
+    call_status const status = complete(
+        question_of<Call, Machine> ? delivery::question : delivery::exactly_once, bytes, at, said);
+    if (status != call_status::done) return response{status};
+    return read_reply<Machine, Call>(said);
   }
 
   /// As a power cut does: the node is gone, its log stays.
@@ -118,7 +127,7 @@ class local_cluster {
     raft::options protocol{.self = {id}, .seed = id};
     protocol.max_message_bytes = chosen.max_batch_bytes;
     nodes_[id - 1].running.emplace(node::start(protocol, nodes_[id - 1].log, net_.endpoint_of({id}),
-                                               initial_, heard_, now_, chosen)
+                                               initial_, client_, now_, chosen)
                                        .value());
   }
   /// Takes a node off the network of the others. It runs on, and can be asked.
@@ -173,13 +182,12 @@ class local_cluster {
   static constexpr std::size_t max_response_bytes = std::size_t{1} << 20;
   /// Whoever takes longer to answer is not waited for.
   static constexpr duration longest_attempt = seconds(1);
-  static constexpr duration pause = milliseconds(10);
 
   using core = raft::core<detail::raft_in_memory>;
   using network = loopback<typename core::message, true>;
   using typed = typed_machine<Machine>;
   using sessions = machine::sessions<detail::any_typed_machine>;
-  using node = replica<core, typename network::endpoint, sessions, detail::awaited_answer>;
+  using node = replica<core, typename network::endpoint, sessions, detail::local_client>;
   struct place {
     memory_log log;
     std::optional<node> running;
@@ -234,65 +242,52 @@ class local_cluster {
     }
   }
 
-  template <class Call>
-  reply<answer_of<Machine, Call>> execute(std::span<std::byte const> command, std::size_t at) {
-    using state = exactly_once_client::state;
-    client_.begin(command);
-    instant const until = now_ + call_timeout;
-    while (client_.waits() && now_ < until) {
-      bool const answered =
-          attempt(at, until, [&](node& to, ticket id) { to.propose(id, client_.next(), now_); });
-      answered ? client_.on_answer(heard_.said) : client_.no_answer();
-    }
-    client_.give_up();
-    switch (client_.now()) {
-      case state::done: return read_reply<Machine, Call>(client_.response());
-      case state::response_too_large: return call_status::response_too_large;
-      case state::not_done: return call_status::timed_out;
-      default: return call_status::unknown;
-    }
-  }
+  /// Delivers the client's requests to node `at`, or to any running node if that is 0.
+  struct route {
+    local_cluster& cluster;
+    std::size_t at;
 
-  template <class Call>
-  reply<answer_of<Machine, Call>> ask(std::span<std::byte const> question, std::size_t at) {
-    for (instant const until = now_ + call_timeout; now_ < until;) {
-      bool const answered =
-          attempt(at, until, [&](node& to, ticket id) { to.query(id, question, now_); });
-      if (!answered) continue;
-      if (heard_.said.what == outcome::response) return read_reply<Machine, Call>(heard_.response);
-      if (heard_.said.what == outcome::response_too_large) return call_status::response_too_large;
+    void propose(ticket id, payload entries) {
+      if (node* const to = open(id)) to->propose(id, entries, cluster.now_);
     }
-    return call_status::timed_out;
-  }
+    void query(ticket id, std::span<std::byte const> question) {
+      if (node* const to = open(id)) to->query(id, question, cluster.now_);
+    }
+    node* open(ticket id) {
+      detail::local_client& from = cluster.client_;
+      from.node = at != 0 ? at : cluster.next_running();
+      if (from.node == 0) return from.on_answer(id, refused(refusal::stopped)), nullptr;
+      from.last = id;
+      from.gives_up = cluster.now_ + longest_attempt;
+      return &*cluster.nodes_[from.node - 1].running;
+    }
+  };
 
-  /// Asks a node, and waits for its answer; false: there was none. Where it did not serve, a while
-  /// passes.
-  template <class Send>
-  bool attempt(std::size_t at, instant until, Send send) {
-    std::size_t const id = at != 0 ? at : next_running();
-    heard_ = {};
-    if (!runs(id)) {  // nobody was asked: as a refusal
-      heard_.said.what = outcome::refused;
-      return wait(until), true;
+  /// Runs the cluster until the call has ended.
+  call_status complete(delivery how, std::span<std::byte const> bytes, std::size_t at,
+                       std::vector<std::byte>& response) {
+    outstanding_calls& pending = client_.calls;
+    auto& finished = pending.finished();
+    route to{*this, at};
+    pending.resume();
+    pending.add({.how = how, .until = client_time_ + call_timeout, .leeway = {}}, bytes);
+    for (pending.send(to, client_time_); finished.empty(); pending.send(to, client_time_)) {
+      instant const before = now_;
+      instant const due = now_ + (*pending.next_deadline() - client_time_);
+      turn(std::min(due, client_.gives_up.value_or(due)));
+      client_time_ = client_time_ + (now_ - before);
+      if (client_.gives_up && *client_.gives_up <= now_) client_.disconnect();
     }
-    heard_.expected = {++tickets_};
-    send(*nodes_[id - 1].running, heard_.expected);
-    instant const latest = std::min(until, now_ + longest_attempt);
-    while (!heard_.told && now_ < latest) turn(latest);
-    bool const served = heard_.told && (heard_.said.what == outcome::response);
-    if (served) return true;
-    asked_ = id;  // another one next time
-    wait(until);
-    return heard_.told;
-  }
-  void wait(instant until) {
-    instant const then = std::min(until, now_ + pause);
-    while (now_ < then) turn(then);
+    client_.disconnect();  // the next call may go to another node
+    call_status const status = finished.front().status;
+    response.assign(finished.front_bytes().begin(), finished.front_bytes().end());
+    finished.pop();
+    return status;
   }
   /// The one that answered last, or the next one that runs.
   std::size_t next_running() noexcept {
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-      std::size_t const id = (asked_ + i) % nodes_.size() + 1;
+      std::size_t const id = (client_.failed + i) % nodes_.size() + 1;
       if (runs(id)) return id;
     }
     return 0;
@@ -323,13 +318,11 @@ class local_cluster {
 
   instant now_;
   sessions initial_;
-  detail::awaited_answer heard_;
-  exactly_once_client client_;
+  detail::local_client client_;
+  instant client_time_;  // runs only during calls, so that `pass` alone discards no live session
   std::vector<place> nodes_;
   network net_;
-  std::uint64_t tickets_ = 0;
   std::uint64_t executed_ = 0;
-  std::size_t asked_ = 0;
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -33,6 +33,11 @@ class client_history {
     budget_.bytes = std::size_t{1} << 26;
   }
 
+  void set_budget(std::uint64_t steps, std::size_t bytes) noexcept {
+    budget_.steps = steps;
+    budget_.bytes = bytes;
+  }
+
   /// A new run, of an object that begins like this.
   void begin(sim_verdict& verdict, Model initial = {}) {
     verdict_ = &verdict;

@@ -21,8 +21,9 @@
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/session_commands.hpp"
 #include "synod/replica/answer.hpp"
-#include "synod/service/exactly_once_client.hpp"
+#include "synod/service/exactly_once_client.hpp"  // released code may rely on this include
 #include "synod/sim/client_history.hpp"
+#include "synod/sim/detail/client_connection.hpp"
 #include "synod/sim/ghost_log.hpp"
 #include "synod/sim/setup.hpp"
 #include "synod/sim/typed_model.hpp"
@@ -40,7 +41,8 @@ struct sim_freshness {
 
 /// Each asks one thing after another, of any node. Those with a session repeat a command until they
 /// know what became of it; one may have none, asks once, up to three commands together, and may
-/// never learn it. Questions are repeated until they are answered.
+/// never learn it. Questions are repeated until they are answered. All retries come from
+/// `outstanding_calls`, as in a service.
 ///
 /// O-ANSWER: each entry of a proposal is answered once and in order, each question once, until a
 /// refusal or an unknown end closes it; and nothing waits for ever. What is refused or superseded
@@ -61,6 +63,9 @@ class replica_clients {
     nodes_ = nodes;
     random_ = random;
     history_.begin(s.verdict(), load.sequential_initial());
+    if constexpr (detail::tracks_coverage<Workload>) {
+      history_.set_budget(load.options.checker_steps, load.options.checker_bytes);
+    }
     open_.clear();
     counts_.assign(1024, {});
     is_well_.fill(false);
@@ -73,7 +78,7 @@ class replica_clients {
     for (std::size_t n = 0; n < all_.size(); ++n) {
       all_[n].has_session = n != 1 || random_.below(2) == 0;
       // Some sessions end within the run, so that machines have deadlines to meet.
-      if (n == 8) all_[n].session = exactly_once_client{{16 * election_timeout.ns}};
+      if (n == 8) all_[n].connection = detail::client_connection{{16 * election_timeout.ns}};
       all_[n].target = random_.below(nodes);
       sim_->wake_later(wake_of(n), {election_timeout.ns * 2 + n});
     }
@@ -118,8 +123,8 @@ class replica_clients {
       c.target = (c.target + 1) % nodes_;
       if (!c.call.is_question && !c.has_session) {
         c.waits = false;  // it will never know
-      } else if (!c.call.is_question) {
-        c.session.no_answer();
+      } else {
+        c.connection.disconnect();
       }
     }
     if (c.waits) return ask(n);
@@ -154,7 +159,8 @@ class replica_clients {
     client& c = all_[n];
     // Of any attempt: a question may be held for longer than its client is patient.
     if (what.what == outcome::pending && c.waits && c.call.is_question) {
-      return history_.refused(c.operations[0]), done(n, nullptr);
+      c.connection.cancel();
+      return done(n);
     }
     bool const responds = c.has_session && !c.call.is_question && what.what == outcome::response;
     if (id.value >> 8 < (responds ? c.first_attempt : c.attempt) || !c.waits) return;
@@ -163,24 +169,11 @@ class replica_clients {
     if (!what.leader && moves_on_ && what.what == outcome::refused) {
       c.target = (c.target + 1) % nodes_;
     }
-    if (c.call.is_question) {
-      if (what.what != outcome::response) return ask_again(n, what);
-      history_.answered(c.operations[0], bytes_of(what.response), sim_->now());
-      return done(n, &what);
-    }
-    if (c.has_session) {
-      c.session.on_answer(what);
-      if (c.session.waits()) return ask_again(n, what);
-      if (sends_copies_) c.copies = 1 + random_.below(3);
-      using state = exactly_once_client::state;
-      if (c.session.now() == state::done) {
-        history_.answered(c.operations[0], bytes_of(c.session.response()), sim_->now());
-      } else if (c.session.now() == state::not_done) {
-        history_.refused(c.operations[0]);
-      }
-      return done(n, nullptr);
-    }
-    hear_plain(n, what);
+    if (!c.call.is_question && !c.has_session) return hear_plain(n, what);
+    c.connection.on_answer(what);
+    if (!c.connection.status()) return ask_again(n, what);
+    if (sends_copies_ && !c.call.is_question) c.copies = 1 + random_.below(3);
+    done(n);
   }
 
   /// The first node has applied an entry; `command` is its `ghost_hash`.
@@ -188,12 +181,17 @@ class replica_clients {
 
   /// Nobody answers for a process that is gone.
   void crashed(std::size_t slot) {
+    if constexpr (detail::checks_responses<Workload>) {
+      for (open_request const& r : open_) {
+        if (r.slot == slot) load_->responses.closed(r.id);
+      }
+    }
     std::erase_if(open_, [&](open_request const& r) { return r.slot == slot; });
   }
 
  private:
   struct client {
-    exactly_once_client session{seconds(600)};
+    detail::client_connection connection{seconds(600)};
     sim_call call;
     std::array<std::size_t, 3> operations{};  // in the history
     std::uint32_t entries = 0;                // of one without a session
@@ -248,8 +246,8 @@ class replica_clients {
     for (std::uint32_t i = 0; i < c.entries; ++i) {
       c.operations[i] = history_.asked(n + 1, c.call, sim_->now());
     }
-    if (c.call.is_question) return;
-    if (c.has_session) return c.session.begin(c.call.bytes);
+    if constexpr (detail::tracks_coverage<Workload>) load_->coverage->generated(c.call);
+    if (c.call.is_question || c.has_session) return c.connection.begin(c.call);
     std::vector<std::byte> one(c.call.bytes.size() + 16);
     one.resize(machine::encode_command(machine::session_direct{c.call.bytes}, one).value());
     plain_.resize(framed_bytes(one.size()));
@@ -257,7 +255,7 @@ class replica_clients {
   }
   // Copies of a command in a session fill proposals and logs, and add nothing to the history.
   payload proposal_of(client const& c) {
-    std::span<std::byte const> const one = c.has_session ? c.session.next().bytes : plain_;
+    std::span<std::byte const> const one = c.has_session ? c.connection.request() : plain_;
     auto const copies = std::min<std::uint64_t>(c.copies, sim_->model().least_limit() / one.size());
     auto const entries = std::max(c.entries, static_cast<std::uint32_t>(copies));
     frames_.clear();
@@ -297,8 +295,14 @@ class replica_clients {
       open_.push_back({id, slot, entries.entries, 0, command, entries.bytes.size(), due});
       count(slot, command, entries.entries, 0);
     }
+    // A copy: an immediate rejection refills the connection's buffer.
+    auto const query = c.call.is_question ? bytes_of(c.connection.request()) : bytes_of({});
+    if constexpr (detail::checks_responses<Workload>) {
+      load_->responses.requested(id, c.call,
+                                 c.call.is_question ? query : payload_reader{entries}.next());
+    }
     sim_->call(slot, [&](auto& node, instant now) {
-      if (c.call.is_question) return node.query(id, c.call.bytes, now);
+      if (c.call.is_question) return node.query(id, query, now);
       node.propose(id, entries, now);
     });
   }
@@ -311,19 +315,23 @@ class replica_clients {
     sim_->wake_later(wake_of(n), {1 + random_.below(most)});
   }
 
-  void done(std::size_t n, answer const* last) {
+  void done(std::size_t n) {
     client& c = all_[n];
     ++c.attempt;
     ++answered_;
     c.waits = c.asks_again = false;
-    sim_->note([&] {
-      auto const said = last != nullptr ? bytes_of(last->response) : bytes_of(c.session.response());
-      bool const known = last != nullptr || (!c.call.is_question &&
-                                             c.session.now() == exactly_once_client::state::done);
-      return name(n) +
-             (known ? " is told: " + load_->text(c.call, said) : std::string(" gives up"));
-    });
+    if (c.connection.status() == call_status::done) {
+      responded(n, c.operations[0], c.connection.response());
+    } else {
+      sim_->note([&] { return name(n) + " gives up"; });
+    }
     sleep(n);
+  }
+  void responded(std::size_t n, std::size_t operation, std::vector<std::byte> const& response) {
+    sim_call const& call = all_[n].call;
+    history_.answered(operation, response, sim_->now());
+    if constexpr (detail::tracks_coverage<Workload>) load_->coverage->responded(call, response);
+    sim_->note([&] { return name(n) + " is told: " + load_->text(call, response); });
   }
 
   void hear_plain(std::size_t n, answer const& what) {
@@ -335,9 +343,7 @@ class replica_clients {
     if (what.what == outcome::response) {
       auto const said = machine::read_response(what.response);
       if (said && said->status == machine::session_status::ok) {
-        history_.answered(operation, bytes_of(said->response), sim_->now());
-        sim_->note(
-            [&] { return name(n) + " is told: " + load_->text(c.call, bytes_of(said->response)); });
+        responded(n, operation, bytes_of(said->response));
       }
     }
     if (++c.heard < c.entries) return;
@@ -377,7 +383,12 @@ class replica_clients {
         if (r->entries != 0 && r->due.ballot == it->due.ballot) report(slot, "reorders commands");
       }
     }
-    if (ends || ++it->answered >= it->entries) open_.erase(it);
+    bool const is_closed = ends || ++it->answered >= it->entries;
+    if constexpr (detail::checks_responses<Workload>) {
+      load_->responses.answered(id, what);
+      if (is_closed) load_->responses.closed(id);
+    }
+    if (is_closed) open_.erase(it);
   }
   bool has_cause(open_request const& r, answer const& what) const {
     if (what.what == outcome::response || what.what == outcome::response_too_large) return true;

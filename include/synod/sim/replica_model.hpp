@@ -29,6 +29,7 @@
 #include "synod/replica/replica.hpp"
 #include "synod/sim/ballast.hpp"
 #include "synod/sim/contact_oracle.hpp"
+#include "synod/sim/detail/time_jumps.hpp"
 #include "synod/sim/full_check.hpp"
 #include "synod/sim/log_oracles.hpp"
 #include "synod/sim/machine_hosts.hpp"
@@ -105,6 +106,7 @@ class replica_model {
     first_there_.clear();
     judged_ = {};
     expires_at_.reset();
+    last_at_check_.reset();
     clients_.begin(s, load_, who.members.size(), splitmix64{random()}, changes_members);
     if ((installs_snapshots<core> && random.below(8) != 0) || saves_elsewhere())
       s.wake_later(the_operator, election_timeout);
@@ -112,6 +114,13 @@ class replica_model {
     if constexpr (changes_release) {
       upgrades_.begin(s, splitmix64{random()});
       s.wake_later(the_upgrader, {});
+    }
+    if constexpr (detail::tracks_coverage<Workload>)
+      load_.coverage->begin_run(initial(0).inner().inner());
+    if constexpr (detail::checks_responses<Workload>) load_.responses = {};
+    if constexpr (jumps_time) {
+      jumps_ = {splitmix64{random()}, load_.options.max_random_jump};
+      s.wake_later(the_time_jumper, {3 * election_timeout.ns});
     }
   }
   result<process> start(std::size_t slot, store& disk, wire net, watcher& sees, instant now,
@@ -130,6 +139,9 @@ class replica_model {
 
   void wake(std::uint64_t client) {
     if (client == the_operator) return take_snapshot();
+    if constexpr (jumps_time) {
+      if (client == the_time_jumper) return jump_time();
+    }
     if constexpr (changes_members) {
       if (client == the_owner) return change_group();
     }
@@ -284,6 +296,11 @@ class replica_model {
     }
     clients_.executed(slot, oracles_.log_of(slot).live().at(i).content);
     if constexpr (changes_release) upgrades_.applied(machine.inner());
+    if (!command.empty()) {
+      if constexpr (detail::tracks_coverage<Workload>)
+        load_.coverage->applied(command, machine.inner());
+      if constexpr (detail::checks_responses<Workload>) load_.responses.applied(i, command);
+    }
     if (std::string const what = load_.broken(machine.inner().inner()); !what.empty()) {
       sim_->verdict().report("invariant", "after entry " + std::to_string(i.value) + ": " + what);
     }
@@ -328,8 +345,13 @@ class replica_model {
 
   /// The run is over.
   history_counts ended() {
-    if constexpr (!Workload::judges_histories) return {};
-    return clients_.judge();
+    history_counts counts;
+    if constexpr (Workload::judges_histories) counts = clients_.judge();
+    if constexpr (detail::checks_responses<Workload>) {  // second, since O-LIN explains more
+      std::string const& wrong = load_.responses.violation();
+      if (!wrong.empty()) sim_->verdict().report("O-RESP", wrong);
+    }
+    return counts;
   }
 
   /// One leader, and everybody has everything, committed: without a single proposal.
@@ -338,12 +360,18 @@ class replica_model {
     if (!first) return false;
     log_observation const& best = oracles_.last_seen(*first);
     if (is_changing(*first)) return false;
+    // A timed machine may never rest, e.g. while it catches up after a jump. Then it is enough
+    // that all nodes reach where the leader was at the previous check.
+    auto const earlier = std::exchange(last_at_check_, best.last);
     for (std::size_t slot = 0; slot < who_.members.size(); ++slot) {
       if (!belongs(*first, slot)) continue;
       log_observation const& other = oracles_.last_seen(slot);
       auto const& n = sim_->nodes()[slot];
-      if (!n.up() || other.ballot != best.ballot || other.last != best.last ||
-          other.commit != best.last || n.process->applied() != best.last) {
+      if (!n.up() || other.ballot != best.ballot) return false;
+      if (jumps_time && earlier && *earlier < best.last && n.process->applied() >= *earlier)
+        continue;
+      if (other.last != best.last || other.commit != best.last ||
+          n.process->applied() != best.last) {
         return false;
       }
     }
@@ -409,6 +437,8 @@ class replica_model {
   static constexpr std::uint64_t the_owner = the_operator - 1;
   /// Somebody who changes the releases of nodes.
   static constexpr std::uint64_t the_upgrader = the_operator - 2;
+  static constexpr std::uint64_t the_time_jumper = the_operator - 3;
+  static constexpr bool jumps_time = requires { requires Workload::is_timed; };
   static constexpr bool changes_members = requires { requires Observer::changes_members; };
 
   static membership founders_of(membership const& who) {
@@ -499,6 +529,12 @@ class replica_model {
     }
   }
 
+  void jump_time() {
+    jumps_.jump(*sim_, leader(), [this](duration distance) { time_.jumps(distance); });
+    if (auto const delay = jumps_.next(sim_->healed(), election_timeout)) {
+      sim_->wake_later(the_time_jumper, *delay);
+    }
+  }
   instant time_at(std::size_t leader) const {
     return time_.least(leader, oracles_.last_seen(leader).ballot, sim_->now_at(leader));
   }
@@ -512,7 +548,7 @@ class replica_model {
     o.batching = random.below(3) == 0;
     o.batch_delay = {random.below(2) == 0 ? 0 : random.below(election_timeout.ns / 4)};
     o.answer_timeout = {election_timeout.ns * (1 + random.below(8))};
-    o.max_response_bytes = std::size_t{1} << 13;
+    o.max_response_bytes = detail::sim_response_bytes;
     o.snapshot_entries = !compacts || random.below(5) == 0 ? never : 2 + random.below(40);
     o.snapshot_bytes = compacts && random.below(4) == 0 ? 200 + random.below(4000) : never;
     o.keep_entries = random.below(8);
@@ -645,6 +681,8 @@ class replica_model {
   upgrades upgrades_;
   contact_oracle contact_;
   time_oracle time_;
+  detail::time_jumps jumps_;
+  mutable std::optional<log_index> last_at_check_;  // of `converged`
   replica_clients<simulator, Workload> clients_;
   std::array<store*, max_group_size> disks_{};
   std::array<observed_node, max_group_size> of_{};

@@ -24,10 +24,13 @@
 #include "synod/machine/typed_machine.hpp"
 #include "synod/raft/with.hpp"
 #include "synod/sim/caught_machine.hpp"
+#include "synod/sim/detail/machine_coverage.hpp"
+#include "synod/sim/detail/response_oracle.hpp"
 #include "synod/sim/last_lines.hpp"
 #include "synod/sim/raft_model.hpp"
 #include "synod/sim/setup.hpp"
 #include "synod/sim/shrink.hpp"
+#include "synod/sim/simulate_options.hpp"
 #include "synod/sim/simulation.hpp"
 #include "synod/sim/summary.hpp"
 #include "synod/sim/typed_model.hpp"
@@ -59,7 +62,7 @@ class typed_workload {
   /// States of nodes are compared after every so many entries.
   static constexpr std::uint64_t compare_every = 1;
   /// A machine that looks at time, or at index or session of a command, answers otherwise in one
-  /// thread.
+  /// thread. Only O-RESP checks its responses.
   static constexpr bool judges_histories = !detail::uses_context<Model>;
 
   typed_workload(Commands commands, Invariants invariants)
@@ -117,6 +120,18 @@ class typed_workload {
 
 namespace detail {
 
+/// A workload with options and coverage. `IsTimed` enables time jumps.
+template <class Workload, bool IsTimed>
+struct covered_workload : Workload {
+  static constexpr bool is_timed = IsTimed;
+  simulate_options options;
+  machine_coverage* coverage = nullptr;
+};
+template <class Workload, class Model>
+struct checked_workload : Workload {
+  response_oracle<Model> responses{};
+};
+
 /// While it lives, a program that is aborted says in which seed.
 class seed_on_abort {
  public:
@@ -142,37 +157,60 @@ class seed_on_abort {
 
 }  // namespace detail
 
-/// What became of a simulation: true where everything held.
+/// What became of a simulation: true if it found no violation and reached the required coverage.
 class [[nodiscard]] simulated {
  public:
   explicit simulated(sim_summary summary, std::string schedule = {})
       : summary_(std::move(summary)), schedule_(std::move(schedule)) {}
+  /// A simulation that found no violation.
+  simulated(sim_summary summary, detail::machine_coverage const& coverage,
+            required_coverage required, bool checked_responses)
+      : summary_(std::move(summary)),
+        unexercised_(coverage.gaps()),
+        checked_responses_(checked_responses) {
+    bool const is_full = unexercised_.empty() && summary_.history().undecided == 0;
+    if (required == required_coverage::none) return;
+    if (required == required_coverage::full ? is_full : coverage.is_basic()) return;
+    schedule_ =
+        gaps() + "failed: no violation was found, but simulate_options::coverage is not met\n";
+  }
 
   explicit operator bool() const noexcept { return schedule_.empty(); }
   /// What went wrong, and the few faults and requests that led to it, a line each; or nothing.
   std::string const& schedule() const noexcept { return schedule_; }
   /// Where everything held: how much happened.
   sim_summary const& summary() const noexcept { return summary_; }
+  /// One line for each call and each `expire` that no run exercised. Empty after a violation.
+  std::vector<std::string> const& unexercised() const noexcept { return unexercised_; }
 
   /// The schedule, or the summary.
   template <text_stream Stream>
   friend Stream& operator<<(Stream& out, simulated const& one) {
-    std::string text = one ? one.summary_.text() + "\n" : one.schedule_;
-    if (std::uint64_t const open = one.summary_.history().undecided; one && open != 0) {
-      text += "NOT JUDGED: the answers to clients in " + std::to_string(open) + " of " +
-              std::to_string(one.summary_.runs()) +
-              " runs, which too many orders could explain (docs/simulation.md)\n";
-    }
-    if (one && one.summary_.history().operations == 0) {
-      text += "NOT JUDGED: the answers to clients, which may depend on time or on `context`\n";
-    }
-    if (one) text += "passed: no violation was found\n";
+    if (!one) return out << one.schedule_.c_str(), out;
+    std::string const text =
+        one.summary_.text() + "\n" + one.gaps() + "passed: no violation was found\n";
     return out << text.c_str(), out;
   }
 
  private:
+  std::string gaps() const {
+    std::string text;
+    for (std::string const& what : unexercised_) text += "NOT EXERCISED: " + what + "\n";
+    if (std::uint64_t const open = summary_.history().undecided; open != 0) {
+      text += "NOT JUDGED: the linearizability checker exceeded its budget in " +
+              std::to_string(open) + " of " + std::to_string(summary_.runs()) +
+              " runs; raise simulate_options::checker_steps or checker_bytes\n";
+    }
+    if (!checked_responses_ && summary_.history().operations == 0) {
+      text += "NOT JUDGED: responses were not compared with a model\n";
+    }
+    return text;
+  }
+
   sim_summary summary_;
   std::string schedule_;
+  std::vector<std::string> unexercised_;
+  bool checked_responses_ = false;
 };
 
 namespace detail {
@@ -182,6 +220,11 @@ struct crashable_raft : raft::with<option::storage<crashable<memory_log>>> {};
 /// Of the run that a shrunk setup describes.
 template <class Model>
 std::string schedule_of(sim<Model>& simulator, sim_report const& found, sim_setup setup) {
+  if (std::string_view{found.verdict.oracle()} == "O-RESP") {
+    // The shrunk history may fit the checker's budget, and O-LIN explains more.
+    setup.only_oracle = "O-LIN";
+    if (!simulator.run(setup).verdict.broken()) setup.only_oracle = found.verdict.oracle();
+  }
   last_lines lines{5000};  // all, as good as always
   setup.trace = lines.trace();
   setup.trace.brief = true;
@@ -243,8 +286,10 @@ simulated search_seeds(Model& cluster, std::uint64_t first_seed, std::uint64_t s
 ///
 /// Besides, all nodes must agree; and what clients were told must be what one machine would have
 /// said that executes one call after another: `Model`, a struct with the same calls, by default the
-/// machine itself. That is not judged where a call of the model looks at its `context`, or
-/// something in it expires.
+/// machine itself. The model gets the same `context` and time as the nodes.
+///
+/// Replicated time jumps to the machine's deadlines, so long TTLs expire. The result lists calls
+/// and expiries that were never exercised; `options.coverage` selects which of them make it false.
 ///
 /// Of a run that fails, all that does not matter is left out. If more than ten faults and requests
 /// remain, up to 19 further seeds that fail are tried for a shorter one. An exception that leaves
@@ -253,14 +298,26 @@ simulated search_seeds(Model& cluster, std::uint64_t first_seed, std::uint64_t s
 /// invariants, seed)` runs that one alone.
 template <class Machine, class Model = Machine, class Commands, class Invariants>
 simulated simulate(std::uint64_t seeds, Commands commands, Invariants invariants,
-                   std::uint64_t first_seed = 0) {
-  using workload_type =
-      typed_workload<caught_machine<Machine>, Commands, Invariants, caught_machine<Model>>;
+                   simulate_options const& options) {
   static_assert(sizeof(typed_machine<Machine>) != 0);  // says what is wrong with it
-  using model = raft_model<detail::crashable_raft, workload_type>;
+  using typed =
+      typed_workload<caught_machine<Machine>, Commands, Invariants, caught_machine<Model>>;
+  using covered =
+      detail::covered_workload<typed, detail::uses_context<Machine> || detail::uses_context<Model>>;
+  using checked = detail::checked_workload<covered, caught_machine<Model>>;
 
-  model cluster{workload_type{std::move(commands), std::move(invariants)}};
-  return detail::search_seeds(cluster, first_seed, seeds);
+  auto coverage = detail::machine_coverage::of<caught_machine<Machine>>();
+  raft_model<detail::crashable_raft, checked> cluster{
+      checked{covered{typed{std::move(commands), std::move(invariants)}, options, &coverage}}};
+  simulated found = detail::search_seeds(cluster, options.first_seed, seeds);
+  if (!found) return found;
+  return {found.summary(), coverage, options.coverage, /*checked_responses=*/true};
+}
+template <class Machine, class Model = Machine, class Commands, class Invariants>
+simulated simulate(std::uint64_t seeds, Commands commands, Invariants invariants,
+                   std::uint64_t first_seed = 0) {
+  return synod::simulate<Machine, Model>(seeds, std::move(commands), std::move(invariants),
+                                         simulate_options{.first_seed = first_seed});
 }
 
 }  // namespace synod::inline SYNOD_ABI

@@ -50,6 +50,7 @@ class either_release {
     });
   }
   error halted() const noexcept { return is_new_ ? new_.halted() : old_.halted(); }
+  bool has_agreed() const noexcept { return !agreed().heard.empty(); }
   agreed_version const& agreed(std::size_t n = 0) const noexcept {
     return is_new_ ? new_.agreed(n) : old_.agreed(n);
   }
@@ -119,13 +120,25 @@ class upgrade_workload : public typed_workload<New, Commands, Invariants> {
 /// not judged. An exception that leaves `apply` ends the program, which says in which seed.
 template <class Old, class New, class Commands, class Invariants>
 simulated simulate_upgrade(std::uint64_t seeds, Commands commands, Invariants invariants,
-                           std::uint64_t first_seed = 0) {
+                           simulate_options const& options) {
   static_assert(!detail::is_composed<New>,
                 "simulate_upgrade: machines with parts are not supported");
-  using workload_type = upgrade_workload<Old, New, Commands, Invariants>;
-  replica_model<changing_raft_observer<detail::crashable_raft>, workload_type> cluster{
-      workload_type{std::move(commands), std::move(invariants)}};
-  return detail::search_seeds(cluster, first_seed, seeds);
+  using upgrading = upgrade_workload<Old, New, Commands, Invariants>;
+  using covered =
+      detail::covered_workload<upgrading, detail::uses_context<Old> || detail::uses_context<New>>;
+
+  auto coverage = detail::machine_coverage::of<New>();
+  replica_model<changing_raft_observer<detail::crashable_raft>, covered> cluster{
+      covered{upgrading{std::move(commands), std::move(invariants)}, options, &coverage}};
+  simulated found = detail::search_seeds(cluster, options.first_seed, seeds);
+  if (!found) return found;
+  return {found.summary(), coverage, options.coverage, /*checked_responses=*/false};
+}
+template <class Old, class New, class Commands, class Invariants>
+simulated simulate_upgrade(std::uint64_t seeds, Commands commands, Invariants invariants,
+                           std::uint64_t first_seed = 0) {
+  return synod::simulate_upgrade<Old, New>(seeds, std::move(commands), std::move(invariants),
+                                           simulate_options{.first_seed = first_seed});
 }
 
 }  // namespace synod::inline SYNOD_ABI

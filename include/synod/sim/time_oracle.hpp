@@ -27,8 +27,11 @@ class time_oracle {
     known_.fill({});
     expected_.clear();
     found_ = {};
+    jumped_ = {};
   }
 
+  /// The simulator advances replicated time by up to `distance`.
+  void jumps(duration distance) noexcept { jumped_.ns = (instant{jumped_.ns} + distance).ns; }
   void elected(std::size_t slot, instant now) noexcept { elected_[slot] = now; }
   /// What the time is at least, by this leader's clock.
   instant least(std::size_t slot, ballot in, instant now) const noexcept {
@@ -47,7 +50,7 @@ class time_oracle {
   }
   /// The entry `i`, of ballot `in`, is applied. `furthest`: what all clocks together have run.
   void applied(log_index i, ballot in, instant time, instant furthest) {
-    if (time > furthest) {
+    if (time > furthest + jumped_) {
       verdict_->report("O-TIME", "replicated time is ahead of all clocks together");
     }
     if (in > found_.ballot) found_ = {in, time, {}};
@@ -56,7 +59,7 @@ class time_oracle {
     if (p.ballot == in && time + replicated_clock::granularity < p.time) {
       verdict_->report("O-TIME", "replicated time lags behind the clock of its leader");
     }
-    if (p.ballot == in && found_.ballot == in && time > found_.time + p.led) {
+    if (p.ballot == in && found_.ballot == in && time > found_.time + p.led + jumped_) {
       verdict_->report("O-TIME", "replicated time runs faster than the clock of its leader");
     }
   }
@@ -74,6 +77,7 @@ class time_oracle {
   };
 
   sim_verdict* verdict_ = nullptr;
+  duration jumped_;
   std::array<known, max_group_size> known_{};
   std::array<instant, max_group_size> elected_{};
   known found_;                     // at the first entry of the latest ballot

@@ -21,6 +21,20 @@
 
 namespace synod::inline SYNOD_ABI {
 
+namespace detail {
+
+/// `max_response_bytes` of simulated replicas.
+inline constexpr std::size_t sim_response_bytes = std::size_t{1} << 13;
+
+/// A workload of `simulate` or `simulate_upgrade`: it has `options`, `coverage` and `is_timed`.
+template <class Workload>
+concept tracks_coverage = requires(Workload& load) { load.coverage->gaps(); };
+/// A workload with a `response_oracle`.
+template <class Workload>
+concept checks_responses = requires(Workload& load) { load.responses.violation(); };
+
+}  // namespace detail
+
 /// What a client asks of a typed machine, as bytes.
 struct sim_call {
   std::vector<std::byte> bytes;

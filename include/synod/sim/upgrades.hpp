@@ -15,15 +15,13 @@
 #include "synod/base/protocol_version.hpp"
 #include "synod/base/random.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/service/outstanding_calls.hpp"
-#include "synod/service/protocol_agreement.hpp"
-#include "synod/service/version_announcer.hpp"
+#include "synod/node/detail/group_turn.hpp"
 #include "synod/sim/faults.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
-/// An operator who restarts any node as the other release, at any time; and what the host of each
-/// node does about versions. `Machine` is an `either_release`. In most runs the old release also
+/// An operator who restarts any node as the other release, at any time. Each node runs the
+/// production `group_turn`. `Machine` is an `either_release`. In most runs the old release also
 /// has the `oldest_protocol_version`.
 ///
 /// O-LEVEL: until all members had the new release at once, nothing new is in force and no node
@@ -107,7 +105,7 @@ class sim_upgrades {
 
   struct host_state {
     protocol_agreement protocol;
-    version_announcer version;
+    adapters::detail::group_turn turn;
     outstanding_calls calls = outstanding_calls();
   };
   struct node {
@@ -116,11 +114,19 @@ class sim_upgrades {
     bool is_member = true;  // as the leader saw it last
     std::optional<host_state> host;
   };
+  /// Presents a simulated replica to `group_turn`.
   template <class Replica>
-  struct call_sender {
+  struct member_view {
     Replica& replica;
     instant now;
 
+    Replica const* operator->() const noexcept { return &replica; }
+    bool is_running() const noexcept { return replica.stopped().code == errc::ok; }
+    static std::span<group_member const> nodes() noexcept { return {}; }
+    static bool complete_writes() noexcept { return false; }  // the simulator completes them
+    void propose_here(std::span<std::byte const> entry) {
+      if (!entry.empty()) replica.propose(payload{entry, 1}, now);
+    }
     void propose(ticket id, payload entries) {
       replica.propose({first_ticket + id.value}, entries, now);
     }
@@ -131,23 +137,18 @@ class sim_upgrades {
   void serve(std::size_t slot, Replica& replica, instant now) {
     auto const& core = replica.core();
     if (core.leadership().leads && all_members(slot, &node::counts_as_new)) all_were_new_ = true;
-    auto const propose = [&](std::vector<std::byte> const& entry) {
-      if (!entry.empty()) replica.propose(payload{entry, 1}, now);
-    };
     auto const hello_of = [&](node_id other) {
       return sim_->connected(slot, other.value - 1) ? protocol_at(other.value - 1) : 0;
     };
     host_state& host = *nodes_[slot].host;
     sessions const& state = replica.machine().inner();
-    std::span<group_member const> const no_list;
-    propose(host.protocol.due(core, state, no_list, hello_of, now));
-    propose(host.version.due(core, state.inner(), no_list, host.calls, now));
-    call_sender<Replica> to{replica, now};
-    host.calls.send(to, now);
-    if (host.version.is_announced()) nodes_[slot].counts_as_new = nodes_[slot].is_new;
+    member_view<Replica> view{replica, now};
+    adapters::detail::raise_protocol(host.protocol, view, state, hello_of, now);
+    host.turn.run(view, state, host.calls, now);
+    if (host.turn.is_announced()) nodes_[slot].counts_as_new = nodes_[slot].is_new;
     if (core.leadership().leads && !sim_->healed() && random_.below(16) == 0) {
       std::byte const list[] = {static_cast<std::byte>(random_())};  // new in protocol 6
-      propose(machine::framed_command(machine::session_amend_nodes{list, {}}));
+      view.propose_here(machine::framed_command(machine::session_amend_nodes{list, {}}));
     }
   }
 
