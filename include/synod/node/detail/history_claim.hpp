@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -21,25 +22,28 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 struct history_claim {
   cluster_history history;
   bool has_entries = false;
-  durable_mark receiver;  ///< what the sender has seen of the receiver's disk
+  durable_mark receiver;      ///< what the sender has seen of the receiver's disk
+  std::string founders = {};  ///< empty if not known yet, and after a hello, which has them
 };
 
-/// At most 155 bytes, so that it fits `max_hello_bytes` with any hello.
+/// At most 156 bytes without `founders`, so that it fits `max_hello_bytes` with any hello.
 inline std::vector<std::byte> encode_claim(history_claim const& claim) {
-  auto const& [history, has_entries, mark] = claim;
+  auto const& [history, has_entries, mark, founders] = claim;
   std::vector<std::byte> bytes;
   machine::detail::append(bytes, history.cluster_id, history.is_upgraded, has_entries,
                           mark.incarnation, mark.life.value, mark.position.term,
                           mark.position.index, static_cast<std::uint8_t>(history.disks.size()));
   for (initial_disk const& each : history.disks)
     machine::detail::append(bytes, each.node.value, each.incarnation);
+  bytes.push_back(static_cast<std::byte>(founders.size()));
+  for (char const letter : founders) bytes.push_back(static_cast<std::byte>(letter));
   return bytes;
 }
 
 /// Ignores trailing bytes, which later protocols may add.
 inline std::optional<history_claim> decode_claim(std::span<std::byte const> bytes) {
   history_claim claim;
-  auto& [history, has_entries, mark] = claim;
+  auto& [history, has_entries, mark, founders] = claim;
   synod::detail::byte_reader from{bytes};
   auto const read = [&](auto&... fields) { return (from.get(fields) && ...); };
   std::uint8_t disks = 0;
@@ -51,6 +55,11 @@ inline std::optional<history_claim> decode_claim(std::span<std::byte const> byte
   for (initial_disk& each : history.disks) {
     if (!read(each.node.value, each.incarnation)) return std::nullopt;
   }
+  std::uint8_t length = 0;
+  if (!read(length) || length > max_peer_text || length > bytes.size() - from.at())
+    return std::nullopt;
+  for (std::byte const letter : bytes.subspan(from.at(), length))
+    founders += static_cast<char>(letter);
   return claim;
 }
 

@@ -5,6 +5,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -22,6 +23,7 @@
 #include "synod/base/protocol_version.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/node/detail/history_claim.hpp"
+#include "synod/node/detail/join_barrier.hpp"
 #include "synod/node/detail/node_driver.hpp"
 #include "synod/node/replica_host_options.hpp"
 
@@ -98,7 +100,9 @@ class history_guard {
   }
   /// Whether the replica may handle this consensus message.
   bool accepts(node_id from, auto const& message) {
-    if (!takes_part()) return false;
+    // The sender takes part, so some member has seen every confirmation.
+    if (is_waiting_ && names_all_disks(history_)) is_waiting_ = false;
+    if (!takes_part() || !barrier_.accepts(message)) return false;
     if (!deferred_.empty()) {
       auto const claim = deferred_.extract(from);
       if (claim && !learn(from, claim.mapped())) return false;
@@ -109,6 +113,7 @@ class history_guard {
 
   /// Call this in every turn. Returns a framed entry to propose; usually none.
   std::vector<std::byte> serve(instant now, node_driver& driver) {
+    if (replica_.core().leadership().leads) barrier_.lift();
     if (!unsent_.empty()) {
       for (node_id const peer : std::exchange(unsent_, {})) send_claim(peer);
     }
@@ -136,18 +141,32 @@ class history_guard {
     return SYNOD_MUTANT(second_history_keeps_serving, history_.is_provisional(), false);
   }
 
-  /// The initial members that `bootstrap_policy::all` still waits for.
+  /// The initial members that `bootstrap_policy::all` still waits for. Each must confirm that it
+  /// has
+  /// stored the disks of all, so that no disk can be part of two bootstraps.
   node_list missing_members() const {
     node_list missing;
     if (options_.bootstrap == bootstrap_policy::majority || !history_.is_provisional() ||
         !is_unused(log_))
       return missing;
     for (peer_location const& each : options_.nodes) {
-      std::uint32_t const protocol = table_.protocol_of(each.node);
-      bool const sends_no_claim = protocol != 0 && protocol < cluster_id_version;
-      if (!history_.disk_of(each.node) && !sends_no_claim) missing.push_back(each);
+      if (each.node == options_.self || sends_no_claim(each.node)) continue;
+      bool const is_unconfirmed = names_all_disks(history_) && !confirmed_.contains(each.node);
+      if (!history_.disk_of(each.node) ||
+          SYNOD_MUTANT(bootstrap_trusts_hearsay, is_unconfirmed, false))
+        missing.push_back(each);
     }
     return missing;
+  }
+  bool sends_no_claim(node_id peer) const {
+    std::uint32_t const protocol = table_.protocol_of(peer);
+    return protocol != 0 && protocol < cluster_id_version;
+  }
+  bool names_all_disks(cluster_history const& history) const {
+    return std::all_of(options_.nodes.begin(), options_.nodes.end(),
+                       [&](peer_location const& each) {
+                         return history.disk_of(each.node) || sends_no_claim(each.node);
+                       });
   }
 
   std::optional<peer_refusal> inspect(history_claim const& claim) {
@@ -175,11 +194,31 @@ class history_guard {
     return lost;
   }
 
+  /// The handshake could not compare them if either node was still waiting to join.
+  std::optional<peer_refusal> compare_founders(std::string const& theirs) const {
+    std::string const own = log_.note(founders_note).value_or(theirs);
+    if (SYNOD_MUTANT(newcomers_bridge_clusters, theirs.empty() || theirs == own, true))
+      return std::nullopt;
+    return refused_for(hello_refusal::other_founders, theirs, own);
+  }
+  void adopt_founders(std::string const& theirs) {
+    if (theirs.empty() || log_.note(founders_note)) return;
+    log_.put_note(founders_note, theirs);
+    table_.set_founders(theirs);
+  }
+
   bool learn(node_id from, history_claim const& claim) {
-    auto why = inspect(claim);
+    auto why = compare_founders(claim.founders);
+    if (!why) why = inspect(claim);
+    if (!why) adopt_founders(claim.founders);
     if (!why && !merge(claim.history))
       why = refused_for(hello_refusal::not_recorded, log_.incarnation(), 0);
-    if (why) table_.disconnect(from, *why);
+    if (why) {
+      table_.disconnect(from, *why);
+    } else if (is_waiting_) {
+      if (names_all_disks(claim.history)) confirmed_.insert(from);
+      is_waiting_ = !missing_members().empty();
+    }
     return !why;
   }
   /// Links keep their order, so every peer has the result before any later message.
@@ -187,18 +226,29 @@ class history_guard {
     cluster_history merged = history_;
     merged.merge(other);
     if (merged == history_) return true;
+    note_initial_disks(merged);
     if (write_note(log_, synod::detail::history_note, history_text(merged)).code != errc::ok)
       return false;
     history_ = std::move(merged);
     for (node_id const peer : table_.connected_peers()) send_claim(peer);
-    is_waiting_ = is_waiting_ && !missing_members().empty();
     return true;
+  }
+  /// A wiped member that returns as a joining node claims no disk, so the handshake has to know it.
+  /// After a membership change its ID may have been reused.
+  void note_initial_disks(cluster_history const& history) {
+    if (history.is_upgraded || tells_nodes(log_)) return;
+    for (initial_disk const& each : history.disks) {
+      if (each.node != options_.self && !log_.note(incarnation_note(each.node)))
+        log_.put_note(incarnation_note(each.node), std::to_string(each.incarnation));
+    }
   }
   void send_claim(node_id to) {
     if (table_.protocol_of(to) < cluster_id_version) return;
     forwarded_request what;
     what.type = forwarded_type::history;
-    if (!table_.send(to, what, claim_for(to))) unsent_.insert(to);
+    history_claim const claim{history_, !is_unused(log_), marks_.of(to),
+                              log_.note(founders_note).value_or("")};
+    if (!table_.send(to, what, encode_claim(claim))) unsent_.insert(to);
   }
 
   /// Also stops the connected members, which may not reach the node that showed the other history.
@@ -226,6 +276,8 @@ class history_guard {
   std::function<void(peer_refusal const&)> on_fenced_;
   durable_position recovered_;
   durable_marks marks_;
+  join_barrier barrier_{log_};
+  std::set<node_id> confirmed_;
   std::map<node_id, history_claim> deferred_;
   std::set<node_id> unsent_;  // their queues were full
   instant proposes_next_;

@@ -174,8 +174,12 @@ class peer_table final : private link_events {
   }
 
   void on_dial_failed(node_id node, std::string const& reason) override {
+    find(node)->is_dialling = false;
+    attempt_failed(node, reason);
+  }
+  // After a failed handshake, the next dial may already be in progress.
+  void attempt_failed(node_id node, std::string const& reason) {
     peer& p = *find(node);
-    p.is_dialling = false;
     if (p.link) return;  // it has come meanwhile
     if (!is_greeting(p)) unreachable(p, reason);
     turn_to_other_address(p);
@@ -223,7 +227,7 @@ class peer_table final : private link_events {
     bool const is_told = c.stage == link_stage::refused;
     c.close();
     forget(c);
-    if (!is_told) on_dial_failed(*c.dialled, to_text(late));
+    if (!is_told) attempt_failed(*c.dialled, to_text(late));
   }
 
   void on_end(connection& c, link_stage before, std::string const& reason) override {
@@ -231,7 +235,7 @@ class peer_table final : private link_events {
     forget(c);
     if (before == link_stage::refused) return;
     if (c.dialled) {
-      on_dial_failed(*c.dialled, reason);
+      attempt_failed(*c.dialled, reason);
     } else {
       bool const is_frame = before == link_stage::hello_awaited && !c.is_refused_by_tls();
       report(c, is_frame ? "said no hello: " + reason : reason);
