@@ -20,20 +20,12 @@ cmd_test() {
   grep -h '^SKIPPED' build/dev/Testing/Temporary/LastTest.log | sort -u || true
 }
 
-older_server() { # builds the last version before this one that works beside it; false, and says why, where it cannot
-  local file=include/synod/base/protocol_version.hpp change number oldest from=build/older
-  number='s/.* protocol_version = \([0-9]*\);/\1/p'
-  oldest=$(sed -n 's/.* oldest_protocol_version = \([0-9]*\);/\1/p' $file)
-  change=$(git log -1 --format=%H -G' protocol_version = ' -- $file 2>/dev/null) || true
-  number=$(git show "$change^:$file" 2>/dev/null | sed -n "$number") || true
-  if [[ -z $change || -z $number ]]; then
+older_server() { # builds the last release; false, and says why, where it cannot
+  local release=4904d4d change from=build/older
+  if ! change=$(git rev-parse --verify --quiet "$release^{commit}" 2>/dev/null); then
     echo "SKIPPED: an older server: its source is not in the history here"
     return 1
-  elif [[ $number -lt $oldest ]]; then
-    echo "SKIPPED: an older server: none works beside this one"
-    return 1
   fi
-  change=$(git rev-parse "$change^")
   if [[ $(cat $from/commit 2>/dev/null) != "$change" ]]; then
     rm -rf $from
     mkdir -p $from
@@ -71,8 +63,13 @@ test_cluster() {
 
 cmd_sim() {
   need library
-  build release synod-sim
-  build/release/tests/synod-sim "$@"
+  local program=synod-sim
+  if [[ ${1-} == --nodes ]]; then
+    shift
+    program=synod-node-sim
+  fi
+  build release $program
+  "build/release/tests/$program" "$@"
 }
 
 cmd_mutants() {
@@ -108,6 +105,8 @@ cmd_fuzz() {
 cmd_search() {
   if [[ $# -gt 0 ]]; then echo "search: takes no options; sim, mutants and fuzz do" >&2; exit 2; fi
   ./dev sim --seeds 5000
+  ./dev sim --nodes --seeds 50000
+  ./dev sim --nodes --mutants
   ./dev mutants
   ./dev fuzz 600
 }

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: BSL-1.0
+// What really happened to each disk and process: the ground truth of the oracles.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/sim/detail/node_disk.hpp"
+#include "synod/sim/detail/node_network.hpp"
+#include "synod/sim/detail/node_service.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::node_sim {
+
+/// A term and an index.
+using progress_mark = std::pair<std::uint64_t, std::uint64_t>;
+
+struct disk_record {
+  std::size_t node = 0;
+  std::shared_ptr<node_disk> store;
+  bool replaces_wiped = false;
+  bool forgot_join = false;
+  bool joins = false;
+  bool reuses_id = false;  ///< peers that missed the removal reject it
+  bool is_reverted = false;
+  bool is_fenced_for_good = false;
+  bool is_removed = false;       ///< its node has stopped for that reason
+  std::uint64_t history = 0;     ///< whose entries it has stored or applied; 0: not known
+  std::uint64_t cluster_id = 0;  ///< as last shown
+  std::map<std::size_t, disk_record const*> admitted;
+
+  bool is_stray() const noexcept { return replaces_wiped || forgot_join; }
+  bool is_innocent() const noexcept { return !is_stray() && !is_reverted && !reuses_id; }
+  bool is_initial() const noexcept { return !joins && !forgot_join; }
+  std::string name() const { return "node " + std::to_string(node); }
+};
+
+/// One member of a group, from a start to the next stop.
+struct member_run {
+  disk_record* disk = nullptr;
+  network::endpoint* endpoint = nullptr;
+  chain_machine::observer on_apply;
+  std::unique_ptr<running_service> service;  ///< null once it has ended
+  bool has_failed = false;
+  instant last_write;                                   ///< when its latest successful write began
+  std::map<std::uint64_t, progress_mark> acknowledged;  ///< to it, by the peer's incarnation
+  std::vector<member_run const*> witnesses;             ///< of state that its disk has lost
+
+  bool is_up() const noexcept { return service && !has_failed; }
+};
+
+struct node_slot {
+  service_options options;
+  disk_record* disk = nullptr;  ///< null: the node does not exist yet
+  member_run* run = nullptr;    ///< the latest
+  bool may_be_removed = false;
+
+  bool is_up() const noexcept { return run != nullptr && run->is_up(); }
+};
+
+struct group_facts {
+  explicit group_facts(world& in) : sim(in) {}
+
+  world& sim;
+  std::size_t initial_members = 0;
+  bool waits_for_all = false;
+  std::deque<disk_record> disks;
+  std::deque<member_run> runs;
+  std::array<node_slot, max_hosts> slots;
+  bool has_admitted_stray = false;
+  /// A node that lost state voted or acknowledged before it met any node that could know.
+  bool has_unwitnessed_loss = false;
+
+  /// For the guarantees of consensus, which assume that no voter forgets.
+  void violate_consensus(std::string const& what) const {
+    has_unwitnessed_loss ? sim.exempt("exempt: harm by a loss that no peer could know")
+                         : sim.fail(what);
+  }
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::node_sim
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: BSL-1.0
+// Simulated TCP between nodes: ordered streams of real frames that stall, slow down and break.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/node/detail/node_driver.hpp"
+#include "synod/sim/detail/node_world.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::node_sim {
+
+using adapters::frame_kind;
+using adapters::detail::link_stage;
+
+/// Hosts are numbered from 1. The last digit of a port is its host.
+inline constexpr std::size_t max_hosts = 8;
+
+struct member_run;
+
+struct tapped_frame {
+  member_run& from;
+  member_run& to;
+  std::uint64_t stamp;  ///< of the sender, when the frame left
+  frame_kind kind;
+  std::span<std::byte const> body;
+};
+
+class wire_tap {
+ public:
+  virtual std::uint64_t stamp(member_run const& sender) const = 0;
+  virtual void before_frame(tapped_frame const& frame) = 0;
+  virtual void after_frame(tapped_frame const& frame, bool is_link_open) = 0;
+
+ protected:
+  ~wire_tap() = default;
+};
+
+/// One direction between two hosts.
+struct route {
+  instant cut_until;
+  instant slow_until;
+  std::uint64_t ns_per_byte = 0;  ///< while it is slow
+};
+
+/// Keeps every endpoint and link until the run ends, so that events can refer to them.
+class network {
+ public:
+  class endpoint;
+
+  explicit network(world& in) : world_(in), latency_(in.up_to(milliseconds(10))) {}
+
+  route& between(std::size_t from, std::size_t to) { return routes_.at(from).at(to); }
+  void heal() { routes_ = {}; }
+
+  class link final : public adapters::detail::peer_link {
+   public:
+    link(endpoint& owner, link_stage first)
+        : peer_link(owner.options_, first), owner_(owner), world_(owner.net_.world_) {
+      watch(options_.hello_timeout);
+    }
+
+    void open() override {
+      stage = link_stage::open;
+      heard_ = world_.now();
+      watch(options_.keep_alive);
+    }
+    void end_gently() override {
+      stage = link_stage::refused;
+      watch(options_.hello_timeout);
+    }
+    void close() override {
+      if (std::exchange(stage, link_stage::closed) == link_stage::closed) return;
+      out_.release();
+      transmit();
+    }
+    std::shared_ptr<peer_link> shared() override { return {std::shared_ptr<void>{}, this}; }
+
+   private:
+    friend endpoint;
+    struct segment {
+      instant due;
+      std::uint64_t stamp = 0;
+      adapters::byte_buffer frames;  // empty: the end of the stream
+    };
+
+    route const& path() const { return owner_.net_.between(owner_.host_, other_->owner_.host_); }
+    void wake() override {
+      if (frames_ != 1) return;
+      stamp_ = owner_.tap_.stamp(owner_.run_);
+      world_.after({}, [this] { try_flush(); });
+    }
+    void try_flush() override {
+      if (stage != link_stage::closed && !out_.empty()) transmit();
+    }
+    void transmit() {
+      instant due = world_.now() + world_.up_to(owner_.net_.latency_);
+      if (!in_flight_.empty()) due = std::max(due, in_flight_.back().due);
+      if (world_.now() < path().slow_until) due = due + duration{out_.size() * path().ns_per_byte};
+      if (in_flight_.empty()) world_.at(due, [this] { deliver(); });
+      in_flight_.push_back({due, stamp_, std::exchange(out_, {})});
+      frames_ = 0;
+      has_sent_ = true;
+    }
+    void deliver() {
+      if (other_->stage == link_stage::closed) return in_flight_.clear();
+      if (world_.now() < path().cut_until)
+        return world_.after(milliseconds(200), [this] { deliver(); });
+      segment const next = std::move(in_flight_.front());
+      in_flight_.pop_front();
+      if (!in_flight_.empty()) world_.at(in_flight_.front().due, [this] { deliver(); });
+      other_->receive(next);
+    }
+    void receive(segment const& arrived) {
+      if (arrived.frames.empty()) return end("closed by the other side");
+      heard_ = world_.now();
+      auto bytes = arrived.frames.bytes();
+      while (!bytes.empty() && stage != link_stage::closed && stage != link_stage::refused) {
+        auto const found =
+            adapters::scan_frame(bytes, stage == link_stage::open ? options_.max_frame_bytes
+                                                                  : adapters::max_hello_bytes);
+        if (!found || found->size == 0) return world_.fail("wire: an unreadable frame");
+        tapped_frame const frame{other_->owner_.run_, owner_.run_, arrived.stamp, found->kind,
+                                 found->body};
+        owner_.tap_.before_frame(frame);
+        if (auto const bad = owner_.events_.on_frame(*this, found->kind, found->body))
+          return world_.fail(std::string("wire: ") + bad->what);
+        owner_.tap_.after_frame(frame, stage == link_stage::open);
+        bytes = bytes.subspan(found->size);
+      }
+    }
+    void end(std::string const& reason) {
+      link_stage const before = stage;
+      close();
+      if (before != link_stage::closed) owner_.events_.on_end(*this, before, reason);
+    }
+    void watch(duration span) {
+      world_.after(span, [this, timer = ++timers_] {
+        if (timer != timers_ || stage == link_stage::closed) return;
+        if (stage != link_stage::open) return owner_.events_.on_late(*this);
+        if (world_.now() - heard_ >= options_.silence) return end("silent");
+        if (!std::exchange(has_sent_, false)) send(2, frame_kind::alive, {});
+        watch(options_.keep_alive);
+      });
+    }
+
+    endpoint& owner_;
+    world& world_;
+    link* other_ = nullptr;
+    std::list<segment> in_flight_;
+    std::uint64_t stamp_ = 0;
+    std::uint64_t timers_ = 0;
+    instant heard_;
+    bool has_sent_ = false;
+  };
+
+  class endpoint final : public adapters::detail::peer_network {
+   public:
+    endpoint(network& net, member_run& run, wire_tap& tap, adapters::peer_options const& options,
+             adapters::detail::link_events& events)
+        : net_(net), run_(run), tap_(tap), options_(options), events_(events) {}
+
+    std::optional<std::string> listen(adapters::peer_address const& at) override {
+      port_ = at.port;
+      host_ = port_ % 10U;
+      return std::nullopt;
+    }
+    std::uint16_t port() const override { return port_; }
+    void start_accepting() override { net_.listeners_[port_] = this; }
+    void dial(adapters::peer_location const& to) override {
+      if (dials_.contains(to.node)) net_.world_.fail("wire: two dials to one node at a time");
+      dials_[to.node] = ++dial_count_;
+      attempt({to.node, to.at.port, dial_count_, net_.world_.now() + options_.hello_timeout},
+              net_.world_.up_to(net_.latency_));
+    }
+    void cancel_dial(node_id node) override { dials_.erase(node); }
+    void stop() override {
+      dials_.clear();
+      net_.listeners_.erase(port_);
+    }
+
+    /// The process dies. After a power failure its peers are not notified.
+    void kill(bool notifies_peers) {
+      stop();
+      for (link& each : links_) {
+        if (notifies_peers) each.close();
+        each.stage = link_stage::closed;
+      }
+    }
+    void reset_links_to(std::size_t host) {
+      for (link& each : links_) {
+        if (each.other_->owner_.host_ == host) each.end("connection reset");
+      }
+    }
+    bool has_open_link_to(std::uint64_t host) const {
+      return std::any_of(links_.begin(), links_.end(), [&](link const& each) {
+        return each.stage == link_stage::open && each.other_->owner_.host_ == host;
+      });
+    }
+
+   private:
+    friend link;
+    struct pending_dial {
+      node_id node;
+      std::uint16_t port = 0;
+      std::uint64_t number = 0;
+      instant deadline;
+    };
+
+    void attempt(pending_dial const& to, duration delay) {
+      net_.world_.after(delay, [this, to] {
+        auto const current = dials_.find(to.node);
+        if (current == dials_.end() || current->second != to.number) return;
+        instant const now = net_.world_.now();
+        bool const is_cut = now < net_.between(host_, to.port % 10U).cut_until ||
+                            now < net_.between(to.port % 10U, host_).cut_until;
+        if (is_cut && now < to.deadline) return attempt(to, milliseconds(500));
+        dials_.erase(current);
+        auto const listener = net_.listeners_.find(to.port);
+        if (is_cut || listener == net_.listeners_.end())
+          return events_.on_dial_failed(to.node, is_cut ? "timed out" : "refused");
+        connect(to.node, *listener->second);
+      });
+    }
+    void connect(node_id node, endpoint& remote) {
+      link& outgoing = links_.emplace_back(*this, link_stage::hello_sent);
+      link& incoming = remote.links_.emplace_back(remote, link_stage::hello_awaited);
+      outgoing.other_ = &incoming;
+      incoming.other_ = &outgoing;
+      incoming.address = "host" + std::to_string(host_);
+      remote.events_.on_accepted(incoming);
+      events_.on_dialled(node, outgoing);
+    }
+
+    network& net_;
+    member_run& run_;
+    wire_tap& tap_;
+    adapters::peer_options options_;
+    adapters::detail::link_events& events_;
+    std::uint16_t port_ = 0;
+    std::size_t host_ = 0;
+    std::map<node_id, std::uint64_t> dials_;
+    std::uint64_t dial_count_ = 0;
+    std::list<link> links_;
+  };
+
+  endpoint& attach(member_run& run, wire_tap& tap, adapters::peer_options const& options,
+                   adapters::detail::link_events& events) {
+    return endpoints_.emplace_back(*this, run, tap, options, events);
+  }
+
+ private:
+  world& world_;
+  duration latency_;
+  std::array<std::array<route, max_hosts>, max_hosts> routes_{};
+  std::map<std::uint16_t, endpoint*> listeners_;
+  std::deque<endpoint> endpoints_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::node_sim
+
+#include "synod/base/detail/restore_macros.inc"

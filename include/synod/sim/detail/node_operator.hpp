@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: BSL-1.0
+// What an operator does to a group, on purpose or by mistake.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <memory>
+#include <numeric>
+#include <string_view>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/sim/detail/node_group.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::node_sim {
+
+class group_operator {
+ public:
+  group_operator(simulated_group& group, instant healed)
+      : group_(group), sim_(group.sim), healed_(healed) {}
+
+  void deploy() {
+    group_.initial_members = last_id_ = sim_.one_in(5) ? 4 + sim_.below(2) : 3;
+    group_.waits_for_all = sim_.one_in(3);
+    group_.switches_to_never = sim_.one_in(6);
+    sim_.count(group_.waits_for_all ? "bootstrap: all" : "bootstrap: majority");
+    if (group_.switches_to_never) sim_.count("bootstrap: never, after the first start");
+    late_ = sim_.one_in(3) ? any_node() : 0;
+    if (late_ != 0) record(late_, "fault: late initial member");
+    for (std::size_t const id : all_nodes()) {
+      duration const delay = sim_.up_to(id == late_ ? healed_ - sim_.now() : milliseconds(100));
+      sim_.after(delay, [this, id, peers = all_nodes()] {
+        group_.install(id, peers, false);
+        group_.start(id);
+      });
+    }
+  }
+  std::size_t any_node() { return 1 + sim_.below(last_id_); }
+
+  std::size_t late_or_any_node() { return late_ != 0 && sim_.one_in(2) ? late_ : any_node(); }
+
+  void join() { add_node(0); }
+  void replace() {
+    if (std::size_t const id = any_node(); may_remove(id)) add_node(id);
+  }
+  void remove() {
+    std::size_t const id = any_node();
+    node_slot const& asked = group_.slots[any_node()];
+    if (!may_remove(id) || !asked.is_up() || !asked.disk->is_initial()) return;
+    record(id, "change: remove");
+    group_.slots[id].may_be_removed = true;
+    ++removals_;
+    asked.run->service->amend_nodes({}, {id});
+  }
+  /// Lets every removed node join again under its old ID, with an empty disk. Returns them.
+  std::vector<std::size_t> reuse_ids() {
+    std::vector<std::size_t> reused;
+    adapters::node_list added;
+    for (std::size_t const id : all_nodes()) {
+      disk_record const* const old = group_.slots[id].disk;
+      if (old == nullptr || !old->is_removed || !old->is_innocent()) continue;
+      record(id, "change: a removed ID joins again");
+      group_.stop(id, ending::killed);
+      group_.install(id, all_nodes(), true).disk->reuses_id = true;
+      group_.start(id);
+      reused.push_back(id);
+      if (group_.slots[id].is_up())
+        added.push_back(*adapters::find_node(group_.slots[id].run->service->nodes(), {id}));
+    }
+    // Members accept another disk only for an ID that is listed again.
+    for (node_slot const& slot : group_.slots) {
+      if (!added.empty() && is_healthy(slot) && slot.run->service->view().role.leads)
+        slot.run->service->amend_nodes(added, {});
+    }
+    return reused;
+  }
+  /// One new node lists all the others, or two list enough to be a majority by themselves.
+  void forget_join() {
+    if (last_id_ + 2 >= max_hosts) return;
+    std::size_t const known = any_node();
+    std::size_t const first = ++last_id_;
+    auto const peers = sim_.one_in(2) ? all_nodes() : std::vector{known, first, ++last_id_};
+    for (std::size_t id = first; id <= last_id_; ++id) {
+      record(id, "fault: forgotten --join");
+      node_slot& slot = group_.install(id, peers, false);
+      slot.disk->forgot_join = true;
+      if (group_.switches_to_never) slot.options.bootstrap = bootstrap_policy::never;
+      group_.start(id);
+    }
+  }
+
+  void wipe(std::size_t id) {
+    node_slot& slot = group_.slots[id];
+    if (slot.disk == nullptr || slot.disk->forgot_join) return;
+    record(id, "fault: wiped disk");
+    group_.stop(id, ending::killed);
+    if (sim_.one_in(8)) slot.options.joins = true;  // but under its old ID
+    group_.insert_empty_disk(id).replaces_wiped = true;
+    start_soon(id);
+  }
+  /// Copies a disk now, and puts the copy back later.
+  void revert() {
+    std::size_t const id = any_node();
+    disk_record* const disk = group_.slots[id].disk;
+    if (disk == nullptr) return;
+    disk_record copy = *disk;
+    copy.store = std::make_shared<node_disk>(*disk->store);
+    copy.store->power_off(0);
+    copy.store->is_full = copy.store->is_nearly_full = false;
+    copy.is_reverted = true;
+    sim_.after(sim_.up_to(seconds(2)), [this, id, disk, copy] {
+      if (group_.slots[id].disk != disk || sim_.now() >= healed_) return;
+      record(id, "fault: reverted disk");
+      group_.stop(id, ending::killed);
+      *disk = copy;
+      start_soon(id);
+    });
+  }
+  void fill_disk() {
+    std::size_t const id = any_node();
+    if (group_.slots[id].disk == nullptr) return;
+    auto const store = group_.slots[id].disk->store;
+    store->is_nearly_full = true;
+    store->is_full = store->is_full || sim_.one_in(2);
+    record(id, store->is_full ? "fault: full disk" : "fault: nearly full disk");
+    sim_.after(sim_.up_to(seconds(2)), [this, id, store] {
+      store->is_full = store->is_nearly_full = false;
+      start_soon(id);
+    });
+  }
+
+ private:
+  std::vector<std::size_t> all_nodes() const {
+    std::vector<std::size_t> ids(last_id_);
+    std::iota(ids.begin(), ids.end(), std::size_t{1});
+    return ids;
+  }
+  bool may_remove(std::size_t id) const {
+    return !group_.slots[id].may_be_removed && removals_ + 1 < group_.initial_members;
+  }
+  void add_node(std::size_t replaces) {
+    if (last_id_ + 1 == max_hosts) return;
+    std::size_t const id = ++last_id_;
+    record(id, replaces == 0 ? "change: join" : "change: replace");
+    group_.install(id, all_nodes(), true).options.replaces = replaces;
+    if (replaces != 0) {
+      group_.slots[replaces].may_be_removed = true;
+      ++removals_;
+    }
+    group_.start(id);
+  }
+  void start_soon(std::size_t id) {
+    sim_.after(sim_.up_to(milliseconds(300)), [this, id] { group_.start(id); });
+  }
+  void record(std::size_t id, std::string_view what) {
+    sim_.count(what);
+    group_.trace(id, what);
+  }
+
+  simulated_group& group_;
+  world& sim_;
+  instant healed_;
+  std::size_t last_id_ = 0;
+  std::size_t late_ = 0;
+  std::size_t removals_ = 0;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::node_sim
+
+#include "synod/base/detail/restore_macros.inc"

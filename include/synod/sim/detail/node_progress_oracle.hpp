@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: BSL-1.0
+// What a group must achieve once the faults have ended.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "synod/base/abi.hpp"
+#include "synod/sim/detail/node_facts.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::node_sim {
+
+/// Whether `holds(node)` for a majority of the voters, and of the old voters too.
+bool has_majority(membership const& who, auto const& holds) {
+  int incoming = 0;
+  int outgoing = 0;
+  for (group_member const& one : who.members) {
+    int const vote = holds(static_cast<std::size_t>(one.node.value)) ? 1 : -1;
+    incoming += one.incoming ? vote : 0;
+    outgoing += one.outgoing ? vote : 0;
+  }
+  return incoming > 0 && (outgoing > 0 || !who.is_joint());
+}
+
+inline bool is_healthy(node_slot const& slot) { return slot.is_up() && slot.disk->is_innocent(); }
+
+inline bool is_intact(group_facts const& facts) {
+  return std::all_of(facts.disks.begin(), facts.disks.end(),
+                     [](disk_record const& disk) { return disk.is_innocent(); });
+}
+
+/// False if lost disks have left the group in need of an operator.
+inline bool can_progress(group_facts const& facts) {
+  if (is_intact(facts)) return true;
+  bool has_member = false;
+  for (node_slot const& slot : facts.slots) {
+    if (!is_healthy(slot)) continue;
+    service_view const view = slot.run->service->view();
+    if (view.members.members.empty()) continue;
+    if (view.cluster_id == 0 && facts.has_admitted_stray) return false;
+    if (slot.options.bootstrap != bootstrap_policy::majority &&
+        slot.disk->store->live().last() == log_index{1})
+      return false;
+    if (!has_majority(view.members, [&](std::size_t id) { return is_healthy(facts.slots[id]); }))
+      return false;
+    has_member = true;
+  }
+  return has_member;
+}
+
+/// Empty if every healthy member is ready and has completed a write that began after `healed`.
+inline std::string missing_progress(group_facts const& facts, instant healed) {
+  bool const intact = is_intact(facts);
+  for (node_slot const& slot : facts.slots) {
+    if (slot.disk == nullptr || slot.may_be_removed || (!intact && !is_healthy(slot))) continue;
+    std::string const who = "progress: " + slot.disk->name();
+    if (!slot.is_up()) return who + " is down";
+    service_view const view = slot.run->service->view();
+    group_member const* const member = view.members.find({slot.options.id});
+    if (member == nullptr || !member->votes()) {
+      if (intact) return who + " has not become a voter";
+      continue;  // joining needs a cluster that has met all its members
+    }
+    if (slot.run->last_write < healed) return who + " completes no write";
+    if (auto const why = slot.run->service->unready(); !why.empty()) return who + ": " + why;
+    if (intact && view.cluster_id == 0) return who + " has no cluster ID";
+  }
+  return {};
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail::node_sim
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: BSL-1.0
+// Drives the real `replica_group` and `outstanding_calls` in the simulation.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/node/detail/replica_group.hpp"
+#include "synod/sim/detail/node_service.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::node_sim {
+
+template <class Core>
+class simulated_service final : public running_service, private adapters::detail::group_observer {
+ public:
+  simulated_service(adapters::detail::cluster_node& host, service_setup setup)
+      : host_(host),
+        setup_(std::move(setup)),
+        tuning_(small_tuning()),
+        calls_(adapters::detail::call_session_timeout, milliseconds(100), tuning_.sessions),
+        group_(host, setup_.options, tuning_, calls_, *this) {
+    auto initial = group_.make_machine(setup_.initial);
+    std::string unused;
+    group_.open(setup_.options.open_log({}, unused));
+    group_.start(std::move(initial));
+    alarm_.set({});
+  }
+
+  void add(outstanding_call const& call, std::span<std::byte const> bytes) override {
+    calls_.add(call, bytes);
+  }
+  void amend_nodes(adapters::node_list const& added, node_id removed) override {
+    adapters::node_list next = nodes();
+    next.insert(next.end(), added.begin(), added.end());
+    if (adapters::amend(next, std::nullopt, removed)) return;
+    std::string const list = adapters::text_of_peers(next);
+    calls_.add_first(
+        machine::session_amend_nodes{std::as_bytes(std::span{list}), group_.state().nodes()});
+    turn();
+  }
+  void turn() override {
+    if (is_stopped_) return;
+    group_.serve(host_.now());
+    if (group_.member().log().failure()) group_.member().wake();  // as `on_progress` does
+    if (auto const due = calls_.next_deadline()) alarm_.set(*due);
+  }
+  void stop() override {
+    is_stopped_ = true;
+    group_.member().end();
+    calls_.end();
+    group_.member().close();
+  }
+
+  service_view view() const override {
+    auto const& member = group_.member();
+    return {member->core().leadership(), member->core().members().who, member->applied(),
+            member.metrics(0).cluster_id, member->counters().snapshots_installed};
+  }
+  adapters::node_list const& nodes() const override { return group_.member().nodes(); }
+  std::string unready() const override { return group_.unready(); }
+
+ private:
+  service_tuning small_tuning() const {
+    service_tuning tuning;
+    tuning.limits = {.max_sessions = 256, .max_outstanding = 4, .max_reply_bytes = 64};
+    tuning.sessions = {.window = 4, .max_sessions = 2, .seed = host_.driver().random_bits()};
+    tuning.max_call_bytes = 1024;
+    tuning.heartbeat = {setup_.options.election_timeout.ns / 3};
+    tuning.answer_timeout = milliseconds(500);
+    tuning.keep_entries = setup_.keep_entries;
+    return tuning;
+  }
+
+  void on_answer(ticket id, answer const& what) noexcept override { calls_.on_answer(id, what); }
+  void on_activity() noexcept override { turn(); }
+  void on_failure(std::string const& why, failure_kind kind) override {
+    setup_.on_failure(why, kind);
+  }
+  void report(adapters::report_level, std::string_view what) const override {
+    if (setup_.options.events) setup_.options.events(what);
+  }
+
+  adapters::detail::cluster_node& host_;
+  service_setup setup_;
+  service_tuning tuning_;
+  outstanding_calls calls_;
+  adapters::detail::replica_group<chain_machine, Core> group_;
+  adapters::detail::cluster_node::alarm alarm_{host_, [this] { turn(); }};
+  bool is_stopped_ = false;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::node_sim
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: BSL-1.0
+// Virtual time, randomness and the result of one run of the node simulation.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/random.hpp"
+#include "synod/base/time.hpp"
+#include "synod/sim/event_queue.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::node_sim {
+
+struct run_result {
+  std::string violation;                             ///< the first one; empty if none
+  std::map<std::string_view, std::uint64_t> counts;  ///< what the run exercised
+  std::uint64_t hash = 0;                            ///< of the times of all events
+};
+
+using trace_sink = std::function<void(instant, std::string const&)>;
+
+/// Never draw twice among the operands of one expression: compilers order them differently.
+class world {
+ public:
+  world(std::uint64_t seed, trace_sink trace) : random_(mix64(seed)), trace_(std::move(trace)) {}
+
+  instant now() const noexcept { return now_; }
+  std::uint64_t bits() noexcept { return random_(); }
+  std::size_t below(std::size_t bound) noexcept {
+    return static_cast<std::size_t>(random_.below(bound));
+  }
+  bool one_in(std::size_t n) noexcept { return below(n) == 0; }
+  duration up_to(duration longest) noexcept { return {1 + random_.below(longest.ns)}; }
+
+  void at(instant due, std::function<void()> action) {
+    if (free_.empty()) {
+      free_.push_back(actions_.size());
+      actions_.emplace_back();
+    }
+    actions_[free_.back()] = std::move(action);
+    queue_.push(due > now_ ? due : now_ + duration{1000}, 0, 0, free_.back());
+    free_.pop_back();
+  }
+  void after(duration delay, std::function<void()> action) { at(now_ + delay, std::move(action)); }
+
+  void run_for(duration span) {
+    instant const end = now_ + span;
+    while (!is_over_ && !queue_.empty() && queue_.top().at <= end) {
+      sim_event const due = queue_.pop();
+      now_ = due.at;
+      result_.hash = mix64(result_.hash + now_.ns);
+      free_.push_back(static_cast<std::size_t>(due.what));
+      std::exchange(actions_[free_.back()], nullptr)();
+      if (++events_ == max_events) fail("busy loop: too many events");
+    }
+    now_ = end;
+  }
+
+  bool is_traced() const noexcept { return trace_ != nullptr; }
+  void trace(std::string const& line) const {
+    if (trace_) trace_(now_, line);
+  }
+  /// `what` is a literal.
+  void count(std::string_view what) { ++result_.counts[what]; }
+  void fail(std::string const& violation) {
+    if (!std::exchange(is_over_, true)) result_.violation = violation;
+  }
+  /// Ends the run without a verdict.
+  void exempt(std::string_view reason) {
+    if (!std::exchange(is_over_, true)) count(reason);
+  }
+  bool is_over() const noexcept { return is_over_; }
+  run_result const& outcome() const noexcept { return result_; }
+
+ private:
+  static constexpr std::uint64_t max_events = 1'000'000;
+
+  splitmix64 random_;
+  trace_sink trace_;
+  instant now_ = instant{} + seconds(1);
+  event_queue queue_;
+  std::vector<std::function<void()>> actions_;
+  std::vector<std::size_t> free_;
+  std::uint64_t events_ = 0;
+  run_result result_;
+  bool is_over_ = false;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::node_sim
+
+#include "synod/base/detail/restore_macros.inc"
