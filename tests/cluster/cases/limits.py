@@ -3,7 +3,8 @@
 
 import shutil
 
-from harness.case import case
+from harness.case import Context, case
+from harness.cluster import Cluster, Node
 from harness.networks import small_disk
 from harness.outcome import Failure, expect, expect_equal, say, wait_until
 from harness.resp import Refusal
@@ -11,7 +12,7 @@ from harness.resp import Refusal
 VALUE = b"v" * 500_000
 
 
-def rejection(node, key="probe", value=b"v"):
+def rejection(node: Node, key: str = "probe", value: bytes = b"v") -> str:
     """The error of a SET; empty if it succeeds."""
     try:
         node.ask("SET", key, value, timeout=10)
@@ -20,25 +21,25 @@ def rejection(node, key="probe", value=b"v"):
     return ""
 
 
-def fill_until_rejected(node, option):
+def fill_until_rejected(node: Node, option: str) -> int:
     for count in range(300):
         if option in rejection(node, f"key{count}", VALUE):
             return count
     raise Failure(f"no write was rejected for {option}")
 
 
-def wait_rejecting(cluster, option):
+def wait_rejecting(cluster: Cluster, option: str) -> None:
     wait_until(lambda: all(option in rejection(node) for node in cluster.nodes), 20, "all nodes reject writes")
 
 
-def read_delete_resume(cluster):
+def read_delete_resume(cluster: Cluster) -> None:
     for node in cluster.nodes:
         wait_until(lambda node=node: succeeds(node, "GET", "key0") == VALUE, 20, "reads continue")
     wait_until(lambda: succeeds(cluster.nodes[0], "FLUSHALL"), 20, "deletes continue")
     wait_until(lambda: not any(rejection(node) for node in cluster.nodes), 30, "writes resume")
 
 
-def succeeds(node, *command):
+def succeeds(node: Node, *command: str) -> object:
     try:
         return node.ask(*command, timeout=10)
     except Refusal:
@@ -46,7 +47,7 @@ def succeeds(node, *command):
 
 
 @case(seconds=90)
-def limits_quota(context):
+def limits_quota(context: Context) -> None:
     """one node's quota applies on all of them, and deletes lift it"""
     with context.cluster() as cluster:
         cluster.nodes[2].extra = ["--quota-mib", "2"]
@@ -58,7 +59,7 @@ def limits_quota(context):
 
 
 @case(seconds=150)
-def limits_own_data(context):
+def limits_own_data(context: Context) -> None:
     """the data fills every disk: writes are rejected, all restart, and deletes make room"""
     with context.cluster() as cluster:
         for node in cluster.nodes:
@@ -75,7 +76,7 @@ def limits_own_data(context):
 
 
 @case(seconds=90)
-def limits_foreign_file(context):
+def limits_foreign_file(context: Context) -> None:
     """another file leaves 1 MiB on one disk: all nodes reject writes until it is removed"""
     with context.cluster() as cluster:
         victim = cluster.nodes[2]

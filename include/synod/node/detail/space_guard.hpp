@@ -198,7 +198,7 @@ class space_guard {
     std::uint64_t const syncs =
         std::min(minus(applied_.value, base.value), node_->counters().syncs - syncs_at_trim_);
     std::uint64_t const budget = std::max({4 * mib, next_snapshot_bytes_ / 4, slack / 4});
-    if constexpr (requires { node_.set_spare_disk(slack); }) node_.set_spare_disk(slack);
+    node_.set_spare_disk(slack);
     if (log_bytes_after(base) + syncs * padding < budget) return;
     if (snapshot_at_ <= std::max(base, trimmed_at_)) {
       take_snapshot();
