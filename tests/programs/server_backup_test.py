@@ -8,25 +8,26 @@ import re
 import shutil
 import signal
 import subprocess
+from collections.abc import Sequence
 
 from server_support import PROGRAM, ROOT, Server, ServerTest, eventually, free_ports
 
 
-def status(server, name):
+def status(server: Server, name: str) -> str:
     return re.search(rf"^{name}:(\S*)", server.call("SYNOD", "STATUS").decode(), re.M)[1]
 
 
 class Backups(ServerTest):
-    def tool(self, *words, under=()):
+    def tool(self, *words: object, under: Sequence[str] = ()) -> subprocess.CompletedProcess[str]:
         command = [*under, PROGRAM.with_name("synod-log"), *words]
         return subprocess.run(command, cwd=self.folder, capture_output=True, text=True, check=False, timeout=120)
 
-    def fixture(self):
+    def fixture(self) -> str:
         archive = ROOT / "tests/compatibility/fixtures/backup-1.tar.gz"
         subprocess.run(["tar", "-xzf", archive], cwd=self.folder, check=True)
         return "server.backup"
 
-    def restore(self, backup, name, *options):
+    def restore(self, backup: object, name: str, *options: str) -> tuple[Server, str]:
         peers = f"7=127.0.0.1:{free_ports(1)[0]}"
         self.assertEqual(self.tool("restore", backup, f"{name}/data", peers).stderr, "")
         server = Server(self.folder / name, ["--id", "7", "--peers", peers, *options])
@@ -36,7 +37,7 @@ class Backups(ServerTest):
         eventually(server.is_writable)
         return server, peers
 
-    def test_a_follower_backup_grows_into_a_second_cluster(self):
+    def test_a_follower_backup_grows_into_a_second_cluster(self) -> None:
         for protocol in ("raft", "paxos", "zab"):
             with self.subTest(protocol):
                 chosen = ("--protocol", protocol)
@@ -60,12 +61,12 @@ class Backups(ServerTest):
                 for node in (leader, follower, third, restored, joined):
                     node.kill()
 
-    def test_each_restore_of_the_fixture_is_another_cluster(self):
+    def test_each_restore_of_the_fixture_is_another_cluster(self) -> None:
         first, second = (self.restore(self.fixture(), name)[0] for name in "ab")
         self.assertEqual(first.call("MGET", "in-snapshot", "in-log"), [b"1", b"2"])
         self.assertNotEqual(status(first, "cluster_id"), status(second, "cluster_id"))
 
-    def test_clients_cannot_choose_a_path_or_overwrite(self):
+    def test_clients_cannot_choose_a_path_or_overwrite(self) -> None:
         self.assertIn("--backup-dir", self.start().call("SYNOD", "BACKUP", "a"))
         backups = self.folder / "backups"
         backups.mkdir()
@@ -80,7 +81,7 @@ class Backups(ServerTest):
         server.wait_for("backup written")
         self.assertEqual(sorted(path.name for path in backups.iterdir()), ["a.backup", "link.backup"])
 
-    def test_a_failed_system_call_never_leaves_a_partial_restore_that_opens(self):
+    def test_a_failed_system_call_never_leaves_a_partial_restore_that_opens(self) -> None:
         trace = ["strace", "-f", "-o", "trace"]
         if not shutil.which("strace") or self.tool("--help", under=trace).returncode != 0:
             self.skipTest("strace does not work here")
@@ -100,7 +101,7 @@ class Backups(ServerTest):
                     if done.returncode == 0 or len(left.stdout.splitlines()) > 2:
                         self.assertEqual(left.stdout, complete)
 
-    def test_the_documented_commands(self):
+    def test_the_documented_commands(self) -> None:
         if not shutil.which("redis-cli"):
             self.skipTest("redis-cli is missing")
         script = "".join(re.findall(r"```sh\n(.*?)```", (ROOT / "docs/backups.md").read_text(), re.S))
