@@ -34,6 +34,10 @@ nav:
           - Replicate a struct: typed-machines.md
           - A service in ten minutes: service.md
           - TLS: tls.md
+          - Data safety: data-safety.md
+          - Divergence: divergence.md
+          - Quotas and limits: limits.md
+          - Backups: backups.md
           - A lock, a leader, a queue, a limit: recipes.md
           - One value, without a log: registers.md
           - A leader, without a log: elections.md
@@ -74,6 +78,7 @@ nav:
           - Paxos and Zab, beside the papers: paxos-and-zab-beside-the-papers.md
       - How it is tested:
           - Fault tests: fault-tests.md
+          - Node simulation: node-simulation.md
       - Contributing: contributing.md
       - Why it is so:
           - Decisions:
@@ -101,6 +106,7 @@ nav:
               - 0022 A register has epochs: decisions/0022-a-register-has-epochs.md
               - 0023 Three protocols share phase 2: decisions/0023-three-protocols-share-phase-two.md
               - 0024 The layers, and who hosts a core: decisions/0024-the-layers-and-who-hosts-a-core.md
+              - 0025 Disks identify a new cluster: decisions/0025-disks-identify-a-new-cluster.md
 
 theme:
   name: material

@@ -84,7 +84,9 @@ def write_node(server: Path, out: Path, store: str | None = None) -> None:
         write_keys(node, "log")
         if store:
             write_later_commands(node)
-            wait_until(lambda: node.status("protocol_version") == "7", "protocol 7")
+            wait_until(lambda: int(node.status("protocol_version")) >= 7, "protocol 7")
+            if node.status("protocol_version") != "7":
+                (out / "cluster-id").write_text(node.status("cluster_id"))
 
 
 def write_cluster(server: Path, out: Path) -> None:
@@ -111,13 +113,17 @@ def archive_entry(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--work", type=Path, required=True, help="where the releases are built")
-    work = parser.parse_args().work.resolve()
+    parser.add_argument("--server", type=Path, default="build/release/examples/synod-server",
+                        help="writes the formats that no release has")
+    options = parser.parse_args()
+    work = options.work.resolve()
     first, second = Release(work, "a2ea8f8", "-DFORMAT_1"), Release(work, "4904d4d")
     writers: dict[str, Callable[[Path], None]] = {
         "server-rocksdb-1": lambda out: write_node(first.server(), out),
         "cluster-rocksdb-1": lambda out: write_cluster(first.server(), out),
         "server-rocksdb-2": lambda out: write_node(second.server(), out, "rocksdb"),
         "server-file-log-1": lambda out: write_node(second.server(), out, "files"),
+        "server-protocol-8": lambda out: write_node(options.server.resolve(), out, "files"),
         "rocksdb-log-1": lambda out: first.run("write_log", out),
         "rocksdb-log-2": lambda out: second.run("write_log", out),
         "service-1": lambda out: second.run("write_service", out),

@@ -97,6 +97,12 @@ class EveryBuild(FixtureCase):
         self.assertIn("node 1 of cluster 'fixture'", self.show_log(node).stdout)
         self.check_opens([node], later_commands=True)
 
+    def test_protocol_8(self) -> None:
+        [node] = self.unpack("server-protocol-8")
+        self.check_opens([node], later_commands=True)
+        start_all([node])
+        self.assertEqual(node.status("cluster_id"), (node.data.parent / "cluster-id").read_text())
+
     def test_newer_file_log(self) -> None:
         [node] = self.unpack("newer", inside="file-log")
         self.check_rejected(node, "file log format 99 is too new")
