@@ -397,6 +397,52 @@ set(SYNOD_HEADERS
   synod/node/detail/history_claim.hpp
   synod/node/detail/history_guard.hpp
   synod/node/detail/catch_up_watch.hpp
+  synod/adapters/detail/backup_file.hpp
+  synod/adapters/detail/directory_watch.hpp
+  synod/adapters/detail/file_log_check.hpp
+  synod/adapters/detail/resource_usage.hpp
+  synod/adapters/files/restore.hpp
+  synod/adapters/rocksdb/detail/database_check.hpp
+  synod/machine/cow_map.hpp
+  synod/machine/detail/frozen_copy.hpp
+  synod/machine/detail/typed_checks.hpp
+  synod/node/detail/backup_source.hpp
+  synod/node/detail/client_table.hpp
+  synod/node/detail/command_admission.hpp
+  synod/node/detail/divergence_guard.hpp
+  synod/node/detail/group_turn.hpp
+  synod/node/detail/join_barrier.hpp
+  synod/node/detail/replica_events.hpp
+  synod/node/detail/space_guard.hpp
+  synod/node/detail/state_check.hpp
+  synod/node/detail/state_check_formats.hpp
+  synod/node/detail/state_digest.hpp
+  synod/node/detail/state_hasher.hpp
+  synod/node/detail/state_tally.hpp
+  synod/reflect/encoding_budget.hpp
+  synod/replica/log_retention.hpp
+  synod/service/detail/divergence_note.hpp
+  synod/sim/detail/client_connection.hpp
+  synod/sim/detail/machine_coverage.hpp
+  synod/sim/detail/node_call_oracle.hpp
+  synod/sim/detail/node_disk.hpp
+  synod/sim/detail/node_facts.hpp
+  synod/sim/detail/node_group.hpp
+  synod/sim/detail/node_identity_oracle.hpp
+  synod/sim/detail/node_machine.hpp
+  synod/sim/detail/node_network.hpp
+  synod/sim/detail/node_operator.hpp
+  synod/sim/detail/node_process.hpp
+  synod/sim/detail/node_progress_oracle.hpp
+  synod/sim/detail/node_service.hpp
+  synod/sim/detail/node_service_host.hpp
+  synod/sim/detail/node_simulation.hpp
+  synod/sim/detail/node_world.hpp
+  synod/sim/detail/response_oracle.hpp
+  synod/sim/detail/time_jumps.hpp
+  synod/sim/simulate_options.hpp
+  synod/store/backup_info.hpp
+  synod/store/detail/backup_format.hpp
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp
@@ -593,6 +639,9 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/tcp_connector.hpp
   synod/adapters/asio/detail/node_runner.hpp
   synod/adapters/asio/detail/tcp_network.hpp
+  synod/adapters/asio/detail/background_hasher.hpp
+  synod/adapters/asio/detail/backup_runner.hpp
+  synod/adapters/asio/detail/loop_bridge.hpp
   synod/adapters/asio/encryption.hpp
   synod/adapters/asio/large_machine.hpp
   synod/adapters/asio/node_list.hpp

@@ -235,11 +235,13 @@ if(SYNOD_TESTS_MUTANTS)
     R06 R07 Z01 Z02 Z03 Z04 Z06 paxos_waits_for_losers zab_follows_the_stale zab_waits_in_vain)
   synod_mutants(NAME replica MUTANTS held_questions_sleep waits_for_old_leaders waits_for_the_impossible
     batches_overrun_the_writes reads_chase_the_time snapshots_ignore_transfers time_splits_batches
-    every_step_applies_the_backlog reads_wait_for_lost_time transfers_pin_the_log)
+    every_step_applies_the_backlog reads_wait_for_lost_time transfers_pin_the_log
+    leader_retains_no_log stays_ready_when_behind)
   synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies
     past_deadlines_stop_the_time
     answers_overtake orders_leave_late_copies orders_let_pass rounds_overlap sessions_begin_alike
-    sessions_rest_for_ever OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent)
+    sessions_rest_for_ever OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent
+    diverged_node_restarts minority_keeps_serving rejections_forget_attempts replay_hashes_every_marker)
   synod_mutants(NAME resilience MUTANTS
     all_hosts_are_ejected attempts_outlive_the_call backoff_never_resets backoff_overflows
     bucket_forgets_parts bucket_overflows copies_are_free credits_never_expire
@@ -259,7 +261,11 @@ if(SYNOD_TESTS_MUTANTS)
       OM07 appends_when_cut_off clients_of_any_machine compacts_at_every_start forgets_disks_of_newcomers
       founds_before_listening old_copies_start_again
       old_programs_join newcomers_get_retired_calls newcomers_start_once refusals_keep_the_address
-      saves_faster_than_the_disk the_removed_ask_to_join waits_for_absent_newcomers wrong_addresses_part_nodes)
+      saves_faster_than_the_disk the_removed_ask_to_join waits_for_absent_newcomers wrong_addresses_part_nodes
+      growth_is_saved_in_place ignores_space_of_peers log_outgrows_the_disk)
+  endif()
+  if(TEST adapters_rocksdb)
+    synod_mutants(NAME adapters_rocksdb MUTANTS rocksdb_cleans_a_replaced_directory)
   endif()
   if(TEST tls)
     synod_mutants(NAME tls MUTANTS tls_clients_are_nodes tls_reads_files_once)
