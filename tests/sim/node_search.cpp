@@ -38,6 +38,7 @@ constexpr char const* mutants[] = {"histories_mix",
                                    "bootstrap_trusts_hearsay",
                                    "reused_ids_lead_early",
                                    "newcomers_bridge_clusters",
+                                   "cluster_id_without_confirmation",
                                    "calls_forget_attempts",
                                    "session_executes_again"};
 

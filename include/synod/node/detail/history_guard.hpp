@@ -123,7 +123,8 @@ class history_guard {
       // After a forced recovery the log still has the previous ID.
       bool const is_due = (logged == 0 || logged != cluster_id()) && now >= proposes_next_;
       if (is_due && replica_.core().leadership().leads &&
-          replica_.machine().protocol() >= cluster_id_version) {
+          replica_.machine().protocol() >= cluster_id_version &&
+          SYNOD_MUTANT(cluster_id_without_confirmation, do_voters_agree_on_disks(), true)) {
         proposes_next_ = now + options_.election_timeout;
         return machine::framed_command(machine::session_cluster_id{
             cluster_id() != 0 ? cluster_id() : driver.random_bits(), logged});
@@ -151,12 +152,26 @@ class history_guard {
       return missing;
     for (peer_location const& each : options_.nodes) {
       if (each.node == options_.self || sends_no_claim(each.node)) continue;
-      bool const is_unconfirmed = names_all_disks(history_) && !confirmed_.contains(each.node);
+      bool const is_unconfirmed = names_all_disks(history_) && !has_confirmed(each.node);
       if (!history_.disk_of(each.node) ||
           SYNOD_MUTANT(bootstrap_trusts_hearsay, is_unconfirmed, false))
         missing.push_back(each);
     }
     return missing;
+  }
+  bool has_confirmed(node_id peer) const {
+    auto const found = disks_stored_by_.find(peer);
+    return found != disks_stored_by_.end() && found->second == history_.disks.size();
+  }
+  /// A handshake is not enough: a voter that lacks a disk can still bootstrap with its successor.
+  bool do_voters_agree_on_disks() const {
+    if (!history_.is_provisional()) return true;
+    auto const last = log_.configuration_before({max_index});
+    return last && std::all_of(last->who.members.begin(), last->who.members.end(),
+                               [&](group_member const& one) {
+                                 return !one.votes() || one.node == options_.self ||
+                                        has_confirmed(one.node);
+                               });
   }
   bool sends_no_claim(node_id peer) const {
     std::uint32_t const protocol = table_.protocol_of(peer);
@@ -215,9 +230,9 @@ class history_guard {
       why = refused_for(hello_refusal::not_recorded, log_.incarnation(), 0);
     if (why) {
       table_.disconnect(from, *why);
-    } else if (is_waiting_) {
-      if (names_all_disks(claim.history)) confirmed_.insert(from);
-      is_waiting_ = !missing_members().empty();
+    } else {
+      disks_stored_by_[from] = claim.history.disks.size();
+      is_waiting_ = is_waiting_ && !missing_members().empty();
     }
     return !why;
   }
@@ -277,7 +292,7 @@ class history_guard {
   durable_position recovered_;
   durable_marks marks_;
   join_barrier barrier_{log_};
-  std::set<node_id> confirmed_;
+  std::map<node_id, std::size_t> disks_stored_by_;  // each peer's are a subset of ours
   std::map<node_id, history_claim> deferred_;
   std::set<node_id> unsent_;  // their queues were full
   instant proposes_next_;

@@ -134,6 +134,8 @@ class identity_oracle final : public wire_tap {
     using type = raft::message_type;
     if (sent.type == type::append || sent.type == type::snapshot)
       note_contact(from, *frame.to.disk);
+    if (sent.type == type::append && from.forgot_join && frame.to.disk->joins)
+      sim_.exempt("exempt: a mistaken cluster recruits a joining node");
     bool const acknowledges = sent.type == type::append_reply && sent.yes;
     if (acknowledges) {
       progress_mark& mark = frame.to.acknowledged[from.store->incarnation()];
