@@ -95,6 +95,7 @@ class history_guard {
     if (history_ == cluster_history{} && is_unused(log_)) {
       deferred_[from] = std::move(*claim);
     } else {
+      deferred_.erase(from);
       learn(from, *claim);
     }
   }

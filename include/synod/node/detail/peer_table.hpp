@@ -411,7 +411,9 @@ class peer_table final : private link_events {
           refused->why != hello_refusal::wrong_direction)
         return refused;
       auto verdict = handler_.inspect_hello_extension(c.hello_extension);
-      if (verdict && verdict->why == hello_refusal::another_history && known &&
+      bool const is_about_disks = verdict && verdict->why == hello_refusal::another_history &&
+                                  verdict->found.starts_with("node ");
+      if (is_about_disks && known &&
           known->incarnation.value_or(from.incarnation) != from.incarnation) {  // the better advice
         return refused_for(hello_refusal::another_incarnation, from.incarnation,
                            *known->incarnation);
