@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
 // synod-node-sim: searches seeds of the node simulation for a violation, or traces one.
+#ifndef SYNOD_MUTANTS  // for tools that read this file without its build flags
+#define SYNOD_MUTANTS 1
+#endif
+
 #include <charconv>
 #include <cstdint>
 #include <iomanip>

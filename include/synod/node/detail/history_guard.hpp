@@ -205,7 +205,7 @@ class history_guard {
     // A later term, learned from a third node since the restart, must not hide the loss.
     durable_position const held = mark.life < log_.current_life() ? recovered_ : position();
     if (held >= mark.position) return std::nullopt;
-    peer_refusal const lost{hello_refusal::lost_state, held.text(), mark.position.text()};
+    peer_refusal lost{hello_refusal::lost_state, held.text(), mark.position.text()};
     fence(lost, old_copy_note);
     return lost;
   }

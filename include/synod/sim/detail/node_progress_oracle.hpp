@@ -66,7 +66,7 @@ inline std::string missing_progress(group_facts const& facts, instant healed) {
       continue;  // joining needs a cluster that has met all its members
     }
     if (slot.run->last_write < healed) return who + " completes no write";
-    if (auto const why = slot.run->service->unready(); !why.empty()) return who + ": " + why;
+    if (auto why = slot.run->service->unready(); !why.empty()) return why.insert(0, who + ": ");
     if (intact && view.cluster_id == 0) return who + " has no cluster ID";
   }
   return {};
