@@ -29,7 +29,8 @@ def others(ours):
     standard = sorted(name for name in names if "." not in name)
     libraries = sorted(name for name in names if name.startswith(as_one))
     found = collections.defaultdict(list)
-    for name in [*standard, "boost/config.hpp", *libraries]:
+    # <openssl/bio.h> needs time_t, which is visible only if a header that includes <time.h> comes first.
+    for name in dict.fromkeys([*standard, "boost/config.hpp", "openssl/crypto.h", *libraries]):
         submodule = next(filter(name.startswith, as_one), name)
         found[submodule] += [folder / name for folder in folders if (folder / name).is_file()][:1]
     return found.values()

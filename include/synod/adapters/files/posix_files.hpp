@@ -2,6 +2,8 @@
 // The system's files, as a log on plain files asks for them.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -266,3 +268,5 @@ static_assert(wal::file_directory<posix_files>);
 }  // namespace synod::inline SYNOD_ABI::adapters
 
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

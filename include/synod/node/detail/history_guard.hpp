@@ -144,8 +144,7 @@ class history_guard {
   }
 
   /// The initial members that `bootstrap_policy::all` still waits for. Each must confirm that it
-  /// has
-  /// stored the disks of all, so that no disk can be part of two bootstraps.
+  /// has stored the disks of all, so that no disk can be part of two bootstraps.
   node_list missing_members() const {
     node_list missing;
     if (options_.bootstrap == bootstrap_policy::majority || !history_.is_provisional() ||

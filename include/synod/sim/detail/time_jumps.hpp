@@ -13,6 +13,7 @@
 #include "synod/base/random.hpp"
 #include "synod/base/time.hpp"
 #include "synod/machine/session_nodes.hpp"
+#include "synod/machine/state_machine.hpp"
 #include "synod/reflect/print.hpp"
 #include "synod/sim/caught_machine.hpp"
 #include "synod/sim/setup.hpp"
