@@ -15,11 +15,12 @@ foreach(program IN LISTS programs)
 endforeach()
 
 # All headers in two units of one program: a function without `inline` does not link. They need no exceptions,
-# but for the one that passes on those of its user.
+# but for the one that passes on those of its user, and the parts of a service, which throw service_error.
 set(includes "")
 set(plain_headers ${SYNOD_HEADERS})
 list(FILTER plain_headers INCLUDE REGEX "\\.hpp$")
 list(REMOVE_ITEM plain_headers include/synod/resilient_caller.hpp)
+list(FILTER plain_headers EXCLUDE REGEX "/node/(checked_options|detail/)|/sim/detail/node_|/backup_file|/files/restore")
 foreach(header IN LISTS plain_headers)
   cmake_path(RELATIVE_PATH header BASE_DIRECTORY include)
   string(APPEND includes "#include \"${header}\"\n")

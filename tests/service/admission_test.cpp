@@ -103,7 +103,8 @@ struct admission_rig {
   bool is_legacy = false;
 };
 
-TEST_CASE_METHOD(admission_rig, "admission: a rejected retry is never reported as not done") {
+TEST_CASE_METHOD(admission_rig, "admission: a rejected retry is never reported as not done",
+                 "[rejections_forget_attempts]") {
   submit();
   REQUIRE(wait() == call_status::done);
   bool const was_executed = GENERATE(true, false);

@@ -88,7 +88,8 @@ struct limited_cluster {
   std::array<std::optional<synod::service<table>>, 3> nodes;
 };
 
-TEST_CASE_METHOD(limited_cluster, "limits: one full disk rejects growth on every node") {
+TEST_CASE_METHOD(limited_cluster, "limits: one full disk rejects growth on every node",
+                 "[ignores_space_of_peers]") {
   start_all();
   disks[2]->free = mib;
   for (std::size_t i = 0; i < 3; ++i) {
@@ -154,7 +155,8 @@ TEST_CASE_METHOD(limited_cluster, "limits: a reserve of zero ignores the disk") 
   CHECK(write() == call_status::done);
 }
 
-TEST_CASE_METHOD(limited_cluster, "limits: a tight disk keeps the log short") {
+TEST_CASE_METHOD(limited_cluster, "limits: a tight disk keeps the log short",
+                 "[log_outgrows_the_disk]") {
   disks[0]->free = 48 * mib;
   start_alone();
   for (int i = 0; i < 12; ++i) REQUIRE(write(500'000) == call_status::done);
