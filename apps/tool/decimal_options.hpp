@@ -42,7 +42,7 @@ inline void require_decimal_numbers(CLI::App& app) {
     auto const is = [&type](std::string const& name) {
       return type.starts_with(name + ":") || type.find(name + " in ") != std::string::npos;
     };
-    if (type.starts_with(":FLOAT:")) {
+    if (type.starts_with(":FLOAT:")) {  // NOLINT(bugprone-branch-clone): the order matters
       option->transform(decimal<double>());
     } else if (is(":UINT")) {
       option->transform(decimal<std::uint64_t>());
