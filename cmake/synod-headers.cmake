@@ -443,6 +443,18 @@ set(SYNOD_HEADERS
   synod/sim/simulate_options.hpp
   synod/store/backup_info.hpp
   synod/store/detail/backup_format.hpp
+  synod/machine/detail/execution.hpp
+  synod/machine/fallible.hpp
+  synod/machine/lease_table.hpp
+  synod/service/cancellation.hpp
+  synod/service/detail/channel.hpp
+  synod/service/detail/enrollment.hpp
+  synod/service/detail/lease_keeper.hpp
+  synod/service/detail/scheduler.hpp
+  synod/service/detail/virtual_client.hpp
+  synod/service/lease.hpp
+  synod/service/leased.hpp
+  synod/service/operation.hpp
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp
@@ -642,6 +654,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/background_hasher.hpp
   synod/adapters/asio/detail/backup_runner.hpp
   synod/adapters/asio/detail/loop_bridge.hpp
+  synod/adapters/asio/detail/loop_scheduler.hpp
   synod/adapters/asio/encryption.hpp
   synod/adapters/asio/large_machine.hpp
   synod/adapters/asio/node_list.hpp

@@ -31,6 +31,34 @@ enum class call_status : std::uint8_t {
   disk_full,           ///< not done: a node's free space is down to `disk_reserve_bytes`
   too_many_clients,    ///< not done: timed out while a node was at `max_clients`
   too_many_sessions,   ///< not done: timed out while the service was at `max_sessions`
+
+  // Not done: rejected by the machine (machine/fallible.hpp). `name_of` describes each. The values
+  // are sent to clients and stored in snapshots, so add new ones at the end.
+  lease_expired = 64,
+  too_many_leases,
+  invalid_ttl,
+  invalid_argument,
+  not_found,
+  already_exists,
+  name_too_long,
+  value_too_large,
+  too_many_operations,
+  too_many_keys,
+  result_too_large,
+  duplicate_key,
+  compacted,
+  future_revision,
+  conflict,
+  overflow,
+  busy,
+  stale_token,
+  too_many_waiters,
+  too_many_names,
+  queue_full,
+  stale_receipt,
+  sequence_gap,
+  stale_producer,
+  too_many_producers,
 };
 
 constexpr char const* name_of(call_status status) noexcept {
@@ -58,6 +86,50 @@ constexpr char const* name_of(call_status status) noexcept {
       return "not done: too many connections; raise the service's max_clients or its ulimit -n";
     case call_status::too_many_sessions:
       return "not done: too many sessions; raise the service's max_sessions";
+    case call_status::lease_expired: return "not done: the lease has expired or was revoked";
+    case call_status::too_many_leases:
+      return "not done: too many leases; raise the lease table's max_leases";
+    case call_status::invalid_ttl:
+      return "not done: the TTL is zero or above the lease table's max_ttl";
+    case call_status::invalid_argument:
+      return "not done: an argument is empty, out of range or contradicts another";
+    case call_status::not_found: return "not done: no such key, topic, group or name";
+    case call_status::already_exists:
+      return "not done: it already exists, or has different settings";
+    case call_status::name_too_long: return "not done: a name is longer than max_name_bytes";
+    case call_status::value_too_large:
+      return "not done: a key, value or message is longer than max_value_bytes";
+    case call_status::too_many_operations:
+      return "not done: a transaction or batch exceeds max_operations or max_depth";
+    case call_status::too_many_keys:
+      return "not done: a command touches more keys than max_keys_per_command";
+    case call_status::result_too_large:
+      return "not done: the result would exceed max_result_bytes; request less";
+    case call_status::duplicate_key: return "not done: a transaction writes a key twice";
+    case call_status::compacted:
+      return "not done: the revision has been compacted; read the current state and continue from "
+             "there";
+    case call_status::future_revision: return "not done: the revision does not exist yet";
+    case call_status::conflict:
+      return "not done: a comparison failed, or concurrent transactions kept conflicting";
+    case call_status::overflow: return "not done: the result is outside the range of the counter";
+    case call_status::busy: return "not done: another client holds it";
+    case call_status::stale_token:
+      return "not done: the fencing token does not belong to a current holder";
+    case call_status::too_many_waiters:
+      return "not done: too many holders and waiters; raise max_waiters";
+    case call_status::too_many_names:
+      return "not done: too many counters, topics, groups or instances; raise max_names";
+    case call_status::queue_full:
+      return "not done: the topic is full; consume messages, or raise max_messages or max_bytes";
+    case call_status::stale_receipt:
+      return "not done: the message was already acknowledged, or its delivery has expired";
+    case call_status::sequence_gap:
+      return "not done: the sequence number is not the producer's next one";
+    case call_status::stale_producer:
+      return "not done: the producer has expired or was replaced, or the retry is too old";
+    case call_status::too_many_producers:
+      return "not done: too many producers; raise max_producers";
   }
   return "?";
 }

@@ -7,12 +7,27 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/machine/context.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
 struct not_yet_type {};
 /// Stands for an answer that is not there yet.
 inline constexpr not_yet_type not_yet{};
+
+/// Like `not_yet`, but the query is rerun only after `context::wake` with this key, so it costs
+/// other commands nothing. Call it several times to wait for any of several keys.
+inline not_yet_type wait_on(wake_key space, wake_key key) noexcept {
+  if (detail::current_wake_sink != nullptr) detail::current_wake_sink->wait_on(space, key);
+  return {};
+}
+inline not_yet_type wait_on(wake_key key) noexcept { return wait_on("", key); }
+/// Waits for any string key in [first, end). An empty `end` is unbounded.
+inline not_yet_type wait_on_range(wake_key space, wake_key first, wake_key end) noexcept {
+  if (detail::current_wake_sink != nullptr)
+    detail::current_wake_sink->wait_on_range(space, first, end);
+  return {};
+}
 
 /// What a `query` returns that may have to wait: a T, or `not_yet`. Then whoever asked waits, and
 /// the question is asked again whenever commands were executed, until there is an answer or the

@@ -89,6 +89,11 @@ struct without_waiting<blocking<T>> {
   using type = T;
 };
 
+template <class Answer>
+struct without_rejection {  // see fallible.hpp
+  using type = Answer;
+};
+
 template <class Machine, class Call>
 struct answer_type {
   static_assert(command_of<Call, Machine>,
@@ -129,6 +134,7 @@ concept call_of = detail::is_listed<Call, detail::all_calls<Machine>>;
 
 /// What a machine answers to a call.
 template <class Machine, class Call>
-using answer_of = typename detail::answer_type<Machine, Call>::type;
+using answer_of =
+    typename detail::without_rejection<typename detail::answer_type<Machine, Call>::type>::type;
 
 }  // namespace synod::inline SYNOD_ABI

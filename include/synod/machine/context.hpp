@@ -2,6 +2,7 @@
 // Where, when and for whom a command is applied.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "synod/base/any_duration.hpp"
@@ -10,6 +11,50 @@
 
 namespace synod::inline SYNOD_ABI {
 
+/// A client's claim on replicated state, which ends unless it is renewed (lease_table.hpp). Never
+/// 0.
+using lease_id = strong<struct lease_tag>;
+
+/// What a blocked query waits for: a number, or a view of a string.
+struct wake_key {
+  char const* text = nullptr;  ///< null for a number
+  std::uint64_t value = 0;     ///< the number, or the length of the text
+
+  template <std::integral Number>
+  constexpr wake_key(Number number) noexcept : value(static_cast<std::uint64_t>(number)) {}
+  template <class Tag>
+  constexpr wake_key(strong<Tag> id) noexcept : value(id.value) {}
+  constexpr wake_key(char const* literal) noexcept : text(literal) {
+    while (text[value] != 0) ++value;
+  }
+  template <class Text, class = typename Text::traits_type>
+  constexpr wake_key(Text const& all) noexcept
+      : text(all.empty() ? "" : all.data()), value(all.size()) {}
+};
+
+namespace detail {
+
+class wake_sink {
+ public:
+  virtual void wake(wake_key space, wake_key key) noexcept = 0;
+  virtual void wait_on(wake_key space, wake_key key) noexcept = 0;
+  virtual void wait_on_range(wake_key space, wake_key first, wake_key end) noexcept = 0;
+
+ protected:
+  ~wake_sink() = default;
+};
+struct lease_lookup {
+  void const* table;
+  bool (*contains)(void const* table, lease_id);
+};
+
+// Set only while a machine executes. They are not members of `context`, because machines may store
+// and encode a context, and queries have none.
+inline thread_local wake_sink* current_wake_sink = nullptr;
+inline thread_local lease_lookup const* current_leases = nullptr;
+
+}  // namespace detail
+
 /// What a command may depend on beside itself and the machine's state; the same on all nodes.
 struct context {
   log_index index;    ///< of the command in the log; it only grows, so it serves as a fencing token
@@ -17,6 +62,18 @@ struct context {
   log_index session;  ///< who asks; 0: nobody with a session
   /// Of the machine: the highest that the programs of all nodes know (docs/upgrading.md).
   std::uint32_t version = 0;
+
+  /// Reruns the queries that `wait_on` this key. `space` keeps the keys of different parts apart.
+  void wake(wake_key space, wake_key key) const noexcept {
+    if (detail::current_wake_sink != nullptr) detail::current_wake_sink->wake(space, key);
+  }
+  void wake(wake_key key) const noexcept { wake("", key); }
+  /// Whether the lease is in the machine's `lease_table`. True of every nonzero ID when a test
+  /// calls `apply` directly.
+  bool has_lease(lease_id id) const {
+    detail::lease_lookup const* const all = detail::current_leases;
+    return all != nullptr ? all->contains(all->table, id) : id != lease_id{};
+  }
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -230,13 +230,6 @@ std::optional<instant> first_deadline(Machine const& machine) {
   });
   return first;
 }
-template <class Machine>
-void expire_what_is_due(Machine& machine, instant now) {
-  for_each_with_deadlines(machine, [&](auto& one) {
-    std::optional<instant> const due = one.next_deadline();
-    if (due && *due <= now) one.expire(now);
-  });
-}
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI

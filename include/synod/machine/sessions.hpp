@@ -388,7 +388,9 @@ class sessions {
 
   // In the words of the machine inside, and at the index of the command that says so.
   void tell_inner([[maybe_unused]] log_index index) noexcept {
-    if constexpr (expires<Inner>) {
+    if constexpr (requires { inner_.expire(now_, index); }) {
+      inner_.expire(now_, index);
+    } else if constexpr (expires<Inner>) {
       inner_.expire(now_);
     } else {
       std::array<std::byte, 64> command;

@@ -24,6 +24,7 @@
 #include "synod/machine/calls.hpp"
 #include "synod/machine/context.hpp"
 #include "synod/machine/detail/append.hpp"
+#include "synod/machine/detail/execution.hpp"
 #include "synod/machine/detail/frozen_copy.hpp"
 #include "synod/machine/detail/typed_checks.hpp"
 #include "synod/machine/part.hpp"
@@ -59,6 +60,15 @@ consteval auto list_offsets(calls<Lists...>) {
   return std::array<std::size_t, sizeof...(Lists) + 1>{0, (sum += count_of<Lists>)...};
 }
 
+/// Why a typed machine returned no value; `done` if it returned one.
+inline call_status status_in(std::span<std::byte const> response) noexcept {
+  if (!response.empty() && response[0] != std::byte{0}) return call_status::done;
+  if (response.size() <= 1) return call_status::not_understood;
+  auto const last = static_cast<call_status>(response.back());
+  return response.size() == 3 && last >= call_status::lease_expired ? last
+                                                                    : call_status::query_threw;
+}
+
 /// Ends the program: a command has thrown, and would do so on every node.
 [[noreturn]] SYNOD_COLD SYNOD_NOINLINE inline void thrown_at(log_index index, std::string_view call,
                                                              char const* what) noexcept {
@@ -82,7 +92,7 @@ consteval auto list_offsets(calls<Lists...>) {
 ///
 /// A command is its number (2 bytes, little-endian) and its members; an answer begins with a byte:
 /// 1, and what the machine returned; or 0 alone, for bytes that are no call of this machine; or 0
-/// and 1, for a `query` that threw. Calls,
+/// and 1, for a `query` that threw; or 0, 2 and the status of a rejection. Calls,
 /// answers and the machine itself may get further members (reflect/open_struct.hpp).
 /// Each part (machine/part.hpp) has numbers and an agreed version of its own.
 template <class Machine>
@@ -90,6 +100,7 @@ class typed_machine {
   static_assert(detail::expect_reflected<Machine>());
   static_assert(detail::expect_deadlines<Machine>());
   static_assert(detail::expect_parts<Machine>());
+  static_assert(detail::expect_leases<Machine>());
 
  public:
   /// Stands for the answer of an `apply` that returns void.
@@ -171,12 +182,7 @@ class typed_machine {
 
   std::size_t apply(context const& in, std::span<std::byte const> command,
                     std::span<std::byte> out) noexcept {
-    context seen = in;
-    if constexpr (has_version<Machine>) {
-      seen.version = SYNOD_MUTANT(acts_by_own_version, has_agreed(), false) ? agreed_.in_force.rules
-                                                                            : Machine::version;
-    }
-    return dispatch<true>(*this, seen, command, out, all_calls{});
+    return dispatch<true>(*this, with_version(in), command, out, all_calls{});
   }
   std::size_t apply(log_index index, std::span<std::byte const> command,
                     std::span<std::byte> out) noexcept {
@@ -187,16 +193,17 @@ class typed_machine {
   }
 
   /// Where something in the machine ends by itself: `next_deadline() const` says when, a
-  /// std::optional<instant>, and `expire(instant now)` ends all that is due.
+  /// std::optional<instant>, and `expire(instant now)` or `expire(context const&)` ends all that is
+  /// due.
   std::optional<instant> next_deadline() const noexcept
     requires detail::has_deadlines<Machine>
   {
     return detail::first_deadline(machine_);
   }
-  void expire(instant now) noexcept
+  void expire(instant now, log_index index = {}) noexcept
     requires detail::has_deadlines<Machine>
   {
-    detail::expire_what_is_due(machine_, now);
+    detail::run_expiry(machine_, with_version({index, now, {}}));
   }
 
   /// An error where this program would decide otherwise than those of other nodes did: it does not
@@ -267,6 +274,14 @@ class typed_machine {
   // The machine's own list of calls is the first, then come those of its parts.
   static constexpr auto offsets = detail::list_offsets(typename detail::routing<Machine>::lists{});
   static constexpr std::size_t lists = offsets.size() - 1;
+
+  context with_version(context in) const noexcept {
+    if constexpr (has_version<Machine>) {
+      in.version = SYNOD_MUTANT(acts_by_own_version, has_agreed(), false) ? agreed_.in_force.rules
+                                                                          : Machine::version;
+    }
+    return in;
+  }
 
   template <class Call>
   static consteval detail::call_number number_of() {
@@ -345,12 +360,12 @@ class typed_machine {
                              std::span<std::byte> out) {
     auto const ask = [&]() -> decltype(auto) {
       if constexpr (question_of<Call, Machine>) {
-        return detail::receiver_of<Call>(machine).query(call);
+        return detail::run_query(machine, call);
       } else {
-        return detail::applied(machine, in, call);
+        return detail::run_command(machine, in, call);
       }
     };
-    if constexpr (std::is_void_v<answer_of<Machine, Call>>) {
+    if constexpr (std::is_void_v<decltype(ask())>) {
       ask();
       return answered(nothing{}, out);
     } else if constexpr (detail::waits<std::remove_cvref_t<decltype(ask())>>) {
@@ -426,6 +441,20 @@ class typed_machine {
       detail::put_open(to, answer);
     }
     return size;
+  }
+  template <class T>
+  static std::size_t answered(fallible<T> const& answer, std::span<std::byte> out) noexcept {
+    if (answer.done()) {
+      if constexpr (std::is_void_v<T>) {
+        return answered(nothing{}, out);
+      } else {
+        return answered(*answer, out);
+      }
+    }
+    if (out.size() >= 3)
+      out[0] = std::byte{0}, out[1] = std::byte{2},
+      out[2] = static_cast<std::byte>(answer.status());
+    return 3;
   }
   static std::size_t not_understood(std::span<std::byte> out) noexcept {
     if (!out.empty()) out[0] = std::byte{0};

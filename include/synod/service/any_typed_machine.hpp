@@ -43,7 +43,7 @@ class any_typed_machine {
     return held_->query(question, out);
   }
   std::optional<instant> next_deadline() const noexcept { return held_->next_deadline(); }
-  void expire(instant now) noexcept { held_->expire(now); }
+  void expire(instant now, log_index index = {}) noexcept { held_->expire(now, index); }
   error halted() const noexcept { return held_->halted(); }
   std::uint64_t fingerprint() const noexcept { return held_->fingerprint(); }
   void save(std::vector<std::byte>& out) const { held_->save(out); }
@@ -85,7 +85,7 @@ class any_typed_machine {
                               std::span<std::byte>) noexcept = 0;
     virtual std::size_t query(std::span<std::byte const>, std::span<std::byte>) const noexcept = 0;
     virtual std::optional<instant> next_deadline() const noexcept = 0;
-    virtual void expire(instant) noexcept = 0;
+    virtual void expire(instant, log_index) noexcept = 0;
     virtual error halted() const noexcept = 0;
     virtual std::uint64_t fingerprint() const noexcept = 0;
     virtual void save(std::vector<std::byte>&) const = 0;
@@ -120,8 +120,8 @@ struct any_typed_machine::holder final : base {
     if constexpr (has_deadlines<Machine>) return value.next_deadline();
     return std::nullopt;
   }
-  void expire([[maybe_unused]] instant now) noexcept override {
-    if constexpr (has_deadlines<Machine>) value.expire(now);
+  void expire([[maybe_unused]] instant now, [[maybe_unused]] log_index index) noexcept override {
+    if constexpr (has_deadlines<Machine>) value.expire(now, index);
   }
   error halted() const noexcept override { return value.halted(); }
   std::uint64_t fingerprint() const noexcept override { return value.fingerprint(); }

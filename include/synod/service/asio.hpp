@@ -11,9 +11,14 @@
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/version.hpp>
+#if BOOST_VERSION >= 107700
+#include <boost/asio/associated_cancellation_slot.hpp>
+#endif
 #include <memory>
 #include <utility>
 
+#include "synod/service/operation.hpp"
 #include "synod/service/replicated.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -28,11 +33,14 @@ struct waiting_handler {
 
   static void hear(void* who, call_status status, void* answer) {
     std::unique_ptr<waiting_handler> const owned{static_cast<waiting_handler*>(who)};
-    boost::asio::post(
-        owned->work.get_executor(),
-        [handler = std::move(owned->handler), said = reply_of<Answer>(status, answer)]() mutable {
-          std::move(handler)(std::move(said));
-        });
+    owned->complete(reply_of<Answer>(status, answer));
+  }
+  void complete(reply<Answer> response) {
+    boost::asio::post(work.get_executor(),
+                      [then = std::move(handler), said = std::move(response)]() mutable {
+                        std::move(then)(std::move(said));
+                      });
+    work.reset();
   }
 
   Handler handler;
@@ -51,6 +59,39 @@ struct call_for_token {
           to->submit(asked, {new waiting(std::move(handler)), &waiting::hear});
         },
         token, &target, which, call);
+  }
+};
+
+/// Lets the handler's cancellation slot cancel the operation too (Boost 1.77 and later).
+template <class Handler>
+subscription connect_slot([[maybe_unused]] Handler const& handler,
+                          [[maybe_unused]] call_options& options) {
+#if BOOST_VERSION >= 107700
+  auto slot = boost::asio::get_associated_cancellation_slot(handler);
+  if (slot.is_connected()) {
+    cancellation const either;
+    slot.assign([either](boost::asio::cancellation_type) { either.cancel(); });
+    if (auto const own = std::exchange(options.cancel, either))
+      return own->subscribe([either] { either.cancel(); });
+  }
+#endif
+  return {};
+}
+
+template <class T>
+struct operation_for_token {
+  template <class Token, class Start>
+  static auto start(call_options const& options, Token&& token, Start operation) {
+    return boost::asio::async_initiate<Token, void(reply<T>)>(
+        [](auto handler, call_options chosen, Start begin) {
+          subscription const link = detail::connect_slot(handler, chosen);
+          auto const waiting =
+              std::make_shared<waiting_handler<T, decltype(handler)>>(std::move(handler));
+          begin(chosen, completion<T>{[waiting, link](reply<T> response) {
+                  waiting->complete(std::move(response));
+                }});
+        },
+        token, options, std::move(operation));
   }
 };
 

@@ -37,6 +37,8 @@ struct untyped_call {
   std::uint64_t order = 0;  ///< of `new_order`; 0: any
 };
 
+class scheduler;
+
 /// A service, or a client of one. A call is read before `call` or `submit` returns.
 class call_target {
  public:
@@ -45,6 +47,8 @@ class call_target {
   virtual void submit(untyped_call const& call, call_listener listener) = 0;
   virtual void cancel(cancel_scope& scope) = 0;
   virtual std::uint64_t new_order() noexcept = 0;
+  /// Null if this target supports only single calls.
+  virtual scheduler* timers() noexcept { return nullptr; }
 
  protected:
   ~call_target() = default;

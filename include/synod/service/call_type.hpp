@@ -20,9 +20,7 @@ namespace synod::inline SYNOD_ABI {
 /// The reply in what a `typed_machine` answered to such a call.
 template <class Machine, class Call>
 reply<answer_of<Machine, Call>> read_reply(std::span<std::byte const> bytes) {
-  if (bytes.empty() || bytes[0] == std::byte{0}) {
-    return bytes.size() > 1 ? call_status::query_threw : call_status::not_understood;
-  }
+  if (call_status const why = detail::status_in(bytes); why != call_status::done) return why;
   auto said = typed_machine<Machine>::template decode_answer<Call>(bytes);
   if (!said) return call_status::answer_unreadable;
   if constexpr (std::is_void_v<answer_of<Machine, Call>>) {

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <source_location>
 #include <span>
@@ -22,8 +23,10 @@
 #include "synod/replica/replica.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/service/call_type.hpp"
+#include "synod/service/detail/virtual_client.hpp"
 #include "synod/service/exactly_once_client.hpp"  // released code may rely on this include
 #include "synod/service/outstanding_calls.hpp"
+#include "synod/service/replicated.hpp"
 #include "synod/store/memory_log.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -40,8 +43,13 @@ struct local_client {
   std::size_t failed = 0;  // the node that last failed a request
   ticket last;
   std::optional<instant> gives_up;  // on the connection, if `last` is still unanswered
+  outstanding_calls* concurrent =
+      nullptr;  // calls through `replicated`, whose tickets have this bit
+  static constexpr std::uint64_t concurrent_bit = std::uint64_t{1} << 60;
 
   void on_answer(ticket id, answer const& what) noexcept {
+    if ((id.value & concurrent_bit) != 0)
+      return concurrent->on_answer({id.value ^ concurrent_bit}, what);
     if (id == last && gives_up) {
       gives_up.reset();
       if (what.what != outcome::response) failed = node;
@@ -66,13 +74,16 @@ struct local_client {
 ///     three.call(deposit{"ann", 100}).value();
 ///     three.kill(three.leader());
 ///     std::cout << three.call(balance_of{"ann"});  // 100
+///
+/// It is also a `replicated<Machine>`, for one thread. Callbacks and lease renewals run while time
+/// passes; those calls go to a node that is neither killed nor cut off.
 template <class Machine>
-class local_cluster {
+class local_cluster : public replicated<Machine> {
  public:
   /// 1 to 7 nodes. Virtual time begins at 0.
   explicit local_cluster(std::size_t nodes = 3, Machine initial = {},
                          std::source_location by = std::source_location::current())
-      : initial_(make_machine(std::move(initial))), nodes_(nodes), net_(names(nodes)) {
+      : local_cluster(std::make_unique<concurrent_client>(this), nodes, std::move(initial)) {
     SYNOD_EXPECTS_OF(by, nodes >= 1 && nodes <= max_group_size, "local_cluster: 1 to 7 nodes");
     membership who;
     for (std::size_t id = 1; id <= nodes; ++id) who.add_voter({id});
@@ -81,6 +92,7 @@ class local_cluster {
       start(id);
     }
   }
+  ~local_cluster() { concurrent_->stop_client(); }
   local_cluster(local_cluster const&) = delete;
   local_cluster& operator=(local_cluster const&) = delete;
 
@@ -120,7 +132,7 @@ class local_cluster {
   void start(std::size_t id, std::source_location by = std::source_location::current()) {
     SYNOD_EXPECTS_OF(by, id >= 1 && id <= nodes_.size(), "local_cluster: no node of that number");
     SYNOD_EXPECTS_OF(by, !nodes_[id - 1].running, "local_cluster: this node runs already");
-    net_.set_connected({id}, true);
+    connect(id, true);
     replica_options chosen;
     chosen.max_response_bytes = max_response_bytes + 64;
     chosen.max_batch_bytes = 2 * max_command_bytes;
@@ -162,6 +174,8 @@ class local_cluster {
     return 0;
   }
 
+  /// The virtual time.
+  instant now() const noexcept { return now_; }
   std::size_t size() const noexcept { return nodes_.size(); }
   bool runs(std::size_t id) const noexcept {
     return id >= 1 && id <= nodes_.size() && nodes_[id - 1].running.has_value();
@@ -191,7 +205,46 @@ class local_cluster {
   struct place {
     memory_log log;
     std::optional<node> running;
+    bool is_reachable = false;
   };
+
+  struct concurrent_client final : detail::virtual_client {
+    explicit concurrent_client(local_cluster* owner)
+        : virtual_client(detail::call_types<Machine, detail::all_calls<Machine>>,
+                         max_command_bytes),
+          cluster(owner) {}
+
+    instant now() const override { return cluster->now_; }
+    duration default_timeout() const override { return cluster->call_timeout; }
+    void step() override { cluster->turn(now() + seconds(1)); }
+
+    void propose(ticket id, payload entries) {
+      if (node* const to = open(id)) to->propose(marked(id), entries, now());
+    }
+    void query(ticket id, std::span<std::byte const> question) {
+      if (node* const to = open(id)) to->query(marked(id), question, now());
+    }
+    static ticket marked(ticket id) { return {id.value | detail::local_client::concurrent_bit}; }
+    node* open(ticket id) {
+      for (std::size_t i = 0; i < cluster->size(); ++i, at = at % cluster->size() + 1) {
+        if (place& one = cluster->nodes_[at - 1]; one.is_reachable) return &*one.running;
+      }
+      pending.on_answer(id, refused(refusal::stopped));
+      return nullptr;
+    }
+
+    local_cluster* cluster;
+    std::size_t at = 1;
+  };
+
+  local_cluster(std::unique_ptr<concurrent_client> concurrent, std::size_t nodes, Machine initial)
+      : replicated<Machine>(*concurrent),
+        concurrent_(std::move(concurrent)),
+        initial_(make_machine(std::move(initial))),
+        nodes_(nodes),
+        net_(names(nodes)) {
+    client_.concurrent = &concurrent_->pending;
+  }
 
   static sessions make_machine(Machine initial) {
     machine::session_limits limits;
@@ -234,7 +287,9 @@ class local_cluster {
 
   void connect(std::size_t id, bool on) {
     net_.set_connected({id}, on);
+    nodes_[id - 1].is_reachable = on;
     if (on) return;
+    if (concurrent_->at == id) concurrent_->pending.disconnected();
     for (std::size_t other = 1; other <= nodes_.size(); ++other) {
       if (!runs(other) || other == id) continue;
       nodes_[other - 1].running->disconnected({id}, now_);
@@ -295,11 +350,12 @@ class local_cluster {
 
   /// Everything that happens now; where nothing does, time goes on to what comes next.
   void turn(instant limit) {
+    bool moved = concurrent_->poll(*concurrent_);
+    std::uint64_t const responses = concurrent_->pending.responses();
     for (place& one : nodes_) {
       if (one.running) one.running->poll(now_);
     }
-    bool moved = false;
-    instant next = limit;
+    instant next = concurrent_->next_poll(limit);
     for (std::size_t id = 1; id <= nodes_.size(); ++id) {
       if (!runs(id)) continue;
       node& one = *nodes_[id - 1].running;
@@ -313,9 +369,11 @@ class local_cluster {
       }
       if (auto const due = one.next_deadline(); due && *due < next) next = *due;
     }
-    if (!moved) now_ = std::min(limit, std::max(next, now_ + microseconds(1)));
+    if (!moved && responses == concurrent_->pending.responses())
+      now_ = std::min(limit, std::max(next, now_ + microseconds(1)));
   }
 
+  std::unique_ptr<concurrent_client> concurrent_;
   instant now_;
   sessions initial_;
   detail::local_client client_;

@@ -60,6 +60,9 @@ struct call_promise;
 template <class Answer, class Call>
 struct call_for_token;
 
+template <class Interface>
+class channel;
+
 template <class T>
 concept is_complete = requires { sizeof(T); };
 
@@ -71,6 +74,8 @@ template <class Machine>
 class cancellable;
 template <class Machine>
 class ordered;
+template <class Machine>
+class leased;
 
 /// What `service` and `client` have in common. A function that takes a `replicated<accounts>&` can
 /// be given either, and is cheap to compile: this header knows no network, no disk and no codec.
@@ -140,6 +145,14 @@ class replicated {
     return replicated_within<Machine>{*target_, timeout, scope_, order_};
   }
 
+  /// Obtains a lease that is renewed in the background: a `reply<leased<Machine>>`. Blocks, unless
+  /// it is given a callback or a completion token. Needs synod/service/leased.hpp.
+  template <class Leased = leased<Machine>, class... Token>
+  auto lease(clamped_duration ttl, Token&&... token) const {
+    static_assert(detail::is_complete<Leased>, "lease: include synod/service/leased.hpp");
+    return Leased::grant(*this, ttl, std::forward<Token>(token)...);
+  }
+
  protected:
   explicit replicated(detail::call_target& target, std::optional<duration> timeout = {},
                       detail::cancel_scope* scope = nullptr, std::uint64_t order = 0) noexcept
@@ -149,6 +162,8 @@ class replicated {
  private:
   friend cancellable<Machine>;
   friend ordered<Machine>;
+  template <class Interface>
+  friend class detail::channel;
 
   template <class Call>
   detail::untyped_call untyped(Call const& call) const noexcept {

@@ -17,6 +17,7 @@
 #include "synod/machine/blocking.hpp"
 #include "synod/machine/calls.hpp"
 #include "synod/machine/context.hpp"
+#include "synod/machine/detail/execution.hpp"
 #include "synod/machine/part.hpp"
 #include "synod/reflect/fingerprint.hpp"
 #include "synod/reflect/print.hpp"
@@ -52,20 +53,21 @@ struct caught_machine {
     }
   }();
 
+  static_assert(detail::expect_leases<Machine>());
+
   Machine machine{};
 
   template <command_of<Machine> Call>
-  answer_of<Machine, Call> apply(context const& in, Call const& call) {
-    return guard<answer_of<Machine, Call>>(
-        [&]() -> decltype(auto) { return detail::applied(machine, in, call); },
+  auto apply(context const& in, Call const& call) {
+    return guard<std::remove_cvref_t<decltype(detail::run_command(machine, in, call))>>(
+        [&]() -> decltype(auto) { return detail::run_command(machine, in, call); },
         [&] { return std::string{detail::type_name<Call>()} + to_text(call); });
   }
   template <question_of<Machine> Call>
   auto query(Call const& call) const {
-    using said = std::remove_cvref_t<decltype(detail::receiver_of<Call>(machine).query(call))>;
-    return guard<said>(
-        [&]() -> decltype(auto) { return detail::receiver_of<Call>(machine).query(call); },
-        [&] { return std::string{detail::type_name<Call>()} + to_text(call); });
+    using said = std::remove_cvref_t<decltype(detail::run_query(machine, call))>;
+    return guard<said>([&]() -> decltype(auto) { return detail::run_query(machine, call); },
+                       [&] { return std::string{detail::type_name<Call>()} + to_text(call); });
   }
 
   std::optional<instant> next_deadline() const
@@ -74,12 +76,12 @@ struct caught_machine {
     return detail::first_deadline(machine);
   }
   /// Only when the deadline has come.
-  void expire(instant now)
+  void expire(context const& in)
     requires detail::has_deadlines<Machine>
   {
     auto const end_something = [&] {
       std::uint64_t const before = synod::fingerprint(machine);
-      detail::expire_what_is_due(machine, now);
+      detail::run_expiry(machine, in);
       if (synod::fingerprint(machine) == before) {
         detail::broken_law = "expire ends nothing, though the deadline has come";
       }

@@ -44,9 +44,9 @@ class either_release {
       return std::nullopt;
     });
   }
-  void expire(instant now) noexcept {
+  void expire(instant now, log_index index = {}) noexcept {
     visit([&]<class M>(M& m) {
-      if constexpr (expires<M>) m.expire(now);
+      if constexpr (expires<M>) m.expire(now, index);
     });
   }
   error halted() const noexcept { return is_new_ ? new_.halted() : old_.halted(); }

@@ -54,6 +54,10 @@ std::string text_of_call(std::span<std::byte const> bytes,
       text = detail::type_name<Call>();
       text += to_text(*call);
       if (!answer) return;
+      if (call_status const why = detail::status_in(*answer); why >= call_status::lease_expired) {
+        text.append(" -> ").append(name_of(why));
+        return;
+      }
       if constexpr (!std::is_void_v<answer_of<Machine, Call>>) {
         auto const said = typed::template decode_answer<Call>(*answer);
         text += " -> ";

@@ -26,6 +26,7 @@
 
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/blocked_signals.hpp"
+#include "synod/adapters/asio/detail/loop_scheduler.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/byte_queue.hpp"
 #include "synod/base/chrono.hpp"
@@ -129,6 +130,7 @@ class call_host : public synod::detail::call_target,
   }
 
   std::uint64_t new_order() noexcept override { return ++orders_; }
+  synod::detail::scheduler* timers() noexcept override { return scheduler_.get(); }
 
   /// As `service::change_nodes`.
   void change_nodes(std::string const& list, std::source_location by) {
@@ -247,6 +249,7 @@ class call_host : public synod::detail::call_target,
     calls_.end();
     tell_settled(has_stopped);
     if (caller_ != nullptr) caller_->on_end(failure_ ? &*failure_ : nullptr);
+    scheduler_->stop();
     tell();
     close();
   }
@@ -434,6 +437,8 @@ class call_host : public synod::detail::call_target,
   bool is_stopped_ = false;
   boost::asio::steady_timer timer_;
   std::optional<instant> armed_;
+  std::shared_ptr<detail::loop_scheduler> scheduler_ =
+      std::make_shared<detail::loop_scheduler>(loop_);
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

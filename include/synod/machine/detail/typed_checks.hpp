@@ -44,7 +44,8 @@ consteval bool expect_deadlines() {
   constexpr bool says_when = requires(Machine const& machine) {
     { machine.next_deadline() } -> std::convertible_to<std::optional<instant>>;
   };
-  constexpr bool ends = requires(Machine& machine, instant now) { machine.expire(now); };
+  constexpr bool ends = requires(Machine& machine, instant now) { machine.expire(now); } ||
+                        requires(Machine& machine, context const& in) { machine.expire(in); };
   static_assert(says_when || !ends,
                 "machine: `expire(instant)` needs std::optional<instant> next_deadline() const");
   static_assert(ends || !says_when, "machine: `next_deadline` needs void expire(instant now)");
@@ -86,7 +87,7 @@ consteval bool expect_call() {
                   "calls: an `apply` cannot wait for its answer; let a `query` return `blocking`");
   }
   if constexpr (expect_reflected<Call>() && (changes || only_looks)) {
-    return expect_reflected<typename answer_type<Machine, Call>::type>();
+    return expect_reflected<answer_of<Machine, Call>>();
   }
   return true;
 }

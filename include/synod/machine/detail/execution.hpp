@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: BSL-1.0
+// Runs commands, queries and expiry on a machine and its parts, and enforces their leases.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <concepts>
+#include <optional>
+#include <type_traits>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/machine/detail/typed_checks.hpp"
+#include "synod/machine/fallible.hpp"
+#include "synod/machine/part.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+template <class Machine>
+concept is_lease_table = requires { typename Machine::lease_table_tag; };
+template <class Machine>
+concept has_lease_hook =
+    requires(Machine& machine, context const& in, lease_id id) { machine.lease_ended(in, id); };
+
+template <class Parts>
+inline constexpr bool lists_lease_table = false;
+template <class... Parts>
+inline constexpr bool lists_lease_table<calls<Parts...>> = (is_lease_table<Parts> || ...);
+template <class Machine>
+concept has_leases = lists_lease_table<typename routing<Machine>::parts>;
+
+template <class Parts>
+inline constexpr bool lists_lease_hook = false;
+template <class... Parts>
+inline constexpr bool lists_lease_hook<calls<Parts...>> = (has_lease_hook<Parts> || ...);
+template <class Machine>
+concept needs_leases =
+    has_lease_hook<Machine> || lists_lease_hook<typename routing<Machine>::parts>;
+
+template <class Machine>
+consteval bool expect_leases() {
+  static_assert(has_leases<Machine> || !needs_leases<Machine>,
+                "machine: `lease_ended` needs a lease table. Use synod::with_leases<machine>, or "
+                "add a synod::part<synod::lease_table>");
+  return true;
+}
+
+template <class Call>
+concept names_lease = std::same_as<decltype(Call::lease), lease_id>;
+
+template <class Machine, class F>
+void with_lease_table(Machine& machine, F const& f) {
+  for_each_part(machine, [&]<class Part>(Part& one) {
+    if constexpr (is_lease_table<typename Part::part_type>) f(one.state);
+  });
+}
+
+/// Calls `f(state, context)` for each part that all nodes have, and then for the machine itself.
+template <class Machine, class F>
+void for_each_in_context(Machine& machine, context const& in, F const& f) {
+  for_each_part(machine, [&](auto& one) {
+    if (one.version) f(one.state, context{in.index, in.now, in.session, *one.version});
+  });
+  f(machine, in);
+}
+
+/// Makes `context::has_lease` consult this machine.
+class lease_scope {
+ public:
+  template <class Machine>
+  explicit lease_scope(Machine const& machine) {
+    with_lease_table(machine, [this]<class Table>(Table const& table) {
+      lookup_ = {&table, [](void const* all, lease_id id) {
+                   return static_cast<Table const*>(all)->contains(id);
+                 }};
+      current_leases = &lookup_;
+    });
+  }
+  lease_scope(lease_scope const&) = delete;
+  lease_scope& operator=(lease_scope const&) = delete;
+  ~lease_scope() { current_leases = outer_; }
+
+ private:
+  lease_lookup lookup_{};
+  lease_lookup const* outer_ = current_leases;
+};
+
+template <class Machine>
+void run_lease_hooks(Machine& machine, context const& in) {
+  with_lease_table(machine, [&](auto& table) {
+    while (!table.ended.empty()) {  // a hook may revoke more
+      for (lease_id const id : std::exchange(table.ended, {})) {
+        for_each_in_context(machine, in,
+                            [&]<class State>(State& one, [[maybe_unused]] context const& own) {
+                              if constexpr (has_lease_hook<State>) one.lease_ended(own, id);
+                            });
+      }
+    }
+  });
+}
+
+template <class Machine, class Call>
+decltype(auto) run_command(Machine& machine, context const& in, Call const& call) {
+  if constexpr (has_leases<Machine>) {
+    using response = fallible<answer_of<Machine, Call>>;
+    lease_scope const scope{machine};
+    if constexpr (names_lease<Call>) {
+      if (SYNOD_MUTANT(ended_lease_is_accepted, !in.has_lease(call.lease), false))
+        return response{call_status::lease_expired};
+    }
+    response result;
+    if constexpr (std::is_void_v<decltype(detail::applied(machine, in, call))>) {
+      detail::applied(machine, in, call);
+    } else {
+      result = detail::applied(machine, in, call);
+    }
+    detail::run_lease_hooks(machine, in);
+    return result;
+  } else {
+    return detail::applied(machine, in, call);
+  }
+}
+
+/// The `wake_key` space in which the lease table wakes the ID of a lease that has ended. A wait in
+/// this space does not by itself make a query keyed.
+inline constexpr wake_key ended_leases{UINT64_MAX};
+
+template <class Machine, class Call>
+decltype(auto) run_query(Machine const& machine, Call const& call) {
+  auto const& receiver = detail::receiver_of<Call>(machine);
+  if constexpr (has_leases<Machine> && names_lease<Call>) {
+    using response = blocking<fallible<answer_of<Machine, Call>>>;
+    lease_scope const scope{machine};
+    if (!context{}.has_lease(call.lease)) return response{call_status::lease_expired};
+    auto result = receiver.query(call);
+    if constexpr (waits<decltype(result)>) {
+      return result.answer() ? response{*result.answer()}
+                             : response{wait_on(ended_leases, call.lease)};
+    } else {
+      return response{std::move(result)};
+    }
+  } else {
+    return receiver.query(call);
+  }
+}
+
+/// Leases end first, so that no part hands something to a client whose lease is also due.
+template <class Machine>
+void run_expiry(Machine& machine, context const& in) {
+  lease_scope const scope{machine};
+  with_lease_table(machine, [&](auto& table) { table.expire(in); });
+  detail::run_lease_hooks(machine, in);
+  for_each_in_context(machine, in,
+                      []<class State>(State& one, [[maybe_unused]] context const& own) {
+                        if constexpr (has_own_deadlines<State>) {
+                          std::optional<instant> const due = one.next_deadline();
+                          if (!due || own.now < *due) return;
+                          if constexpr (requires { one.expire(own.now); }) {
+                            one.expire(own.now);
+                          } else {
+                            one.expire(own);
+                          }
+                        }
+                      });
+  detail::run_lease_hooks(machine, in);
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

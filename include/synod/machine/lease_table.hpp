@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: BSL-1.0
+// Leases: claims on replicated state that end unless their client renews them.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/base/random.hpp"
+#include "synod/machine/cow_map.hpp"
+#include "synod/machine/detail/execution.hpp"
+#include "synod/machine/detail/frozen_copy.hpp"
+#include "synod/machine/fallible.hpp"
+#include "synod/machine/part.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+/// Rejections: `invalid_ttl`, `too_many_leases`, `already_exists`.
+struct grant_lease {
+  static constexpr bool allowed_when_full = true;  // consumers need one to free space
+  duration ttl;
+  lease_id id{};  ///< 0: the table chooses
+};
+/// Restarts the TTL and returns it. An ended lease never comes back: `lease_expired`.
+struct renew_lease {
+  static constexpr bool allowed_when_full = true;
+  lease_id id;
+};
+struct revoke_lease {
+  static constexpr bool allowed_when_full = true;
+  lease_id id;
+};
+struct describe_lease {
+  lease_id id;
+};
+struct lease_info {
+  duration ttl;
+  instant deadline;  ///< in replicated time
+};
+
+/// As a `part`, this gives leases to a machine and all its other parts:
+/// - a call with a member `synod::lease_id lease` is rejected as `lease_expired` unless that lease
+///   exists, and a blocked query ends with its lease;
+/// - `void lease_ended(synod::context const&, synod::lease_id)` runs in the entry that ends a
+/// lease.
+struct lease_table {
+  using lease_table_tag = void;
+  using calls = synod::calls<grant_lease, renew_lease, revoke_lease, describe_lease>;
+  static constexpr bool snapshot_by_copy = true;
+
+  std::uint64_t max_leases = 1'000'000;
+  duration max_ttl = seconds(9'000'000'000);
+  cow_map<lease_id, lease_info> live{};
+  cow_map<std::pair<std::uint64_t, std::uint64_t>, bool> by_deadline{};  ///< nanoseconds, then ID
+  std::vector<lease_id> ended{};  ///< waiting for their hooks; empty between entries
+
+  bool contains(lease_id id) const { return live.contains(id); }
+
+  fallible<lease_id> apply(context const& in, grant_lease const& request) {
+    if (request.ttl == duration{} || request.ttl > max_ttl) return call_status::invalid_ttl;
+    if (contains(request.id)) return call_status::already_exists;
+    if (live.size() >= max_leases) return call_status::too_many_leases;
+    // Not a counter, which a restored backup would repeat while the old holders still run.
+    splitmix64 ids{splitmix64{in.now.ns}() ^ in.index.value};
+    lease_id id = request.id;
+    while (id == lease_id{} || contains(id)) id = {ids() >> 1};
+    start(id, request.ttl, in.now);
+    return id;
+  }
+  fallible<duration> apply(context const& in, renew_lease const& request) {
+    if (!contains(request.id)) return call_status::lease_expired;
+    lease_info const old = live[request.id];
+    by_deadline.erase({old.deadline.ns, request.id.value});
+    start(request.id, old.ttl, SYNOD_MUTANT(renewals_accumulate, in.now, old.deadline));
+    return old.ttl;
+  }
+  fallible<> apply(context const& in, revoke_lease const& request) {
+    if (!contains(request.id)) return call_status::lease_expired;
+    end(in, request.id);
+    return {};
+  }
+  fallible<lease_info> query(describe_lease const& request) const {
+    auto const found = live.find(request.id);
+    if (found == live.end()) return call_status::lease_expired;
+    return found->second;
+  }
+
+  std::optional<instant> next_deadline() const {
+    if (by_deadline.empty()) return std::nullopt;
+    return instant{by_deadline.begin()->first.first};
+  }
+  void expire(context const& in) {
+    while (!by_deadline.empty() && *next_deadline() <= in.now)
+      end(in, {by_deadline.begin()->first.second});
+  }
+
+ private:
+  void start(lease_id id, duration ttl, instant now) {
+    live[id] = {ttl, now + ttl};
+    by_deadline[{(now + ttl).ns, id.value}] = true;
+  }
+  void end(context const& in, lease_id id) {
+    by_deadline.erase({live[id].deadline.ns, id.value});
+    live.erase(id);
+    ended.push_back(id);
+    in.wake(detail::ended_leases, id);
+  }
+};
+
+/// One machine and its leases: `synod::service<synod::with_leases<my_machine>>`.
+template <class Machine>
+struct with_leases {
+  using calls = calls_with_parts<>;
+  static constexpr bool snapshot_by_copy = detail::offers_frozen_copy<Machine>;
+
+  part<lease_table> leases{};
+  part<Machine> machine{};
+};
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"
