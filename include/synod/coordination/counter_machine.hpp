@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: BSL-1.0
+// Named 64-bit counters, as a state machine.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/coordination/detail/name_rule.hpp"
+#include "synod/machine/cow_map.hpp"
+
+namespace synod::inline SYNOD_ABI::coordination {
+
+/// Both members are 0 for a counter that does not exist.
+struct counter_value {
+  std::int64_t value = 0;
+  std::uint64_t version = 0;  ///< grows with each addition; not reused after `erase`
+};
+struct counter_change {
+  std::int64_t previous = 0;
+  std::int64_t value = 0;
+  std::uint64_t version = 0;
+};
+
+namespace counter_calls {
+
+/// Rejections: `overflow`, `conflict`, `too_many_names`.
+struct add {
+  std::string name{};
+  std::int64_t amount = 1;
+  std::optional<std::uint64_t> expected_version{};
+};
+struct get {
+  std::string name{};
+};
+struct erase {
+  static constexpr bool allowed_when_full = true;
+  std::string name{};
+};
+
+}  // namespace counter_calls
+
+struct counter_machine {
+  using calls = synod::calls<counter_calls::add, counter_calls::get, counter_calls::erase>;
+  static constexpr bool snapshot_by_copy = true;
+
+  std::uint64_t max_names = 1'000'000;
+  std::uint64_t max_name_bytes = 1024;
+
+  std::uint64_t last_version = 0;
+  cow_map<std::string, counter_value> counters{};
+
+  fallible<counter_change> apply(counter_calls::add const& call) {
+    auto const old = query({call.name});
+    if (!old) return old.status();
+    if (SYNOD_MUTANT(counter_ignores_version,
+                     call.expected_version.value_or(old->version) != old->version, false))
+      return call_status::conflict;
+    std::int64_t sum = 0;
+    bool const overflows = __builtin_add_overflow(old->value, call.amount, &sum);
+    if (SYNOD_MUTANT(named_counter_wraps, overflows, false)) return call_status::overflow;
+    if (old->version == 0 && counters.size() >= max_names) return call_status::too_many_names;
+    counters[call.name] = {sum, ++last_version};
+    return counter_change{SYNOD_MUTANT(counter_forgets_previous, old->value, sum), sum,
+                          last_version};
+  }
+  fallible<> apply(counter_calls::erase const& call) {
+    if (counters.erase(call.name) != 0) return {};
+    return detail::accept_name(call.name, max_name_bytes);
+  }
+  fallible<counter_value> query(counter_calls::get const& call) const {
+    if (auto const valid = detail::accept_name(call.name, max_name_bytes); !valid)
+      return valid.status();
+    auto const found = counters.find(call.name);
+    return found != counters.end() ? found->second : counter_value{};
+  }
+};
+
+}  // namespace synod::inline SYNOD_ABI::coordination

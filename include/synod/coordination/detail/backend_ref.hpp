@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: BSL-1.0
+// What a handle is constructed from.
+#pragma once
+
+#include <concepts>
+#include <memory>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/service/replicated.hpp"
+
+namespace synod::inline SYNOD_ABI::coordination::detail {
+
+using namespace synod::detail;
+
+/// Converts from a service, client or local cluster, which it wraps in `OnSynod`; and from a
+/// connection to another engine, which must convert to `std::shared_ptr<Backend const>`.
+template <class Backend, class OnSynod>
+struct backend_ref {
+  template <class Machine>
+  backend_ref(replicated<Machine> const& machine) : backend(std::make_shared<OnSynod>(machine)) {}
+  template <std::convertible_to<std::shared_ptr<Backend const>> Connection>
+  backend_ref(Connection const& connection) : backend(converted(connection)) {}
+
+  std::shared_ptr<Backend const> backend;
+
+ private:
+  static std::shared_ptr<Backend const> converted(std::shared_ptr<Backend const> to) { return to; }
+};
+
+}  // namespace synod::inline SYNOD_ABI::coordination::detail

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: BSL-1.0
+// A local copy of a service's instances.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/coordination/registry_machine.hpp"
+#include "synod/service/cancellation.hpp"
+
+namespace synod::inline SYNOD_ABI::coordination {
+
+/// Made by `registry::follow` and updated by the client's thread. While the cluster is unreachable
+/// it keeps the last list. Thread-safe; copies share one subscription, and may outlive the client.
+class service_view {
+ public:
+  /// An immutable list; never null. The pointer changes with each update.
+  std::shared_ptr<instance_list const> current() const {
+    std::lock_guard const lock(state_->mutex);
+    return state_->latest;
+  }
+  /// `done`, or why updates have ended for good, such as `not_running`.
+  call_status status() const {
+    std::lock_guard const lock(state_->mutex);
+    return state_->status;
+  }
+
+ private:
+  friend class registry;
+
+  struct state {
+    std::mutex mutex;
+    std::shared_ptr<instance_list const> latest;
+    call_status status = call_status::done;
+
+    void update(reply<instance_list> const& listed) {
+      std::lock_guard const lock(mutex);
+      status = listed.status();
+      if (listed && (!latest || latest->version != listed->version))
+        latest = std::make_shared<instance_list>(*listed);
+    }
+  };
+
+  service_view() = default;
+
+  std::shared_ptr<state> state_ = std::make_shared<state>();
+  subscription updates_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::coordination
