@@ -90,7 +90,12 @@ class cow_map {
   Compare key_comp() const { return {}; }
 
   iterator lower_bound(Key const& key) const {
-    auto const is_before = [&](value_type const& entry) { return Compare{}(entry.first, key); };
+    return partition_point([&](Key const& each) { return Compare{}(each, key); });
+  }
+  /// The first entry whose key fails `precedes`: a search that need not construct a `Key`.
+  template <class Predicate>
+  iterator partition_point(Predicate const& precedes) const {
+    auto const is_before = [&](value_type const& entry) { return precedes(entry.first); };
     if (empty() || is_before(pages_.back()->entries.back())) return end();
     auto const in = std::partition_point(pages_.begin(), pages_.end(), [&](page_ptr const& each) {
       return is_before(each->entries.back());
@@ -108,11 +113,18 @@ class cow_map {
     return holds(at, key) ? at : end();
   }
   bool contains(Key const& key) const { return find(key) != end(); }
+  /// Linear in the number of pages between the two.
+  std::size_t distance(iterator first, iterator last) const noexcept {
+    std::size_t sum = last.at_;
+    for (std::size_t in = page_of(first); in < page_of(last); ++in) sum += count_in(in);
+    return sum - first.at_;
+  }
 
+  Value& value_at(iterator at) { return writable(page_of(at))[at.at_].second; }
   Value& operator[](Key const& key) {
     iterator at = lower_bound(key);
     if (!holds(at, key)) at = insert_before(at, {key, Value{}});
-    return writable(page_of(at))[at.at_].second;
+    return value_at(at);
   }
   /// Does nothing if the key is present.
   std::pair<iterator, bool> insert(value_type entry) {
@@ -120,8 +132,12 @@ class cow_map {
     if (holds(at, entry.first)) return {at, false};
     return {insert_before(at, std::move(entry)), true};
   }
-  /// The hint is ignored. Ascending keys take constant time anyway.
-  iterator insert(iterator, value_type entry) { return insert(std::move(entry)).first; }
+  /// Needs no search if the entry belongs just before `hint`.
+  iterator insert(iterator hint, value_type entry) {
+    bool const fits = (hint == end() || Compare{}(entry.first, hint->first)) &&
+                      (hint == begin() || Compare{}(std::prev(hint)->first, entry.first));
+    return fits ? insert_before(hint, std::move(entry)) : insert(std::move(entry)).first;
+  }
 
   /// Returns the entry after the erased one.
   iterator erase(iterator which) {
@@ -183,6 +199,8 @@ class cow_map {
       if (count_in(in) == page_entries) split(in);
       if (at > count_in(in)) at -= count_in(in++);
       auto& entries = writable(in);
+      if (entries.size() == entries.capacity() && entries.size() >= page_entries / 2)
+        entries.reserve(entries.size() + page_entries / 8);  // doubling would waste a third
       entries.insert(nth(entries, at), std::move(entry));
     }
     ++size_;
@@ -196,6 +214,7 @@ class cow_map {
     auto const middle = nth(lower, page_entries / 2);
     std::move(middle, lower.end(), std::back_inserter(upper->entries));
     lower.erase(middle, lower.end());
+    lower.shrink_to_fit();
   }
   /// Whether this page and the next together fill at most half a page.
   bool is_sparse(std::size_t in) const noexcept {

@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: BSL-1.0
+// Validates the store's operations, and then executes them without any way to fail.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/reply.hpp"
+#include "synod/coordination/detail/store_range.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::mvcc {
+
+/// Calls `visit` for each `Leaf` in either branch, at any depth.
+template <class Leaf, class Visit>
+void for_each_leaf(api::operation const& one, Visit const& visit) {
+  if (auto const* leaf = std::get_if<Leaf>(&one)) visit(*leaf);
+  if (auto const* nested = std::get_if<api::txn>(&one)) {
+    for (auto const& each : nested->then) for_each_leaf<Leaf>(each, visit);
+    for (auto const& each : nested->otherwise) for_each_leaf<Leaf>(each, visit);
+  }
+}
+template <class Leaf>
+bool has_leaf(api::txn const& request) {
+  bool found = false;
+  for (auto const* branch : {&request.then, &request.otherwise}) {
+    for (auto const& each : *branch) for_each_leaf<Leaf>(each, [&](Leaf const&) { found = true; });
+  }
+  return found;
+}
+
+/// Whether one operation may put a key that another puts or deletes.
+inline bool writes_overlap(std::vector<api::operation> const& branch) {
+  if (branch.size() < 2) return false;
+  using owned_key = std::pair<std::string_view, std::size_t>;
+  std::vector<owned_key> written;
+  for (std::size_t i = 0; i < branch.size(); ++i)
+    for_each_leaf<api::put>(branch[i],
+                            [&](api::put const& put) { written.emplace_back(put.key, i); });
+  std::sort(written.begin(), written.end());
+  std::vector<owned_key> run_starts;  // where the owner changes
+  for (std::size_t i = 1; i < written.size(); ++i) {
+    if (written[i].second == written[i - 1].second) continue;
+    if (written[i].first == written[i - 1].first) return true;
+    run_starts.push_back(written[i]);
+  }
+  bool overlaps = false;
+  for (std::size_t i = 0; i < branch.size(); ++i) {
+    for_each_leaf<api::erase>(branch[i], [&](api::erase const& erase) {
+      auto const first =
+          std::lower_bound(written.begin(), written.end(), owned_key{erase.keys.key, 0});
+      if (first == written.end() || !erase.keys.contains(first->first)) return;
+      auto const other = std::upper_bound(run_starts.begin(), run_starts.end(), *first);
+      overlaps |=
+          first->second != i || (other != run_starts.end() && erase.keys.contains(other->first));
+    });
+  }
+  return overlaps;
+}
+
+inline bool satisfies(api::relation wanted, std::strong_ordering order) noexcept {
+  switch (wanted) {
+    case api::relation::equal: return std::is_eq(order);
+    case api::relation::greater: return std::is_gt(order);
+    case api::relation::less: return std::is_lt(order);
+    default: return std::is_neq(order);
+  }
+}
+inline std::strong_ordering compare_with(record const& one, api::compare const& test) noexcept {
+  switch (test.target) {
+    case api::compare_target::version: return one.version <=> test.number;
+    case api::compare_target::create_revision: return one.create_revision <=> test.number;
+    case api::compare_target::mod_revision: return one.mod_revision <=> test.number;
+    case api::compare_target::lease:
+      return static_cast<std::int64_t>(one.lease.value) <=> test.number;
+    default: return one.value.view() <=> std::string_view{test.value};
+  }
+}
+
+struct txn_limits {
+  std::uint64_t value_bytes, operations, depth, keys;
+};
+
+/// Finds the first reason to reject a request, and the branch that each txn in it takes.
+class txn_plan {
+ public:
+  template <class Request>
+  txn_plan(versions const& data, std::int64_t compacted, txn_limits limits, context const& in,
+           Request const& request)
+      : data_(data), compacted_(compacted), limits_(limits), in_(in) {
+    check_form(request);
+    if (is_valid()) check_state(request);
+  }
+
+  bool is_valid() const noexcept { return status_ == call_status::done; }
+  call_status status() const noexcept { return status_; }
+  /// Whether the compares of the next txn hold, in order of execution.
+  bool next_branch() noexcept { return branches_[taken_++]; }
+
+ private:
+  static constexpr std::uint64_t max_full_branches = 8;  // bounds a whole tree, and so its response
+  static constexpr std::size_t counted_per_step = 64;    // counting visits pages, not keys
+
+  bool require(bool condition, call_status otherwise) noexcept {
+    if (is_valid() && !condition) status_ = otherwise;
+    return is_valid();
+  }
+  bool touch(std::uint64_t keys) noexcept {
+    return require((touched_ += keys) <= limits_.keys, call_status::too_many_keys);
+  }
+
+  // Checks of both branches, which do not depend on the data.
+  void check_form(auto const& request) {
+    require(!request.keys.key.empty(), call_status::invalid_argument);
+  }
+  void check_form(api::put const& request) {
+    require(!request.key.empty(), call_status::invalid_argument);
+    require(!request.ignore_value || request.value.empty(), call_status::invalid_argument);
+    require(!request.ignore_lease || request.lease.value_or(lease_id{}) == lease_id{},
+            call_status::invalid_argument);
+    require(request.key.size() + request.value.size() <= limits_.value_bytes,
+            call_status::value_too_large);
+  }
+  void check_form(api::txn const& request) {
+    std::size_t const width =
+        std::max({request.compares.size(), request.then.size(), request.otherwise.size()});
+    total_ += request.compares.size() + request.then.size() + request.otherwise.size();
+    if (!require(width <= limits_.operations && limits_.depth != 0 &&
+                     total_ / max_full_branches <= max_operations_,
+                 call_status::too_many_operations))
+      return;
+    txn_limits const outer = limits_;
+    limits_.operations -= width;  // as in etcd, nested txns get what their parents leave
+    --limits_.depth;
+    for (auto const& each : request.compares) check_form(each);
+    for (auto const* branch : {&request.then, &request.otherwise}) {
+      for (auto const& each : *branch)
+        std::visit([this](auto const& one) { this->check_form(one); }, each);
+    }
+    limits_ = outer;
+    if (SYNOD_MUTANT(store_allows_duplicates, is_valid(), false))
+      require(!writes_overlap(request.then) && !writes_overlap(request.otherwise),
+              call_status::duplicate_key);
+  }
+
+  // Checks of the operations that will run.
+  void check_state(api::range const& request) {
+    require(request.revision <= data_.revision(), call_status::future_revision);
+    require(request.revision <= 0 ||
+                SYNOD_MUTANT(store_reads_compacted, request.revision >= compacted_, true),
+            call_status::compacted);
+    if (branches_.empty() || request.keys.end.empty()) return;  // not in a txn, or a single key
+    std::size_t const keys = count_in(data_.live, request.keys);
+    if (request.revision > 0) {
+      touch(keys + count_in(data_.undo, request.keys));
+    } else {
+      touch(has_filters(request) || request.sort_by != api::sort_target::key
+                ? keys
+                : keys / counted_per_step);
+    }
+  }
+  void check_state(api::erase const& request) { touch(count_in(data_.live, request.keys)); }
+  void check_state(api::put const& request) {
+    lease_id const lease = request.lease.value_or(lease_id{});
+    if (lease != lease_id{}) check_attachment(request.key, lease);
+    if (request.ignore_value || request.ignore_lease)
+      require(data_.find(request.key) != nullptr, call_status::not_found);
+  }
+  void check_state(api::txn const& request) {
+    bool const succeeds = std::all_of(request.compares.begin(), request.compares.end(),
+                                      [this](api::compare const& each) { return holds(each); });
+    branches_.push_back(succeeds);
+    for (auto const& each : succeeds ? request.then : request.otherwise) {
+      if (is_valid()) std::visit([this](auto const& one) { this->check_state(one); }, each);
+    }
+  }
+  // The end of a lease deletes its keys in one command, which cannot be rejected.
+  void check_attachment(std::string_view key, lease_id lease) {
+    require(in_.has_lease(lease), call_status::lease_expired);
+    if (record const* old = data_.find(key); old != nullptr && old->lease == lease) return;
+    auto const held = data_.lease_sizes.find(lease);
+    require(
+        ++attached_[lease] + (held != data_.lease_sizes.end() ? held->second : 0) <= limits_.keys,
+        call_status::too_many_keys);
+  }
+  bool holds(api::compare const& test) {
+    auto const [first, last] = slice(data_.live, test.keys);
+    std::size_t const keys = data_.live.distance(first, last);
+    if (test.target == api::compare_target::count)
+      return touch(keys / counted_per_step) &&
+             satisfies(test.is, static_cast<std::int64_t>(keys) <=> test.number);
+    if (keys == 0) {
+      return SYNOD_MUTANT(store_missing_value_is_empty, test.target != api::compare_target::value,
+                          true) &&
+             satisfies(test.is, compare_with({}, test));
+    }
+    return touch(keys) && std::all_of(first, last, [&](auto const& each) {
+             return satisfies(test.is, compare_with(each.second, test));
+           });
+  }
+
+  versions const& data_;
+  std::int64_t compacted_;
+  txn_limits limits_;
+  context in_;
+  std::uint64_t max_operations_ = limits_.operations;
+  call_status status_ = call_status::done;
+  std::uint64_t total_ = 0;
+  std::uint64_t touched_ = 0;
+  std::map<lease_id, std::uint64_t> attached_;
+  std::vector<bool> branches_;
+  std::size_t taken_ = 0;
+};
+
+/// `Versions` is const for requests without writes.
+template <class Versions>
+struct txn_executor {
+  Versions& data;
+  txn_plan& plan;
+  page_budget budget;
+
+  store_result operator()(api::range const& request) { return first_page(data, request, budget); }
+  store_result operator()(api::put const& request) {
+    store_result done = request.prev_kv ? previous({request.key}) : store_result{};
+    if constexpr (!std::is_const_v<Versions>) data.put(request);
+    done.revision = data.revision();
+    return done;
+  }
+  store_result operator()(api::erase const& request) {
+    store_result done = request.prev_kv ? previous(request.keys) : store_result{};
+    if constexpr (!std::is_const_v<Versions>) done.count = data.erase(request.keys);
+    done.revision = data.revision();
+    return done;
+  }
+  store_result operator()(api::txn const& request) {
+    store_result done{.succeeded = plan.next_branch()};
+    auto const& branch = done.succeeded ? request.then : request.otherwise;
+    done.results.reserve(branch.size());
+    for (auto const& each : branch) done.results.push_back(std::visit(*this, each));
+    done.revision = data.revision();
+    return done;
+  }
+
+ private:
+  store_result previous(key_range const& keys) {
+    api::range const all{keys};
+    return range_reader{data, all, data.next, budget}.read();
+  }
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::mvcc
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: BSL-1.0
+// An ordered, multi-version key-value store with etcd's semantics, as a state machine.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/coordination/detail/store_compaction.hpp"
+#include "synod/coordination/detail/store_events.hpp"
+#include "synod/coordination/detail/store_txn.hpp"
+#include "synod/coordination/store_calls.hpp"
+#include "synod/machine/blocking.hpp"
+#include "synod/machine/lease_table.hpp"
+#include "synod/machine/page.hpp"
+
+namespace synod::inline SYNOD_ABI::coordination {
+
+/// Run it as `with_leases<store_machine>`, or as a `part` next to a `lease_table`.
+struct store_machine {
+  using calls = synod::calls<store_calls::range, store_calls::next_page, store_calls::put,
+                             store_calls::erase, store_calls::txn, store_calls::read_txn,
+                             store_calls::erase_txn, store_calls::compact, store_calls::status,
+                             store_calls::lease_keys, store_calls::watch>;
+  static constexpr bool snapshot_by_copy = true;
+
+  /// Of a key and its value together. A watch event holds two, and must fit in one response.
+  std::uint64_t max_value_bytes = 520'000;
+  /// Of a txn's compares and of each branch; eight times as many with all nested txns.
+  std::uint64_t max_operations = 1024;
+  std::uint64_t max_depth = 16;
+  /// Keys that one command deletes, compares, filters or sorts; also the keys of one lease.
+  std::uint64_t max_keys_per_command = 100'000;
+  /// Of one page. Longer results continue in further pages.
+  std::uint64_t max_result_bytes = default_page_bytes;
+  /// Automatic compaction keeps one to two times this much history, by whichever limit is reached
+  /// first. 0 disables a limit.
+  std::uint64_t retained_revisions = 100'000;
+  std::uint64_t retained_bytes = std::uint64_t{32} << 20;
+  /// How long compacted history stays available to watches and paged reads that have started.
+  duration compaction_grace = seconds(5);
+
+  synod::detail::mvcc::versions data{};
+  synod::detail::mvcc::compaction compacted{};
+
+  /// Whether the compares hold. If this does not reject the txn, `apply` does not.
+  fallible<bool> validate(context const& in, store_calls::txn const& request) const {
+    auto checked = plan(in, request);
+    if (!checked.is_valid()) return checked.status();
+    return checked.next_branch();
+  }
+
+  fallible<store_result> apply(context const& in, store_calls::put const& request) {
+    return write(in, request);
+  }
+  fallible<store_result> apply(context const& in, store_calls::erase const& request) {
+    return write(in, request);
+  }
+  fallible<store_result> apply(context const& in, store_calls::txn const& request) {
+    return write(in, request);
+  }
+  fallible<store_result> apply(context const& in, store_calls::erase_txn const& call) {
+    if (synod::detail::mvcc::has_leaf<store_calls::put>(call.request))
+      return call_status::invalid_argument;
+    return write(in, call.request);
+  }
+  fallible<store_status> apply(context const& in, store_calls::compact const& request) {
+    if (request.revision <= compacted.revision) return call_status::compacted;
+    if (request.revision > data.revision()) return call_status::future_revision;
+    compact(in, request.revision);
+    return query(store_calls::status{});
+  }
+
+  fallible<store_result> query(store_calls::range const& request) const {
+    return execute(data, {}, request);
+  }
+  fallible<store_result> query(store_calls::read_txn const& call) const {
+    using synod::detail::mvcc::has_leaf;
+    if (has_leaf<store_calls::put>(call.request) || has_leaf<store_calls::erase>(call.request))
+      return call_status::invalid_argument;
+    return execute(data, {}, call.request);
+  }
+  fallible<store_result> query(store_calls::next_page const& call) const {
+    if (call.rest > data.next) return call_status::future_revision;
+    if (call.rest.revision <= compacted.retained) return call_status::compacted;
+    if (!call.after.empty() &&
+        (!call.request.keys.contains(call.after) || data.find(call.after, call.rest) == nullptr))
+      return call_status::invalid_argument;
+    page_budget budget{max_result_bytes};
+    return synod::detail::mvcc::range_reader{
+        data, call.request, SYNOD_MUTANT(store_pages_read_latest, call.rest, data.next), budget}
+        .read(call.after);
+  }
+  store_status query(store_calls::status const&) const {
+    return {data.revision(), std::max<std::int64_t>(compacted.revision, 0), data.live.size(),
+            data.log.size()};
+  }
+  page<std::string, std::string> query(store_calls::lease_keys const& request) const {
+    page<std::string, std::string> found;
+    page_budget budget{max_result_bytes};
+    auto at =
+        data.leased.lower_bound({request.lease, synod::detail::mvcc::shared_text{request.cursor}});
+    for (; !found.next && at != data.leased.end() && at->first.first == request.lease; ++at) {
+      auto const& key = at->first.second;
+      if (budget.take(encoded_size(key))) {
+        found.items.emplace_back(key.view());
+      } else {
+        found.next.emplace(key.view());
+      }
+    }
+    return found;
+  }
+  blocking<fallible<store_calls::watch_page>> query(store_calls::watch const& request) const {
+    bool const is_new = request.mode == store_calls::watch_mode::start;
+    if (request.from.revision < (is_new ? 0 : 1) || !request.keys.contains(request.keys.key))
+      return call_status::invalid_argument;
+    store_position const from = request.from.revision == 0 ? data.next : request.from;
+    std::int64_t const oldest = is_new ? compacted.revision : compacted.retained;
+    if (SYNOD_MUTANT(store_watch_skips_compacted, from.revision < oldest, false))
+      return store_calls::watch_page{{}, from, data.revision(), compacted.revision};
+    synod::detail::mvcc::event_reader reader{data, request, oldest, page_budget{max_result_bytes}};
+    reader.read(from);
+    bool const must_advance =
+        reader.examined > max_rescanned ||
+        SYNOD_MUTANT(store_idle_watch_falls_behind, from.revision < compacted.revision, false);
+    if (request.mode != store_calls::watch_mode::wait || must_advance ||
+        !reader.found.events.empty())
+      return std::move(reader.found);
+    return wait_for_change(request.keys);
+  }
+
+  void lease_ended(context const& in, lease_id ended) {
+    for (;;) {
+      auto const first = data.leased.lower_bound({ended, {}});
+      if (first == data.leased.end() || first->first.first != ended) break;
+      if (data.erase({std::string{first->first.second.view()}}) == 0) break;
+    }
+    commit(in);
+  }
+  std::optional<instant> next_deadline() const { return compacted.next_deadline(); }
+  void expire(context const& in) { compacted.step(data, in.now); }
+
+ private:
+  static constexpr wake_key key_space{"store"};
+  static constexpr wake_key compaction_space{"store.compaction"};
+  static constexpr std::size_t max_rescanned = 32;  // by a waiting watch, each time it is woken
+
+  template <class Request>
+  synod::detail::mvcc::txn_plan plan(context const& in, Request const& request) const {
+    return {data,
+            compacted.revision,
+            {max_value_bytes, max_operations, max_depth, max_keys_per_command},
+            in,
+            request};
+  }
+  template <class Versions, class Request>
+  fallible<store_result> execute(Versions& on, context const& in, Request const& request) const {
+    auto checked = plan(in, request);
+    if (!checked.is_valid()) return checked.status();
+    return synod::detail::mvcc::txn_executor<Versions>{on, checked,
+                                                       page_budget{max_result_bytes}}(request);
+  }
+  template <class Request>
+  fallible<store_result> write(context const& in, Request const& request) {
+    auto response = execute(data, in, request);
+    commit(in);
+    return response;
+  }
+
+  /// Closes the revision in progress, if anything changed.
+  void commit(context const& in) {
+    std::uint64_t const changes = data.next.index;
+    if (SYNOD_MUTANT(store_no_op_takes_revision, changes == 0, false)) return;
+    auto change = data.log.end();
+    for (std::uint64_t i = 0; i < changes; ++i) in.wake(key_space, (--change)->second.key.view());
+    data.next = {data.next.revision + 1};
+    compacted.remove(data, 2 * changes);  // so that removal outpaces any rate of writes
+    enforce_retention(in);
+  }
+  void enforce_retention(context const& in) {
+    auto const reaches = [](std::uint64_t used, std::uint64_t limit) {
+      return limit != 0 && used >= limit;
+    };
+    if (!reaches(static_cast<std::uint64_t>(data.revision() - compacted.checkpoint),
+                 retained_revisions) &&
+        !reaches(data.logged_bytes - compacted.checkpoint_bytes, retained_bytes))
+      return;
+    if (compacted.checkpoint > compacted.revision) compact(in, compacted.checkpoint);
+    compacted.checkpoint = data.revision();
+    compacted.checkpoint_bytes = data.logged_bytes;
+  }
+  void compact(context const& in, std::int64_t revision) {
+    compacted.schedule(revision, in.now + compaction_grace);
+    in.wake(compaction_space, "");
+  }
+  static not_yet_type wait_for_change(key_range const& keys) {
+    wait_on(compaction_space, "");
+    if (keys.end.empty()) return wait_on(key_space, keys.key);
+    return wait_on_range(key_space, keys.key,
+                         keys.is_unbounded() ? std::string_view{} : std::string_view{keys.end});
+  }
+};
+
+}  // namespace synod::inline SYNOD_ABI::coordination
+
+#include "synod/base/detail/restore_macros.inc"
