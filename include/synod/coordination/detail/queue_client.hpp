@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: BSL-1.0
+// What the handles of one `queue` share: a channel, and a lease that is obtained on demand.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/coordination/queue_machine.hpp"
+#include "synod/service/detail/enrollment.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+class queue_client : public std::enable_shared_from_this<queue_client> {
+ public:
+  using batch = std::vector<coordination::message>;
+
+  template <class Machine>
+  queue_client(replicated<Machine> const& machine, duration ttl, std::optional<lease> given)
+      : to_(machine),
+        leases_(given ? nullptr : std::make_shared<replicated_leases>(machine)),
+        ttl_(ttl),
+        lease_(std::move(given)) {}
+
+  /// One call as an operation that yields `convert(response)`. It keeps the lease alive, so that
+  /// the revocation cannot overtake an acknowledgement.
+  template <class T, class Call, class Token, class Convert = std::identity>
+  auto run(Call call, call_options const& options, Token&& token, Convert convert = {}) {
+    return detail::run_operation<T>(
+        to_.clock(), options, std::forward<Token>(token),
+        [self = shared_from_this(), request = std::move(call), convert](call_options const& chosen,
+                                                                        completion<T> then) {
+          self->send(request, chosen, [self, convert, done = std::move(then)](auto response) {
+            if constexpr (!std::is_void_v<T>) {
+              if (response) return done(convert(*std::move(response)));
+            }
+            done(response.status());
+          });
+        });
+  }
+
+ private:
+  struct receiving {
+    coordination::queue_calls::receive call;
+    instant deadline;
+    std::optional<cancellation> cancel;
+    completion<batch> then;
+  };
+  using receiving_ptr = std::shared_ptr<receiving>;
+
+  template <class Call, class Then>
+  void send(Call const& call, call_options const& options, Then then) {
+    if constexpr (enrolls<Call>) {
+      duration const timeout = options.timeout
+                                   ? duration{*options.timeout}
+                                   : to_.timeout().value_or(call.wait ? no_timeout : seconds(10));
+      attempt(std::make_shared<receiving>(
+          receiving{call, to_.clock().now() + timeout, options.cancel, std::move(then)}));
+    } else {
+      to_.send(call, options, std::move(then));
+    }
+  }
+
+  void attempt(receiving_ptr const& op) {
+    instant const now = to_.clock().now();
+    if (op->cancel && op->cancel->is_cancelled()) return op->then(call_status::cancelled);
+    if (op->deadline <= now) return op->then(call_status::timed_out);
+    call_options const rest{op->deadline - now, op->cancel};
+    auto const self = shared_from_this();
+    std::unique_lock lock(mutex_);
+    if (lease_ && (!leases_ || lease_->is_held())) {
+      lease const owner = *lease_;
+      lock.unlock();
+      detail::enroll(to_, owner, op->call, rest,
+                     [self, op](reply<batch> got) { self->on_received(op, std::move(got)); });
+    } else if (!std::exchange(is_granting_, true)) {
+      lock.unlock();
+      start_lease(leases_, ttl_, rest,
+                  [self, op](reply<lease> const& got) { self->on_granted(op, got); });
+    } else {
+      lock.unlock();
+      attempt_later(op);
+    }
+  }
+  void attempt_later(receiving_ptr const& op) {
+    to_.clock().start_timer(to_.clock().now() + milliseconds(20),
+                            [self = shared_from_this(), op](bool is_due) {
+                              is_due ? self->attempt(op) : op->then(call_status::not_running);
+                            });
+  }
+  void on_granted(receiving_ptr const& op, reply<lease> const& granted) {
+    std::optional<lease> lost;  // destroyed outside the lock
+    {
+      std::lock_guard const lock(mutex_);
+      is_granting_ = false;
+      if (granted) lost = std::exchange(lease_, *granted);
+    }
+    granted ? attempt(op) : on_failure(op, granted.status());
+  }
+  void on_received(receiving_ptr const& op, reply<batch> got) {
+    if (got.status() == call_status::lease_expired && leases_) return attempt_later(op);
+    if (!got) return on_failure(op, got.status());
+    if (!got->empty() || !op->call.wait) return op->then(std::move(got));
+    // The messages expired before they were fetched, or the group was deleted.
+    op->call.create = false;
+    attempt(op);
+  }
+  /// A command whose session was lost times out before the deadline.
+  void on_failure(receiving_ptr const& op, call_status why) {
+    bool const is_early = why == call_status::timed_out && to_.clock().now() < op->deadline;
+    is_early ? attempt_later(op) : op->then(why);
+  }
+
+  channel<coordination::queue_machine> const to_;
+  std::shared_ptr<lease_backend const> const leases_;  // null if the user supplied the lease
+  duration const ttl_;
+  std::mutex mutex_;
+  std::optional<lease> lease_;
+  bool is_granting_ = false;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail

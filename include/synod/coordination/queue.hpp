@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: BSL-1.0
+// Replicated message queues: `queue`, `consumer` and `producer` (docs/queues.md).
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/coordination/detail/queue_client.hpp"
+#include "synod/coordination/queue_machine.hpp"
+
+namespace synod::inline SYNOD_ABI::coordination {
+
+class queue;
+
+struct queue_options {
+  /// Of the lease that all consumers of this handle share. It is obtained by the first receive,
+  /// replaced if it is lost, and revoked with the last handle.
+  clamped_duration ttl = seconds(10);
+  /// Use this lease instead. Once it is lost, receives end as `lease_expired`.
+  std::optional<synod::lease> lease{};
+};
+
+struct consumer_options {
+  clamped_duration visibility_timeout{};  ///< 0: the topic's
+};
+
+/// An argument that accepts a message, a receipt, or a vector of either.
+struct receipt_list {
+  std::vector<receipt> all;
+
+  receipt_list(receipt const& one) : all{one} {}
+  receipt_list(message const& one) : all{one.receipt} {}
+  receipt_list(std::vector<receipt> several) : all(std::move(several)) {}
+  receipt_list(std::vector<message> const& several) {
+    all.reserve(several.size());
+    for (message const& one : several) all.push_back(one.receipt);
+  }
+};
+
+/// A member of a consumer group. Operations on several receipts are all or nothing.
+class consumer {
+ public:
+  /// Waits for a `message`. Never ends as `unknown`.
+  template <class Token = use_blocking>
+  auto receive(call_options const& options = {}, Token&& token = {}) const {
+    return client_->run<message>(request(1, true), options, std::forward<Token>(token),
+                                 [](std::vector<message> got) { return std::move(got.front()); });
+  }
+  /// Waits for at least one message, and yields up to `limit`.
+  template <class Token = use_blocking>
+  auto receive_batch(std::uint64_t limit, call_options const& options = {},
+                     Token&& token = {}) const {
+    return client_->run<std::vector<message>>(request(limit, true), options,
+                                              std::forward<Token>(token));
+  }
+  /// Yields up to `limit` messages, or none if none is ready. The default timeout is 10 s.
+  template <class Token = use_blocking>
+  auto try_receive(std::uint64_t limit = 1, call_options const& options = {},
+                   Token&& token = {}) const {
+    return client_->run<std::vector<message>>(request(limit, false), options,
+                                              std::forward<Token>(token));
+  }
+  template <class Token = use_blocking>
+  auto acknowledge(receipt_list done, call_options const& options = {}, Token&& token = {}) const {
+    return client_->run<void>(queue_calls::acknowledge{std::move(done.all)}, options,
+                              std::forward<Token>(token));
+  }
+  /// Has the messages delivered again after `delay`, ahead of later ones with their keys.
+  template <class Token = use_blocking>
+  auto nack(receipt_list failed, clamped_duration delay = {}, call_options const& options = {},
+            Token&& token = {}) const {
+    return client_->run<void>(queue_calls::nack{std::move(failed.all), delay}, options,
+                              std::forward<Token>(token));
+  }
+  /// Gives up on the messages without further deliveries.
+  template <class Token = use_blocking>
+  auto dead_letter(receipt_list failed, call_options const& options = {},
+                   Token&& token = {}) const {
+    return client_->run<void>(queue_calls::nack{std::move(failed.all), {}, true}, options,
+                              std::forward<Token>(token));
+  }
+  /// Keeps the messages for `timeout` from now.
+  template <class Token = use_blocking>
+  auto extend(receipt_list held, clamped_duration timeout, call_options const& options = {},
+              Token&& token = {}) const {
+    return client_->run<void>(queue_calls::extend{std::move(held.all), timeout}, options,
+                              std::forward<Token>(token));
+  }
+  /// Acknowledges and produces atomically. Yields the new offsets.
+  template <class Token = use_blocking>
+  auto settle(receipt_list done, std::vector<outgoing> results, call_options const& options = {},
+              Token&& token = {}) const {
+    return client_->run<std::vector<std::uint64_t>>(
+        queue_calls::settle{std::move(done.all), std::move(results)}, options,
+        std::forward<Token>(token));
+  }
+
+ private:
+  friend queue;
+
+  consumer(std::shared_ptr<synod::detail::queue_client> shared, queue_calls::receive from)
+      : client_(std::move(shared)), from_(std::move(from)) {}
+
+  queue_calls::receive request(std::uint64_t limit, bool wait) const {
+    return {{}, 0, from_.topic, from_.group, limit, from_.visibility_timeout, wait};
+  }
+
+  std::shared_ptr<synod::detail::queue_client> client_;
+  queue_calls::receive from_;
+};
+
+/// Numbers messages from 0, so that repeating one is harmless: after an `unknown` outcome, or in
+/// a restarted process. Await each call before the next; one that overtakes gets `sequence_gap`.
+class producer {
+ public:
+  /// How many messages are known to have been produced under this name, by any process.
+  std::uint64_t next_sequence() const noexcept { return *next_; }
+
+  /// Yields the offset. Reusing a number for a different message is a `sequence_gap`.
+  template <class Token = use_blocking>
+  auto produce(std::uint64_t sequence, outgoing one, call_options const& options = {},
+               Token&& token = {}) const {
+    return client_->run<std::uint64_t>(
+        queue_calls::produce_in_sequence{name_, epoch_, sequence, {std::move(one)}}, options,
+        std::forward<Token>(token),
+        [next = next_, sequence](std::vector<std::uint64_t> const& offsets) {
+          advance(*next, sequence + 1);
+          return offsets.front();
+        });
+  }
+  /// The messages are numbered from `sequence` on. A retry may divide them differently.
+  template <class Token = use_blocking>
+  auto produce_batch(std::uint64_t sequence, std::vector<outgoing> batch,
+                     call_options const& options = {}, Token&& token = {}) const {
+    return client_->run<std::vector<std::uint64_t>>(
+        queue_calls::produce_in_sequence{name_, epoch_, sequence, std::move(batch)}, options,
+        std::forward<Token>(token), [next = next_, sequence](std::vector<std::uint64_t> offsets) {
+          advance(*next, sequence + offsets.size());
+          return offsets;
+        });
+  }
+
+ private:
+  friend queue;
+
+  producer(std::shared_ptr<synod::detail::queue_client> shared, std::string name,
+           queue_calls::producer_position at)
+      : client_(std::move(shared)),
+        name_(std::move(name)),
+        epoch_(at.epoch),
+        next_(std::make_shared<std::atomic<std::uint64_t>>(at.next_sequence)) {}
+
+  // Only the client's thread writes.
+  static void advance(std::atomic<std::uint64_t>& next, std::uint64_t to) {
+    if (next < to) next = to;
+  }
+
+  std::shared_ptr<synod::detail::queue_client> client_;
+  std::string name_;
+  std::uint64_t epoch_;
+  std::shared_ptr<std::atomic<std::uint64_t>> next_;
+};
+
+/// The topics of a `queue_machine`. All three handles are thread-safe, may be copied, and may be
+/// destroyed with operations in flight. Do not call them after the client is destroyed.
+class queue {
+ public:
+  template <class Machine>
+  explicit queue(replicated<Machine> const& machine, queue_options const& options = {})
+      : client_(
+            std::make_shared<synod::detail::queue_client>(machine, options.ttl, options.lease)) {}
+
+  /// Yields the offset. Creates the topic if it is missing.
+  template <class Token = use_blocking>
+  auto produce(outgoing one, call_options const& options = {}, Token&& token = {}) const {
+    return client_->run<std::uint64_t>(
+        queue_calls::settle{{}, {std::move(one)}}, options, std::forward<Token>(token),
+        [](std::vector<std::uint64_t> const& offsets) { return offsets.front(); });
+  }
+  /// All or nothing, in order, to any topics. Yields the offsets.
+  template <class Token = use_blocking>
+  auto produce_batch(std::vector<outgoing> batch, call_options const& options = {},
+                     Token&& token = {}) const {
+    return client_->run<std::vector<std::uint64_t>>(queue_calls::settle{{}, std::move(batch)},
+                                                    options, std::forward<Token>(token));
+  }
+  /// Yields a `producer`. Earlier ones of this name get `stale_producer` from now on.
+  template <class Token = use_blocking>
+  auto producer(std::string const& name, call_options const& options = {},
+                Token&& token = {}) const {
+    return client_->run<coordination::producer>(
+        queue_calls::open_producer{name}, options, std::forward<Token>(token),
+        [shared = client_, name](queue_calls::producer_position at) {
+          return coordination::producer{shared, name, at};
+        });
+  }
+  /// Sends nothing: the first receive creates the topic and the group if they are missing.
+  coordination::consumer consumer(std::string topic, std::string group,
+                                  consumer_options const& options = {}) const {
+    return {client_, {{}, 0, std::move(topic), std::move(group), 1, options.visibility_timeout}};
+  }
+
+  /// One page, of offsets above `after`. An empty page is the end.
+  template <class Token = use_blocking>
+  auto dead_letters(std::string const& topic, std::string const& group, std::uint64_t after = 0,
+                    call_options const& options = {}, Token&& token = {}) const {
+    return client_->run<std::vector<message>>(queue_calls::list_dead_letters{topic, group, after},
+                                              options, std::forward<Token>(token));
+  }
+  /// Returns dead letters to their group.
+  template <class Token = use_blocking>
+  auto redrive(std::string const& topic, std::string const& group,
+               std::vector<std::uint64_t> offsets, call_options const& options = {},
+               Token&& token = {}) const {
+    return client_->run<void>(queue_calls::resolve_dead_letters{topic, group, std::move(offsets)},
+                              options, std::forward<Token>(token));
+  }
+  /// Deletes dead letters.
+  template <class Token = use_blocking>
+  auto discard(std::string const& topic, std::string const& group,
+               std::vector<std::uint64_t> offsets, call_options const& options = {},
+               Token&& token = {}) const {
+    return client_->run<void>(
+        queue_calls::resolve_dead_letters{topic, group, std::move(offsets), true}, options,
+        std::forward<Token>(token));
+  }
+
+  /// Creates the topic or replaces its settings.
+  template <class Token = use_blocking>
+  auto configure(std::string const& topic, topic_settings const& settings,
+                 call_options const& options = {}, Token&& token = {}) const {
+    return client_->run<void>(queue_calls::configure_topic{topic, settings}, options,
+                              std::forward<Token>(token));
+  }
+  /// From now on, the topic keeps each message until this group too has acknowledged it.
+  template <class Token = use_blocking>
+  auto create_group(std::string const& topic, std::string const& group,
+                    call_options const& options = {}, Token&& token = {}) const {
+    return client_->run<void>(queue_calls::create_group{topic, group}, options,
+                              std::forward<Token>(token));
+  }
+  template <class Token = use_blocking>
+  auto statistics(std::string const& topic, call_options const& options = {},
+                  Token&& token = {}) const {
+    return client_->run<topic_statistics>(queue_calls::describe_topic{topic}, options,
+                                          std::forward<Token>(token));
+  }
+  /// One page, of names above `after`. An empty page is the end.
+  template <class Token = use_blocking>
+  auto topics(std::string const& after = {}, call_options const& options = {},
+              Token&& token = {}) const {
+    return client_->run<std::vector<std::string>>(queue_calls::list_topics{after}, options,
+                                                  std::forward<Token>(token));
+  }
+  /// Waiting receives end as `not_found`, as they do with `delete_topic`.
+  template <class Token = use_blocking>
+  auto delete_group(std::string const& topic, std::string const& group,
+                    call_options const& options = {}, Token&& token = {}) const {
+    return client_->run<void>(queue_calls::delete_group{topic, group}, options,
+                              std::forward<Token>(token));
+  }
+  template <class Token = use_blocking>
+  auto delete_topic(std::string const& topic, call_options const& options = {},
+                    Token&& token = {}) const {
+    return client_->run<void>(queue_calls::delete_topic{topic}, options,
+                              std::forward<Token>(token));
+  }
+  template <class Token = use_blocking>
+  auto delete_producer(std::string const& name, call_options const& options = {},
+                       Token&& token = {}) const {
+    return client_->run<void>(queue_calls::delete_producer{name}, options,
+                              std::forward<Token>(token));
+  }
+
+ private:
+  std::shared_ptr<synod::detail::queue_client> client_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::coordination

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: BSL-1.0
+// The commands, queries and responses of `queue_machine`.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/machine/context.hpp"
+
+namespace synod::inline SYNOD_ABI::coordination {
+
+/// A message to produce.
+struct outgoing {
+  std::string topic{};
+  /// A group receives the messages of one key in order, one at a time. Empty: no such constraint.
+  std::string key{};
+  std::string body{};
+};
+
+/// Identifies one delivery of one message. It is stale once that delivery has ended in any way.
+struct receipt {
+  lease_id holder{};
+  std::uint64_t request = 0;
+  std::uint64_t ticket = 0;  ///< never reused, even if `request` is
+  std::uint64_t offset = 0;
+
+  friend bool operator==(receipt const&, receipt const&) = default;
+};
+
+struct message {
+  std::uint64_t offset = 0;  ///< within its topic, from 1 on
+  std::string key{};
+  std::string body{};
+  std::uint64_t deliveries = 0;     ///< to this group, including this one
+  std::uint64_t dropped = 0;        ///< `group_statistics::dropped`, so that consumers notice loss
+  coordination::receipt receipt{};  ///< not set in a dead letter
+};
+
+struct topic_settings {
+  /// Limits on the stored messages, including dead letters.
+  std::uint64_t max_messages = 1'000'000;
+  std::uint64_t max_bytes = std::uint64_t{256} << 20;  ///< keys, bodies and 80 bytes per message
+  /// An unacknowledged message is delivered again after this time.
+  std::chrono::milliseconds visibility_timeout{30'000};
+  /// A message becomes a dead letter after this many failed deliveries. 0: never.
+  std::uint64_t max_deliveries = 10;
+  /// A full topic drops its oldest messages instead of rejecting new ones.
+  bool drop_oldest = false;
+  /// Acknowledged messages are kept until they are this old, for groups that are created later.
+  std::chrono::milliseconds min_age{0};
+  /// Messages are dropped at this age even if unacknowledged. 0: never.
+  std::chrono::milliseconds max_age{0};
+};
+
+/// Every message ever produced to the topic is in exactly one of the first eight counts.
+struct group_statistics {
+  std::uint64_t ready = 0;
+  std::uint64_t blocked = 0;  ///< by another message of the same key
+  std::uint64_t in_flight = 0;
+  std::uint64_t delayed = 0;
+  std::uint64_t dead_letters = 0;
+  std::uint64_t acknowledged = 0;  ///< including discarded dead letters
+  std::uint64_t dropped = 0;       ///< by `drop_oldest` or `max_age`
+  std::uint64_t missed = 0;        ///< consumed and removed before this group was created
+  std::uint64_t waiters = 0;       ///< blocked receives
+};
+
+struct topic_statistics {
+  topic_settings settings{};
+  std::uint64_t produced = 0;
+  std::uint64_t messages = 0;  ///< currently stored
+  std::uint64_t bytes = 0;
+  std::uint64_t dropped = 0;  ///< before all groups had acknowledged them
+  std::map<std::string, group_statistics> groups{};
+};
+
+namespace queue_calls {
+
+using coordination::outgoing;
+using coordination::receipt;
+
+/// Acknowledges and then produces, all or nothing. Creates missing topics. Returns the new offsets.
+struct settle {
+  std::vector<receipt> acknowledge{};
+  std::vector<outgoing> produce{};
+};
+/// All or nothing, like the next two.
+struct acknowledge {
+  static constexpr bool allowed_when_full = true;
+  std::vector<receipt> receipts{};
+};
+/// Ends deliveries as failed. Their keys stay blocked during the delay.
+struct nack {
+  static constexpr bool allowed_when_full = true;
+  std::vector<receipt> receipts{};
+  duration delay{};
+  bool dead_letter = false;  ///< regardless of `max_deliveries`
+};
+/// Sets the visibility deadline to `timeout` from now.
+struct extend {
+  static constexpr bool allowed_when_full = true;
+  std::vector<receipt> receipts{};
+  duration timeout{};
+};
+
+/// The messages that a `receive` holds. Empty if it neither waits nor holds any.
+struct assigned {
+  lease_id lease{};
+  std::uint64_t request = 0;
+};
+/// Undoes a `receive`, whose deliveries then do not count.
+struct withdraw {
+  static constexpr bool allowed_when_full = true;
+  lease_id lease{};
+  std::uint64_t request = 0;
+};
+struct receive {
+  using wait_query = assigned;
+  using withdraw_command = withdraw;
+  static constexpr bool allowed_when_full = true;
+  lease_id lease{};
+  std::uint64_t request = 0;
+  std::string topic{};
+  std::string group{};
+  std::uint64_t limit = 1;
+  duration visibility_timeout{};  ///< 0: the topic's
+  bool wait = true;
+  bool create = true;  ///< the topic and the group, if they are missing
+};
+
+struct producer_position {
+  std::uint64_t epoch = 0;
+  std::uint64_t next_sequence = 0;
+};
+/// Starts a new epoch, which fences earlier ones. The sequence continues.
+struct open_producer {
+  std::string name{};
+};
+/// Message `i` has the number `sequence + i`. Repeated ones return their original offsets.
+struct produce_in_sequence {
+  std::string producer{};
+  std::uint64_t epoch = 0;
+  std::uint64_t sequence = 0;
+  std::vector<outgoing> messages{};
+};
+struct delete_producer {
+  static constexpr bool allowed_when_full = true;
+  std::string name{};
+};
+
+struct list_dead_letters {
+  std::string topic{};
+  std::string group{};
+  std::uint64_t after = 0;  ///< the last offset of the previous page
+};
+/// Returns dead letters to their group with a delivery count of 0, or discards them.
+struct resolve_dead_letters {
+  static constexpr bool allowed_when_full = true;
+  std::string topic{};
+  std::string group{};
+  std::vector<std::uint64_t> offsets{};
+  bool discard = false;
+};
+
+/// Creates the topic or replaces its settings.
+struct configure_topic {
+  std::string topic{};
+  topic_settings settings{};
+};
+/// Does nothing if the group exists.
+struct create_group {
+  std::string topic{};
+  std::string group{};
+};
+struct delete_group {
+  static constexpr bool allowed_when_full = true;
+  std::string topic{};
+  std::string group{};
+};
+struct delete_topic {
+  static constexpr bool allowed_when_full = true;
+  std::string topic{};
+};
+struct describe_topic {
+  std::string topic{};
+};
+struct list_topics {
+  std::string after{};  ///< the last name of the previous page
+};
+
+}  // namespace queue_calls
+}  // namespace synod::inline SYNOD_ABI::coordination
