@@ -7,11 +7,10 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/coordination/detail/service_names.hpp"
 #include "synod/service/replicated.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
-
-using namespace synod::detail;
 
 /// Converts from a service, client or local cluster, which it wraps in `OnSynod`; and from a
 /// connection to another engine, which must convert to `std::shared_ptr<Backend const>`.

@@ -15,12 +15,11 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/coordination/detail/service_names.hpp"
 #include "synod/service/detail/enrollment.hpp"
 #include "synod/service/lease.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
-
-using namespace synod::detail;
 
 /// Thread-safe. May outlive the client: a stopping client ends its leases, and the client is used
 /// only while the lease is held.

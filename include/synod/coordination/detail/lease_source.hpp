@@ -8,11 +8,10 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/coordination/detail/service_names.hpp"
 #include "synod/service/lease.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
-
-using namespace synod::detail;
 
 /// The base of backends whose claims end with a lease.
 class leasing_backend {

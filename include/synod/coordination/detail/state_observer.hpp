@@ -9,11 +9,10 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/coordination/detail/service_names.hpp"
 #include "synod/service/operation.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
-
-using namespace synod::detail;
 
 template <class State>
 class state_observer : public std::enable_shared_from_this<state_observer<State>> {

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: BSL-1.0
+// Makes the service layer's internals visible in `coordination::detail`.
+#pragma once
+
+#include "synod/base/abi.hpp"
+#include "synod/service/operation.hpp"
+
+namespace synod::inline SYNOD_ABI::coordination::detail {
+
+using namespace synod::detail;
+using synod::detail::completion;  // hides the unrelated `synod::completion`
+
+}  // namespace synod::inline SYNOD_ABI::coordination::detail
