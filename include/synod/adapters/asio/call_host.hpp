@@ -94,7 +94,8 @@ class call_host : public synod::detail::call_target,
               synod::detail::call_listener listener) override {
     synod::detail::call_type const& type = types_[call.number];
     std::size_t size = type.size(call.call);
-    call_status refused = why_refused(size, waiting_++);
+    // Waiting queries must not lock out lease renewals and releases.
+    call_status refused = why_refused(size, waiting_++, type.allowed_when_full ? 2 : 1);
     if (call.timeout == duration{}) refused = call_status::timed_out;
     if (refused != call_status::done) size = 0;
     thread_local std::vector<std::byte> bytes;
@@ -313,8 +314,9 @@ class call_host : public synod::detail::call_target,
   static constexpr int max_rounds = 8;  // of one turn
 
   /// `done`: it is not.
-  call_status why_refused(std::size_t bytes, std::size_t others) const noexcept {
-    if (others >= limits_.max_calls || waiting_bytes_ > limits_.max_waiting_bytes)
+  call_status why_refused(std::size_t bytes, std::size_t others,
+                          std::size_t scale = 1) const noexcept {
+    if (others / scale >= limits_.max_calls || waiting_bytes_ / scale > limits_.max_waiting_bytes)
       return call_status::overloaded;
     return bytes > limits_.max_call_bytes ? call_status::too_large : call_status::done;
   }

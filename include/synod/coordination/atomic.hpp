@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: BSL-1.0
+// One command across locks, the store and queues.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/coordination/fencing_token.hpp"
+#include "synod/coordination/queue_calls.hpp"
+#include "synod/coordination/store_calls.hpp"
+#include "synod/machine/context.hpp"
+#include "synod/machine/fallible.hpp"
+
+namespace synod::inline SYNOD_ABI::coordination {
+
+/// Takes effect completely or not at all. Rejections: `stale_token`, `stale_receipt`, `conflict` if
+/// a compare fails, and those of the store and the queue.
+struct atomic {
+  std::vector<fencing_token> holding{};
+  std::vector<store_calls::compare> compares{};
+  std::vector<receipt> acknowledge{};
+  std::vector<store_calls::operation> writes{};
+  std::vector<outgoing> produce{};
+};
+struct atomic_result {
+  std::int64_t revision = 0;             ///< of the store afterwards
+  std::vector<std::uint64_t> offsets{};  ///< of the produced messages
+};
+
+/// For the `apply` of any machine with parts named `locks`, `store` and `queues`.
+template <class Machine>
+fallible<atomic_result> apply_atomic(Machine& parts, context const& in, atomic const& command) {
+  if (command.holding.size() > parts.store->max_operations) return call_status::too_many_operations;
+  for (fencing_token const& token : command.holding) {
+    if (SYNOD_MUTANT(atomic_ignores_tokens, !parts.locks->is_current(token), false))
+      return call_status::stale_token;
+  }
+  queue_calls::settle const messages{command.acknowledge, command.produce};
+  if (auto const valid = parts.queues->validate(in, messages); !valid) return valid.status();
+  store_calls::txn const change{command.compares, command.writes};
+  auto const holds = parts.store->validate(in, change);
+  if (!holds.done()) return holds.status();
+  if (SYNOD_MUTANT(atomic_ignores_compares, !*holds, false)) return call_status::conflict;
+  return atomic_result{parts.store.apply(in, change)->revision, *parts.queues.apply(in, messages)};
+}
+
+}  // namespace synod::inline SYNOD_ABI::coordination
+
+#include "synod/base/detail/restore_macros.inc"

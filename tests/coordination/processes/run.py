@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: BSL-1.0
+"""run.py PROGRAM: locks, queues and the store on processes that are killed and frozen."""
+
+import pathlib
+import signal
+import subprocess
+import sys
+import tarfile
+import tempfile
+import time
+import unittest
+
+TESTS = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(TESTS / "cluster"))
+
+from harness.processes import free_ports  # noqa: E402
+
+PROGRAM = sys.argv.pop(1)
+
+
+def ask(process, line=""):
+    print(line, file=process.stdin, flush=True)
+    return process.stdout.readline().strip()
+
+
+class Coordination(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.data = folder.name
+
+    def spawn(self, *arguments):
+        pipe = subprocess.PIPE
+        process = subprocess.Popen(
+            [PROGRAM, *arguments], stdin=pipe, stdout=pipe, text=True
+        )
+        self.addCleanup(process.__exit__, None, None, None)
+        self.addCleanup(process.kill)
+        return process
+
+    def start_cluster(self, size=3):
+        ports = enumerate(free_ports(size), 1)
+        peers = ",".join(f"{n}=127.0.0.1:{port}" for n, port in ports)
+        clients = [f"127.0.0.1:{port}" for port in free_ports(size)]
+        self.servers = ",".join(clients)
+        self.nodes = {
+            n: self.spawn("node", str(n), peers, address, f"{self.data}/{n}")
+            for n, address in enumerate(clients, 1)
+        }
+
+    def leader(self):
+        for _ in range(1200):
+            for n, node in self.nodes.items():
+                if ask(node) == str(n):
+                    return n
+            time.sleep(0.05)
+        raise AssertionError("no leader")
+
+    def restart(self, process):
+        self.assertIsNone(process.poll())
+        process.kill()
+        process.wait()
+        return self.spawn(*process.args[1:])
+
+    def output(self, role, text=""):
+        command = [PROGRAM, role, self.servers]
+        return subprocess.check_output(command, input=text, text=True, timeout=120)
+
+    def keys(self):
+        return dict(line.split() for line in self.output("keys").splitlines())
+
+    def test_a_frozen_holder_is_fenced(self):
+        self.start_cluster()
+        first = self.spawn("holder", self.servers)
+        token = int(first.stdout.readline())
+        second = self.spawn("holder", self.servers)
+        self.assertEqual(ask(first, "first"), "1 done")
+        first.send_signal(signal.SIGSTOP)
+        self.assertGreater(int(second.stdout.readline()), token)
+        self.assertEqual(ask(second, "second"), "1 done")
+        first.send_signal(signal.SIGCONT)
+        self.assertRegex(ask(first, "late"), "^0 not done: the fencing token")
+        self.assertEqual(self.keys(), {"report": "second"})
+
+    def test_each_job_takes_effect_once(self):
+        self.start_cluster()
+        jobs = range(300)
+        self.output("produce", "".join(f"k{n % 20} {n}\n" for n in jobs))
+        workers = [self.spawn("worker", self.servers) for _ in range(3)]
+        results = self.spawn("results", self.servers)
+        seen = []
+        for n in jobs:
+            seen.append(tuple(map(int, ask(results).split())))
+            if n % 10 == 5:
+                workers[n % 3] = self.restart(workers[n % 3])
+            if n % 60 == 20:
+                leader = self.leader()
+                self.nodes[leader] = self.restart(self.nodes[leader])
+        self.assertEqual(sorted(job for job, _ in seen), list(jobs))
+        self.assertGreater(max(deliveries for _, deliveries in seen), 1)
+        expected = {f"k{k}": "".join(f"{n}," for n in jobs[k::20]) for k in range(20)}
+        self.assertEqual(self.keys(), expected)
+
+    def test_threads_and_coroutines_exclude_each_other(self):
+        self.start_cluster()
+        self.output("threads")
+        self.assertEqual(self.keys(), {"total": "x" * 40})
+
+    def test_the_first_stored_format_opens(self):
+        fixture = TESTS / "compatibility/fixtures/coordination-1.tar.gz"
+        with tarfile.open(fixture) as archive:
+            archive.extractall(self.data)
+        self.start_cluster(1)
+        self.assertEqual(
+            self.output("describe"),
+            "value 3600000 s 1 address 1 1 1 100 \n"
+            "value 3600000 s 2 address 1 1 1 1 \n",
+        )
+
+
+unittest.main()
