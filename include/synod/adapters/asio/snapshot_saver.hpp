@@ -6,26 +6,22 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
-#include <atomic>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cerrno>
-#include <csignal>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <span>
-#include <thread>
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/detail/blocked_signals.hpp"
+#include "synod/adapters/asio/detail/background_worker.hpp"
 #include "synod/adapters/detail/posix.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/reflect/frame_bytes.hpp"
@@ -53,11 +49,7 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
       : from_(loop), hears_(std::move(hears)), buffer_(std::size_t{256} << 10) {}
   snapshot_saver(snapshot_saver const&) = delete;
   snapshot_saver& operator=(snapshot_saver const&) = delete;
-  ~snapshot_saver() {
-    stop();
-    while (!is_over()) ::usleep(1000);
-    if (thread_.joinable()) thread_.join();
-  }
+  ~snapshot_saver() { stop(); }
 
   /// Once. Where the system refuses a thread or a process, it ends without any part.
   template <class Machine>
@@ -70,17 +62,13 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
       for (int const each : ends) ::close(each);
       return end();
     }
-    // A signal to the process group must neither end the child nor run the parent's handlers in it.
-    detail::blocked_signals const inherited;
-    if (synod::detail::can_freeze(machine)) {
-      if constexpr (freezable<Machine>) {
-        if (succeeds([&] { begin_thread(machine.freeze(), ends[1]); })) return;
-      }
-    } else {
-      child_ = ::fork();
-      if (child_ == 0) save_in_child(machine, ends[1]);
+    int const to = ends[1];
+    if (!synod::detail::can_freeze(machine))
+      return worker_.start_child(to, [&] { send(to, snapshot_of(machine)); });
+    if constexpr (freezable<Machine>) {
+      if (detail::runs_without_exception([&] { begin_thread(machine.freeze(), to); })) return;
     }
-    ::close(ends[1]);
+    ::close(to);
   }
   /// Asks for the next part, unless that was done.
   void read() {
@@ -98,19 +86,12 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
     hears_ = {};
     boost::system::error_code ignored;
     from_.close(ignored);
-    reap();  // if the application has reaped the child, its id may belong to another process
-    if (child_ > 0) ::kill(child_, SIGKILL);
+    worker_.kill_child();
   }
   /// Whether all memory was given back. Does not wait.
-  bool is_over() noexcept {
-    reap();
-    return child_ <= 0 && (!thread_.joinable() || has_thread_ended_);
-  }
+  bool is_over() noexcept { return worker_.is_idle(); }
 
  private:
-  void reap() noexcept {
-    if (child_ > 0 && ::waitpid(child_, nullptr, WNOHANG) != 0) child_ = 0;
-  }
   static bool send(int to, std::span<std::byte const> rest) noexcept {
     while (!rest.empty()) {
       ssize_t const n = ::send(to, rest.data(), rest.size(), MSG_NOSIGNAL);
@@ -119,33 +100,16 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
     }
     return true;
   }
-  /// False: it threw. The reader sees that by bytes that end too early.
-  static bool succeeds(auto&& act) noexcept {
-    try {
-      return act(), true;
-    } catch (...) {
-      return false;
-    }
-  }
+  /// If saving throws, the reader sees an early end of the stream.
   template <class View>
   void begin_thread(View view, int to) {
-    auto save = [this, to, view = std::move(view)]() mutable {
-      detail::lower_thread_priority();
-      succeeds([&] {
-        View last = std::move(view);  // whose end may take long
+    worker_.start_thread([to, frozen = std::move(view)]() mutable {
+      detail::runs_without_exception([&] {
+        View last = std::move(frozen);  // whose end may take long
         stream_snapshot(last, [&](auto bytes, std::uint64_t) { return send(to, bytes); });
       });
       ::close(to);
-      has_thread_ended_ = true;
-    };
-    thread_ = std::thread(std::move(save));
-  }
-  template <class Machine>
-  [[noreturn]] static void save_in_child(Machine const& machine, int to) noexcept {
-    detail::exit_with_parent();
-    detail::lower_thread_priority();
-    detail::close_other_descriptors(to);
-    ::_exit(succeeds([&] { send(to, snapshot_of(machine)); }) ? 0 : 1);
+    });
   }
 
   void came(std::size_t n) {
@@ -164,9 +128,7 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
     ended(total_ != 0 && came_ == total_);
   }
 
-  pid_t child_ = 0;  // 0 or less: there is none
-  std::thread thread_;
-  std::atomic<bool> has_thread_ended_{false};
+  detail::background_worker worker_;
   boost::asio::posix::stream_descriptor from_;
   listener hears_;
   std::vector<std::byte> buffer_;

@@ -5,26 +5,24 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
 #include <atomic>
 #include <chrono>
 #include <concepts>
-#include <csignal>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <thread>
 #include <utility>
 
-#include "synod/adapters/asio/detail/blocked_signals.hpp"
+#include "synod/adapters/asio/detail/background_worker.hpp"
 #include "synod/adapters/detail/posix.hpp"
 #include "synod/adapters/detail/resource_usage.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/state_hasher.hpp"
+#include "synod/replica/frozen_snapshot.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -55,12 +53,14 @@ class background_hasher final : public state_hasher<State> {
     loop_cost_ = thread_cpu_clock() - start;
   }
   std::optional<hashed_state> take() noexcept override {
-    if (thread_.joinable()) {
-      if (!is_thread_done_) return std::nullopt;
-      thread_.join();
+    if (!worker_.is_idle()) {
+      if (std::chrono::steady_clock::now() >= kill_at_) worker_.kill_child();
+      return std::nullopt;
     }
+    worker_.finish();
     bool const has_forked = socket_ >= 0;
-    if ((has_forked && !collect_child()) || !result_) return std::nullopt;
+    if (has_forked) read_child_result();
+    if (!result_) return std::nullopt;
     hashed_state done = *std::exchange(result_, {});
     if (!has_forked) done.cost.ns += loop_cost_.ns;
     bool const was_small = done.digest && done.bytes <= small_bytes && done.cost <= small_cost;
@@ -71,8 +71,8 @@ class background_hasher final : public state_hasher<State> {
   /// Ends the thread or the child, and waits for it.
   void cancel() noexcept {
     is_cancelled_ = true;
-    if (thread_.joinable()) thread_.join();
-    while (socket_ >= 0 && !collect_child()) ::usleep(1000);
+    worker_.finish();
+    if (socket_ >= 0) read_child_result();
   }
 
  private:
@@ -97,22 +97,15 @@ class background_hasher final : public state_hasher<State> {
     }
   }
   void begin_in_background(State const& state) {
-    blocked_signals const inherited;
-    if constexpr (requires { state.can_freeze(); }) {
-      if (!state.can_freeze()) return begin_child(state);
-    }
     if constexpr (freezable<State>) {
-      begin_thread(state.freeze());
-    } else {
-      begin_child(state);
+      if (synod::detail::can_freeze(state)) return begin_thread(state.freeze());
     }
+    begin_child(state);
   }
 
   template <class View>
   void begin_thread(View view) {
-    is_thread_done_ = false;
-    thread_ = std::thread([this, frozen = std::move(view)]() mutable {
-      lower_thread_priority();
+    worker_.start_thread([this, frozen = std::move(view)]() mutable {
       instant const start = thread_cpu_clock();
       hashed_state done = hash_saved_bytes<State>([&](auto const& sink) {
         View last = std::move(frozen);  // destroying it may be slow too
@@ -120,7 +113,6 @@ class background_hasher final : public state_hasher<State> {
       });
       done.cost = thread_cpu_clock() - start;
       result_ = is_cancelled_ ? hashed_state{} : done;
-      is_thread_done_ = true;
     });
   }
 
@@ -128,41 +120,27 @@ class background_hasher final : public state_hasher<State> {
     result_ = hashed_state{};  // unless the child sends one
     std::array<int, 2> ends{};
     if (!open_socket_pair(ends)) return;
-    child_ = ::fork();
-    if (child_ == 0) hash_in_child(state, ends[1]);
-    ::close(ends[1]);
+    worker_.start_child(ends[1], [&] {
+      instant const start = thread_cpu_clock();
+      hashed_state done = hash_state(state);
+      done.cost = thread_cpu_clock() - start;
+      (void)::send(ends[1], &done, sizeof done, MSG_NOSIGNAL);
+    });
     socket_ = ends[0];
     kill_at_ = std::chrono::steady_clock::now() + child_timeout;
   }
-  [[noreturn]] static void hash_in_child(State const& state, int to) noexcept {
-    close_other_descriptors(to);
-    exit_with_parent();
-    lower_thread_priority();
-    instant const start = thread_cpu_clock();
-    hashed_state done = hash_state(state);
-    done.cost = thread_cpu_clock() - start;
-    ::_exit(::send(to, &done, sizeof done, MSG_NOSIGNAL) < 0 ? 1 : 0);
-  }
-  /// False while the child runs. The application may have reaped it already.
-  bool collect_child() noexcept {
-    if (child_ > 0 && ::waitpid(child_, nullptr, WNOHANG) == 0) {
-      if (is_cancelled_ || std::chrono::steady_clock::now() >= kill_at_) ::kill(child_, SIGKILL);
-      return false;
-    }
+  void read_child_result() noexcept {
     hashed_state sent;
     if (::recv(socket_, &sent, sizeof sent, MSG_DONTWAIT) == ssize_t{sizeof sent}) result_ = sent;
     ::close(std::exchange(socket_, -1));
-    return true;
   }
 
   std::optional<std::uint64_t> resident_;  // when the current hash began
   std::optional<std::uint64_t> resident_when_small_;
   bool is_outdated_ = false;  // the state was replaced during the current hash
   duration loop_cost_;
-  std::thread thread_;  // owns `result_` while it runs
-  std::atomic<bool> is_thread_done_{false};
+  background_worker worker_;  // its thread owns `result_` while it runs
   std::atomic<bool> is_cancelled_{false};
-  pid_t child_ = 0;
   int socket_ = -1;
   std::chrono::steady_clock::time_point kill_at_;
 };

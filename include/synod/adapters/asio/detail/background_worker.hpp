@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: BSL-1.0
+// Runs a job off the loop, at low priority: in a thread or in a child process.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <csignal>
+#include <thread>
+#include <utility>
+
+#include "synod/adapters/asio/detail/blocked_signals.hpp"
+#include "synod/adapters/detail/posix.hpp"
+#include "synod/base/abi.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// False if `action` throws.
+bool runs_without_exception(auto&& action) noexcept {
+  try {
+    action();
+    return true;
+  } catch (...) {
+    return false;
+  }
+}
+
+/// One job at a time. Jobs run with signals blocked: a signal to the process group must neither end
+/// a child nor run the parent's handlers in it.
+class background_worker {
+ public:
+  background_worker() = default;
+  background_worker(background_worker const&) = delete;
+  background_worker& operator=(background_worker const&) = delete;
+  ~background_worker() { finish(); }
+
+  /// `job` must not throw. Throws if no thread can be started.
+  template <class Job>
+  void start_thread(Job job) {
+    finish();
+    blocked_signals const inherited;
+    is_thread_done_ = false;
+    thread_ = std::thread([this, run = std::move(job)]() mutable {
+      lower_thread_priority();
+      run();
+      is_thread_done_ = true;
+    });
+  }
+  /// Hands the descriptor `output` to a child, which closes all others. If `fork` fails or `job`
+  /// throws, the reader sees an early end of the stream.
+  void start_child(int output, auto const& job) noexcept {
+    blocked_signals const inherited;
+    child_ = ::fork();
+    if (child_ == 0) {
+      close_other_descriptors(output);
+      exit_with_parent();
+      lower_thread_priority();
+      ::_exit(runs_without_exception(job) ? 0 : 1);
+    }
+    ::close(output);
+  }
+
+  /// Whether no job runs. Does not wait for one.
+  bool is_idle() noexcept {
+    if (child_ > 0 && ::waitpid(child_, nullptr, WNOHANG) != 0) child_ = 0;
+    return child_ <= 0 && (!thread_.joinable() || is_thread_done_);
+  }
+  void kill_child() noexcept {
+    // If the application has reaped the child, its ID may belong to another process.
+    if (child_ > 0 && !is_idle()) ::kill(child_, SIGKILL);
+  }
+  /// Kills a child, and waits for it or for the thread.
+  void finish() noexcept {
+    kill_child();
+    if (thread_.joinable()) thread_.join();
+    while (!is_idle()) ::usleep(1000);
+  }
+
+ private:
+  pid_t child_ = 0;  // 0 or less: none
+  std::thread thread_;
+  std::atomic<bool> is_thread_done_{false};
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"
