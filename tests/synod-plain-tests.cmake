@@ -15,12 +15,16 @@ foreach(program IN LISTS programs)
 endforeach()
 
 # All headers in two units of one program: a function without `inline` does not link. They need no exceptions,
-# but for the one that passes on those of its user, and the parts of a service, which throw service_error.
+# except those listed here, which throw or catch, or include a header that does.
 set(includes "")
 set(plain_headers ${SYNOD_HEADERS})
 list(FILTER plain_headers INCLUDE REGEX "\\.hpp$")
-list(REMOVE_ITEM plain_headers include/synod/resilient_caller.hpp)
-list(FILTER plain_headers EXCLUDE REGEX "/node/(checked_options|detail/)|/sim/detail/node_|/backup_file|/files/restore")
+set(need_exceptions
+  resilient_caller adapters/detail/backup_file adapters/files/restore node/checked_options
+  node/detail/cluster_member node/detail/replica_group node/detail/state_check node/detail/state_hasher
+  sim/detail/node_group sim/detail/node_operator sim/detail/node_service_host sim/detail/node_simulation)
+list(TRANSFORM need_exceptions REPLACE ".+" "include/synod/\\0.hpp")
+list(REMOVE_ITEM plain_headers ${need_exceptions})
 foreach(header IN LISTS plain_headers)
   cmake_path(RELATIVE_PATH header BASE_DIRECTORY include)
   string(APPEND includes "#include \"${header}\"\n")
