@@ -17,6 +17,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/sim/detail/node_simulation.hpp"
 #include "tests/sim/node_protocols.hpp"
+#include "tests/sim/node_scenarios.hpp"
 
 namespace {
 
@@ -25,7 +26,8 @@ using namespace synod::detail::node_sim;
 
 constexpr char const* usage =
     "synod-node-sim [--seeds N] [--first S] [--mutant NAME]\n"
-    "    runs N seeds from S on (default: 1000 from 0); Raft, Paxos and Zab take turns\n"
+    "    runs the scripts and N seeds from S on (default: 1000 from 0); Raft, Paxos and Zab take "
+    "turns\n"
     "synod-node-sim --seed K [--mutant NAME]\n"
     "    runs one seed and prints its trace\n"
     "synod-node-sim --mutants [--seeds N] [--first S]\n"
@@ -45,6 +47,10 @@ constexpr char const* mutants[] = {"histories_mix",
                                    "cluster_id_without_confirmation",
                                    "calls_forget_attempts",
                                    "session_executes_again"};
+
+/// These must fail a script.
+constexpr char const* script_mutants[] = {"reused_ids_lead_early", "recovered_joiner_never_leads",
+                                          "marks_die_with_their_witness", "leaders_leave_no_mark"};
 
 constexpr std::string_view required_coverage[] = {"bootstrap: all",
                                                   "bootstrap: majority",
@@ -153,10 +159,37 @@ int show(std::uint64_t seed) {
   return outcome.violation.empty() ? 0 : 1;
 }
 
+/// Runs each script up to its first failure. Returns how many failed.
+std::uint64_t run_scripts() {
+  constexpr std::uint64_t seeds = 12;
+  std::uint64_t failures = 0;
+  for (test::node_scenario const& script : test::node_scenarios) {
+    for (current_seed = 0; current_seed < seeds; ++current_seed) {
+      world scripted{current_seed, {}};
+      (test::scripted_group{scripted, protocol_of(current_seed).start}.*script.run)();
+      if (!scripted.is_over()) continue;
+      std::string const& violation = scripted.outcome().violation;
+      std::cout << "script \"" << script.name << "\", ";
+      print_verdict(current_seed, violation.empty() ? "no verdict" : violation);
+      ++failures;
+      break;
+    }
+  }
+  return failures;
+}
+bool fails_a_script(char const* name) {
+  std::cout << name << ": ";
+  mutant::chosen = mutant::id(name);
+  bool const is_found = run_scripts() != 0;
+  mutant::chosen = 0;
+  if (!is_found) std::cout << "SURVIVED\n";
+  return is_found;
+}
+
 int search_seeds(std::uint64_t first, std::uint64_t seeds) {
   constexpr std::uint64_t max_violations = 30;
   run_result total;
-  std::uint64_t violations = 0;
+  std::uint64_t violations = run_scripts();
   std::uint64_t done = 0;
   for (; done < seeds && violations < max_violations; ++done) {
     run_result const outcome = run(first + done);
@@ -211,7 +244,10 @@ int main(int argc, char** argv) {
   if (asked->mutant != nullptr) mutant::chosen = mutant::id(asked->mutant);
   if (asked->seed) return show(*asked->seed);
   if (!asked->hunts_mutants) return search_seeds(asked->first, asked->seeds.value_or(1000));
-  int status = 0;
+  int status = run_scripts() == 0 ? 0 : 1;
+  for (char const* name : script_mutants) {
+    if (!fails_a_script(name)) status = 1;
+  }
   for (char const* name : mutants) {
     if (!find_mutant(name, asked->first, asked->seeds.value_or(50'000))) status = 1;
   }

@@ -15,6 +15,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/protocol_version.hpp"
 #include "synod/machine/session_nodes.hpp"
+#include "synod/node/detail/adopt_founders.hpp"
 #include "synod/node/node_list.hpp"
 #include "synod/node/node_notes.hpp"
 #include "synod/node/node_reports.hpp"
@@ -53,7 +54,9 @@ class reconfiguration {
   /// At the end of every turn of the loop.
   void serve(instant now) {
     read_wanted();
-    learn_founders();
+    // A leader before protocol 8 names the initial members only in its hello.
+    if (!knows_founders_ && leader() && !members().who.members.empty())
+      knows_founders_ = detail::adopt_founders(log_, transport_, transport_.founders_of(*leader()));
     watch_newcomers(now);
     if (leader()) asks_to_join_ = false;
     if (replica_.core().leadership().leads) {
@@ -170,14 +173,6 @@ class reconfiguration {
         transport_.forget_life(one.node);
     }
     last_members_ = who;
-  }
-  /// A node that has joined a cluster is of that one for ever.
-  void learn_founders() {
-    if (knows_founders_ || !leader() || members().who.members.empty()) return;
-    std::string const founders = transport_.founders_of(*leader());
-    if (founders.empty() || founders == any_founders) return;
-    transport_.set_founders(founders);
-    knows_founders_ = write_note(log_, founders_note, founders).code == errc::ok;
   }
 
   // --- joining ---

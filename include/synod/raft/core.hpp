@@ -115,7 +115,7 @@ class core {
     step_context<Config, Host> node{s_, host, now};
     if (s_.role == role::leader) {
       send_heartbeats(node);
-    } else if (s_.is_voter() && !s_.writes.full()) {
+    } else if (may_campaign(node)) {
       elections_.begin(node);
     } else {
       forget_leader(s_, now);

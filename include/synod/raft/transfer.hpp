@@ -96,7 +96,7 @@ inline void handle_timeout_now(auto& node, node_id from, message const& request,
                                auto& elections) noexcept {
   auto& s = node.state;
   bool const heard_leader = s.role == role::follower && request.term == s.term && s.leader == from;
-  if (heard_leader && s.is_voter() && !s.writes.full()) return elections.on_timeout_now(node);
+  if (heard_leader && may_campaign(node)) return elections.on_timeout_now(node);
   node.write_term_if_new();
 }
 

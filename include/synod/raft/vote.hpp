@@ -12,6 +12,7 @@
 #include "synod/consensus/log.hpp"
 #include "synod/quorum/tally.hpp"
 #include "synod/raft/append.hpp"
+#include "synod/raft/detail/join_position.hpp"
 #include "synod/raft/lease.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/removal.hpp"
@@ -28,6 +29,12 @@ constexpr bool is_by_transfer(message const& request) noexcept {
 }
 
 // --- sending the request ---
+
+inline bool may_campaign(auto const& node) noexcept {
+  auto const& s = node.state;
+  return s.is_voter() && !s.writes.full() &&
+         !synod::detail::is_replaying_history(node.host.storage(), s.log.last());
+}
 
 template <class Config, class Host>
 inline void request_votes(step_context<Config, Host>& node, message_type type, ballot term,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // What each peer has shown to be on its disk. A peer gets its own mark back in every handshake, and
-// so learns if its disk has gone back in time.
+// so learns if its disk has gone back in time. Nodes pass all marks on, so that they outlive the
+// process that saw them.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -8,10 +9,12 @@
 #include <algorithm>
 #include <compare>
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/raft/message.hpp"
@@ -43,6 +46,45 @@ struct durable_mark {
   durable_position position;
 };
 
+struct shared_mark {
+  node_id node;
+  durable_mark mark;
+};
+
+/// Beyond this, the lowest mark is dropped: that of the disk that has been absent for longest.
+inline constexpr std::size_t max_shared_marks = 4 * max_group_size;
+
+/// The highest mark of each disk, whichever node saw it. A mark stays true at any age.
+class shared_marks {
+ public:
+  void merge(shared_mark const& other) {
+    if (other.mark.position == durable_position{}) return;
+    shared_mark& kept = slot_for(other);
+    if (other.mark.position <= kept.mark.position) return;
+    kept = other;
+    ++version_;
+  }
+  std::vector<shared_mark> const& all() const noexcept { return marks_; }
+  /// Increases with every change.
+  std::uint64_t version() const noexcept { return version_; }
+
+ private:
+  shared_mark& slot_for(shared_mark const& other) {
+    for (shared_mark& each : marks_) {
+      if (each.node == other.node && each.mark.incarnation == other.mark.incarnation) return each;
+    }
+    if (marks_.size() < max_shared_marks) return marks_.emplace_back();
+    return *std::min_element(marks_.begin(), marks_.end(), [](auto const& a, auto const& b) {
+      return a.mark.position < b.mark.position;
+    });
+  }
+
+  std::vector<shared_mark> marks_;
+  std::uint64_t version_ = 0;
+};
+
+/// What this process has seen itself. Shared marks never overwrite it: a higher one may date from
+/// after a revert.
 class durable_marks {
  public:
   void connected(peer_identity const& peer) {
@@ -70,6 +112,9 @@ class durable_marks {
   durable_mark of(node_id peer) const noexcept {
     auto const found = peers_.find(peer);
     return found == peers_.end() ? durable_mark{} : found->second.mark;
+  }
+  void add_to(shared_marks& shared) const {
+    for (auto const& [node, known] : peers_) shared.merge({node, known.mark});
   }
 
  private:

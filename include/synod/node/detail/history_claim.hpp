@@ -24,42 +24,64 @@ struct history_claim {
   bool has_entries = false;
   durable_mark receiver;      ///< what the sender has seen of the receiver's disk
   std::string founders = {};  ///< empty if not known yet, and after a hello, which has them
+  std::vector<shared_mark> shared = {};  ///< empty after a hello
 };
 
-/// At most 156 bytes without `founders`, so that it fits `max_hello_bytes` with any hello.
+/// At most 157 bytes without `founders` and `shared`, so that it fits `max_hello_bytes` with any
+/// hello.
 inline std::vector<std::byte> encode_claim(history_claim const& claim) {
-  auto const& [history, has_entries, mark, founders] = claim;
+  auto const& [history, has_entries, receiver, founders, shared] = claim;
   std::vector<std::byte> bytes;
-  machine::detail::append(bytes, history.cluster_id, history.is_upgraded, has_entries,
-                          mark.incarnation, mark.life.value, mark.position.term,
-                          mark.position.index, static_cast<std::uint8_t>(history.disks.size()));
+  auto const append_mark = [&](durable_mark const& mark) {
+    machine::detail::append(bytes, mark.incarnation, mark.life.value, mark.position.term,
+                            mark.position.index);
+  };
+  machine::detail::append(bytes, history.cluster_id, history.is_upgraded, has_entries);
+  append_mark(receiver);
+  bytes.push_back(static_cast<std::byte>(history.disks.size()));
   for (initial_disk const& each : history.disks)
     machine::detail::append(bytes, each.node.value, each.incarnation);
   bytes.push_back(static_cast<std::byte>(founders.size()));
   for (char const letter : founders) bytes.push_back(static_cast<std::byte>(letter));
+  bytes.push_back(static_cast<std::byte>(shared.size()));
+  for (shared_mark const& each : shared) {
+    machine::detail::append(bytes, each.node.value);
+    append_mark(each.mark);
+  }
   return bytes;
 }
 
 /// Ignores trailing bytes, which later protocols may add.
 inline std::optional<history_claim> decode_claim(std::span<std::byte const> bytes) {
   history_claim claim;
-  auto& [history, has_entries, mark, founders] = claim;
+  auto& [history, has_entries, receiver, founders, shared] = claim;
   synod::detail::byte_reader from{bytes};
   auto const read = [&](auto&... fields) { return (from.get(fields) && ...); };
-  std::uint8_t disks = 0;
-  if (!read(history.cluster_id, history.is_upgraded, has_entries, mark.incarnation, mark.life.value,
-            mark.position.term, mark.position.index, disks) ||
-      disks > max_group_size)
+  auto const read_mark = [&](durable_mark& mark) {
+    return read(mark.incarnation, mark.life.value, mark.position.term, mark.position.index);
+  };
+  auto const read_size = [&](auto& list, std::size_t limit) {
+    std::uint8_t size = 0;
+    if (!read(size) || size > limit) return false;
+    list.resize(size);
+    return true;
+  };
+  if (!read(history.cluster_id, history.is_upgraded, has_entries) || !read_mark(receiver) ||
+      !read_size(history.disks, max_group_size))
     return std::nullopt;
-  history.disks.resize(disks);
   for (initial_disk& each : history.disks) {
     if (!read(each.node.value, each.incarnation)) return std::nullopt;
   }
-  std::uint8_t length = 0;
-  if (!read(length) || length > max_peer_text || length > bytes.size() - from.at())
-    return std::nullopt;
-  for (std::byte const letter : bytes.subspan(from.at(), length))
-    founders += static_cast<char>(letter);
+  if (!read_size(founders, max_peer_text)) return std::nullopt;
+  for (char& letter : founders) {
+    std::uint8_t code = 0;
+    if (!read(code)) return std::nullopt;
+    letter = static_cast<char>(code);
+  }
+  if (!read_size(shared, max_shared_marks)) return std::nullopt;
+  for (shared_mark& each : shared) {
+    if (!read(each.node.value) || !read_mark(each.mark)) return std::nullopt;
+  }
   return claim;
 }
 

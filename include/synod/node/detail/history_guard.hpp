@@ -22,6 +22,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/protocol_version.hpp"
 #include "synod/machine/session_nodes.hpp"
+#include "synod/node/detail/adopt_founders.hpp"
 #include "synod/node/detail/history_claim.hpp"
 #include "synod/node/detail/join_barrier.hpp"
 #include "synod/node/detail/node_driver.hpp"
@@ -83,6 +84,7 @@ class history_guard {
   // --- open links ---
 
   void connected(peer_identity const& peer) {
+    collect_marks();
     marks_.connected(peer);
     deferred_.erase(peer.node);
     send_claim(peer.node);
@@ -114,7 +116,7 @@ class history_guard {
 
   /// Call this in every turn. Returns a framed entry to propose; usually none.
   std::vector<std::byte> serve(instant now, node_driver& driver) {
-    if (replica_.core().leadership().leads) barrier_.lift();
+    if (now >= shares_next_) share_marks(now);
     if (!unsent_.empty()) {
       for (node_id const peer : std::exchange(unsent_, {})) send_claim(peer);
     }
@@ -186,7 +188,7 @@ class history_guard {
 
   std::optional<peer_refusal> inspect(history_claim const& claim) {
     auto conflict = history_.conflict_with(claim.history);
-    if (SYNOD_MUTANT(histories_mix, !conflict, true)) return inspect(claim.receiver);
+    if (SYNOD_MUTANT(histories_mix, !conflict, true)) return inspect_marks(claim);
     std::uint64_t const own = log_.incarnation();
     std::uint64_t const known = claim.history.disk_of(options_.self).value_or(own);
     bool const has_entries = !is_unused(log_);
@@ -198,11 +200,20 @@ class history_guard {
     if (!has_entries) conflict->why = hello_refusal::another_bootstrap;
     return conflict;
   }
+  /// A link's first claim precedes its consensus messages, so a reverted node neither answers a
+  /// request of that peer nor counts its vote.
+  std::optional<peer_refusal> inspect_marks(history_claim const& claim) {
+    auto lost = inspect(claim.receiver);
+    for (shared_mark const& each : claim.shared) {
+      if (!lost && each.node == options_.self) lost = inspect(each.mark);
+    }
+    return lost;
+  }
   std::optional<peer_refusal> inspect(durable_mark const& mark) {
     if (SYNOD_MUTANT(reverted_disk_votes, mark.incarnation != log_.incarnation(), true))
       return std::nullopt;
     // A later term, learned from a third node since the restart, must not hide the loss.
-    durable_position const held = mark.life < log_.current_life() ? recovered_ : position();
+    durable_position const held = mark.life != log_.current_life() ? recovered_ : position();
     if (held >= mark.position) return std::nullopt;
     peer_refusal lost{hello_refusal::lost_state, held.text(), mark.position.text()};
     fence(lost, old_copy_note);
@@ -216,21 +227,19 @@ class history_guard {
       return std::nullopt;
     return refused_for(hello_refusal::other_founders, theirs, own);
   }
-  void adopt_founders(std::string const& theirs) {
-    if (theirs.empty() || log_.note(founders_note)) return;
-    log_.put_note(founders_note, theirs);
-    table_.set_founders(theirs);
-  }
 
   bool learn(node_id from, history_claim const& claim) {
     auto why = compare_founders(claim.founders);
     if (!why) why = inspect(claim);
-    if (!why) adopt_founders(claim.founders);
+    if (!why) adopt_founders(log_, table_, claim.founders);
     if (!why && !merge(claim.history))
       why = refused_for(hello_refusal::not_recorded, log_.incarnation(), 0);
     if (why) {
       table_.disconnect(from, *why);
     } else {
+      for (shared_mark const& each : claim.shared) {
+        if (SYNOD_MUTANT(marks_die_with_their_witness, true, false)) shared_.merge(each);
+      }
       disks_stored_by_[from] = claim.history.disks.size();
       is_waiting_ = is_waiting_ && !missing_members().empty();
     }
@@ -258,12 +267,38 @@ class history_guard {
     }
   }
   void send_claim(node_id to) {
-    if (table_.protocol_of(to) < cluster_id_version) return;
+    if (!try_send_claim(to)) unsent_.insert(to);
+  }
+  /// False if the peer's queue is full.
+  bool try_send_claim(node_id to) {
+    if (table_.protocol_of(to) < cluster_id_version) return true;
     forwarded_request what;
     what.type = forwarded_type::history;
     history_claim const claim{history_, !is_unused(log_), marks_.of(to),
-                              log_.note(founders_note).value_or("")};
-    if (!table_.send(to, what, encode_claim(claim))) unsent_.insert(to);
+                              log_.note(founders_note).value_or(""), shared_.all()};
+    return table_.send(to, what, encode_claim(claim));
+  }
+
+  /// A leader acknowledges its writes to nobody, so it adds its own mark.
+  void collect_marks() {
+    marks_.add_to(shared_);
+    if constexpr (requires { replica_.core().observe().on_disk.last(); }) {
+      leadership const role = replica_.core().leadership();
+      if (SYNOD_MUTANT(leaders_leave_no_mark, !role.leads, true)) return;
+      durable_position const own{role.ballot.value, replica_.core().observe().on_disk.last().value};
+      shared_.merge({options_.self, {log_.incarnation(), log_.current_life(), own}});
+    }
+  }
+  /// Followers pass marks on too: the node that lacks a write is the one that the leader cannot
+  /// reach.
+  void share_marks(instant now) {
+    shares_next_ = now + options_.heartbeat;
+    collect_marks();
+    if (shared_.version() == sent_version_) return;
+    bool reached_all = true;
+    for (node_id const peer : table_.connected_peers())
+      reached_all = try_send_claim(peer) && reached_all;
+    if (reached_all) sent_version_ = shared_.version();
   }
 
   /// Also stops the connected members, which may not reach the node that showed the other history.
@@ -291,6 +326,9 @@ class history_guard {
   std::function<void(peer_refusal const&)> on_fenced_;
   durable_position recovered_;
   durable_marks marks_;
+  shared_marks shared_;
+  std::uint64_t sent_version_ = 0;  // of `shared_`
+  instant shares_next_;
   join_barrier barrier_{log_};
   std::map<node_id, std::size_t> disks_stored_by_;  // each peer's are a subset of ours
   std::map<node_id, history_claim> deferred_;

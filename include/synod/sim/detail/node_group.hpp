@@ -67,6 +67,15 @@ class simulated_group : public group_facts {
     slots[id].disk = &disk;
     return disk;
   }
+  /// What a volume snapshot taken now would restore.
+  disk_record copy_of_disk(std::size_t id) const {
+    disk_record copy = *slots[id].disk;
+    copy.store = std::make_shared<node_disk>(*copy.store);
+    copy.store->power_off(0);
+    copy.store->is_full = copy.store->is_nearly_full = false;
+    copy.is_reverted = true;
+    return copy;
+  }
 
   void start(std::size_t id) {
     node_slot& slot = slots[id];

@@ -5,7 +5,6 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
-#include <memory>
 #include <numeric>
 #include <string_view>
 #include <vector>
@@ -104,11 +103,7 @@ class group_operator {
     std::size_t const id = any_node();
     disk_record* const disk = group_.slots[id].disk;
     if (disk == nullptr) return;
-    disk_record copy = *disk;
-    copy.store = std::make_shared<node_disk>(*disk->store);
-    copy.store->power_off(0);
-    copy.store->is_full = copy.store->is_nearly_full = false;
-    copy.is_reverted = true;
+    disk_record const copy = group_.copy_of_disk(id);
     sim_.after(sim_.up_to(seconds(2)), [this, id, disk, copy] {
       if (group_.slots[id].disk != disk || sim_.now() >= healed_) return;
       record(id, "fault: reverted disk");

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: BSL-1.0
+// The join barrier and the shared marks. tests/sim/node_scenarios.hpp runs them in whole nodes.
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+
+#include "synod/node/detail/history_claim.hpp"
+#include "synod/node/detail/join_barrier.hpp"
+#include "synod/sim/detail/node_disk.hpp"
+#include "tests/support/catch.hpp"
+
+namespace {
+
+namespace parts = synod::adapters::detail;
+
+TEST_CASE("an empty node joins only once the leader's probe is committed",
+          "[joins_at_stale_commit]") {
+  synod::any_log log{std::make_shared<synod::detail::node_sim::node_disk>(1U, synod::duration{})};
+  synod::raft::message probe;
+  probe.type = synod::raft::message_type::append;
+  probe.term = {4};
+  probe.position = {{20}, {3}};
+  probe.commit = {2};
+  CHECK_FALSE(parts::join_barrier{log}.accepts(probe));
+  probe.commit = {21};
+  CHECK(parts::join_barrier{log}.accepts(probe));
+  CHECK(log.note("joined at").value_or("") == "21 4");
+  CHECK(synod::detail::stored_join_position(log).index.value == 21);
+  probe.term = {3};
+  CHECK_FALSE(parts::join_barrier{log}.accepts(probe));
+}
+
+TEST_CASE("shared marks keep the highest of each disk, and drop the lowest at the limit") {
+  parts::shared_marks marks;
+  for (std::uint64_t disk = 1; disk <= parts::max_shared_marks + 1; ++disk)
+    marks.merge({{1}, {disk, {1}, {2, disk}}});
+  REQUIRE(marks.all().size() == parts::max_shared_marks);
+  for (parts::shared_mark const& each : marks.all()) CHECK(each.mark.incarnation != 1);
+
+  std::uint64_t const version = marks.version();
+  marks.merge({{1}, {1, {1}, {2, 1}}});
+  marks.merge({{1}, {5, {1}, {1, 99}}});
+  CHECK(marks.version() == version);
+  marks.merge({{1}, {5, {2}, {3, 0}}});
+  CHECK(marks.version() > version);
+}
+
+TEST_CASE("a claim with truncated or too many shared marks is rejected") {
+  parts::history_claim claim;
+  claim.founders = "1,2,3";
+  claim.shared = {{{2}, {3, {4}, {5, 6}}}};
+  auto const bytes = parts::encode_claim(claim);
+  CHECK((parts::encode_claim(parts::decode_claim(bytes).value()) == bytes));
+  for (std::size_t size = 0; size < bytes.size(); ++size)
+    CHECK_FALSE(parts::decode_claim(std::span{bytes}.first(size)).has_value());
+  claim.shared.resize(parts::max_shared_marks + 1);
+  CHECK_FALSE(parts::decode_claim(parts::encode_claim(claim)).has_value());
+}
+
+}  // namespace

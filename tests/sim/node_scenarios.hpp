@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: BSL-1.0
+// Scripted runs of the node simulation, for sequences of faults that random runs rarely produce.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "synod/service/go_on_alone.hpp"
+#include "synod/sim/detail/node_group.hpp"
+
+namespace synod::test {
+
+namespace node_sim = synod::detail::node_sim;
+
+/// A group under the usual oracles. Each public function is one script; call only one.
+class scripted_group {
+ public:
+  scripted_group(node_sim::world& in, node_sim::service_factory factory)
+      : sim_(in), group_(in, hosts_, factory, 1) {
+    for (std::size_t i = 0; i < node_sim::max_hosts; ++i) hosts_.emplace_back(sim_, net_);
+  }
+
+  void reuse_id_of_sole_voter() {
+    if (!rejoin_with_first_entry()) return;
+    expect_no_campaign(1);
+    group_.slots[1].options.peers = "1=h:101";  // the options of the first node 1
+    group_.slots[1].options.joins = false;
+    restart(1);
+    expect_no_campaign(1);
+    net_.heal();
+    write(1);
+  }
+  void recover_partial_log() {
+    if (!rejoin_with_first_entry()) return;
+    sim_.run_for(seconds(1));
+    kill(1);
+    kill(2);
+    auto const store = group_.slots[1].disk->store;
+    any_log log{store};
+    if (go_on_alone(log, {1}, "h:101", 77).code != errc::ok) return sim_.fail("recovery failed");
+    store->power_off(0);
+    for (int start = 0; start < 2; ++start) {
+      restart(1);
+      await("the recovered node to lead", [&] { return leads(1); });
+    }
+  }
+  void revert_follower() { revert_beside_stale_node(false); }
+  void revert_leader() { revert_beside_stale_node(true); }
+  void revert_after_rolling_restart() {
+    std::size_t const leader = bootstrap({1, 2, 3});
+    std::size_t const victim = after(leader);
+    node_sim::disk_record const copy = group_.copy_of_disk(victim);
+    write(leader);
+    kill(victim);
+    for (std::size_t const id : {leader, after(victim)}) {
+      restart(id);
+      write(id);
+    }
+    expect_fenced_on(copy);
+  }
+
+ private:
+  /// Node 2 replaces node 1. A new node 1 gets the configuration {1}, and loses its leader.
+  bool rejoin_with_first_entry() {
+    bootstrap({1});
+    group_.slots[1].may_be_removed = true;
+    install(2, {1, 2}, true).options.replaces = 1;
+    group_.start(2);
+    await("the replacement", [&] { return group_.slots[1].disk->is_removed; });
+    write(2);
+    if (sim_.is_over()) return false;
+    node_sim::disk_record& disk = *install(1, {1, 2}, true).disk;
+    disk.reuses_id = true;
+    group_.start(1);
+    running(2).amend_nodes({*adapters::find_node(running(1).nodes(), {1})}, {});
+    await("the first entry", [&] { return disk.store->live().last() != log_index{}; });
+    cut(1, 2);
+    if (running(1).view().members.members.size() != 1) sim_.fail("the log is not partial");
+    return !sim_.is_over();
+  }
+  /// Two nodes commit a write and stop. One returns without it, and meets only the third.
+  void revert_beside_stale_node(bool reverts_leader) {
+    std::size_t const leader = bootstrap({1, 2, 3});
+    std::size_t const follower = after(leader);
+    node_sim::disk_record const copy = group_.copy_of_disk(reverts_leader ? leader : follower);
+    cut(leader, after(follower));
+    write(leader);
+    kill(leader);
+    kill(follower);
+    net_.heal();
+    expect_fenced_on(copy);
+  }
+
+  void expect_no_campaign(std::size_t id) {
+    if (!group_.slots[id].is_up()) return sim_.fail("the joining node has stopped");
+    ballot const term = running(id).view().role.ballot;
+    sim_.run_for(seconds(2));
+    if (leads(id) || running(id).view().role.ballot != term) sim_.fail("a reused ID elects itself");
+  }
+  void expect_fenced_on(node_sim::disk_record const& copy) {
+    node_sim::disk_record& disk = *group_.slots[copy.node].disk = copy;
+    log_index const last = disk.store->live().last();
+    group_.start(copy.node);
+    await("the reverted node to be fenced", [&] {
+      if (disk.store->live().last() > last) sim_.fail("a reverted node takes part");
+      return disk.is_fenced_for_good;
+    });
+  }
+
+  /// Returns the leader.
+  std::size_t bootstrap(std::vector<std::size_t> const& ids) {
+    group_.initial_members = ids.size();
+    for (std::size_t const id : ids) {
+      install(id, ids, false);
+      group_.start(id);
+    }
+    write(1);
+    return static_cast<std::size_t>(running(1).view().role.leader.value_or(node_id{1}).value);
+  }
+  node_sim::node_slot& install(std::size_t id, std::vector<std::size_t> const& peers, bool joins) {
+    node_sim::node_slot& slot = group_.install(id, peers, joins);
+    slot.options.snapshot_entries = 1000;
+    return slot;
+  }
+  /// Completes a write, and leaves time for the marks to spread.
+  void write(std::size_t id) {
+    instant const start = sim_.now();
+    await("a write", [&] {
+      group_.call(id, delivery::exactly_once, false);
+      sim_.run_for(seconds(1));
+      return group_.slots[id].run->last_write >= start;
+    });
+  }
+  void await(std::string const& what, auto const& is_done) {
+    instant const limit = sim_.now() + seconds(30);
+    while (!sim_.is_over() && !is_done()) {
+      sim_.run_for(duration{100'000});
+      if (sim_.now() > limit) sim_.fail("timed out waiting for " + what);
+    }
+  }
+  void cut(std::size_t a, std::size_t b) {
+    net_.between(a, b).cut_until = net_.between(b, a).cut_until = sim_.now() + hours(1);
+  }
+  void kill(std::size_t id) { group_.stop(id, node_sim::ending::killed); }
+  void restart(std::size_t id) {
+    kill(id);
+    group_.start(id);
+  }
+  node_sim::running_service& running(std::size_t id) { return *group_.slots[id].run->service; }
+  bool leads(std::size_t id) { return group_.slots[id].is_up() && running(id).view().role.leads; }
+  static std::size_t after(std::size_t id) { return id % 3 + 1; }
+
+  node_sim::world& sim_;
+  node_sim::network net_{sim_};
+  std::deque<node_sim::simulated_process> hosts_;
+  node_sim::simulated_group group_;
+};
+
+struct node_scenario {
+  char const* name;
+  void (scripted_group::*run)();
+};
+
+inline constexpr node_scenario node_scenarios[] = {
+    {"reused ID of a sole voter", &scripted_group::reuse_id_of_sole_voter},
+    {"forced recovery of a partial log", &scripted_group::recover_partial_log},
+    {"reverted follower", &scripted_group::revert_follower},
+    {"reverted leader", &scripted_group::revert_leader},
+    {"revert after a rolling restart", &scripted_group::revert_after_rolling_restart}};
+
+}  // namespace synod::test
