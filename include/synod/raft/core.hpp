@@ -247,6 +247,21 @@ class core {
     start_read(node, read.id);
   }
 
+  /// The leader of term `at.ballot` has committed up to `at.index`.
+  struct commit_notice {
+    log_position at;
+  };
+  /// A follower that has this entry shares the leader's log up to it, so it need not wait for the
+  /// next append to commit it.
+  template <log_host<core> Host>
+  void step(commit_notice const& notice, instant now, Host& host) noexcept {
+    if (!is_running() || s_.role != role::follower || notice.at.ballot != s_.term) return;
+    step_context<Config, Host> const node{s_, host, now};
+    if (notice.at.index <= s_.commit || !node.log().holds(notice.at)) return;
+    s_.commit = notice.at.index;
+    host.decided(s_.commit);
+  }
+
   std::optional<instant> next_deadline() const noexcept { return s_.deadline; }
 
   /// Returns a hash of the state. It omits the options other than `self`, the random generator, all
