@@ -21,11 +21,17 @@ nav:
       - typed-machines.md
       - service.md
       - calls.md
+      - leases.md
       - recipes.md
       - simulation.md
       - linearizability.md
       - registers.md
       - elections.md
+  - Coordination:
+      - coordination.md
+      - locks.md
+      - store.md
+      - queues.md
   - Algorithms:
       - rings.md
       - placements.md
