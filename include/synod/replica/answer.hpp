@@ -51,6 +51,14 @@ constexpr answer refused(refusal reason, std::optional<node_id> leader = {}) noe
   return {outcome::refused, 0, {}, reason, leader};
 }
 
+namespace detail {
+enum class query_mode : std::uint8_t {
+  timed,            ///< ends as `pending` if it is held for long
+  until_cancelled,  ///< may be held indefinitely
+  read_index,       ///< goes through a read round, but does not run on the machine
+};
+}  // namespace detail
+
 /// The recipient of an answer: a local client, identified by its ticket (a caller-chosen request
 /// id), or a node that forwarded a client's request, identified by the request number. The kind is
 /// `nobody` if no answer was requested or the forwarding node has disconnected.
@@ -60,12 +68,16 @@ struct requester {
   std::uint64_t number = 0;
   node_id from;  ///< the forwarding node; `kind::node` only
   kind is = kind::client;
+  detail::query_mode mode = detail::query_mode::timed;
 
   static constexpr requester client(ticket id) noexcept { return {id.value, {}, kind::client}; }
   static constexpr requester node(node_id from, std::uint64_t number) noexcept {
     return {number, from, kind::node};
   }
   static constexpr requester nobody() noexcept { return {0, {}, kind::nobody}; }
+  constexpr requester with(detail::query_mode how) const noexcept {
+    return {number, from, is, how};
+  }
   /// Becomes `nobody` if this requester is the disconnected node `gone`, so no answer is sent.
   constexpr void forget(node_id gone) noexcept {
     if (is == kind::node && from == gone) is = kind::nobody;

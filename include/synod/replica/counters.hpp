@@ -22,6 +22,9 @@ struct replica_counters {
   std::uint64_t served_for_others = 0;    ///< requests that other nodes forwarded here
   std::uint64_t snapshots_failed = 0;     ///< failed attempts to save or restore in the background
   std::uint64_t catch_ups_abandoned = 0;  ///< compactions that ignored a live follower's needs
+  std::uint64_t keyed_queries = 0;        ///< queries that `wait_on` a key right now
+  std::uint64_t keyed_overflows = 0;      ///< times that a query did not fit in `max_keyed_bytes`
+  std::uint64_t blocked_runs = 0;         ///< times that a query ran and had to wait
 
   friend constexpr bool operator==(replica_counters const&, replica_counters const&) = default;
 };

@@ -19,7 +19,7 @@ enum class forwarded_type : std::uint8_t {
   propose,
   query,
   answer,
-  // The remaining types are for joining and leaving (node/reconfiguration.hpp). The list
+  // The next types are for joining and leaving (node/reconfiguration.hpp). The list
   // of nodes (`node_list`), kept in a service's log, has each intended member's id and address.
   /// bytes: the newcomer's entry for the list of nodes; number: the id of the member that it
   /// replaces, or 0; entries: 1 if it can read a `required_versions` reply.
@@ -33,10 +33,16 @@ enum class forwarded_type : std::uint8_t {
   history,      ///< bytes: the sender's `cluster_history` (node/detail/cluster_history.hpp)
   state_check,  ///< bytes: a `check_message` (node/detail/state_check_formats.hpp)
   space,  ///< number: the sender's quota; entries: its disk headroom (node/detail/space_guard.hpp)
+  /// Requests a read round. entries: 1 to get commit notices without `commit_notice_delay`.
+  read_index,
+  /// bytes: `detail::commit_bytes`, or none if refused; number: of the `read_index` request, or 0.
+  commit_index,
+  cancel_query,  ///< from a client; number: of a query that it no longer waits for
 };
 /// Whether this message type is handled by the embedding program. The replica itself ignores it.
 constexpr bool is_between_hosts(forwarded_type type) noexcept {
-  return type > forwarded_type::answer;
+  return type > forwarded_type::answer && type != forwarded_type::read_index &&
+         type != forwarded_type::commit_index;
 }
 
 /// A request, or the answer to one:

@@ -55,6 +55,17 @@ struct replica_options {
   /// Maximum log bytes that `log_retention` keeps for a follower that is catching up. 0 means three
   /// times the snapshot's size plus four times `snapshot_bytes`.
   std::uint64_t catch_up_bytes = 0;
+  /// Maximum memory for held queries that `wait_on` keys, on top of `max_waiting_bytes`. Further
+  /// ones are held as if they had returned `not_yet`; see `replica_counters::keyed_overflows`.
+  std::size_t max_keyed_bytes = std::size_t{128} << 20;
+  /// Whether a follower or learner runs queries itself, once it has applied the leader's read
+  /// index. All nodes, and the transport, must know `forwarded_type::read_index` and
+  /// `commit_index`.
+  bool follower_reads = false;
+  /// How long a leader waits for an append to carry its commit index to a follower that serves
+  /// queries, before it sends a separate message. No delay applies if that follower has recently
+  /// answered a held query.
+  duration commit_notice_delay = milliseconds(2);
 
   friend constexpr bool operator==(replica_options const&, replica_options const&) = default;
 };

@@ -6,13 +6,19 @@
 // If the machine returns `no_answer_yet`, the query is "held": it is kept and rerun whenever more
 // entries are applied. After at most half of `answer_timeout` the requester gets `pending` and must
 // retry, so queries of disconnected clients are not held forever.
+//
+// A query that names keys with `wait_on` is rerun only when one of them is woken. If its requester
+// can cancel it, it has no time limit either; instead, one read round per period shows that this
+// node is still up to date.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/byte_budget.hpp"
@@ -22,6 +28,8 @@
 #include "synod/base/mutant.hpp"
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/replica/answer.hpp"
+#include "synod/replica/detail/keyed_queries.hpp"
+#include "synod/replica/detail/wake_scopes.hpp"
 #include "synod/replica/options.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -31,7 +39,9 @@ namespace synod::inline SYNOD_ABI {
 class pending_queries {
  public:
   explicit pending_queries(replica_options const& o) noexcept
-      : budget_(o.max_waiting_bytes), longest_hold_{o.answer_timeout.ns / 2} {}
+      : keyed_(o.max_keyed_bytes),
+        budget_(o.max_waiting_bytes),
+        longest_hold_{o.answer_timeout.ns / 2} {}
 
   /// Queues a query. Returns false, with no effect, if it would exceed `max_waiting_bytes`.
   bool add(requester const& who, std::span<std::byte const> question) {
@@ -79,19 +89,25 @@ class pending_queries {
   template <class Each>
   void serve(log_index applied, instant now, Each&& each) {
     auto const answer_or_hold = [&](requester const& who, std::span<std::byte const> question) {
-      if (each(who, question)) return;
-      held_.push(question, who);
-      budget_.take(question.size());
+      detail::wait_recorder waits;
+      if (each(who, question)) return true;
+      hold(who, question, waits);
+      return false;
+    };
+    auto const rerun = [&](requester const& who, std::span<std::byte const> question) {
+      if (answer_or_hold(who, question)) active_until_ = now + longest_hold_;
     };
     if (!held_.empty() && SYNOD_MUTANT(held_questions_sleep, held_at_ < applied, false)) {
       std::swap(held_, asked_anew_);
-      take(asked_anew_, answer_or_hold);
+      take(asked_anew_, rerun);
     }
+    keyed_.take_woken(rerun);
     if (!confirmed_.empty() && SYNOD_MUTANT(reads_before_applied, index_ <= applied, true)) {
       take(confirmed_, answer_or_hold);
+      unconfirmed_periods_ = 0;
     }
     held_at_ = applied;
-    if (held_.empty()) {
+    if (held_.empty() && keyed_.empty() && cancelled_.empty()) {
       held_until_.reset();
     } else if (!held_until_) {
       held_until_ = now + longest_hold_;
@@ -99,13 +115,41 @@ class pending_queries {
   }
   /// Returns when the held queries must be answered with `pending`.
   std::optional<instant> held_until() const noexcept { return held_until_; }
-  /// Once `held_until` is reached, drops all held queries and calls `each(who)` for them.
+  /// Once `held_until` is reached, drops the held queries that are timed or cancelled, and calls
+  /// `each(who)` for them.
   template <class Each>
   void release(instant now, Each&& each) {
     if (!held_until_ || now < *held_until_) return;
     held_until_.reset();
-    take(held_, [&](requester const& who, std::span<std::byte const>) { each(who); });
+    apply_cancellations();
+    auto const only_who = [&](requester const& who, std::span<std::byte const>) { each(who); };
+    take(held_, only_who);
+    keyed_.take_timed(only_who);
+    if (keyed_.empty()) return;
+    held_until_ = now + longest_hold_;
+    ++unconfirmed_periods_;
+    probe();
   }
+  /// Drops the keyed queries if no read round has succeeded for `answer_timeout`, and calls
+  /// `each(who)` for them: this node may be missing the commands that would wake them.
+  template <class Each>
+  void release_if_stale(Each&& each) {
+    if (SYNOD_MUTANT(isolated_node_keeps_waiters, unconfirmed_periods_ <= 2, true)) return;
+    keyed_.take_all([&](requester const& who, std::span<std::byte const>) { each(who); });
+  }
+  /// Requests a read round if any query is held.
+  void probe() {
+    if (!waiting_.empty() || (keyed_.empty() && held_.empty())) return;
+    add(requester::nobody().with(detail::query_mode::read_index), {});
+  }
+  /// Takes effect at the next `release`.
+  void cancel(ticket id) { cancelled_.push_back(id); }
+
+  detail::keyed_queries& keyed() noexcept { return keyed_; }
+  detail::keyed_queries const& keyed() const noexcept { return keyed_; }
+  std::uint64_t keyed_overflows() const noexcept { return keyed_overflows_; }
+  /// Whether a held query was answered recently.
+  bool has_active_waiters(instant now) const noexcept { return now < active_until_; }
 
   bool has_failed() const noexcept { return failure_.has_value(); }
   /// Removes the failed read round's queries, calling `each(who, question, why, leader)` for them.
@@ -118,10 +162,15 @@ class pending_queries {
     });
   }
 
-  /// Requeues confirmed and held queries for a new read round. Called on losing the leadership.
+  /// Requeues confirmed and timed held queries for a new read round. Called on losing the
+  /// leadership.
   void ask_again() {
     append(waiting_, confirmed_);
     append(waiting_, held_);
+    keyed_.take_timed([&](requester const& who, std::span<std::byte const> question) {
+      waiting_.push(question, who);
+      budget_.take(question.size());
+    });
     held_until_.reset();
   }
 
@@ -130,6 +179,7 @@ class pending_queries {
     for (queue* const q : {&waiting_, &in_round_, &confirmed_, &held_}) {
       q->for_each_head([&](requester& who) { who.forget(gone); });
     }
+    keyed_.forget(gone);
   }
 
   /// Drops all queries and calls `each(who)` for them.
@@ -137,6 +187,7 @@ class pending_queries {
   void abandon(Each&& each) {
     auto const only_who = [&](requester const& who, std::span<std::byte const>) { each(who); };
     take(held_, only_who);
+    keyed_.take_all(only_who);
     take(confirmed_, only_who);
     take(in_round_, only_who);
     take(waiting_, only_who);
@@ -149,6 +200,31 @@ class pending_queries {
     refusal reason;
     std::optional<node_id> leader;
   };
+
+  void hold(requester const& who, std::span<std::byte const> question,
+            detail::wait_recorder& waits) {
+    if (waits.is_keyed) {
+      if (keyed_.add(who, question, std::move(waits.ranges))) return;
+      ++keyed_overflows_;
+    }
+    held_.push(question, who);
+    budget_.take(question.size());
+  }
+  /// Makes the cancelled queries timed, including those that have not run yet.
+  void apply_cancellations() {
+    if (SYNOD_MUTANT(cancelled_queries_stay, cancelled_.empty(), true)) return;
+    std::sort(cancelled_.begin(), cancelled_.end());
+    for (ticket const id : cancelled_) keyed_.cancel(id);
+    for (queue* const q : {&waiting_, &in_round_, &confirmed_}) {
+      q->for_each_head([&](requester& who) {
+        if (who.mode == detail::query_mode::until_cancelled &&
+            std::binary_search(cancelled_.begin(), cancelled_.end(), ticket{who.number})) {
+          who.mode = detail::query_mode::timed;
+        }
+      });
+    }
+    cancelled_.clear();
+  }
 
   static void append(queue& to, queue& from) {
     while (!from.empty()) {
@@ -170,6 +246,11 @@ class pending_queries {
   queue confirmed_;   // waiting for the machine to apply `index_`
   queue held_;        // the machine has no answer yet
   queue asked_anew_;  // empty, except while held queries are being rerun
+  detail::keyed_queries keyed_;
+  std::vector<ticket> cancelled_;
+  std::uint64_t keyed_overflows_ = 0;
+  std::uint32_t unconfirmed_periods_ = 0;
+  instant active_until_;
   detail::byte_budget<requester> budget_;
   duration longest_hold_;
   std::uint64_t round_ = 0;

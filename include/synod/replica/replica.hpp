@@ -33,6 +33,8 @@
 #include "synod/replica/batcher.hpp"
 #include "synod/replica/core_host.hpp"
 #include "synod/replica/counters.hpp"
+#include "synod/replica/detail/commit_notices.hpp"
+#include "synod/replica/detail/follower_round.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/replica/forwarding.hpp"
 #include "synod/replica/options.hpp"
@@ -46,7 +48,7 @@ namespace synod::inline SYNOD_ABI {
 /// `query` for client requests, and `poll` at `next_deadline` or when the store may have completed
 /// a write. Entries are applied once, in order. A message is sent only after the writes it depends
 /// on are durable. The store and the answer handler must outlive the replica. In steady state, once
-/// its queues have grown, the replica does not allocate.
+/// its queues have grown, the replica allocates only for queries that `wait_on` keys.
 ///
 /// Other features depend on the template arguments. The replica batches commands if the core
 /// reports the leader, serves queries ("questions" in identifiers) if core and machine support
@@ -71,6 +73,9 @@ class replica {
   static constexpr bool takes_snapshots = applier_type::takes_snapshots;
   static constexpr bool moves_time = collects && keeps_time<Machine>;
   static constexpr bool forwards = forwards_requests<Transport>;
+  /// Whether `replica_options::follower_reads` has an effect.
+  static constexpr bool supports_follower_reads =
+      collects && answers_questions && forwards && requires { typename Core::commit_notice; };
   [[deprecated("use forwards")]] static constexpr bool hands_on = forwards;
 
   /// Recovers the store and starts a replica on it. `initial` is the machine in its initial state;
@@ -121,10 +126,31 @@ class replica {
   void query(ticket id, std::span<std::byte const> question, instant now) noexcept
     requires answers_questions
   {
-    detail::no_reentry const in(busy_);
-    query_for(requester::client(id), question, now);
-    settle(now);
+    start_query(id, detail::query_mode::timed, question, now);
   }
+  /// Like `query`, but one that waits on keys may be held without a time limit. Call `cancel_query`
+  /// when nobody waits for it any more.
+  void query_until_cancelled(ticket id, std::span<std::byte const> question, instant now) noexcept
+    requires answers_questions
+  {
+    start_query(id, detail::query_mode::until_cancelled, question, now);
+  }
+  /// The query still gets an answer, usually `pending` within half of `answer_timeout`. Unlike the
+  /// other functions, this one may be called from the handler.
+  void cancel_query(ticket id) noexcept
+    requires answers_questions
+  {
+    queries_.cancel(id);
+  }
+  /// Answers with an empty response once this node has applied everything that is committed now.
+  /// Refused by a node that would forward a query.
+  void read_barrier(ticket id, instant now) noexcept
+    requires answers_questions
+  {
+    start_query(id, detail::query_mode::read_index, {}, now);
+  }
+  /// Changes `replica_options::follower_reads`, for example after a rolling upgrade.
+  void set_follower_reads(bool is_on) noexcept { settings_.follower_reads = is_on; }
 
   /// Handles an incoming message. `beside` holds the bytes attached to it: length-prefixed entries
   /// or a snapshot chunk.
@@ -160,6 +186,7 @@ class replica {
       case forwarded_type::answer: forwarding_.answered(from, what, bytes, to_client()); break;
       default: break;
     }
+    if constexpr (supports_follower_reads) receive_for_reads(from, what, bytes, now);
     settle(now);
   }
 
@@ -194,6 +221,9 @@ class replica {
     }
     if constexpr (forwards) {
       if (time_passes) forwarding_.expire(now, to_client());
+    }
+    if constexpr (supports_follower_reads) {
+      if (time_passes) follower_round_.expire(queries_, now);
     }
     if constexpr (takes_snapshots) applier_.compact(host_.store());
     settle(now);
@@ -347,6 +377,10 @@ class replica {
     if constexpr (collects) or_at(batcher_.due());
     if constexpr (answers_questions) or_at(queries_.held_until());
     if constexpr (forwards) or_at(forwarding_.next_deadline());
+    if constexpr (supports_follower_reads) {
+      or_at(follower_round_.next_deadline());
+      or_at(notices_.next_deadline());
+    }
     if (due == never) return std::nullopt;
     return due;
   }
@@ -365,6 +399,10 @@ class replica {
     all.snapshots_installed = applier_.snapshots_installed();
     all.snapshots_failed += applier_.snapshots_failed();
     all.catch_ups_abandoned = applier_.catch_ups_abandoned();
+    if constexpr (answers_questions) {
+      all.keyed_queries = queries_.keyed().size();
+      all.keyed_overflows = queries_.keyed_overflows();
+    }
     return all;
   }
 
@@ -421,7 +459,9 @@ class replica {
         settings_(o),
         batcher_(detail::make_part<decltype(batcher_)>(o)),
         queries_(detail::make_part<decltype(queries_)>(o)),
-        forwarding_(detail::make_part<decltype(forwarding_)>(of, o)) {}
+        forwarding_(detail::make_part<decltype(forwarding_)>(of, o)),
+        follower_round_(detail::make_part<decltype(follower_round_)>(of, o)),
+        notices_(detail::make_part<decltype(notices_)>(o)) {}
 
   /// Rebuilds the machine from the snapshot and the entries known to be committed.
   error restore(log_index compacted) noexcept {
@@ -464,6 +504,7 @@ class replica {
         upto = {applied().value + std::min(due - keep_backlog, settings_.max_apply_entries)};
       }
     }
+    [[maybe_unused]] auto const relay = relay_wakes();
     error const bad = applier_.apply(upto, host_.store(), to_requester(), *handler_);
     bool const has_more = upto <= applied() && applied() < core().commit();
     backlog_ = has_more ? core().commit().value - applied().value : 0;
@@ -516,6 +557,7 @@ class replica {
     if constexpr (answers_questions) {
       if (!leads_) queries_.ask_again();
     }
+    if constexpr (supports_follower_reads) notices_.clear();
   }
 
   // --- commands ---
@@ -590,6 +632,7 @@ class replica {
 
   void appended(proposal_source const& source, log_position first, instant now) noexcept {
     ++counters_.batches;
+    if constexpr (supports_follower_reads) notices_.carried(core().commit());
     counters_.time_entries += source.time_entries;
     counters_.commands += source.entries.entries - source.time_entries;
     first.index.value += SYNOD_MUTANT(time_entry_not_counted, source.time_entries, 0);
@@ -634,7 +677,7 @@ class replica {
                          std::optional<node_id> leader, instant now) noexcept {
     if constexpr (forwards) {
       if (who.is == requester::kind::client && reason == refusal::not_leader && leader &&
-          !forwarding_.has_gone(*leader)) {
+          who.mode != detail::query_mode::read_index && !forwarding_.has_gone(*leader)) {
         if (!forwarding_.has_room(bytes.size())) return refuse(who, refusal::full, leader);
         forwarded_request const request =
             forwarding_.add(type, {who.number}, *leader, entries, bytes.size(), now);
@@ -651,12 +694,28 @@ class replica {
 
   // --- queries ---
 
+  auto relay_wakes() noexcept {
+    if constexpr (answers_questions) {
+      return detail::wake_relay{queries_.keyed()};
+    } else {
+      return nullptr;
+    }
+  }
+  void start_query(ticket id, detail::query_mode mode, std::span<std::byte const> question,
+                   instant now) noexcept
+    requires answers_questions
+  {
+    detail::no_reentry const in(busy_);
+    query_for(requester::client(id).with(mode), question, now);
+    settle(now);
+  }
   void query_for(requester const& who, std::span<std::byte const> question, instant now) noexcept
     requires answers_questions
   {
     if (!is_running()) return refuse(who, refusal::stopped);
     if (question.size() > queries_.max_bytes()) return refuse(who, refusal::too_large);
-    if (forward_unless_leader(forwarded_type::query, who, 0, question, now)) return;
+    bool const runs_here = who.is == requester::kind::client && reads_as_follower();
+    if (!runs_here && forward_unless_leader(forwarded_type::query, who, 0, question, now)) return;
     if (!queries_.add(who, question)) refuse(who, refusal::full);
   }
 
@@ -664,6 +723,11 @@ class replica {
   bool serve_questions(instant now) noexcept
     requires answers_questions
   {
+    if constexpr (supports_follower_reads) serve_follower_reads(now);
+    if (std::exchange(installs_seen_, applier_.snapshots_installed()) !=
+        applier_.snapshots_installed()) {
+      SYNOD_MUTANT(snapshot_wakes_nobody, queries_.keyed().wake_all(), void());
+    }
     if (queries_.has_failed()) {
       queries_.take_failed([&](requester const& who, std::span<std::byte const> question,
                                refusal reason, std::optional<node_id> leader) {
@@ -671,19 +735,100 @@ class replica {
       });
     }
     queries_.serve(applied(), now, [&](requester const& who, std::span<std::byte const> question) {
-      answer const said = applier_.ask(question);
-      if (said.what == outcome::pending) return false;
-      ++counters_.questions;
-      tell(who, said);
-      return true;
+      return run_query(who, question);
     });
     queries_.release(now, [&](requester const& who) { tell(who, no_answer()); });
+    queries_.release_if_stale([&](requester const& who) { refuse(who, refusal::not_leader); });
     if (!queries_.wants_round()) return false;
+    ++counters_.read_rounds;
+    if constexpr (supports_follower_reads) {
+      if (reads_as_follower()) {
+        request_read_index(now);
+        return true;
+      }
+    }
     log_index at_least;
     if constexpr (moves_time) at_least = refresh_time(now);
-    ++counters_.read_rounds;
     step(read_index{queries_.begin_round(at_least)}, {}, now);
     return true;
+  }
+
+  /// Returns false if the query has to wait.
+  bool run_query(requester const& who, std::span<std::byte const> question) noexcept
+    requires answers_questions
+  {
+    if (who.mode == detail::query_mode::read_index) {
+      tell(who, {outcome::response, 0, {}, refusal::stopped, {}});
+      return true;
+    }
+    answer const said = applier_.ask(question);
+    bool const is_blocked = said.what == outcome::pending;
+    ++(is_blocked ? counters_.blocked_runs : counters_.questions);
+    if (!is_blocked) tell(who, said);
+    return !is_blocked;
+  }
+
+  // --- follower reads ---
+
+  /// The leader, if it is another node and connected.
+  std::optional<node_id> remote_leader() const noexcept
+    requires supports_follower_reads
+  {
+    leadership const known = core().leadership();
+    if (known.leads || !known.leader || forwarding_.has_gone(*known.leader)) return std::nullopt;
+    return known.leader;
+  }
+  bool reads_as_follower() const noexcept {
+    if constexpr (supports_follower_reads) {
+      return settings_.follower_reads && remote_leader() && !follower_round_.is_lagging(applied());
+    }
+    return false;
+  }
+  void request_read_index(instant now) noexcept
+    requires supports_follower_reads
+  {
+    node_id const leader = *remote_leader();
+    forwarded_request const request = follower_round_.begin(queries_.begin_round({}), leader,
+                                                            queries_.has_active_waiters(now), now);
+    if (!send_forwarded(host_.net(), leader, request, {})) follower_round_.fail(queries_, leader);
+  }
+  void serve_follower_reads(instant now) noexcept
+    requires supports_follower_reads
+  {
+    notices_.serve(core().commit(), now, [&](node_id to) { send_commit(to, 0, true); });
+    std::optional<node_id> const leader = remote_leader();
+    follower_round_.serve(queries_, applied(), leader);
+    if (std::exchange(subscribed_to_, leader) != leader && leader) queries_.probe();
+  }
+  /// In reply to a read round, the commit index is at least the read index and its time entry.
+  void send_commit(node_id to, std::uint64_t number, bool is_granted) noexcept
+    requires supports_follower_reads
+  {
+    leadership const known = core().leadership();
+    auto const bytes = detail::encode_commit({core().commit(), known.ballot});
+    forwarded_request notice;
+    notice.type = forwarded_type::commit_index;
+    notice.number = number;
+    send_forwarded(host_.net(), to, notice,
+                   {bytes.data(), is_granted && known.leads ? bytes.size() : 0});
+  }
+  void receive_for_reads(node_id from, forwarded_request const& what,
+                         std::span<std::byte const> bytes, instant now) noexcept
+    requires supports_follower_reads
+  {
+    if (what.type == forwarded_type::read_index) {
+      if (leads_) notices_.subscribe(from, what.entries != 0, core().commit(), now);
+      query_for(requester::node(from, what.number).with(detail::query_mode::read_index), {}, now);
+    } else if (what.type == forwarded_type::commit_index) {
+      std::optional<log_position> const at = detail::decode_commit(bytes);
+      if (at && is_running() && remote_leader() == from)
+        step(typename Core::commit_notice{*at}, {}, now);
+      if (!follower_round_.awaits(from, what.number)) return;
+      at ? follower_round_.confirmed(at->index, now) : follower_round_.fail(queries_, from);
+    } else if (what.type == forwarded_type::answer && follower_round_.is_confirmed()) {
+      // That answer may be newer than the read index, and ordered queries must not go back.
+      follower_round_.fail(queries_, remote_leader());
+    }
   }
 
   // --- time ---
@@ -749,6 +894,11 @@ class replica {
   }
   void tell(requester const& who, answer const& what) noexcept {
     if (who.is == requester::kind::nobody) return;
+    if constexpr (supports_follower_reads) {
+      if (who.is == requester::kind::node && who.mode == detail::query_mode::read_index) {
+        return send_commit(who.from, who.number, what.what == outcome::response);
+      }
+    }
     if constexpr (forwards) {
       if (who.is == requester::kind::node) {
         send_forwarded(host_.net(), who.from, answer_to(who.number, what), what.response);
@@ -796,6 +946,11 @@ class replica {
   [[no_unique_address]] detail::part_if<answers_questions, pending_queries> queries_;
   [[no_unique_address]] detail::part_if<forwards, forwarding> forwarding_;
   [[no_unique_address]] detail::part_if<moves_time, time_entries> time_;
+  [[no_unique_address]] detail::part_if<supports_follower_reads, detail::follower_round>
+      follower_round_;
+  [[no_unique_address]] detail::part_if<supports_follower_reads, detail::commit_notices> notices_;
+  std::optional<node_id> subscribed_to_;  // for commit notices
+  std::uint64_t installs_seen_ = 0;
 };
 
 }  // namespace synod::inline SYNOD_ABI

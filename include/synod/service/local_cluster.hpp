@@ -136,6 +136,8 @@ class local_cluster : public replicated<Machine> {
     replica_options chosen;
     chosen.max_response_bytes = max_response_bytes + 64;
     chosen.max_batch_bytes = 2 * max_command_bytes;
+    chosen.follower_reads = true;
+    chosen.commit_notice_delay = {};
     raft::options protocol{.self = {id}, .seed = id};
     protocol.max_message_bytes = chosen.max_batch_bytes;
     nodes_[id - 1].running.emplace(node::start(protocol, nodes_[id - 1].log, net_.endpoint_of({id}),
@@ -222,7 +224,13 @@ class local_cluster : public replicated<Machine> {
       if (node* const to = open(id)) to->propose(marked(id), entries, now());
     }
     void query(ticket id, std::span<std::byte const> question) {
-      if (node* const to = open(id)) to->query(marked(id), question, now());
+      if (node* const to = open(id)) to->query_until_cancelled(marked(id), question, now());
+    }
+    bool cancel_query(ticket id) {
+      for (place& one : cluster->nodes_) {
+        if (one.running) one.running->cancel_query(marked(id));
+      }
+      return true;
     }
     static ticket marked(ticket id) { return {id.value | detail::local_client::concurrent_bit}; }
     node* open(ticket id) {

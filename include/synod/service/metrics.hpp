@@ -105,6 +105,9 @@ Stream& operator<<(Stream& out, service_metrics const& m) {
   all("commands_total", m.counters.commands);
   all("batches_total", m.counters.batches);
   all("questions_total", m.counters.questions);
+  now("keyed_queries", m.counters.keyed_queries);
+  all("keyed_overflows_total", m.counters.keyed_overflows);
+  all("blocked_query_runs_total", m.counters.blocked_runs);
   all("forwarded_total", m.counters.forwarded);
   all("snapshots_taken_total", m.counters.snapshots_taken);
   all("snapshots_installed_total", m.counters.snapshots_installed);

@@ -39,6 +39,7 @@
 #include "synod/machine/session_commands.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/service/call_orders.hpp"
+#include "synod/service/detail/parked_queries.hpp"
 #include "synod/service/outstanding_call.hpp"
 #include "synod/service/session_pool.hpp"
 
@@ -106,18 +107,24 @@ class outstanding_calls {
   machine::session_status first_status() const noexcept { return first_status_; }
 
   /// Sends what can be sent: `to.propose(ticket, payload)`, and `to.query(ticket, question)`. They
-  /// may call `on_answer`, but nothing else.
+  /// may call `on_answer`, but nothing else. The optional `to.cancel_query(ticket)` receives
+  /// the queries that were given up in flight, and returns false to be called again later.
   template <class To>
   void send(To& to, instant now) {
     now_ = now;
     expire(now);
+    send_cancellations(to);
     rest_where_refused(now);
     if (now < resumes_) return;
     std::uint64_t before = 0;
     do {
       before = responses_;
+      is_query_refused_ = false;
       send_orders(to);
+      // Queries that find no room must not hold up commands, such as lease renewals.
+      if (is_query_refused_) refused_ = false;
       propose(to);
+      refused_ |= is_query_refused_;
       ask(to);
     } while (!refused_ && (responses_ != before || !orders_.due.empty()));
     rest_where_refused(now);
@@ -131,6 +138,9 @@ class outstanding_calls {
   /// What became of something that was sent, as a replica tells it. An answer to what is not waited
   /// for changes nothing.
   void on_answer(ticket id, answer const& what) {
+    if (id.value < front_) {
+      if (auto const which = parked_.find(id.value)) return hear(*which, what);
+    }
     bool const ends_all = what.what == outcome::refused || what.what == outcome::unknown;
     std::uint64_t number = ends_all ? id.value : id.value + what.offset;
     if (number < front_) number = ends_all ? front_ : front_ + sent_.size();
@@ -145,8 +155,13 @@ class outstanding_calls {
   /// Nobody will answer what was sent: the connection is gone.
   void disconnected() {
     is_session_rejected_ = false;
+    auto const lose = [this](std::size_t which) {
+      note_given_up(places_[which]);
+      hear(which, answer{});
+    };
+    while (parked_.size() != 0) lose(parked_.oldest());
     for (std::size_t i = 0; i < sent_.size(); ++i) {
-      if (!std::exchange(sent_[i].answered, true)) hear(sent_[i].place, answer{});
+      if (!std::exchange(sent_[i].answered, true)) lose(sent_[i].place);
     }
     forget_answered();
   }
@@ -158,15 +173,18 @@ class outstanding_calls {
   }
   /// Whether a call is not finished.
   bool waits() const noexcept { return in_use_ != 0 || !commands_.empty() || !questions_.empty(); }
+  /// Whether a query has been in flight for long, presumably because a node holds it.
+  bool has_held_queries() const noexcept { return parked_.size() != 0; }
   /// How often a machine has answered.
   std::uint64_t responses() const noexcept { return responses_; }
 
   /// The calls of these scopes, which are sorted, end as if their time were up: as cancelled where
   /// that is certain, otherwise as unknown. `send` is due.
   void cancel(std::span<std::uint64_t const> scopes) {
-    give_up_if(call_status::cancelled, [&](outstanding_call const& call) {
-      return std::binary_search(scopes.begin(), scopes.end(), call.scope);
-    });
+    give_up_if(call_status::cancelled, parked_.in_scopes(scopes),
+               [&](outstanding_call const& call) {
+                 return std::binary_search(scopes.begin(), scopes.end(), call.scope);
+               });
   }
 
   /// Everything ends: as not running where that is certain, otherwise as unknown.
@@ -198,6 +216,7 @@ class outstanding_calls {
     std::uint32_t session = 0;     // its place
     std::uint64_t number = 0;      // under which it was sent last
     std::size_t command_size = 0;  // the end of `bytes` is the command itself
+    std::size_t active_at = 0;     // its position in `active_`; `none` if it is parked
     outstanding_call call;
     std::vector<std::byte> bytes;  // the entry, or the question
   };
@@ -216,6 +235,17 @@ class outstanding_calls {
 
   // --- out ---
 
+  template <class To>
+  void send_cancellations([[maybe_unused]] To& to) {
+    if constexpr (requires { to.cancel_query(ticket{}); }) {
+      while (!given_up_.empty() && to.cancel_query(given_up_.back())) given_up_.pop_back();
+    } else {
+      given_up_.clear();
+    }
+  }
+  void note_given_up(place const& one) {
+    if (one.what == kind::question) given_up_.push_back({one.number});
+  }
   void rest_where_refused(instant now) noexcept {
     if (std::exchange(refused_, false)) resumes_ = now + pause;
   }
@@ -417,7 +447,12 @@ class outstanding_calls {
     if (order* const in = orders_.of(which)) in->under_way += SYNOD_MUTANT(rounds_overlap, 1u, 0u);
   }
   void note_answered(std::size_t which) {
-    places_[which].under_way = false;
+    place& one = places_[which];
+    one.under_way = false;
+    if (one.active_at == none) {
+      parked_.remove(which, one.number, one.call);
+      activate(which);
+    }
     order* const in = orders_.of(which);
     if (in == nullptr) return;
     in->under_way -= SYNOD_MUTANT(rounds_overlap, 1u, 0u);
@@ -430,7 +465,10 @@ class outstanding_calls {
     place& one = places_[which];
     note_answered(which);
     switch (what.what) {
-      case outcome::refused: refused_ = true; return again(which);
+      case outcome::refused:
+        refused_ = true;
+        is_query_refused_ |= one.what == kind::question && what.reason == refusal::full;
+        return again(which);
       case outcome::pending: ++responses_; return again(which);
       case outcome::superseded: return again(which);
       case outcome::unknown: return no_answer(which);
@@ -544,33 +582,40 @@ class outstanding_calls {
   }
   void expire(instant now) {
     if (now < looks_) return;
-    give_up_if(call_status::timed_out,
+    give_up_if(call_status::timed_out, parked_.expired(now),
                [now](outstanding_call const& call) { return call.until <= now; });
+    forget_answered(std::exchange(sent_by_last_look_, front_ + sent_.size()));
     plan_next_look(now);
-    orders_.forget_empty();
+    // This scans the orders of parked queries too, so it is spread over more looks.
+    if (++look_count_ % (1 + parked_.size() / 256) == 0) orders_.forget_empty();
     if (in_use_ == 0 && places_.size() > std::size_t{2} * batch_entries) {  // after a burst
       places_ = std::vector<place>{};
       free_ = std::vector<std::size_t>{};
+      active_ = std::vector<std::size_t>{};
       orders_ = {};
     }
     sessions_.drop_idle({session_timeout_.ns / 2}, now);  // they may have ended by now
   }
   void plan_next_look(instant now) {
-    looks_ = now + resolution_;
+    looks_ = parked_.next_expiry(now + resolution_);
     auto const in_time = [this](outstanding_call const& call) { look_in_time_for(call); };
     commands_.for_each_head(in_time);
     questions_.for_each_head(in_time);
-    for (place const& one : places_) {
-      if (is_call(one)) in_time(one.call);
+    for (std::size_t const i : active_) {
+      if (is_call(places_[i])) in_time(places_[i].call);
     }
   }
+  /// `ending` starts with the parked queries for which `ends` holds.
   template <class Ends>
-  void give_up_if(call_status reason, Ends ends) {
+  void give_up_if(call_status reason, std::vector<std::size_t> ending, Ends ends) {
     give_up_unsent(commands_, reason, ends);
     give_up_unsent(questions_, reason, ends);
-    for (std::size_t i = 0; i < places_.size(); ++i) {
-      place const& one = places_[i];
-      if (is_call(one) && ends(one.call)) give_up(i, reason);
+    for (std::size_t const i : active_) {
+      if (is_call(places_[i]) && ends(places_[i].call)) ending.push_back(i);
+    }
+    std::sort(ending.begin(), ending.end());
+    for (std::size_t const i : ending) {
+      if (is_call(places_[i])) give_up(i, reason);  // it may have ended with an earlier one
     }
   }
   template <class Ends>
@@ -608,7 +653,9 @@ class outstanding_calls {
     place& one = places_[which];
     if (may_be_executed(one)) reason = call_status::unknown;
     if (one.under_way) {
-      sent_[static_cast<std::size_t>(one.number - front_)].answered = true;
+      if (one.active_at != none)
+        sent_[static_cast<std::size_t>(one.number - front_)].answered = true;
+      note_given_up(one);
       note_answered(which);
     } else if (orders_.of(which) == nullptr) {
       forget(asked_again_, which);
@@ -656,14 +703,43 @@ class outstanding_calls {
     for (; !queue.empty(); queue.pop()) tell(queue.front(), call_status::not_running);
   }
 
-  void forget_answered() noexcept {
+  /// Shrinks `sent_` from the front. A query in the way is parked if its number is below
+  /// `park_below`, or if most requests after it are answered.
+  void forget_answered(std::uint64_t park_below = 0) {
     std::size_t done = 0;
-    while (done < sent_.size() && sent_[done].answered) ++done;
+    for (; done < sent_.size(); ++done) {
+      if (sent_[done].answered) continue;
+      std::size_t const which = sent_[done].place;
+      bool const is_old =
+          front_ + done < park_below || sent_.size() - done > 2 * active_.size() + batch_entries;
+      if (!is_old || places_[which].what != kind::question) break;
+      park(which);
+    }
     if (done == 0) return;
     sent_.drop_front(done);
     front_ += done;
   }
 
+  void park(std::size_t which) {
+    place const& one = places_[which];
+    parked_.add(which, one.number, one.call);
+    deactivate(which);
+    // An earlier query of its order may need another round, which starts only after this one ends.
+    bool const follows = orders_.of(which) != nullptr && orders_.previous(which) != none;
+    if (SYNOD_MUTANT(held_query_blocks_its_order, follows, false)) note_given_up(one);
+  }
+  void activate(std::size_t which) {
+    places_[which].active_at = active_.size();
+    active_.push_back(which);
+  }
+  void deactivate(std::size_t which) noexcept {
+    std::size_t const at = places_[which].active_at;
+    if (at == none) return;
+    active_[at] = active_.back();
+    places_[active_[at]].active_at = at;
+    places_[which].active_at = none;
+    active_.pop_back();
+  }
   /// Places keep their memory for who has them next, unless that is much.
   std::size_t take_place(kind what) {
     if (free_.empty()) {
@@ -676,6 +752,7 @@ class outstanding_calls {
     one.what = what;
     one.under_way = one.may_be_in_log = one.is_numbered = one.is_overtaken = false;
     ++in_use_;
+    activate(taken);
     return taken;
   }
   void free_place(std::size_t which) {
@@ -684,6 +761,7 @@ class outstanding_calls {
     if (one.bytes.capacity() > 4096) std::vector<std::byte>{}.swap(one.bytes);
     free_.push_back(which);
     --in_use_;
+    deactivate(which);
   }
 
   duration session_timeout_;
@@ -694,6 +772,11 @@ class outstanding_calls {
   std::vector<place> places_;
   std::vector<std::size_t> free_;
   std::size_t in_use_ = 0;
+  std::vector<std::size_t> active_;  // the places in use that are not parked
+  detail::parked_queries parked_;    // in flight, but no longer in `sent_`
+  std::vector<ticket> given_up_;     // queries that a node may still hold
+  std::uint64_t sent_by_last_look_ = 0;
+  std::uint64_t look_count_ = 0;
   array_queue<std::size_t> ready_;            // to be proposed, or once more
   array_queue<std::size_t> without_session_;  // theirs has ended, and they were in no log
   array_queue<std::size_t> asked_again_;      // questions that were refused
@@ -715,8 +798,9 @@ class outstanding_calls {
   bool is_connection_rejected_ = false;
   bool is_session_rejected_ = false;
   bool refused_ = false;
-  instant resumes_;  // nothing is sent before
-  instant looks_;    // for calls whose time is up
+  bool is_query_refused_ = false;  // as `full`
+  instant resumes_;                // nothing is sent before
+  instant looks_;                  // for calls whose time is up
   instant now_;
 };
 

@@ -124,6 +124,9 @@ struct service_options {
   /// This node opens no session for a new client while the service has this many. At most
   /// 1,000,000.
   std::uint32_t max_sessions = 32'768;
+  /// Memory on this node for queries that `wait_on` keys, about 500 bytes each. Further ones are
+  /// rerun after every command, and counted in `synod_keyed_overflows_total`.
+  std::size_t max_keyed_bytes = std::size_t{128} << 20;
 };
 
 struct client_options {

@@ -298,6 +298,7 @@ class replica_clients {
     // A copy: an immediate rejection refills the connection's buffer.
     auto const query = c.call.is_question ? bytes_of(c.connection.request()) : bytes_of({});
     if constexpr (detail::checks_responses<Workload>) {
+      load_->wakes.requested(c.call);
       load_->responses.requested(id, c.call,
                                  c.call.is_question ? query : payload_reader{entries}.next());
     }

@@ -117,7 +117,10 @@ class replica_model {
     }
     if constexpr (detail::tracks_coverage<Workload>)
       load_.coverage->begin_run(initial(0).inner().inner());
-    if constexpr (detail::checks_responses<Workload>) load_.responses = {};
+    if constexpr (detail::checks_responses<Workload>) {
+      load_.responses = {};
+      load_.wakes = {};
+    }
     if constexpr (jumps_time) {
       jumps_ = {splitmix64{random()}, load_.options.max_random_jump};
       s.wake_later(the_time_jumper, {3 * election_timeout.ns});
@@ -299,7 +302,11 @@ class replica_model {
     if (!command.empty()) {
       if constexpr (detail::tracks_coverage<Workload>)
         load_.coverage->applied(command, machine.inner());
-      if constexpr (detail::checks_responses<Workload>) load_.responses.applied(i, command);
+      if constexpr (detail::checks_responses<Workload>) {
+        load_.responses.applied(i, command);
+        std::string const missed = load_.wakes.applied(i, command);
+        if (!missed.empty()) sim_->verdict().report("O-WAKE", missed);
+      }
     }
     if (std::string const what = load_.broken(machine.inner().inner()); !what.empty()) {
       sim_->verdict().report("invariant", "after entry " + std::to_string(i.value) + ": " + what);
@@ -556,6 +563,7 @@ class replica_model {
     if (o.keep_entries == 5 || o.keep_entries == 6) o.max_apply_entries = 2;
     o.keep_bytes = never;
     o.time_resolution = {1 + random.below(election_timeout.ns)};
+    o.follower_reads = o.time_resolution.ns % 2 == 0;
     if (tuning_.below(3) == 0) {
       o.max_batch_bytes = least_limit();
       o.max_waiting_bytes = o.max_batch_bytes << tuning_.below(3);

@@ -26,6 +26,7 @@
 #include "synod/sim/caught_machine.hpp"
 #include "synod/sim/detail/machine_coverage.hpp"
 #include "synod/sim/detail/response_oracle.hpp"
+#include "synod/sim/detail/wake_oracle.hpp"
 #include "synod/sim/last_lines.hpp"
 #include "synod/sim/raft_model.hpp"
 #include "synod/sim/setup.hpp"
@@ -127,9 +128,10 @@ struct covered_workload : Workload {
   simulate_options options;
   machine_coverage* coverage = nullptr;
 };
-template <class Workload, class Model>
+template <class Workload, class Model, class Machine = Model>
 struct checked_workload : Workload {
   response_oracle<Model> responses{};
+  wake_oracle<Machine> wakes{};
 };
 
 /// While it lives, a program that is aborted says in which seed.
@@ -288,6 +290,8 @@ simulated search_seeds(Model& cluster, std::uint64_t first_seed, std::uint64_t s
 /// said that executes one call after another: `Model`, a struct with the same calls, by default the
 /// machine itself. The model gets the same `context` and time as the nodes.
 ///
+/// A command that unblocks a query must `wake` a key that the query waits on.
+///
 /// Replicated time jumps to the machine's deadlines, so long TTLs expire. The result lists calls
 /// and expiries that were never exercised; `options.coverage` selects which of them make it false.
 ///
@@ -304,7 +308,7 @@ simulated simulate(std::uint64_t seeds, Commands commands, Invariants invariants
       typed_workload<caught_machine<Machine>, Commands, Invariants, caught_machine<Model>>;
   using covered =
       detail::covered_workload<typed, detail::uses_context<Machine> || detail::uses_context<Model>>;
-  using checked = detail::checked_workload<covered, caught_machine<Model>>;
+  using checked = detail::checked_workload<covered, caught_machine<Model>, caught_machine<Machine>>;
 
   auto coverage = detail::machine_coverage::of<caught_machine<Machine>>();
   raft_model<detail::crashable_raft, checked> cluster{

@@ -207,7 +207,7 @@ class sim {
     std::size_t const there = static_cast<std::size_t>(to.value - 1);
     if (there >= nodes_.size() || !leaves(slot)) return true;
     if (draws(mix_.breaking / 4, chance_)) return false;
-    if (what.type != forwarded_type::answer &&
+    if (what.type < forwarded_type::answer &&
         std::exchange(nodes_[slot].next_request, what.number + 1) > what.number) {
       verdict().report("O-ANSWER", name(slot) + " uses the number of a forwarded request again");
     }

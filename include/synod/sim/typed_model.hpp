@@ -29,7 +29,7 @@ inline constexpr std::size_t sim_response_bytes = std::size_t{1} << 13;
 /// A workload of `simulate` or `simulate_upgrade`: it has `options`, `coverage` and `is_timed`.
 template <class Workload>
 concept tracks_coverage = requires(Workload& load) { load.coverage->gaps(); };
-/// A workload with a `response_oracle`.
+/// A workload with a `response_oracle` and a `wake_oracle`.
 template <class Workload>
 concept checks_responses = requires(Workload& load) { load.responses.violation(); };
 

@@ -50,10 +50,12 @@ class client_connections : public std::enable_shared_from_this<client_connection
   client_connections(boost::asio::io_context& loop, call_host& node, std::string cluster,
                      client_calls known, encryption* tls,
                      std::function<void(std::string const&, std::string const&)> refused,
-                     std::size_t max_clients = max_connections)
+                     std::size_t max_clients = max_connections,
+                     detail::query_holder* holder = nullptr)
       : tls_(tls),
         acceptor_(loop),
-        table_(node, std::move(cluster), std::move(known), max_clients, std::move(refused)) {}
+        table_(node, std::move(cluster), std::move(known), max_clients, std::move(refused),
+               holder) {}
 
   /// As of `asio_transport::listen`.
   std::optional<std::string> listen(peer_address const& at) { return acceptor_.listen(at); }

@@ -36,7 +36,7 @@ namespace synod::inline SYNOD_ABI::adapters {
 
 /// Any node serves: it forwards to the leader what only a leader can do. Where nothing is answered
 /// for `answer_timeout`, or the connection breaks, the next server of the list is dialled, and what
-/// was under way is asked again.
+/// was under way is asked again. While a node holds queries, health checks count as answers.
 class client_host final : public call_host {
  public:
   client_host(boost::asio::io_context& loop, std::span<synod::detail::call_type const> types,
@@ -74,6 +74,10 @@ class client_host final : public call_host {
     what.number = id.value;
     ask(id, what, question);
   }
+  /// Returns false if the connection has no room.
+  bool cancel_query(ticket id) noexcept {
+    return send_if_supported(forwarded_type::cancel_query, id);
+  }
 
   // --- of the dialers and the connection ---
 
@@ -95,6 +99,7 @@ class client_host final : public call_host {
     bool const is_open = c.stage == detail::link_stage::open;
     if (kind == frame_kind::ready && !is_open) {
       c.open();
+      node_holds_queries_ = !body.empty();
       calls_.set_connection_rejected(false);
       servers_[current_]->pause().reset();
       answered_at_ = now();
@@ -118,6 +123,10 @@ class client_host final : public call_host {
       auto const in = read_forwarded(body);
       if (!in) return in.error();
       if (in->what.type == forwarded_type::answer) {
+        if (in->what.number == health_check.value) {
+          if (in->what.outcome == outcome::response) answered_at_ = now();
+          return std::nullopt;
+        }
         calls_.on_answer({in->what.number}, {in->what.outcome, in->what.offset, in->bytes,
                                              in->what.reason, in->what.leader});
         turn();
@@ -138,6 +147,7 @@ class client_host final : public call_host {
 
   /// Longer than an election takes.
   static constexpr duration answer_timeout = seconds(3);
+  static constexpr ticket health_check{UINT64_MAX};
 
   std::shared_ptr<client_host> shared() {
     return std::static_pointer_cast<client_host>(shared_from_this());
@@ -147,6 +157,20 @@ class client_host final : public call_host {
   void ask(ticket id, forwarded_request const& what, std::span<std::byte const> bytes) noexcept {
     if (is_connected() && link_->send(2, frame_kind::forwarded, bytes, what)) return;
     calls_.on_answer(id, refused(refusal::not_leader));
+  }
+
+  bool send_if_supported(forwarded_type type, ticket id) noexcept {
+    if (!is_connected() || !node_holds_queries_) return true;
+    forwarded_request what;
+    what.type = type;
+    what.number = id.value;
+    return link_->send(2, frame_kind::forwarded, {}, what);
+  }
+  /// Only a node that is in contact with a quorum and up to date passes the check.
+  void check_health(instant at) noexcept {
+    if (!calls_.has_held_queries() || at < answered_at_ + seconds(1) || at < next_check_) return;
+    next_check_ = at + milliseconds(250);
+    send_if_supported(forwarded_type::read_index, health_check);
   }
 
   /// The connection is of no use any more.
@@ -173,6 +197,7 @@ class client_host final : public call_host {
     if (had_rest || calls_.responses() != responses_) answered_at_ = at;
     responses_ = calls_.responses();
     calls_.send(*this, at);
+    check_health(at);
   }
   std::optional<instant> next_deadline() noexcept override {
     if (!is_connected() || !calls_.waits()) return std::nullopt;
@@ -201,6 +226,8 @@ class client_host final : public call_host {
   std::uint64_t responses_ = 0;
   bool has_asked_ = false;  // something waited already in the last turn
   instant answered_at_;     // or asked after a rest
+  instant next_check_;
+  bool node_holds_queries_ = false;
   bool is_in_trouble_ = false;
   report_once reports_;
 };

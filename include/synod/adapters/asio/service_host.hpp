@@ -42,7 +42,9 @@ namespace synod::inline SYNOD_ABI::adapters {
 
 /// `Machine` works on bytes; `Core` is any log protocol on `any_log`.
 template <class Machine, class Core>
-class service_host final : public service_node<Machine>, private detail::group_observer {
+class service_host final : public service_node<Machine>,
+                           private detail::group_observer,
+                           private detail::query_holder {
   using call_host::calls_;
   using call_host::loop_;
 
@@ -106,12 +108,15 @@ class service_host final : public service_node<Machine>, private detail::group_o
         : node_.propose(id, entries);
   }
   void query(ticket id, std::span<std::byte const> question) noexcept override {
-    node_.query(id, question);
+    bool const can_cancel = client_connections::owns(id) && !detail::is_legacy_ticket(id);
+    can_cancel ? node_.query(id, question) : node_.timed_query(id, question);
   }
 
  private:
   using group = detail::replica_group<Machine, Core, replica_host>;
 
+  void cancel_query(ticket id) noexcept override { node_.cancel_query(id); }
+  void read_barrier(ticket id) noexcept override { node_.read_barrier(id); }
   void on_activity() noexcept override { this->turn(); }
   void on_failure(std::string const& why, failure_kind kind) override { this->fail(why, kind); }
   void report(report_level level, std::string_view what) const override {
@@ -155,7 +160,7 @@ class service_host final : public service_node<Machine>, private detail::group_o
         [this](std::string const& who, std::string const& why) {
           warn("no connection with " + who + ": " + why);
         },
-        options_.max_clients);
+        options_.max_clients, static_cast<detail::query_holder*>(this));
     auto const at = detail::read_address("clients", options_.clients);
     if (auto const wrong = clients_->listen(at))
       detail::refuse("clients", *wrong, failure_kind::address);

@@ -9,7 +9,12 @@
 // | behind it `client_calls`, where they are typed     |                                          |
 // | forwarded: propose, with entries for `sessions`    | forwarded: one answer an entry           |
 // | forwarded: query, with a question                  | forwarded: an answer                     |
+// | forwarded: read_index, as a health check           | forwarded: an empty answer, or a refusal |
+// | forwarded: cancel_query                            | that query's answer, usually `pending`   |
 // | alive                                              | alive                                    |
+//
+// A service that accepts read_index and cancel_query puts `held_queries_version` in its ready
+// frame.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -20,9 +25,11 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -53,6 +60,16 @@ inline bool is_client_limit(peer_refusal const& refusal) noexcept {
   return refusal.why == hello_refusal::stops && !refusal.found.empty();
 }
 
+/// A node that holds queries until they are cancelled; see the same functions of `replica`.
+class query_holder {
+ public:
+  virtual void cancel_query(ticket id) noexcept = 0;
+  virtual void read_barrier(ticket id) noexcept = 0;
+
+ protected:
+  ~query_holder() = default;
+};
+
 /// `Node` has `propose(ticket, payload)`, `query(ticket, bytes)` and `turn()`, and outlives the
 /// table.
 template <class Node>
@@ -60,8 +77,10 @@ class client_table {
  public:
   /// `warn(who, why)` is called at most once a minute for the same address and reason.
   client_table(Node& node, std::string cluster, client_calls known, std::size_t max_clients,
-               std::function<void(std::string const&, std::string const&)> warn)
+               std::function<void(std::string const&, std::string const&)> warn,
+               query_holder* holder = nullptr)
       : node_(node),
+        holder_(holder),
         cluster_(std::move(cluster)),
         known_(std::move(known)),
         max_clients_(max_clients),
@@ -108,7 +127,9 @@ class client_table {
       drop(*to);  // it does not read: it will ask again
     }
     bool const ends_all = what.what == outcome::refused || what.what == outcome::unknown;
-    if (ends_all || --found->second.entries == 0) requests_.erase(found);
+    if (!ends_all && --found->second.entries != 0) return;
+    if (found->second.is_query) queries_.erase({key_of(to.get()), found->second.number, id});
+    requests_.erase(found);
   }
 
   void drop(peer_link& link) {
@@ -121,6 +142,7 @@ class client_table {
     }
     for (auto const& each : std::exchange(surplus_, {})) each.link->close();
     requests_.clear();
+    queries_.clear();
   }
 
  private:
@@ -128,6 +150,7 @@ class client_table {
     std::weak_ptr<peer_link> from;
     std::uint64_t number = 0;   // that the client gave it
     std::uint32_t entries = 0;  // that are not answered yet
+    bool is_query = false;
   };
   struct surplus_link {
     std::shared_ptr<peer_link> link;
@@ -155,7 +178,11 @@ class client_table {
       if (each.link.get() == &c) return refuse(c, {hello_refusal::stops, each.why, {}});
     }
     c.hello = *hello;
-    c.send(2, frame_kind::ready, {});
+    if (holder_ != nullptr && hello->protocol >= held_queries_version) {
+      c.send(2, frame_kind::ready, {}, held_queries_version);
+    } else {
+      c.send(2, frame_kind::ready, {});
+    }
     c.open();
     return std::nullopt;
   }
@@ -171,8 +198,14 @@ class client_table {
     bool const is_legacy = c.hello && c.hello->protocol < limits_version;
     ticket const id{++tickets_ | client_ticket_bit | (is_legacy ? legacy_ticket_bit : 0)};
     if (in->what.type == forwarded_type::query) {
-      requests_[id.value] = {c.shared(), in->what.number, 1};
+      requests_[id.value] = {c.shared(), in->what.number, 1, true};
+      if (holder_ != nullptr) queries_.insert({key_of(&c), in->what.number, id});
       node_.query(id, in->bytes);
+    } else if (holder_ != nullptr && in->what.type == forwarded_type::read_index) {
+      requests_[id.value] = {c.shared(), in->what.number, 1};
+      holder_->read_barrier(id);
+    } else if (in->what.type == forwarded_type::cancel_query) {
+      cancel_queries(c, in->what.number, in->what.number);
     } else {
       auto const entries = parse_payload(in->bytes);
       if (in->what.type != forwarded_type::propose || !entries || entries->entries == 0 ||
@@ -202,13 +235,25 @@ class client_table {
     }
     return true;
   }
+  static std::uintptr_t key_of(peer_link const* link) noexcept {
+    return reinterpret_cast<std::uintptr_t>(link);
+  }
+  void cancel_queries(peer_link const& link, std::uint64_t first, std::uint64_t last) {
+    auto const end = queries_.upper_bound({key_of(&link), last, ticket{UINT64_MAX}});
+    for (auto at = queries_.lower_bound({key_of(&link), first, ticket{}}); at != end;) {
+      holder_->cancel_query(std::get<ticket>(*at));
+      at = queries_.erase(at);
+    }
+  }
   void forget(peer_link& link) {
+    cancel_queries(link, 0, UINT64_MAX);
     auto const gone = link.shared();
     std::erase(links_, gone);
     std::erase_if(surplus_, [&](surplus_link const& each) { return each.link == gone; });
   }
 
   Node& node_;
+  query_holder* holder_;
   std::string cluster_;
   client_calls known_;
   std::size_t max_clients_;
@@ -217,6 +262,7 @@ class client_table {
   std::vector<std::shared_ptr<peer_link>> links_;
   std::vector<surplus_link> surplus_;  // oldest first
   std::unordered_map<std::uint64_t, request> requests_;
+  std::set<std::tuple<std::uintptr_t, std::uint64_t, ticket>> queries_;  // by link and its number
   std::uint64_t tickets_ = 0;
   std::uint64_t rejections_ = 0;
 };

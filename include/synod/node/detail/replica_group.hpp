@@ -24,6 +24,7 @@
 #include "synod/node/detail/command_admission.hpp"
 #include "synod/node/detail/fence_error.hpp"
 #include "synod/node/detail/group_turn.hpp"
+#include "synod/node/detail/querying_member.hpp"
 #include "synod/node/detail/space_guard.hpp"
 #include "synod/node/service_tuning.hpp"
 #include "synod/service/outstanding_calls.hpp"
@@ -69,7 +70,8 @@ class replica_group {
 
  public:
   using sessions = machine::sessions<Machine>;
-  using member_type = Member<sessions, member_events, Core>;
+  using member_type = querying_member<Member<sessions, member_events, Core>,
+                                      cluster_member<sessions, member_events, Core>>;
 
   /// `host` is the member's first argument. It, `calls` and `observer` outlive the group.
   replica_group(auto& host, service_options options, service_tuning tuning,
@@ -132,6 +134,7 @@ class replica_group {
   /// One turn. Call it after `on_activity`, after adding calls, and at their next deadline.
   void serve(instant at) noexcept {
     node_.begin_turn();
+    node_.follow_protocol();
     turn_.run(node_, state(), calls_, at);
     watch_space(at);
     node_.end_turn();
@@ -197,6 +200,7 @@ class replica_group {
     chosen.replica.answer_timeout = tuning_.answer_timeout;
     chosen.replica.keep_entries = tuning_.keep_entries;
     chosen.replica.catch_up_bytes = tuning_.catch_up_bytes;
+    chosen.replica.max_keyed_bytes = options_.max_keyed_bytes;
     chosen.replica.snapshot_entries = options_.snapshot_entries;
     chosen.replica.batching = !options_.data.empty() || options_.open_log;  // memory needs no time
     chosen.reports = [this](report_level level, std::string_view what) {
