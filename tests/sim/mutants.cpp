@@ -164,6 +164,8 @@ constexpr placed seen_by_clients[] = {
     {"R10", "an acknowledgement names the end of the log", "O-LIN"},
     {"reads_unconfirmed", "a read is answered by who believes to lead", "O-LIN"},
     {"session_executes_again", "a request is executed as often as it arrives", "O-LIN"},
+    {"follower_reads_stale", "a follower reads before it has applied the read index", "O-LIN"},
+    {"follower_takes_any_index", "a follower takes an earlier notice for its read index", "O-LIN"},
 };
 
 double cpu_seconds() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
