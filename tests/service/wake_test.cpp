@@ -4,6 +4,7 @@
 #include <variant>
 #include <vector>
 
+#include "examples/machines/rooms.hpp"
 #include "synod/local_cluster.hpp"
 #include "synod/simulate.hpp"
 #include "tests/support/catch.hpp"
@@ -75,6 +76,29 @@ TEST_CASE_METHOD(board_cluster, "wake: a held query does not block earlier ones 
   CHECK(seen == texts{"a"});
   set_flag("b");
   CHECK(seen == texts{"a", "b"});
+}
+
+TEST_CASE_METHOD(board_cluster, "local_cluster completes a burst of concurrent commands") {
+  int done = 0;
+  for (int i = 0; i < 200; ++i) {
+    cluster.submit(raise_flag{"a"}, [&](reply<void> got) { done += got ? 1 : 0; });
+  }
+  cluster.pass(seconds(5));
+  CHECK(done == 200);
+}
+
+TEST_CASE("check_laws accepts leases, rejections and keyed queries") {
+  using any_call = std::variant<grant_lease, rooms::enter, rooms::admitted, rooms::leave>;
+  auto const draw = [](splitmix64& random) -> any_call {
+    lease_id const id{1 + random.below(3)};
+    switch (random.below(4)) {
+      case 0: return grant_lease{seconds(20), id};
+      case 1: return rooms::enter{id};
+      case 2: return rooms::admitted{id};
+      default: return rooms::leave{id};
+    }
+  };
+  CHECK(check_laws<with_leases<rooms::room>>(draw, 30));
 }
 
 TEST_CASE("wake: simulate names the command that forgot to wake") {

@@ -256,6 +256,7 @@ class local_cluster : public replicated<Machine> {
 
   static sessions make_machine(Machine initial) {
     machine::session_limits limits;
+    limits.max_outstanding = machine::session_client::max_window;
     limits.max_reply_bytes = max_response_bytes;
     return sessions::make(limits, detail::any_typed_machine{typed{std::move(initial)}}).value();
   }

@@ -63,7 +63,7 @@ class law_run {
     if constexpr (expires<typed_machine<Machine>>) {
       if (is_expired(one_)) note("expire");
       step([&](caught& m) {
-        if (is_expired(m)) m.expire(in_.now);
+        if (is_expired(m)) m.expire(context{in_.index, in_.now, {}, in_.version});
         return m.next_deadline().value_or(instant{}).ns;
       });
     }
@@ -98,17 +98,32 @@ class law_run {
   template <class Call>
   auto answer_to(caught& m, Call const& asked) const {
     if constexpr (command_of<Call, Machine>) {
-      if constexpr (std::is_void_v<answer_of<Machine, Call>>) {
+      if constexpr (std::is_void_v<decltype(m.apply(in_, asked))>) {
         return m.apply(in_, asked), true;
       } else {
-        return m.apply(in_, asked);
+        return comparable(m.apply(in_, asked));
       }
-    } else if constexpr (std::is_void_v<answer_of<Machine, Call>>) {
+    } else if constexpr (std::is_void_v<decltype(m.query(asked))>) {
       return m.query(asked), true;
-    } else if constexpr (waits<decltype(m.query(asked))>) {
-      return m.query(asked).answer();
     } else {
-      return m.query(asked);
+      return comparable(m.query(asked));
+    }
+  }
+  /// Unwraps `blocking` and `fallible` into values that can be compared, printed and encoded.
+  template <class Response>
+  static auto comparable(Response const& response) {
+    if constexpr (waits<Response>) {
+      std::optional<decltype(comparable(*response.answer()))> value;
+      if (response.answer()) value.emplace(comparable(*response.answer()));
+      return value;
+    } else if constexpr (std::is_same_v<Response, fallible<>>) {
+      return std::string{name_of(response.status())};
+    } else if constexpr (may_reject<Response>) {
+      std::optional<typename without_rejection<Response>::type> value;
+      if (response.status() == call_status::done) value.emplace(*response);
+      return std::pair{std::string{name_of(response.status())}, value};
+    } else {
+      return response;
     }
   }
   bool is_expired(caught const& m) const {
