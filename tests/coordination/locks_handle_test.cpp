@@ -82,11 +82,11 @@ TEST_CASE("mutex: failed calls leave no claim behind",
   co::mutex const one{cluster, "a", {.ttl = 60s}};
   CHECK(one.lock()->unlock({.timeout = 0s}).status() == call_status::timed_out);
   REQUIRE(settled(cluster).locks->claims.empty());
-  cluster.kill(2);
-  cluster.kill(3);
-  CHECK(one.try_lock({.timeout = 10ms}).status() == call_status::timed_out);
-  cluster.start(2);
-  cluster.pass(5s);
+  synod::cancellation const stop;  // cancelled right after the command is sent
+  synod::detail::channel<co::lock_machine>{cluster}.clock().start_timer(
+      cluster.now(), [&](bool) { stop.cancel(); });
+  CHECK(one.try_lock({.cancel = stop}).status() == call_status::cancelled);
+  CHECK(settled(cluster).locks->last_token == 2);
   CHECK(settled(cluster).locks->claims.empty());
 }
 
