@@ -119,13 +119,14 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::too_many_waiters:
       return "not done: too many holders and waiters; raise max_waiters";
     case call_status::too_many_names:
-      return "not done: too many counters, topics, groups or instances; raise max_names";
+      return "not done: too many counters, topics, groups or instances; raise max_names or "
+             "max_groups";
     case call_status::queue_full:
       return "not done: the topic is full; consume messages, or raise max_messages or max_bytes";
     case call_status::stale_receipt:
       return "not done: the message was already acknowledged, or its delivery has expired";
     case call_status::sequence_gap:
-      return "not done: the sequence number is not the producer's next one";
+      return "not done: the sequence number skips ahead, or was used for a different message";
     case call_status::stale_producer:
       return "not done: the producer has expired or was replaced, or the retry is too old";
     case call_status::too_many_producers:

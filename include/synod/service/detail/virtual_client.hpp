@@ -61,7 +61,9 @@ class virtual_client : public call_target, public scheduler {
 
   bool can_block() const override { return !is_in_callback_; }
   void run_until(bool const& is_done) override {
-    for (instant const limit = now() + hours(25); !is_done; step()) {
+    instant const limit = now() + hours(25);
+    while (!is_done) {
+      step();
       SYNOD_EXPECTS(now() < limit,
                     "an operation has blocked for over a day of virtual time; it probably waits "
                     "for its own thread, so give it a timeout or a callback");
