@@ -218,18 +218,22 @@ class typed_machine {
     return fold.value();
   }
   void save(std::vector<std::byte>& out) const {
-    machine::detail::append(out, agreed_);
     std::size_t const before = out.size();
-    out.resize(before + detail::open_size(machine_));
+    out.resize(before + static_cast<std::size_t>(saved_size()));
     detail::byte_writer to{out.data() + before};
-    detail::put_open(to, machine_);
-    for (agreed_version const& each : agreed_parts_) machine::detail::append(out, each);
+    write_to(to);
   }
   /// The number of bytes that `save` appends. Linear in the number of elements.
   std::uint64_t saved_size() const noexcept {
-    std::uint64_t size = encoded_size(agreed_) + detail::open_size(machine_);
-    for (agreed_version const& each : agreed_parts_) size += encoded_size(each);
-    return size;
+    detail::size_counter size;
+    write_to(size);
+    return size.sum;
+  }
+  /// Calls `to.put(value)` for everything that `save` encodes.
+  void write_to(auto& to) const {
+    to.put(agreed_);
+    detail::put_open(to, machine_);
+    for (agreed_version const& each : agreed_parts_) to.put(each);
   }
   /// Whether `save` costs at most as much as encoding `budget` bytes. O(budget).
   bool saves_within(std::uint64_t budget) const noexcept {

@@ -47,6 +47,7 @@ class any_typed_machine {
   error halted() const noexcept { return held_->halted(); }
   std::uint64_t fingerprint() const noexcept { return held_->fingerprint(); }
   void save(std::vector<std::byte>& out) const { held_->save(out); }
+  void write_to(chunk_writer& to) const { held_->write_to(to); }
   std::uint64_t saved_size() const noexcept { return held_->saved_size(); }
   bool saves_within(std::uint64_t budget) const noexcept { return held_->saves_within(budget); }
   /// Whether the machine offers a frozen view. If not, `freeze` copies the whole state.
@@ -89,6 +90,7 @@ class any_typed_machine {
     virtual error halted() const noexcept = 0;
     virtual std::uint64_t fingerprint() const noexcept = 0;
     virtual void save(std::vector<std::byte>&) const = 0;
+    virtual void write_to(chunk_writer&) const = 0;
     virtual std::uint64_t saved_size() const noexcept = 0;
     virtual bool saves_within(std::uint64_t) const noexcept = 0;
     virtual bool can_freeze() const noexcept = 0;
@@ -126,6 +128,15 @@ struct any_typed_machine::holder final : base {
   error halted() const noexcept override { return value.halted(); }
   std::uint64_t fingerprint() const noexcept override { return value.fingerprint(); }
   void save(std::vector<std::byte>& out) const override { value.save(out); }
+  void write_to(chunk_writer& to) const override {
+    if constexpr (offers_frozen_copy<Machine>) {
+      value.write_to(to);
+    } else {  // rare, so spare the compiler a second encoder
+      std::vector<std::byte> all;
+      value.save(all);
+      for (std::byte const each : all) to.put(each);
+    }
+  }
   std::uint64_t saved_size() const noexcept override { return value.saved_size(); }
   bool saves_within(std::uint64_t budget) const noexcept override {
     return value.saves_within(budget);

@@ -8,9 +8,9 @@
 #include <cstdint>
 #include <span>
 #include <utility>
-#include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/reflect/chunk_writer.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -19,24 +19,23 @@ namespace synod::inline SYNOD_ABI::detail {
 template <class Machine>
 concept offers_frozen_copy = requires { requires Machine::snapshot_by_copy; };
 
-/// A view as `freezable` describes it. The copy is encoded once, by the thread that first uses it.
+/// A view as `freezable` describes it.
 template <class Machine>
 class frozen_copy {
  public:
   explicit frozen_copy(Machine copy) : copy_(std::move(copy)) {}
 
   Machine const& machine() const noexcept { return copy_; }
-  std::uint64_t saved_size() { return encoded().size(); }
-  void save(auto&& sink) { sink(encoded()); }
-
- private:
-  std::span<std::byte const> encoded() {
-    if (bytes_.empty()) copy_.save(bytes_);
-    return bytes_;
+  std::uint64_t saved_size() const { return copy_.saved_size(); }
+  void save(auto&& sink) const {
+    auto forward = [&](std::span<std::byte const> chunk) { return sink(chunk); };
+    chunk_writer to{&forward};
+    copy_.write_to(to);
+    to.flush();
   }
 
+ private:
   Machine copy_;
-  std::vector<std::byte> bytes_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
