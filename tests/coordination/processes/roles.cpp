@@ -33,7 +33,7 @@ void node(std::vector<std::string> const& arguments) {
                                              .clients = arguments.at(3),
                                              .snapshot_entries = 100,
                                              .events = {}}};
-  for (std::string line; std::getline(std::cin, line);) print(running.metrics().leader);
+  for (std::string line; std::getline(std::cin, line);) print(running.metrics().who_leads.leads);
 }
 
 // Writes each line under the lock, without first asking whether it still holds it.

@@ -51,7 +51,7 @@ class Coordination(unittest.TestCase):
     def leader(self):
         for _ in range(1200):
             for n, node in self.nodes.items():
-                if ask(node) == str(n):
+                if ask(node) == "1":
                     return n
             time.sleep(0.05)
         raise AssertionError("no leader")
