@@ -42,6 +42,11 @@ if(TARGET synod::asio)
   add_executable(synod-bench-service service.cpp)
   target_link_libraries(synod-bench-service PRIVATE synod-service-node)
 endif()
+if(TARGET synod::asio) # slow to compile, so only ./dev bench coordination builds it
+  add_executable(synod-bench-coordination EXCLUDE_FROM_ALL coordination/main.cpp)
+  target_link_libraries(synod-bench-coordination PRIVATE synod-service-node)
+  target_include_directories(synod-bench-coordination PRIVATE "${PROJECT_SOURCE_DIR}")
+endif()
 if(TARGET synod::asio) # how long a snapshot stalls the loop
   add_executable(synod-bench-snapshot snapshot.cpp)
   target_link_libraries(synod-bench-snapshot PRIVATE synod-service-node benchmark::benchmark_main)

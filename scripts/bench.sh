@@ -15,8 +15,8 @@ cmd_bench() {
     bench_protocols
     return
   fi
-  if [[ ${names[0]} == cluster ]]; then
-    bench_cluster "$@"
+  if [[ ${names[0]} == cluster || ${names[0]} == coordination ]]; then
+    "bench_${names[0]}" "$@"
     return
   fi
   if [[ ${names[0]} == service || ${names[0]} == service-tls ]]; then # their logs are in the directory that is named
@@ -54,6 +54,21 @@ bench_cluster() { # three servers, beside etcd where its package and Go are to b
   fi
   python3 -B benchmarks/cluster/run.py --server build/release/examples/synod-server ${load[@]+"${load[@]}"} \
     --json build/bench/cluster.json "$@"
+}
+
+pinned_etcd() { # prints the path of etcd 3.7, built once into Go's per-user cache
+  GOTOOLCHAIN=local GOFLAGS="-mod=readonly -buildvcs=false" go -C benchmarks/etcd tool -n go.etcd.io/etcd/server/v3
+}
+
+bench_coordination() { # benchmarks/coordination/README.md
+  local etcd PATH=$PATH:/usr/sbin # where Debian installs nats-server
+  need python nats
+  go_program benchmarks/coordination/rivals build/bench/coordination-rivals || return
+  etcd=$(pinned_etcd)
+  build release synod-bench-coordination
+  python3 -B benchmarks/coordination/targets.py --synod build/release/benchmarks/synod-bench-coordination \
+    --rivals build/bench/coordination-rivals --etcd "$etcd" --nats "$(type -P nats-server)" \
+    --json build/bench/coordination.json "$@"
 }
 
 bench_peers() { # beside rivals, each where its toolchain and its packages are to be had

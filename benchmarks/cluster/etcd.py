@@ -10,8 +10,8 @@ from harness.processes import end, free_ports, spawn
 
 
 class Etcd:
-    def __init__(self, folder):
-        self.program = shutil.which("etcd")
+    def __init__(self, folder, program="etcd"):
+        self.program = shutil.which(program)
         if not self.program:
             raise Failure("etcd is not here (package etcd-server)")
         ports = free_ports(6)
