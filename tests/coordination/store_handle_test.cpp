@@ -8,6 +8,7 @@
 #include "tests/support/catch.hpp"
 
 namespace store_test {
+using namespace ::store_test;  // the linter nests this file in another namespace
 namespace {
 
 using namespace std::chrono_literals;

@@ -7,6 +7,7 @@
 #include "tests/support/catch.hpp"
 
 namespace store_test {
+using namespace ::store_test;  // the linter nests this file in another namespace
 namespace {
 
 using values = std::map<std::string, std::string>;

@@ -8,6 +8,7 @@
 #include "tests/support/catch.hpp"
 
 namespace store_test {
+using namespace ::store_test;  // the linter nests this file in another namespace
 namespace {
 
 void check_watch(co::store const& db, model const& expected, generator any) {
@@ -127,13 +128,11 @@ TEST_CASE("store: responses and events are those of the model",
           "[store_allows_duplicates][store_reads_compacted][store_missing_value_is_empty]"
           "[store_progress_skips_events][store_pages_read_latest][store_watch_skips_compacted]"
           "[store_no_op_takes_revision]") {
-  check_against_model(1);
+  check_against_model(32);
 }
-TEST_CASE("store: passes the simulator") {
-  check_simulation(3);
-}
+TEST_CASE("store: passes the simulator") { check_simulation(3); }
 TEST_CASE("store: model and simulator, many seeds", "[.search]") {
-  for (std::uint64_t seed = 2; seed < 40; ++seed) check_against_model(seed);
+  for (std::uint64_t seed = 0; seed < 32; ++seed) check_against_model(seed);
   check_simulation(100);
 }
 

@@ -202,12 +202,14 @@ struct watch {
   bool prev_kv = false;
   bool no_put = false;
   bool no_delete = false;
+  std::int64_t previous_after = 0;  ///< from the last `watch_page`
 };
 struct watch_page {
   std::vector<watch_event> events{};  ///< all in [from, next); may end within a revision
   store_position next{};
   std::int64_t revision = 0;          ///< of the store
   std::int64_t compact_revision = 0;  ///< nonzero: `from` is compacted, and the watch has failed
+  std::int64_t previous_after = 0;    ///< events up to this compacted revision have no `previous`
 };
 
 }  // namespace store_calls

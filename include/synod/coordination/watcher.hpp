@@ -175,6 +175,7 @@ class watch_stream : public std::enable_shared_from_this<watch_stream> {
     if (request_.mode != api::watch_mode::wait || !found.events.empty())
       progress_due_ = clock().now() + options_.progress_interval;
     request_.from = found.next;
+    request_.previous_after = found.previous_after;
     revision_ = std::min(found.next.revision - 1, found.revision);
     for (auto& each : found.events) {
       buffered_bytes_ += encoded_size(each);

@@ -30,6 +30,7 @@ struct event_reader {
 
   void read(store_position from) {
     found.revision = data.revision();
+    found.previous_after = std::max(oldest, request.previous_after);
     found.next = std::max(from, data.next);
     if (from >= data.next || read_by_key(from)) return;
     for (auto at = data.log.lower_bound(from); at != data.log.end() && add(at->first, at->second);)
@@ -66,7 +67,7 @@ struct event_reader {
     record const* const written = data.find(key, {at.revision + 1});
     coordination::watch_event event{
         to_item(key, written != nullptr ? *written : record{.mod_revision = at.revision})};
-    if (request.prev_kv && at.revision > oldest) {
+    if (request.prev_kv && at.revision > found.previous_after) {
       if (record const* old = data.find(key, at)) event.previous = to_item(key, *old);
     }
     if (!budget.take(encoded_size(event))) return end_at(at);
