@@ -18,6 +18,7 @@
 #include "tests/coordination/locks_fixture.hpp"
 
 namespace locks_test {
+using namespace ::locks_test;  // the linter nests this file in another namespace
 namespace {
 
 using test_cluster = synod::local_cluster<test_machine>;

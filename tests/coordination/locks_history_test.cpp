@@ -14,6 +14,7 @@
 #include "tests/coordination/locks_fixture.hpp"
 
 namespace locks_test {
+using namespace ::locks_test;  // the linter nests this file in another namespace
 namespace {
 
 /// The lease traffic of a process that can be paused.

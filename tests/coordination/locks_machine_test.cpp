@@ -13,6 +13,7 @@
 #include "tests/coordination/locks_fixture.hpp"
 
 namespace locks_test {
+using namespace ::locks_test;  // the linter nests this file in another namespace
 namespace {
 
 struct wake_log final : synod::detail::wake_sink {
