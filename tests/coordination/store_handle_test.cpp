@@ -196,12 +196,13 @@ TEST_CASE("transact: reads one snapshot, and retries only when it must",
   CHECK(disturbed_by("b"));
   CHECK(disturbed_by("a").status() == call_status::conflict);
   CHECK(runs == 3);
-  CHECK(*db.transact([&](co::transaction& tx) {
+  auto const is_consistent = db.transact([&](co::transaction& tx) {
     auto const a = tx.get("a");
     put_each(db, "ab", std::to_string(++runs));
     if (runs == 4) REQUIRE(db.compact(db.status()->revision));
     return a == tx.get("b");
-  }));
+  });
+  CHECK(*is_consistent);
   CHECK(runs == 5);
 }
 

@@ -183,7 +183,7 @@ struct versions {
   }
   void append(logged_change change, record old) {
     logged_bytes += item_overhead + change.key.size() + old.value.size();
-    undo.insert({{change.key, next}, std::move(old)});
+    undo.insert({undo_key{change.key, next}, std::move(old)});
     log.insert({next, std::move(change)});
     ++next.index;
   }
