@@ -12,6 +12,7 @@
 #include "synod/adapters/asio/peer_hello.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/reflect/equality.hpp"
+#include "synod/replica/detail/commit_notices.hpp"
 
 namespace {
 
@@ -73,6 +74,9 @@ void read(std::span<std::byte const> frame, scanned_frame const& found) {
         append_frame(again, found.kind, in->bytes, in->what);
         auto const same = read_forwarded(body_of(again)).value();
         check(equal(same.what, in->what) && same.bytes.size() == in->bytes.size());
+        if (auto const at = synod::detail::decode_commit(in->bytes)) {
+          check(std::ranges::equal(synod::detail::encode_commit(*at), in->bytes));
+        }
       }
       break;
     case frame_kind::ready:

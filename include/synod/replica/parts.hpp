@@ -26,6 +26,12 @@ concept tells_office = requires(Core const& core) {
 
 namespace detail {
 
+template <class Core>
+concept takes_commit_notices =
+    requires(Core core, typename Core::commit_notice notice, host_archetype<Core>& host) {
+      core.step(notice, instant{}, host);
+    };
+
 template <class Part>
 struct absent {};
 

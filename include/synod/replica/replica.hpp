@@ -75,7 +75,7 @@ class replica {
   static constexpr bool forwards = forwards_requests<Transport>;
   /// Whether `replica_options::follower_reads` has an effect.
   static constexpr bool supports_follower_reads =
-      collects && answers_questions && forwards && requires { typename Core::commit_notice; };
+      collects && answers_questions && forwards && detail::takes_commit_notices<Core>;
   [[deprecated("use forwards")]] static constexpr bool hands_on = forwards;
 
   /// Recovers the store and starts a replica on it. `initial` is the machine in its initial state;

@@ -59,12 +59,16 @@ struct message_came {
   std::uint32_t entries = 0;
   std::uint64_t bytes = 0;
 };
+struct commit_noticed {
+  log_position at;
+};
 using event =
     std::variant<start, timer_expired, write_done, write_failed, message_came, connection_lost,
-                 propose, read_index, change_members, transfer_leadership>;
+                 propose, read_index, change_members, transfer_leadership, commit_noticed>;
 inline constexpr std::array event_names{
-    "start",           "timer_expired", "persisted",  "write_failed",   "received",
-    "connection_lost", "propose",       "read_index", "change_members", "transfer_leadership"};
+    "start",          "timer_expired",       "persisted",    "write_failed",
+    "received",       "connection_lost",     "propose",      "read_index",
+    "change_members", "transfer_leadership", "commit_notice"};
 
 inline event as_event(persisted const& e) { return write_done{e.done.id()}; }
 inline event as_event(received<raft::message> const& e) {
@@ -269,6 +273,7 @@ class player final : storage {
     step(received<raft::message>{e.from, e.message, e.entries, e.bytes}, now);
   }
   void play(propose const& e, instant now) { e.count != 0 ? step(e, now) : differ(); }
+  void play(commit_noticed const& e, instant now) { step(typename core::commit_notice{e.at}, now); }
   void play(auto const& e, instant now) { step(e, now); }
 
   void step(auto const& e, instant now) {
@@ -361,7 +366,7 @@ class traced_core : public raft::core<raft_trace::traced<Config>> {
   template <class Event, class Host>
     requires raft_trace::takes<core, Event>
   void step(Event const& event, instant now, Host& host) noexcept {
-    if (is_traced()) tell(now, raft_trace::as_event(event));
+    if (is_traced()) tell(now, as_event(event));
     reads const log{*this, host.storage()};
     raft_trace::telling_host outer{log, messages_, [this](std::string const& text) { line(text); },
                                    host, is_traced()};
@@ -369,6 +374,10 @@ class traced_core : public raft::core<raft_trace::traced<Config>> {
   }
 
  private:
+  static raft_trace::event as_event(auto const& e) { return raft_trace::as_event(e); }
+  static raft_trace::event as_event(typename core::commit_notice const& e) {
+    return raft_trace::commit_noticed{e.at};
+  }
   static bool is_traced() noexcept {
     if constexpr (requires { Sink::is_open(); }) return Sink::is_open();
     return true;

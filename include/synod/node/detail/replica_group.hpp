@@ -233,7 +233,8 @@ class replica_group {
   /// Whether this node joins, and has not come to the entry that names it.
   bool is_catching_up() const {
     auto const last = node_.log().configuration_before({max_index});
-    return detail::joins(options_) && last && last->who.find(self()) == nullptr;
+    return detail::joins(options_) && last &&
+           (last->who.find(self()) == nullptr || node_.log().note(synod::detail::joined_at_note));
   }
   /// A new node with another list than a service that runs, or with a number that is taken, stops:
   /// with its majority it might found a second one. So does one on an old copy of its directory.
