@@ -50,7 +50,7 @@ endif()
 if(NOT SYNOD_MISSING_server)
   add_library(synod-server-libraries INTERFACE)
   target_link_libraries(synod-server-libraries INTERFACE
-    synod::asio synod::tls $<TARGET_NAME_IF_EXISTS:synod::rocksdb> synod-tool-parts synod-found::crypt)
+    synod::asio synod::tls $<TARGET_NAME_IF_EXISTS:synod::rocksdb> synod-tool-parts synod-found::crypt synod-found::lua)
   target_compile_definitions(synod-server-libraries INTERFACE ${without_rocksdb})
   file(GLOB server CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/server/*.cpp")
   list(FILTER server EXCLUDE REGEX "/make_service.cpp$") # the fault tests have another

@@ -20,11 +20,13 @@ cli11         | libcli11-dev          | /usr/include/CLI/CLI.hpp            | CL
 rocksdb       | librocksdb-dev        | /usr/include/rocksdb/db.h           | synod-found::rocksdb
 openssl       | libssl-dev            | /usr/include/openssl/ssl.h          | OpenSSL::SSL
 crypt         | libcrypt-dev          | /usr/include/crypt.h                | synod-found::crypt
+lua           | liblua5.1-0-dev       | /usr/include/lua5.1/lua.h           | synod-found::lua
 benchmark     | libbenchmark-dev      | /usr/include/benchmark/benchmark.h  | benchmark::benchmark
 libmemcached  | libmemcached-dev      | /usr/include/libmemcached/memcached.h
 openssl-tool  | openssl               | openssl
 git           | git                   | git
 redis         | redis-tools           | redis-cli
+redis-server  | redis-server          | redis-server
 curl          | curl                  | curl
 systemd       | systemd               | systemd-analyze
 strace        | strace                | strace
@@ -46,15 +48,16 @@ cross         | g++-i686-linux-gnu    | i686-linux-gnu-g++
 cross         | debootstrap           | /usr/sbin/debootstrap
 '
 python_parts='conan==2.34.0 mypy==2.5.0 ruff==0.17.8'
+redis_py=redis==8.2.1 # the part named redis is redis-cli
 
 expand_groups() {
   local part
   for part in "$@"; do
     case $part in
       library) expand_groups cmake ninja compiler boost xxhash ;;
-      server) expand_groups library openssl cli11 crypt ;;
+      server) expand_groups library openssl cli11 crypt lua ;;
       tests) expand_groups server rocksdb range-v3 catch2 ;;
-      conan | mypy | ruff) printf '%s ' python venv "$part" ;;
+      conan | mypy | ruff | redis-py) printf '%s ' python venv "$part" ;;
       system) # except the cross compilers, which are large
         awk 'NF && $1 != "cross" { printf "%s ", $1 }' <<<"$system_parts"
         ;;
@@ -142,6 +145,7 @@ need() { # part or group...
     fi
     apt_install "${missing[@]}"
   fi
+  if [[ $wanted == *" redis-py "* ]]; then pip_install "$redis_py"; fi
   for package in $python_parts; do
     if [[ $wanted == *" ${package%%=*} "* ]]; then pip_install "$package"; fi
   done

@@ -26,19 +26,6 @@ constexpr std::size_t spare_bytes = 1024;  // that a spare request keeps
 // A ticket is a seat and the number of a request; numbers go on where a seat is taken again.
 constexpr int number_bits = 44;
 
-// Clients send a transaction in one go: without this, its commands would be executed one by one,
-// and those of an aborted one, too.
-std::string_view refuse_transaction(bool& in_one, std::string_view word) {
-  bool const begins = same_word(word, "multi");
-  bool const ends = same_word(word, "exec") || same_word(word, "discard");
-  if (!in_one && !begins) return {};
-  in_one = !ends;
-  if (ends) return "EXECABORT Transaction discarded: this server has none";
-  return begins ? "ERR no transactions (MULTI): nothing is executed up to EXEC. In redis-py, say "
-                  "pipeline(transaction=False)"
-                : "ERR not executed: it belongs to a transaction, and this server has none";
-}
-
 std::string text_of_endpoint(asio::ip::tcp::endpoint const& where) {
   std::string host = where.address().to_string();
   if (where.address().is_v6()) host = "[" + host + "]";
@@ -161,6 +148,8 @@ bool clients::was_suspended() noexcept {
 
 void clients::sweep() {
   was_suspended();  // so that an idle loop does not look stalled
+  std::uint64_t const lowest_quota = node_->current_metrics().limits.quota_bytes;
+  limits_.batch.quota_bytes = lowest_quota != 0 ? lowest_quota : own_quota_;
   sweeper_.expires_after(sweep_every);
   sweeper_.async_wait([this](error_code stopped) {
     if (stopped) return;
@@ -240,24 +229,16 @@ void clients::execute(connection& from, std::vector<std::string_view> const& wor
   if (is_stranger(from) && (info == nullptr || !is_for_strangers(*info))) {
     return from.reply([](reply_writer& r) { r.error("NOAUTH Authentication required."); });
   }
-  if (info == nullptr || from.in_transaction) {
-    std::string_view const refusal = refuse_transaction(from.in_transaction, words[0]);
-    return from.reply([&](reply_writer& r) {
-      refusal.empty() ? r.error(unknown_command(words)) : r.error(refusal);
-    });
-  }
+  if (info == nullptr) return from.transaction.reject(from, unknown_command(words));
   from.last_command = info->name;
-  if (!info->takes(words.size())) {
-    return from.reply([&](reply_writer& r) {
-      r.error(text_of("ERR wrong number of arguments for '", info->name, "' command"));
-    });
-  }
+  if (!info->takes(words.size())) return from.transaction.reject_arity(from, *info);
+  if (from.transaction.takes(*info)) return from.transaction.execute(*this, from, *info, words);
   if (is_own_command(*info, words)) {
     return run_own_command(*this, from, *info, words);
   }
   request& made = from.new_request();
   if (info->what != verb::synod || !translate_change(node_, words, made.what)) {
-    translate(*info, words, made.what);
+    translate(*info, words, made.what, limits_.batch, made.protocol);
   }
   if (!made.what.error.empty()) {
     made.what.command.clear();

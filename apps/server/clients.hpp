@@ -111,6 +111,7 @@ class clients final : private synod::adapters::loop_caller {
   };
 
   client_limits limits_;
+  std::uint64_t own_quota_ = limits_.batch.quota_bytes;
   event_log& out_;
   synod::adapters::encryption* tls_;
   users* users_;

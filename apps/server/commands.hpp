@@ -4,7 +4,11 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
+
+#include "apps/server/arguments.hpp"
+#include "apps/server/resp_reply.hpp"
 
 namespace synod_server {
 
@@ -50,6 +54,28 @@ enum class verb : std::uint8_t {
   reset,
   quit,
   synod,
+  // These need a batch.
+  getex,
+  getrange,
+  setrange,
+  incrbyfloat,
+  lcs,
+  expireat,
+  pexpireat,
+  expiretime,
+  pexpiretime,
+  rename,
+  renamenx,
+  time,
+  eval,
+  evalsha,
+  script,
+  // These belong to `client_transaction`.
+  multi,
+  exec,
+  discard,
+  watch,
+  unwatch,
 };
 
 struct command_info {
@@ -63,6 +89,11 @@ struct command_info {
   std::string_view group;
   std::string_view summary;
 
+  bool has_flag(std::string_view flag) const noexcept { return flags.find(flag) != flags.npos; }
+  bool may_store() const noexcept {
+    return has_flag("denyoom") ||
+           ((what == verb::eval || what == verb::evalsha) && !has_flag("readonly"));
+  }
   bool takes(std::size_t words) const noexcept {
     return arity >= 0 ? words == static_cast<std::size_t>(arity)
                       : words >= static_cast<std::size_t>(-arity);
@@ -74,6 +105,14 @@ std::span<command_info const> all_commands() noexcept;
 /// Null: unknown. Letters of any size.
 command_info const* find_command(std::string_view name) noexcept;
 
+/// Whether the command depends only on the keys, so that transactions and scripts can run it.
+bool runs_in_machine(command_info const& what, argument_list words) noexcept;
+/// The error for an unknown SCRIPT subcommand or its wrong arity; otherwise empty.
+std::string script_usage_error(argument_list words);
+/// PING, ECHO or SELECT.
+void run_stateless_command(command_info const& what, argument_list words, reply_writer& reply);
+
+std::string lowercase(std::string_view text);
 /// Whether two words differ at most in the size of their letters.
 bool same_word(std::string_view a, std::string_view b) noexcept;
 /// `matches_glob` for a text of small letters and a pattern of any.

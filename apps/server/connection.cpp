@@ -9,6 +9,7 @@
 #include <span>
 #include <tuple>
 
+#include "apps/server/call_errors.hpp"
 #include "apps/server/clients.hpp"
 #include "synod/base/chrono.hpp"
 #include "synod/base/contract.hpp"
@@ -27,34 +28,6 @@ constexpr std::size_t longest_read = 64 << 10;  // at once, beyond which it is a
 constexpr std::chrono::seconds linger_time{2};
 constexpr std::chrono::seconds longest_handshake{10};
 constexpr std::uint32_t values_in_log = 16;  // commands under way that may reply a whole value
-
-// Of a call that is not `done`.
-char const* error_of(synod::call_status status, translation const& asked) noexcept {
-  using synod::call_status;
-  bool const is_read_in_log = asked.only_reads && asked.how != synod::delivery::question;
-  switch (status) {
-    case call_status::not_running: return "TRYAGAIN this node stops: not executed";
-    case call_status::too_large:
-      return "ERR the command is longer than the log takes: not executed";
-    case call_status::overloaded: return "TRYAGAIN as many commands wait as may: not executed";
-    // "Now": an earlier attempt of a SYNOD SESSION CALL may have been executed.
-    case call_status::over_quota:
-      return "OOM not executed now: the database has reached --quota-mib; delete keys or raise it";
-    case call_status::disk_full:
-      return "OOM not executed now: a node's disk is nearly full (--disk-reserve-mib); delete keys "
-             "or add space";
-    case call_status::out_of_order:
-      return "TRYAGAIN not executed: it could not keep its place among those of this connection";
-    case call_status::response_too_large:
-      if (is_read_in_log) return "TRYAGAIN the reply was lost with a leader";
-      return "TOOLARGE executed, but the reply is too long to be sent, or to be kept for a second "
-             "try";
-    case call_status::unknown:
-      if (!asked.only_reads) return "UNKNOWN outcome: the command may or may not be executed";
-      [[fallthrough]];
-    default: return "TRYAGAIN no leader answered in time: not executed";
-  }
-}
 
 }  // namespace
 
@@ -90,7 +63,7 @@ request& connection::new_request() {
 // --- requests ---
 
 bool connection::may_parse() const noexcept {
-  return !closing_ && !dropped_ && !all_.is_draining() &&
+  return !closing_ && !dropped_ && !all_.is_draining() && !transaction.awaits_watch() &&
          slots_.size() < all_.limits().max_outstanding && room() != 0;
 }
 
@@ -157,6 +130,10 @@ void connection::issue() {
       finish(r, error_of(synod::call_status::timed_out, r.what));
       continue;
     }
+    if (r.what.has_batch() && all_.behind()->state().protocol() < batch_version) {
+      if (gives_up_on_upgrade(r, now)) continue;
+      return;
+    }
     if (r.what.form == reply_form::page && told_ != 0) return;  // the log takes no kv_scan
     // A question behind a command goes with it, instead of waiting for its sync. A command waits
     // for the questions before it, which may have to be asked again.
@@ -182,7 +159,21 @@ void connection::issue() {
     if (r.what.replies_value) ++values_;
     all_.behind()->add(all_.ticket_of(*this, first_ + issued_), r.what.how, order_,
                        synod::from_chrono(r.due), r.what.command);
+    if (r.stands == request::state::queued) --issued_;  // see `forbid_storing`
   }
+}
+
+// A cluster that has just started needs a leader, and then a moment, to agree on its version.
+bool connection::gives_up_on_upgrade(request& r, clock::time_point now) {
+  bool const has_leader = all_.behind()->current_metrics().who_leads.leader.has_value();
+  bool const is_settled = has_leader && all_.behind()->state().protocol() != 0 &&
+                          now >= r.due - all_.limits().request_timeout + std::chrono::seconds{1};
+  if (now < r.due && !is_settled) return false;
+  if (now >= r.due) reject_backlog();
+  finish(r, has_leader ? "ERR not executed: this command needs protocol version 8; upgrade and "
+                         "start every node of the cluster"
+                       : error_of(synod::call_status::timed_out, r.what));
+  return true;
 }
 
 void connection::on_reply(std::uint64_t number, synod::call_status status,
@@ -192,7 +183,18 @@ void connection::on_reply(std::uint64_t number, synod::call_status status,
   request& r = *slots_[which];
   lands(r);
   all_.mark(*this);
+  bool const is_full =
+      status == synod::call_status::over_quota || status == synod::call_status::disk_full;
+  // Such a rejection arrives during `issue`, so a second attempt keeps its place in the order.
+  if (is_full && which == issued_ && forbid_storing(r.what)) {
+    r.stands = request::state::queued;
+    return;
+  }
   if (status != synod::call_status::done) return fail(number, status);
+  if (r.what.form == reply_form::watched) {
+    std::string_view const line = arguments::text_of_bytes(answer);  // ":INDEX\r\n"
+    transaction.on_watched(arguments::integer_in(line.substr(1, line.size() - 3)).value_or(0));
+  }
   held_ -= r.what.command.size();
   bool const is_rewritten = fall_back_to_full_scan(r.what, answer);
   held_ += r.what.command.size();
@@ -247,11 +249,17 @@ bool connection::has_hung_up() noexcept {
 
 void connection::finish(request& r, std::string_view error) {
   r.stands = request::state::done;
-  reply_writer{r.reply, r.protocol}.error(error);
+  if (r.what.form == reply_form::watched) transaction.on_watched(0);
+  // After a bare TRYAGAIN, a client might repeat the transaction without its watches.
+  bool const is_discarded = r.what.form == reply_form::transaction &&
+                            (error.starts_with("TRYAGAIN") || error.starts_with("OOM"));
+  reply_writer{r.reply, r.protocol}.error(
+      std::string{is_discarded ? discarded_because : ""}.append(error));
   held_ += r.reply.size();
 }
 
 void connection::expire(clock::time_point now) {
+  if (issued_ < slots_.size() && slots_[issued_]->what.has_batch()) all_.mark(*this);
   if (lingering_ && now >= linger_until_) return drop();
   if (tls_ && !tls_->is_open() && now >= since_ + longest_handshake) drop();
 }
@@ -458,6 +466,7 @@ void connection::end_with(std::string_view error) {
   slots_.clear();
   issued_ = asked_ = told_ = values_ = 0;
   in_log_ = 0;
+  transaction = {};
   held_ = 0;
   std::vector<char>(first_buffer).swap(in_);
   head_ = tail_ = 0;

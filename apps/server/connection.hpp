@@ -14,6 +14,7 @@
 
 #include "apps/server/database.hpp"
 #include "apps/server/resp_reader.hpp"
+#include "apps/server/transaction.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/base/array_queue.hpp"
 #include "synod/base/reply.hpp"
@@ -50,6 +51,7 @@ struct client_limits {
   std::size_t max_unsent_bytes = 1 << 20;    ///< replies of a connection, before it is read on
   std::size_t max_memory_bytes = 128 << 20;  ///< of all connections
   std::chrono::milliseconds request_timeout{2500};
+  batch_limits batch = {};
 };
 
 /// Reads requests, gives them to the service as calls of one order, and writes the replies.
@@ -75,8 +77,8 @@ class connection : public std::enable_shared_from_this<connection> {
   /// A reply at once, in its place.
   template <class Write>
   void reply(Write&& write) {
-    if (slots_.empty()) {
-      reply_writer writer{out_, protocol_};
+    if (slots_.empty() || captured_ != nullptr) {
+      reply_writer writer{captured_ != nullptr ? *captured_ : out_, protocol_};
       write(writer);
       return;
     }
@@ -85,6 +87,14 @@ class connection : public std::enable_shared_from_this<connection> {
     reply_writer writer{r.reply, protocol_};
     write(writer);
     held_ += r.reply.size();
+  }
+  /// Returns what `act` replies, instead of sending it.
+  std::string capture(auto const& act) {
+    std::string response;
+    captured_ = &response;
+    act();
+    captured_ = nullptr;
+    return response;
   }
   /// A request for the service, whose translation is filled in by the caller.
   request& new_request();
@@ -103,8 +113,8 @@ class connection : public std::enable_shared_from_this<connection> {
   std::uint64_t id() const noexcept { return id_; }
   std::string const& from() const noexcept { return from_; }
   std::string name;
-  std::string user;             ///< who has said the password; empty: nobody
-  bool in_transaction = false;  ///< MULTI was refused, and what belongs to it is
+  std::string user;  ///< who has said the password; empty: nobody
+  client_transaction transaction;
   std::string library;
   std::string library_version;
   std::string_view last_command;
@@ -119,7 +129,8 @@ class connection : public std::enable_shared_from_this<connection> {
   /// Bytes this connection holds.
   std::size_t memory() const noexcept {
     std::size_t const sealed = tls_ ? tls_memory + tls_->to_send.capacity() : 0;
-    return in_.capacity() + out_.capacity() + reader_.memory() + held_ + sealed + sizeof *this;
+    return in_.capacity() + out_.capacity() + reader_.memory() + transaction.memory() + held_ +
+           sealed + sizeof *this;
   }
   std::size_t charged = 0;  ///< as the clients count it
   bool is_dirty = false;    ///< is to be pumped
@@ -135,6 +146,7 @@ class connection : public std::enable_shared_from_this<connection> {
 
   void parse();
   void issue();
+  bool gives_up_on_upgrade(request& r, clock::time_point now);
   void fail(std::uint64_t number, synod::call_status status);
   void reject_backlog();
   bool has_backlog() const noexcept;
@@ -182,6 +194,7 @@ class connection : public std::enable_shared_from_this<connection> {
   clock::time_point reject_until_{};  // and so is the backlog that is parsed before this time
 
   std::string out_;
+  std::string* captured_ = nullptr;
   std::size_t sent_ = 0;
 
   std::uint8_t protocol_ = 2;

@@ -6,21 +6,17 @@
 #include <limits>
 #include <optional>
 
+#include "apps/server/set_options.hpp"
 #include "synod/machine/kv_more_commands.hpp"
 #include "synod/machine/session_commands.hpp"
 
 namespace synod_server {
 
+using namespace arguments;
+
 namespace {
 
 namespace machine = synod::machine;
-
-std::span<std::byte const> bytes_of(std::string_view text) {
-  return std::as_bytes(std::span{text.data(), text.size()});
-}
-std::string_view text_of_bytes(std::span<std::byte const> bytes) {
-  return {reinterpret_cast<char const*>(bytes.data()), bytes.size()};
-}
 
 template <class Number>
 std::optional<Number> number_in(std::string_view text) {
@@ -30,14 +26,12 @@ std::optional<Number> number_in(std::string_view text) {
   return value;
 }
 
-constexpr char const* not_an_integer = "ERR value is not an integer or out of range";
 constexpr std::size_t max_pattern_bytes = 8192;  // the longest key with every byte escaped
 constexpr std::int64_t ns_of_second = 1'000'000'000;
-constexpr std::int64_t ns_of_millisecond = 1'000'000;
 
 // A count of units as nanoseconds; nothing where that does not fit.
 std::optional<std::int64_t> lifetime(std::string_view text, std::int64_t unit) {
-  auto const count = number_in<std::int64_t>(text);
+  auto const count = integer_in(text);
   std::int64_t ns = 0;
   if (!count || __builtin_mul_overflow(*count, unit, &ns)) return std::nullopt;
   return ns;
@@ -60,8 +54,9 @@ void make_full_scan(translation& asked) {
 
 class translator {
  public:
-  translator(command_info const& info, argument_list arguments, translation& into)
-      : info_(info), words_(arguments), into_(into) {}
+  translator(command_info const& info, argument_list words, translation& into,
+             batch_limits const& limits, std::uint8_t resp)
+      : info_(info), words_(words), into_(into), limits_(limits), resp_(resp) {}
 
   void run() {
     switch (info_.what) {
@@ -94,7 +89,9 @@ class translator {
       case verb::pttl: return remaining(reply_form::milliseconds_left);
       case verb::dbsize: return ask(machine::kv_count{}, reply_form::number);
       case verb::synod: return synod();
-      default: return refuse("ERR this command is none of the database");
+      default:
+        if (info_.what > verb::synod && info_.what < verb::multi) return as_batch();
+        return refuse("ERR this command is none of the database");
     }
   }
 
@@ -113,6 +110,12 @@ class translator {
     tell(body, form);
     into_.how = synod::delivery::question;
     into_.only_reads = true;
+  }
+  void as_batch() {
+    byte_list list;
+    append_command(list, words_);
+    translate_batch({.limits = limits_, .resp = resp_, .commands = list}, info_.may_store(), into_);
+    into_.only_reads = info_.has_flag("readonly");
   }
   // Only the log has the exact time.
   void remaining(reply_form form) {
@@ -133,7 +136,7 @@ class translator {
 
   void add(std::int64_t amount) { tell(machine::kv_add{key(), amount}, reply_form::number); }
   void add_argument(std::int64_t sign) {
-    auto const amount = number_in<std::int64_t>(words_[2]);
+    auto const amount = integer_in(words_[2]);
     if (!amount) return refuse(not_an_integer);
     if (sign < 0 && *amount == std::numeric_limits<std::int64_t>::min()) {
       return refuse("ERR decrement would overflow");
@@ -142,9 +145,7 @@ class translator {
   }
 
   void expire(std::int64_t unit) {
-    if (words_.size() > 3) {
-      return refuse("ERR " + upper_name() + " with NX, XX, GT or LT is not supported");
-    }
+    if (words_.size() > 3) return as_batch();
     if (auto const ns = lifetime_in(words_[2], unit)) {
       tell(machine::kv_expire{key(), *ns}, reply_form::one_or_zero);
     }
@@ -152,17 +153,10 @@ class translator {
   // In nanoseconds; refused where it is no number, or does not fit.
   std::optional<std::int64_t> lifetime_in(std::string_view count, std::int64_t unit) {
     auto const ns = lifetime(count, unit);
-    if (!ns) number_in<std::int64_t>(count) ? refuse_lifetime() : refuse(not_an_integer);
+    if (!ns) integer_in(count) ? refuse_lifetime() : refuse(not_an_integer);
     return ns;
   }
-  void refuse_lifetime() {
-    refuse("ERR invalid expire time in '" + std::string{info_.name} + "' command");
-  }
-  std::string upper_name() const {
-    std::string name{info_.name};
-    for (char& c : name) c = static_cast<char>(c - 'a' + 'A');
-    return name;
-  }
+  void refuse_lifetime() { refuse(expiry_error(info_.name)); }
 
   machine::kv_set set_to(std::string_view value) const {
     machine::kv_set body;
@@ -182,7 +176,7 @@ class translator {
   void append() { tell(machine::kv_append{key(), bytes_of(words_[2])}, reply_form::number); }
   void set_all(bool if_absent) {
     if (words_.size() % 2 == 0) {
-      return refuse("ERR wrong number of arguments for '" + std::string{info_.name} + "' command");
+      return refuse(arity_error(info_.name));
     }
     if_absent ? tell(machine::kv_set_all_new{keys()}, reply_form::one_or_zero)
               : tell(machine::kv_set_all{keys()}, reply_form::ok);
@@ -212,7 +206,7 @@ class translator {
       } else if (same_word(words_[i], "type")) {
         wants_strings = same_word(value, "string");
       } else if (same_word(words_[i], "count")) {
-        auto const count = number_in<std::int64_t>(value);
+        auto const count = integer_in(value);
         if (!count) return refuse(not_an_integer);
         if (*count < 1) return refuse("ERR syntax error");
         body.count = static_cast<std::uint32_t>(std::min<std::int64_t>(*count, UINT32_MAX));
@@ -232,51 +226,17 @@ class translator {
 
   void set() {
     machine::kv_set body = set_to(words_[2]);
-    bool const taken = set_options(body);
-    if (!taken) {
-      if (into_.error.empty()) refuse("ERR syntax error");
-      return;
-    }
-    reply_form form = reply_form::ok;
-    if (body.condition != machine::kv_condition::none) form = reply_form::ok_or_null;
-    if (body.want_old) form = reply_form::old_value;
-    tell(body, form);
-  }
-  // In Redis' order: first every word, of which the last count wins, then the count.
-  bool set_options(machine::kv_set& body) {
-    using machine::kv_condition;
-    using machine::kv_lifetime;
-    std::int64_t unit = 0;
-    std::string_view count;
-    for (std::size_t i = 3; i < words_.size(); ++i) {
-      std::string_view const word = words_[i];
-      bool const nx = same_word(word, "nx");
-      bool const ex = same_word(word, "ex");
-      if (nx || same_word(word, "xx")) {
-        auto const wanted = nx ? kv_condition::if_absent : kv_condition::if_present;
-        if (body.condition != kv_condition::none && body.condition != wanted) return false;
-        body.condition = wanted;
-      } else if (same_word(word, "get")) {
-        body.want_old = true;
-      } else if (same_word(word, "keepttl")) {
-        if (unit != 0) return false;
-        body.lifetime = kv_lifetime::keep;
-      } else if (same_word(word, "exat") || same_word(word, "pxat")) {
-        refuse(
-            "ERR SET with EXAT or PXAT is not supported: lifetimes are counted in replicated "
-            "time, which is no wall time; use EX or PX");
-        return false;
-      } else if (ex || same_word(word, "px")) {
-        std::int64_t const wanted = ex ? ns_of_second : ns_of_millisecond;
-        bool const another = body.lifetime == kv_lifetime::keep || (unit != 0 && unit != wanted);
-        if (another || i + 1 == words_.size()) return false;
-        unit = wanted;
-        count = words_[++i];
-      } else {
-        return false;
-      }
-    }
-    return unit == 0 || set_lifetime(body, count, unit);
+    if (words_.size() == 3) return tell(body, reply_form::ok);
+    auto const given = parse_set_options(words_.subspan(3), "keepttl");
+    if (!given) return refuse(syntax_error);
+    auto const& [count, unit_ms, is_absolute] = given->expiry;
+    if (is_absolute) return as_batch();
+    if (unit_ms != 0 && !set_lifetime(body, count, unit_ms * ns_of_millisecond)) return;
+    if (given->has_ttl_flag) body.lifetime = machine::kv_lifetime::keep;
+    if (given->nx) body.condition = machine::kv_condition::if_absent;
+    if (given->xx) body.condition = machine::kv_condition::if_present;
+    body.want_old = given->get;
+    tell(body, given->get ? reply_form::old_value : reply_form::ok_or_null);
   }
   bool set_lifetime(machine::kv_set& body, std::string_view count, std::int64_t unit) {
     auto const ns = lifetime_in(count, unit);
@@ -369,14 +329,14 @@ class translator {
       return refuse("ERR SYNOD SESSION CALL takes a command of keys");
     }
     if (!info->takes(inner.size())) {
-      return refuse("ERR wrong number of arguments for '" + std::string{info->name} + "' command");
+      return refuse(arity_error(info->name));
     }
     if (info->what == verb::synod && !same_word(inner[1], "unlock") &&
         !same_word(inner[1], "renew")) {
       return refuse("ERR SYNOD SESSION CALL takes a command of keys");
     }
     translation told;
-    translator{*info, inner, told}.run();
+    translator{*info, inner, told, limits_, resp_}.run();
     if (!told.error.empty()) return refuse(std::move(told.error));
     if (told.form == reply_form::page) make_full_scan(told);  // the log takes no kv_scan
     machine::session_request body;
@@ -390,6 +350,8 @@ class translator {
   command_info const& info_;
   argument_list words_;
   translation& into_;
+  batch_limits const& limits_;
+  std::uint8_t resp_;
 };
 
 void render_number(reply_form form, machine::kv_response const& answer, reply_writer& reply) {
@@ -425,6 +387,10 @@ void render_list(machine::kv_response const& answer, reply_writer& reply) {
 
 void render_kv(reply_form form, std::span<std::byte const> bytes, reply_writer& reply) {
   using machine::kv_status;
+  if (form == reply_form::watched) return reply.simple("OK");
+  // A `kv_response` starts with its status. A session may have stored one for this sequence number.
+  if (form >= reply_form::encoded && !bytes.empty() && bytes[0] > std::byte{' '})
+    return reply.raw(text_of_bytes(bytes));
   auto const answer = synod::decode<machine::kv_response>(bytes);
   if (!answer) return reply.error("ERR the answer of the machine cannot be read");
   switch (answer->status) {
@@ -501,9 +467,28 @@ void render_session_error(machine::session_status status, reply_writer& reply) {
 
 }  // namespace
 
-void translate(command_info const& info, argument_list arguments, translation& into) {
+void translate(command_info const& info, argument_list words, translation& into,
+               batch_limits const& limits, std::uint8_t resp) {
   into.clear();
-  translator{info, arguments, into}.run();
+  translator{info, words, into, limits, resp}.run();
+}
+
+void translate_batch(command_batch batch, bool may_store, translation& into) {
+  batch.unix_ms = wall_clock_ms();
+  if (!may_store) batch.limits.quota_bytes = 0;
+  into.command = encode_batch(batch);
+  into.only_reads = batch.kind == batch_kind::watch;
+  into.replies_value = !into.only_reads;
+  into.form = batch.kind == batch_kind::command ? reply_form::encoded : reply_form::transaction;
+  if (batch.kind == batch_kind::watch) into.form = reply_form::watched;
+}
+
+bool forbid_storing(translation& asked) {
+  auto batch = decode_batch(asked.command);
+  if (!batch || batch->limits.quota_bytes == 0) return false;
+  batch->limits.quota_bytes = 0;
+  asked.command = encode_batch(*batch);
+  return true;
 }
 
 bool fall_back_to_full_scan(translation& asked, std::span<std::byte const> answer) {

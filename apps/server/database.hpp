@@ -10,15 +10,13 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/server/batch.hpp"
 #include "apps/server/commands.hpp"
 #include "apps/server/resp_reply.hpp"
 #include "synod/machine/command.hpp"
 #include "synod/service/outstanding_call.hpp"
 
 namespace synod_server {
-
-using argument_list = std::span<std::string_view const>;
-using byte_list = std::vector<std::byte>;
 
 /// How the machine's answer becomes a reply.
 enum class reply_form : std::uint8_t {
@@ -40,6 +38,10 @@ enum class reply_form : std::uint8_t {
   session_done,       ///< +OK
   nodes_changed,      ///< +OK
   empty_page,         ///< cursor 0 and no keys
+  // Of batches.
+  encoded,      ///< the response as it is
+  transaction,  ///< the same, for EXEC
+  watched,      ///< +OK
 };
 
 /// A command for the machine.
@@ -55,6 +57,7 @@ struct translation {
   bool replies_value = false;
   reply_form form = reply_form::ok;
 
+  bool has_batch() const noexcept { return form >= reply_form::encoded; }
   /// As new, but for the memory.
   void clear() noexcept {
     error.clear();
@@ -67,7 +70,13 @@ struct translation {
 
 /// Translates a command whose arity is right: one for keys, and of synod: session, unlock
 /// and renew. `into` keeps its memory.
-void translate(command_info const& info, argument_list arguments, translation& into);
+void translate(command_info const& info, argument_list words, translation& into,
+               batch_limits const& limits = {}, std::uint8_t resp = 2);
+/// Adds the wall clock to the batch. Unless it `may_store` values, it is accepted at the quota.
+void translate_batch(command_batch batch, bool may_store, translation& into);
+/// A script that was rejected at the quota may only want to read or delete. Rewrites `asked` so
+/// that it is accepted, and fails if it stores a value. Returns false if that does not apply.
+bool forbid_storing(translation& asked);
 
 /// A node that predates paging rejects a SCAN query. If `answer` says so, rewrites `asked` to list
 /// all keys in one last page, and returns true.

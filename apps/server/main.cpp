@@ -18,6 +18,7 @@
 #include "apps/server/failure.hpp"
 #include "apps/server/listening.hpp"
 #include "apps/server/log.hpp"
+#include "apps/server/lua_script.hpp"
 #include "apps/server/make_service.hpp"
 #include "apps/server/options.hpp"
 #include "apps/server/users.hpp"
@@ -33,6 +34,7 @@ using namespace synod_server;
 constexpr std::chrono::milliseconds time_to_drain{2000};
 // With what stands around it in a message, 1 MiB and 64 KiB.
 constexpr std::size_t longest_command = (1u << 20) + (64u << 10) - synod::service_tuning::overhead;
+static_assert(max_transaction_bytes + 1024 < longest_command);
 constexpr std::uint64_t reserved_descriptors = 256;  // for the log, the peers and --status
 
 // Clients must never take the descriptors that the log needs.
@@ -77,6 +79,8 @@ client_limits limits_of(server_options const& options) {
   limits.max_clients = options.max_clients;
   limits.max_memory_bytes = std::size_t{options.client_memory_mib} << 20;
   limits.request_timeout = std::chrono::milliseconds{options.request_timeout_ms};
+  limits.batch = options.batch;
+  if (options.quota_mib != 0) limits.batch.quota_bytes = std::uint64_t{options.quota_mib} << 20;
   return limits;
 }
 
@@ -173,9 +177,10 @@ exit_code serve(server_options const& options, event_log& out) {
                    "synod_resp_client_rejections_total ", all.counts().rejected, "\n",
                    who ? who->metrics() : "");
   };
-  auto keys = synod::machine::kv::make({}, synod::adapters::random_bits());
+  lua::initialize();
+  redis_machine keys{synod::adapters::random_bits()};
   std::optional<synod::service_error> failed;
-  auto const service = make_service(loop, options, chosen, std::move(keys).value(), tuning);
+  auto const service = make_service(loop, options, chosen, std::move(keys), tuning);
   behind.service = &service->node();
   out.info(text_of("life ", behind->log().current_life().value, ": log up to ",
                    behind.figures().last_index, ", applied ",

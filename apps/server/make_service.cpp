@@ -47,12 +47,11 @@ struct trace_file {
 
 std::unique_ptr<kv_service> make_service(boost::asio::io_context& loop,
                                          server_options const& options,
-                                         synod::service_options const& chosen,
-                                         synod::machine::kv keys,
+                                         synod::service_options const& chosen, redis_machine keys,
                                          synod::service_tuning const& tuning) {
   if (!options.trace.empty()) trace_file::open(options.trace, loop);
   auto const make = [&]<class Config>(Config) -> std::unique_ptr<kv_service> {
-    using service = synod::service<synod::machine::kv, synod::traced_core<Config, trace_file>>;
+    using service = synod::service<redis_machine, synod::traced_core<Config, trace_file>>;
     return std::make_unique<service>(loop, chosen, std::move(keys), tuning);
   };
   switch (options.by) {

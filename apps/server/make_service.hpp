@@ -6,18 +6,17 @@
 #include <memory>
 
 #include "apps/server/options.hpp"
-#include "synod/machine/kv.hpp"
+#include "apps/server/redis_machine.hpp"
 #include "synod/service.hpp"
 
 namespace synod_server {
 
-using kv_service = synod::basic_service<synod::machine::kv>;
+using kv_service = synod::basic_service<redis_machine>;
 
 /// Throws as the constructor of a service does, and `failure`.
 std::unique_ptr<kv_service> make_service(boost::asio::io_context& loop,
                                          server_options const& options,
-                                         synod::service_options const& chosen,
-                                         synod::machine::kv keys,
+                                         synod::service_options const& chosen, redis_machine keys,
                                          synod::service_tuning const& tuning);
 
 }  // namespace synod_server

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "apps/server/log_figures.hpp"
+#include "apps/server/redis_machine.hpp"
 #include "synod/adapters/asio/service_node.hpp"
-#include "synod/machine/kv.hpp"
 
 namespace synod_server {
 
@@ -19,7 +19,7 @@ struct node {
   std::string protocol;    ///< raft, paxos or zab
   std::string clients_at;  ///< where it listens for them
   std::function<log_figures()> figures = {};
-  synod::adapters::service_node<synod::machine::kv>* service = nullptr;
+  synod::adapters::service_node<redis_machine>* service = nullptr;
   std::string backup_dir = {};  ///< empty: SYNOD BACKUP is disabled
 
   auto* operator->() const noexcept { return service; }

@@ -170,6 +170,14 @@ void describe(CLI::App& line, server_options& o) {
          "no check");
   number("--max-value-bytes", o.max_value_bytes, 1, 1 << 20, "maximum size of a key or value");
   number("--max-arguments", o.max_arguments, 8, 1 << 20, "maximum arguments per command");
+  number("--script-steps", o.batch.steps, 10'000, batch_limits::max_steps,
+         "work limit for a script or transaction; a step is about one Lua instruction");
+  number("--script-memory-mib", o.batch.script_memory_mib, 1, batch_limits::max_mib,
+         "limit for a script's memory, and for the data that a script or transaction adds");
+  number("--script-cache-mib", o.batch.script_cache_mib, 1, batch_limits::max_mib,
+         "limit for cached scripts; above it, the least recently used are evicted");
+  number("--watch-memory-mib", o.batch.watch_memory_mib, 1, batch_limits::max_mib,
+         "limit for watched keys; above it, the oldest watches fail their EXEC");
   number("--snapshot-entries", o.snapshot_entries, 1, 100'000'000,
          "log entries between snapshots; the bytes applied also affect when one is taken");
   number("--keep-entries", o.keep_entries, 0, 100'000'000,

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/server/batch.hpp"
 #include "apps/server/log.hpp"
 #include "synod/service/service_options.hpp"
 #include "synod/wire/peer_address.hpp"
@@ -70,6 +71,7 @@ struct server_options {
   std::uint32_t sync_delay_ms = 0;
   std::uint32_t quota_mib = 0;
   std::uint32_t disk_reserve_mib = 32;
+  batch_limits batch = {};
 
   /// Where this node listens for the others.
   synod::adapters::peer_address const& own_address() const;

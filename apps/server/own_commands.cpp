@@ -121,6 +121,8 @@ void info_clients(std::string& text, clients& all) {
 void info_memory(std::string& text, clients const& all) {
   add_line(text, "used_memory_rss", resident_bytes());
   add_line(text, "rocksdb_memory", all.behind().figures().rocksdb_memory);
+  add_line(text, "number_of_cached_scripts", all.behind()->state().inner().cached_scripts());
+  add_line(text, "watched_keys", all.behind()->state().inner().watched_keys());
   add_line(text, "keys_memory", all.behind()->state().inner().bytes());
   add_line(text, "client_memory", all.memory());
 }
@@ -466,20 +468,11 @@ void synod_command(clients& all, connection& from, word_list const& words) {
   });
 }
 
-void select(connection& from, std::string_view which) {
-  int number = 0;
-  auto const [end, wrong] = std::from_chars(which.data(), which.data() + which.size(), number);
-  bool const is_number = wrong == std::errc{} && end == which.data() + which.size();
-  from.reply([&](reply_writer& r) {
-    if (!is_number) return r.error("ERR value is not an integer or out of range");
-    number == 0 ? r.simple("OK") : r.error("ERR DB index is out of range: 0 is the only one");
-  });
-}
-
 void reset(connection& from) {
   from.set_protocol(2);
   from.name.clear();
   from.user.clear();
+  from.transaction = {};
   from.reply([](reply_writer& r) { r.simple("RESET"); });
 }
 
@@ -490,7 +483,7 @@ bool is_own_command(command_info const& info, std::vector<std::string_view> cons
     return same_word(words[1], "status") || same_word(words[1], "snapshot") ||
            same_word(words[1], "backup") || same_word(words[1], "transfer") ||
            (same_word(words[1], "nodes") && words.size() == 2);
-  return info.group == "connection" || (info.group == "server" && info.what != verb::dbsize);
+  return info.group == "connection" || (info.group == "server" && !runs_in_machine(info, words));
 }
 
 bool is_for_strangers(command_info const& info) noexcept {
@@ -502,13 +495,9 @@ void run_own_command(clients& all, connection& from, command_info const& info_of
                      std::vector<std::string_view> const& words) {
   switch (info_of.what) {
     case verb::ping:
-      if (words.size() > 2) {
-        return from.reply(
-            [](reply_writer& r) { r.error("ERR wrong number of arguments for 'ping' command"); });
-      }
-      return from.reply(
-          [&](reply_writer& r) { words.size() == 1 ? r.simple("PONG") : r.bulk(words[1]); });
-    case verb::echo: return from.reply([&](reply_writer& r) { r.bulk(words[1]); });
+    case verb::echo:
+    case verb::select:
+      return from.reply([&](reply_writer& r) { run_stateless_command(info_of, words, r); });
     case verb::info: return info(all, from, words);
     case verb::hello: return hello(all, from, words);
     case verb::acl: return acl(from, words);
@@ -516,7 +505,6 @@ void run_own_command(clients& all, connection& from, command_info const& info_of
     case verb::client: return client(all, from, words);
     case verb::command: return command(from, words);
     case verb::config: return config(all, from, words);
-    case verb::select: return select(from, words[1]);
     case verb::reset: return reset(from);
     case verb::quit:
       from.reply([](reply_writer& r) { r.simple("OK"); });

@@ -24,11 +24,18 @@ class reply_writer {
     out_->append(bytes).append("\r\n");
   }
   /// Text for people.
-  void verbatim(std::string_view text) {
+  void verbatim(std::string_view text, std::string_view format = "txt") {
     if (!three_) return bulk(text);
     number('=', static_cast<std::int64_t>(text.size() + 4));
-    out_->append("txt:").append(text).append("\r\n");
+    format = format.substr(0, 3);
+    out_->append(format).append(3 - format.size(), ' ').append(":").append(text).append("\r\n");
   }
+  void boolean(bool value) { three_ ? line('#', value ? "t" : "f") : integer(value ? 1 : 0); }
+  /// A double (`,`) or a big number (`(`).
+  void numeral(char kind, std::string_view text) { three_ ? line(kind, text) : bulk(text); }
+  /// A response that is already encoded.
+  void raw(std::string_view response) { out_->append(response); }
+  std::size_t size() const noexcept { return out_->size(); }
   void null() { out_->append(three_ ? "_\r\n" : "$-1\r\n"); }
   void null_array() { out_->append(three_ ? "_\r\n" : "*-1\r\n"); }
   /// So many replies follow.

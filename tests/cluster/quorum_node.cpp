@@ -56,16 +56,15 @@ struct by_chosen_rule : synod::raft::with<synod::option::storage<synod::any_log>
 }  // namespace
 
 std::unique_ptr<kv_service> make_service(boost::asio::io_context& loop, server_options const&,
-                                         synod::service_options const& chosen,
-                                         synod::machine::kv keys,
+                                         synod::service_options const& chosen, redis_machine keys,
                                          synod::service_tuning const& tuning) {
   if (chosen.cluster == "primary") {
     using core = synod::test::primary::core<synod::any_log>;
-    return std::make_unique<synod::service<synod::machine::kv, core>>(loop, chosen, std::move(keys),
-                                                                      tuning);
+    return std::make_unique<synod::service<redis_machine, core>>(loop, chosen, std::move(keys),
+                                                                 tuning);
   }
   chosen_rule::name = chosen.cluster;
-  return std::make_unique<synod::service<synod::machine::kv, synod::raft::core<by_chosen_rule>>>(
+  return std::make_unique<synod::service<redis_machine, synod::raft::core<by_chosen_rule>>>(
       loop, chosen, std::move(keys), tuning);
 }
 

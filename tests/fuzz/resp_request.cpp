@@ -69,7 +69,7 @@ void is_answered(std::vector<std::string> const& request) {
   if (info == nullptr || !info->takes(words.size())) return;
   translation told;
   translate(*info, words, told);
-  if (!told.error.empty()) return;
+  if (!told.error.empty() || told.has_batch()) return;  // see redis_batch.cpp
   synod::machine::sessions<synod::machine::kv> machine;
   static std::vector<std::byte> room(machine.max_response_bytes());
   std::size_t const size = told.how == synod::delivery::question ? machine.query(told.command, room)

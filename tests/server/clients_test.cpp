@@ -42,7 +42,7 @@ struct asked {
   byte_list what;
 };
 
-class fake_node final : public synod::adapters::service_node<machine::kv> {
+class fake_node final : public synod::adapters::service_node<redis_machine> {
  public:
   fake_node(asio::io_context& loop, std::uint32_t sessions)
       : service_node(loop, {}, {synod::seconds(10), 1000, 100'000, 200'000, {16, sessions, false}},
@@ -80,7 +80,7 @@ class fake_node final : public synod::adapters::service_node<machine::kv> {
     now.who_leads.leads = leader.value == 7;
     return now;
   }
-  machine::sessions<machine::kv> const& state() const noexcept override { return state_; }
+  machine::sessions<redis_machine> const& state() const noexcept override { return state_; }
   synod::any_log const& log() const noexcept override { return log_; }
   bool take_snapshot() noexcept override { return snapshot; }
   synod::adapters::node_list const& nodes() const noexcept override { return members_; }
@@ -107,7 +107,7 @@ class fake_node final : public synod::adapters::service_node<machine::kv> {
     waiting.push_back({id, offset, in_log, {what.begin(), what.end()}});
   }
 
-  machine::sessions<machine::kv> state_;
+  machine::sessions<redis_machine> state_;
   synod::any_log log_{std::make_shared<synod::memory_disk>(1)};
   synod::adapters::node_list members_{
       {{1}, {"10.0.0.1", 7379}}, {{2}, {"10.0.0.2", 7379}}, {{3}, {"10.0.0.3", 7379}}};
@@ -334,11 +334,12 @@ TEST_CASE("clients: commands that the server answers by itself", "[server]") {
   CHECK(me.ended);
 }
 
-TEST_CASE("clients: nothing of a transaction is executed", "[server]") {
+TEST_CASE("clients: nothing of a rejected transaction is executed", "[server]") {
   world in;
   client me{in};
-  CHECK(begins(me.ask("MULTI\r\n"), "-ERR no transactions"));
-  CHECK(begins(me.ask("DECRBY a 30\r\n"), "-ERR not executed"));
+  CHECK(begins(me.ask("MULTI\r\n"), "+OK"));
+  CHECK(begins(me.ask("DECRBY a\r\n"), "-ERR wrong number"));
+  CHECK(begins(me.ask("DECRBY a 30\r\n"), "+QUEUED"));
   CHECK(begins(me.ask("EXEC\r\n"), "-EXECABORT"));
   CHECK(in.behind.taken == 0);
   CHECK(me.ask("DECRBY a 30\r\n").empty());
@@ -379,6 +380,7 @@ TEST_CASE("clients: no command goes without a reply", "[server]") {
   for (command_info const& each : all_commands()) {
     CAPTURE(each.name);
     world in;
+    in.behind.agree_on(batch_version);
     client me{in};
     std::string line{each.name};
     for (int words = std::abs(each.arity); words > 1; --words) line += " 1";

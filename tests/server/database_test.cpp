@@ -212,9 +212,6 @@ TEST_CASE("database: what is wrong with a command is said before it is replicate
         "-ERR invalid expire time in 'set' command");
   CHECK(db({"expire", "a", "9223372036854775807"}) ==
         "-ERR invalid expire time in 'expire' command");
-  CHECK(db({"set", "a", "1", "exat", "99"}).rfind("-ERR SET with EXAT or PXAT", 0) == 0);
-  CHECK(db({"set", "a", "1", "PXAT", "99"}).rfind("-ERR SET with EXAT or PXAT", 0) == 0);
-  CHECK(db({"expire", "a", "1", "nx"}) == "-ERR EXPIRE with NX, XX, GT or LT is not supported");
   CHECK(db({"exists", "a"}) == ":0");
 }
 

@@ -26,6 +26,10 @@
 
 namespace synod::inline SYNOD_ABI::machine {
 
+namespace detail {
+struct kv_access;  // for synod-server, which rolls changes back
+}
+
 /// Values of bytes under keys of bytes, with the commands and questions of kv_commands.hpp.
 ///
 /// A lifetime counts from the replicated time at which a command is applied, and is over at the
@@ -172,6 +176,7 @@ class kv {
   }
 
  private:
+  friend struct detail::kv_access;
   using bytes_view = std::span<std::byte const>;
   using record = detail::kv_record;
   static constexpr std::int64_t longest = INT64_MAX;

@@ -4,4 +4,4 @@
 # pylint: disable=unused-import
 from cases import kill, power, freeze, partition, disk, clock, restart, upgrade, members  # noqa: F401
 from cases import operations, quorums, sessions, pipelines, bad_clients, bad_peers  # noqa: F401
-from cases import limits, replies, tls, go_redis  # noqa: F401
+from cases import limits, replies, tls, go_redis, redis_py  # noqa: F401

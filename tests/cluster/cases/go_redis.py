@@ -25,7 +25,7 @@ def program():
 
 @case(seconds=120, requests=40000)
 def go_redis(context):
-    """SETNX with a lifetime, INCR and GET by go-redis, while the leader is killed"""
+    """SETNX with a lifetime, INCR, GET, transactions and redsync by go-redis, while the leader is killed"""
     client = program()
     with context.cluster() as cluster:
         cluster.timeout_options = []

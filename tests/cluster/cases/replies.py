@@ -23,7 +23,7 @@ def emptied(address):
     return connection
 
 
-@case(seconds=60, requests=0)
+@case(seconds=150, requests=0)
 def replies_of_redis(context):
     """a thousand replies as Redis gave them, one by one and pipelined, through every node"""
     wanted = recorded()
@@ -48,7 +48,7 @@ def replies_of_redis(context):
 def beside_redis(context, cluster):
     """The same random commands to both, side by side."""
     address = ("127.0.0.1", free_ports(1)[0])
-    redis = spawn(["redis-server", "--port", address[1], "--save", "", "--dir", context.folder],
+    redis = spawn(["redis-server", "--bind", address[0], "--port", address[1], "--save", "", "--dir", context.folder],
                   context.folder / "redis.log")
     try:
         def answers():

@@ -3,6 +3,14 @@
 
 from harness.case import case, strike
 from harness.outcome import Skipped, expect, expect_equal, say, wait_until
+from harness.resp import Refusal
+
+
+def try_script(node):
+    try:
+        return node.ask("EVAL", "return redis.call('incr', 'scripted')", 0, timeout=15)
+    except Refusal as error:
+        return str(error)
 
 
 @case(seconds=150)
@@ -29,10 +37,14 @@ def upgrade(context):
             run(order[1], cluster.server, "is upgraded")
             run(order[1], context.older, "goes back to the older version")
             run(order[1], cluster.server, "is upgraded once more")
+            wait_until(lambda: "needs protocol version 8" in str(try_script(order[0])), 15,
+                       "scripts are rejected beside the older version")
             before = order[0].status()["protocol_version"]
             run(order[2], cluster.server, "is upgraded as the last one")
             wait_until(lambda: all(node.status()["protocol_version"] > before for node in order), 15,
                        "the new version is in force")
+            cluster.wait_ready()
+            expect_equal(try_script(order[0]), 1, "the first script that is executed")
             order[0].terminate()
             order[0].server = context.older
             order[0].start()

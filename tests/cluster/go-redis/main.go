@@ -30,7 +30,7 @@ var (
 )
 
 type tally struct {
-	acknowledged, unknown, locks, taken, missed atomic.Int64
+	acknowledged, unknown, locks, taken, missed, commits, releases atomic.Int64
 }
 
 // One client for all servers: the first that can be dialled is taken, as for a list of proxies.
@@ -169,6 +169,8 @@ func run() error {
 	for i := range 4 {
 		owner := fmt.Sprintf("owner-%d", i)
 		start(func() error { return lock(ctx, anywhere, owner, until, &inside, &t) })
+		start(func() error { return transact(ctx, anywhere, until, &t) })
+		start(func() error { return lockWithRedsync(anywhere, until, &t) })
 		start(func() error { return store(ctx, anywhere, owner, until) })
 		start(func() error { return count(ctx, anywhere, until, &t) })
 		start(func() error { return count(ctx, single, until, &t) })
@@ -187,10 +189,16 @@ func run() error {
 		t.unknown.Load())
 	fmt.Printf("lock: taken %d times, found taken %d times, %d calls unknown\n", t.locks.Load(),
 		t.taken.Load(), t.missed.Load())
-	if found < t.acknowledged.Load() {
+	commits, err := anywhere.Get(ctx, "go:commits").Int64()
+	if err != nil {
+		return fmt.Errorf("the commits at the end: %w", err)
+	}
+	fmt.Printf("transactions: %d acknowledged, %d found; redsync: %d releases\n", t.commits.Load(),
+		commits, t.releases.Load())
+	if commits < t.commits.Load() || found < t.acknowledged.Load() {
 		return errors.New("acknowledged increments are lost")
 	}
-	if t.acknowledged.Load() < 100 || t.locks.Load() < 10 {
+	if t.acknowledged.Load() < 100 || t.locks.Load() < 10 || t.commits.Load() < 10 || t.releases.Load() == 0 {
 		return errors.New("too little happened")
 	}
 	return nil

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/server/batch.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include "synod/machine/detail/append.hpp"
+#include "synod/machine/key_list.hpp"
+
+namespace synod_server {
+
+namespace {
+
+constexpr std::int64_t max_unix_ms = std::int64_t{1} << 48;
+
+bool is_well_formed(command_batch const& batch) {
+  using synod::machine::key_list;
+  auto const& [quota, steps, memory, cache, watches] = batch.limits;
+  if (steps > batch_limits::max_steps || std::min({memory, cache, watches}) == 0 ||
+      std::max({memory, cache, watches}) > batch_limits::max_mib || batch.unix_ms < 0 ||
+      batch.unix_ms > max_unix_ms || batch.kind > batch_kind::watch) {
+    return false;
+  }
+  key_list list{batch.commands};
+  if (!list.valid() || !key_list{batch.watched}.valid()) return false;
+  std::size_t count = 0;
+  for (auto each = list.next(); each; each = list.next(), ++count) {
+    if (each->empty() || !key_list{*each}.valid()) return false;
+  }
+  return split_list(batch.watched).size() % 2 == 0 &&
+         (count == 1 || batch.kind == batch_kind::transaction);
+}
+
+}  // namespace
+
+std::int64_t wall_clock_ms() {
+  auto const now = std::chrono::system_clock::now().time_since_epoch();
+  return std::clamp<std::int64_t>(now / std::chrono::milliseconds{1}, 0, max_unix_ms);
+}
+
+void append_command(byte_list& list, argument_list words) {
+  byte_list encoded;
+  for (auto const word : words) synod::machine::append_key(encoded, arguments::bytes_of(word));
+  synod::machine::append_key(list, encoded);
+}
+
+std::vector<std::string_view> split_list(std::span<std::byte const> list) {
+  std::vector<std::string_view> parts;
+  synod::machine::key_list rest{list};
+  while (auto const each = rest.next()) parts.push_back(arguments::text_of_bytes(*each));
+  return parts;
+}
+
+byte_list encode_batch(command_batch const& batch) {
+  byte_list entry;
+  auto const& [quota, steps, memory, cache, watches] = batch.limits;
+  synod::machine::detail::append(entry, static_cast<std::uint8_t>(batch_tag), quota, steps, memory,
+                                 cache, watches, static_cast<std::uint8_t>(batch.kind), batch.resp,
+                                 batch.unix_ms, batch.watched, batch.commands);
+  return entry;
+}
+
+std::optional<command_batch> decode_batch(std::span<std::byte const> entry) {
+  if (!is_batch(entry)) return std::nullopt;
+  command_batch batch;
+  auto& [quota, steps, memory, cache, watches] = batch.limits;
+  std::uint8_t kind = 0;
+  synod::detail::byte_reader in{entry.subspan(1)};
+  auto const read = [&in](auto&... fields) { return (in.get(fields) && ...); };
+  bool const is_read = read(quota, steps, memory, cache, watches, kind, batch.resp, batch.unix_ms,
+                            batch.watched, batch.commands);
+  batch.kind = static_cast<batch_kind>(kind);
+  if (!is_read || in.at() != entry.size() - 1 || !is_well_formed(batch)) return std::nullopt;
+  return batch;
+}
+
+}  // namespace synod_server
