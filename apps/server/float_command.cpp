@@ -25,7 +25,7 @@ std::optional<extended_float> float_in(std::string_view given) {
   std::size_t const exponent = std::min(text.find('e'), text.size());
   if (text.find_first_of("123456789") >= exponent) return extended_float{0};
   if (text.size() - exponent > 7) return std::nullopt;
-  extended_float const value{text};
+  extended_float value{text};
   if (value == 0 || !boost::multiprecision::isfinite(value)) return std::nullopt;
   return value;
 }
