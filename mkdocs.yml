@@ -55,6 +55,7 @@ nav:
       - divergence.md
   - Programs:
       - server.md
+      - server-transactions.md
       - everyday-lock.md
       - compared-with-redis-and-etcd.md
       - proxy.md
