@@ -455,6 +455,69 @@ set(SYNOD_HEADERS
   synod/service/lease.hpp
   synod/service/leased.hpp
   synod/service/operation.hpp
+  synod/coordination.hpp
+  synod/coordination/atomic.hpp
+  synod/coordination/counter.hpp
+  synod/coordination/counter_machine.hpp
+  synod/coordination/detail/backend_ref.hpp
+  synod/coordination/detail/counter_backend.hpp
+  synod/coordination/detail/held_claim.hpp
+  synod/coordination/detail/lease_source.hpp
+  synod/coordination/detail/lock_backend.hpp
+  synod/coordination/detail/name_rule.hpp
+  synod/coordination/detail/named_lock.hpp
+  synod/coordination/detail/queue_client.hpp
+  synod/coordination/detail/queue_group.hpp
+  synod/coordination/detail/queue_producers.hpp
+  synod/coordination/detail/queue_topic.hpp
+  synod/coordination/detail/registrar.hpp
+  synod/coordination/detail/registry_backend.hpp
+  synod/coordination/detail/service_names.hpp
+  synod/coordination/detail/shared_text.hpp
+  synod/coordination/detail/state_observer.hpp
+  synod/coordination/detail/store_backend.hpp
+  synod/coordination/detail/store_compaction.hpp
+  synod/coordination/detail/store_events.hpp
+  synod/coordination/detail/store_paging.hpp
+  synod/coordination/detail/store_range.hpp
+  synod/coordination/detail/store_transact.hpp
+  synod/coordination/detail/store_txn.hpp
+  synod/coordination/detail/store_versions.hpp
+  synod/coordination/election.hpp
+  synod/coordination/fence.hpp
+  synod/coordination/fencing_token.hpp
+  synod/coordination/live_balancer.hpp
+  synod/coordination/live_ring.hpp
+  synod/coordination/lock_calls.hpp
+  synod/coordination/lock_guard.hpp
+  synod/coordination/lock_machine.hpp
+  synod/coordination/machine.hpp
+  synod/coordination/mutex.hpp
+  synod/coordination/queue.hpp
+  synod/coordination/queue_calls.hpp
+  synod/coordination/queue_machine.hpp
+  synod/coordination/registry.hpp
+  synod/coordination/registry_machine.hpp
+  synod/coordination/semaphore.hpp
+  synod/coordination/service_view.hpp
+  synod/coordination/store.hpp
+  synod/coordination/store_calls.hpp
+  synod/coordination/store_machine.hpp
+  synod/coordination/transaction.hpp
+  synod/coordination/watcher.hpp
+  synod/machine/page.hpp
+  synod/node/detail/adopt_founders.hpp
+  synod/node/detail/querying_member.hpp
+  synod/raft/detail/join_position.hpp
+  synod/reflect/chunk_writer.hpp
+  synod/replica/detail/commit_notices.hpp
+  synod/replica/detail/follower_round.hpp
+  synod/replica/detail/keyed_queries.hpp
+  synod/replica/detail/range_index.hpp
+  synod/replica/detail/wake_scopes.hpp
+  synod/service/detail/parked_queries.hpp
+  synod/service/pages.hpp
+  synod/sim/detail/wake_oracle.hpp
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp
@@ -603,6 +666,7 @@ set(SYNOD_HEADERS
 # synod::ranges: what needs range-v3
 set(SYNOD_RANGES_HEADERS
   synod/ring/view.hpp
+  synod/service/pages_range_v3.hpp
 )
 
 # synod::rocksdb: what needs RocksDB
@@ -655,6 +719,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/backup_runner.hpp
   synod/adapters/asio/detail/loop_bridge.hpp
   synod/adapters/asio/detail/loop_scheduler.hpp
+  synod/adapters/asio/detail/background_worker.hpp
   synod/adapters/asio/encryption.hpp
   synod/adapters/asio/large_machine.hpp
   synod/adapters/asio/node_list.hpp

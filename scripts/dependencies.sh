@@ -34,6 +34,7 @@ faketime      | faketime              | faketime
 iproute2      | iproute2              | ip
 etcd          | etcd-server           | etcd
 etcdctl       | etcd-client           | etcdctl
+nats          | nats-server           | /usr/sbin/nats-server
 gcovr         | gcovr                 | gcovr
 valgrind      | valgrind              | valgrind
 pkg-config    | pkg-config            | pkg-config

@@ -19,6 +19,7 @@ BASELINE = "4904d4de0d9a7f30f86d7fab33fa0a9b6e510f0d"
 WORK = Path("build/lint")
 FILES_PER_UNIT = 50
 FLAGS = ["-std=c++20", f"-I{Path.cwd()}/include", f"-I{Path.cwd()}", *shlex.split(os.environ.get("CXXFLAGS", "")),
+         "-isystem/usr/include/lua5.1",
          *(f"-isystem{prefix}/include" for prefix in os.environ.get("CMAKE_PREFIX_PATH", "").split(os.pathsep)
            if prefix not in ("", "/usr"))]
 

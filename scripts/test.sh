@@ -11,7 +11,7 @@ cmd_test() {
   if [[ ${1-} == --all ]]; then
     shift
     preset=dev-all jobs=2
-    need python openssl-tool
+    need python openssl-tool redis-server
   fi
   need tests
   build $preset
@@ -45,7 +45,7 @@ older_server() { # builds the last release; false, and says why, where it cannot
 }
 
 test_cluster() {
-  need server rocksdb python faketime iproute2 redis curl git openssl-tool
+  need server rocksdb python faketime iproute2 redis redis-server redis-py curl git openssl-tool
   build release synod-server synod-server-quorums synod-log synod-judge
   if go_program tests/cluster/go-redis build/go-redis; then
     export SYNOD_GO_REDIS=$PWD/build/go-redis
@@ -79,7 +79,7 @@ cmd_mutants() {
 }
 
 cmd_fuzz() {
-  need library clang
+  need library clang lua openssl
   build fuzz
   local seconds=${1:-60} name targets=()
   for name in tests/fuzz/*.cpp; do
@@ -108,6 +108,9 @@ cmd_search() {
   ./dev sim --nodes --seeds 50000
   ./dev sim --nodes --mutants
   ./dev mutants
+  need tests
+  build dev synod-test-coordination
+  build/dev/tests/synod-test-coordination "[search]"
   ./dev fuzz 600
 }
 

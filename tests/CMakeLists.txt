@@ -129,7 +129,7 @@ endfunction()
 file(GLOB tests CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */*_test.cpp)
 set(modules ${tests})
 list(TRANSFORM modules REPLACE "/.*" "")
-list(PREPEND modules machine adapters_asio raft ring) # their units are the largest, and begin first
+list(PREPEND modules coordination machine adapters_asio raft ring) # their units are the largest, and begin first
 list(REMOVE_DUPLICATES modules)
 if(NOT "programs" IN_LIST SYNOD_TESTS)
   list(REMOVE_ITEM modules ${programs})
@@ -142,7 +142,8 @@ foreach(module IN LISTS modules)
   list(FILTER sources INCLUDE REGEX "^${module}/")
   if(module STREQUAL "server") # the parts of apps/server that need no disk
     if(NOT SYNOD_MISSING_server)
-      synod_test(NAME server SOURCES ${sources} LIBS synod::asio synod::tls CLI11::CLI11 synod-found::crypt)
+      synod_test(NAME server SOURCES ${sources} LIBS synod::asio synod::tls CLI11::CLI11 synod-found::crypt
+        synod-found::lua)
       synod_test_example(${program_of_server} server WITHOUT main make_service data_directory)
       if(NOT SYNOD_TESTS_IN_GROUPS) # otherwise plot adds it
         synod_test_example(${program_of_server} text)
@@ -236,12 +237,14 @@ if(SYNOD_TESTS_MUTANTS)
   synod_mutants(NAME replica MUTANTS held_questions_sleep waits_for_old_leaders waits_for_the_impossible
     batches_overrun_the_writes reads_chase_the_time snapshots_ignore_transfers time_splits_batches
     every_step_applies_the_backlog reads_wait_for_lost_time transfers_pin_the_log
-    leader_retains_no_log stays_ready_when_behind)
+    leader_retains_no_log stays_ready_when_behind
+    isolated_node_keeps_waiters snapshot_wakes_nobody)
   synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies
     past_deadlines_stop_the_time
     answers_overtake orders_leave_late_copies orders_let_pass rounds_overlap sessions_begin_alike
     sessions_rest_for_ever OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent
-    diverged_node_restarts minority_keeps_serving rejections_forget_attempts replay_hashes_every_marker)
+    diverged_node_restarts minority_keeps_serving rejections_forget_attempts replay_hashes_every_marker
+    cancelled_queries_stay held_query_blocks_its_order joins_at_stale_commit)
   synod_mutants(NAME resilience MUTANTS
     all_hosts_are_ejected attempts_outlive_the_call backoff_never_resets backoff_overflows
     bucket_forgets_parts bucket_overflows copies_are_free credits_never_expire
@@ -274,6 +277,27 @@ if(SYNOD_TESTS_MUTANTS)
     synod_mutants(NAME proxy MUTANTS
       proxy_copies_hide_stalls proxy_refusals_are_attempts proxy_waits_for_the_restarted
       proxy_repeats_everything proxy_repeats_what_is_late proxy_avoids_the_recovered)
+  endif()
+  synod_mutants(NAME coordination MUTANTS
+    anyone_may_unlock atomic_ignores_compares atomic_ignores_tokens counter_forgets_previous
+    counter_ignores_version dead_waiter_gets_lock ended_lease_is_accepted failed_unlock_is_forgotten
+    fence_admits_old_tokens guard_exits_before_release guard_ignores_loss instance_outlives_lease
+    lease_counts_from_response lock_delay_is_ignored lock_handle_is_reentrant lock_queue_is_bypassed
+    lock_tokens_restart lock_wait_is_unlimited lost_instance_stays_away named_counter_wraps
+    new_holder_sleeps_on queue_accepts_gaps queue_accepts_old_epochs queue_appends_old_retries
+    queue_counts_withdrawals queue_delivers_once_too_often queue_drops_silently queue_forgets_slower_groups
+    queue_ignores_keys queue_ignores_the_holder queue_ignores_tickets queue_numbers_batches
+    queue_reuses_epochs queue_settles_in_part queue_wakes_nobody renewals_accumulate
+    repeated_acquire_queues_again store_allows_duplicates store_compacts_boundary store_count_obeys_limit
+    store_idle_watch_falls_behind store_missing_value_is_empty store_no_op_takes_revision
+    store_pages_read_latest store_progress_skips_events store_put_keeps_lease store_put_recreates
+    store_reads_compacted store_watch_skips_compacted transact_misses_deletes transact_misses_puts
+    transact_reads_latest transact_retries_unknown unknown_claim_is_kept waiter_never_withdraws
+    watcher_splits_revisions)
+  if(TEST server)
+    synod_mutants(NAME server MUTANTS
+      lua_keeps_state redis_batch_ignores_quota redis_expiry_keeps_watch redis_limit_keeps_writes
+      redis_watch_revives redis_write_keeps_watch)
   endif()
   synod_mutants(NAME store MUTANTS R24)
   synod_mutants(NAME file_log MUTANTS

@@ -59,6 +59,13 @@ enum class call_status : std::uint8_t {
   sequence_gap,
   stale_producer,
   too_many_producers,
+  aborted,
+  shard_unavailable,
+  too_many_transactions,
+  wrong_shard,
+  too_few_nodes,
+  too_few_zones,
+  not_supported,
 };
 
 constexpr char const* name_of(call_status status) noexcept {
@@ -131,6 +138,19 @@ constexpr char const* name_of(call_status status) noexcept {
       return "not done: the producer has expired or was replaced, or the retry is too old";
     case call_status::too_many_producers:
       return "not done: too many producers; raise max_producers";
+    case call_status::aborted: return "not done: a participant rejected the transaction";
+    case call_status::shard_unavailable:
+      return "not done: a shard of the transaction did not respond in time";
+    case call_status::too_many_transactions:
+      return "not done: a shard has too many open transactions; raise max_transactions";
+    case call_status::wrong_shard:
+      return "not done: the service has a different number of shards, or the key is in another "
+             "shard";
+    case call_status::too_few_nodes: return "not done: fewer nodes than replicas would remain";
+    case call_status::too_few_zones:
+      return "not done: too few zones would remain to keep the replicas apart";
+    case call_status::not_supported:
+      return "not done: this backend or state machine does not support the operation";
   }
   return "?";
 }
