@@ -30,7 +30,7 @@ class queue_client : public std::enable_shared_from_this<queue_client> {
   /// One call as an operation that yields `convert(response)`. It keeps the lease alive, so that
   /// the revocation cannot overtake an acknowledgement.
   template <class T, class Call, class Token, class Convert = std::identity>
-  auto run(Call call, call_options const& options, Token&& token, Convert convert = {}) {
+  auto run(Call call, call_options const& options, Token&& token, Convert const& convert = {}) {
     return detail::run_operation<T>(
         to_.clock(), options, std::forward<Token>(token),
         [self = shared_from_this(), request = std::move(call), convert](call_options const& chosen,

@@ -31,7 +31,8 @@ struct queue_page {
 
   bool admit(std::uint64_t size) {
     bytes += size;
-    return ++items == 1 || (items <= max_items && bytes <= max_bytes);
+    ++items;
+    return items == 1 || (items <= max_items && bytes <= max_bytes);
   }
 };
 
