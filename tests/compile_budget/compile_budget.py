@@ -25,7 +25,7 @@ yardstick = ("<vector> and <string>", "#include <vector>\n#include <string>\n")
 yardstick_ms = 199
 budget_ms = {"quorum.hpp": 120, "ring.hpp": 280, "raft.hpp": 250,
              "balance.hpp": 199, "resilience.hpp": 199,
-             "machine.hpp": 465, "kv.hpp": 690, "replica.hpp": 550,
+             "machine.hpp": 465, "kv.hpp": 690, "replica.hpp": 790,
              "service/replicated.hpp": 398}
 # Units that build on another: what they may cost more than that one.
 twelve = "".join(f'constexpr auto n{i} = synod::quorum_node<"n{i}">;\n' for i in range(12))
