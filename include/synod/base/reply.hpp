@@ -234,6 +234,11 @@ class [[nodiscard]] reply {
     return out << one.what(), out;
   }
 
+ protected:
+  template <class... Arguments>
+  explicit reply(std::in_place_t, Arguments&&... from)
+      : value_(std::in_place, std::forward<Arguments>(from)...), status_(call_status::done) {}
+
  private:
   std::optional<T> value_;
   call_status status_;

@@ -26,24 +26,20 @@ template <class T = void>
 class fallible : public reply<T> {
  public:
   /// Success, with a default value.
-  fallible() : reply<T>(success()) {}
+  fallible()
+    requires std::is_void_v<T>
+      : reply<T>(call_status::done) {}
+  fallible()
+    requires(!std::is_void_v<T>)
+      : reply<T>(std::in_place) {}
   template <class Value = T>
     requires(std::convertible_to<Value, T> && !std::same_as<std::decay_t<Value>, fallible>)
-  fallible(Value&& response) : reply<T>(T(std::forward<Value>(response))) {}
+  fallible(Value&& response) : reply<T>(std::in_place, std::forward<Value>(response)) {}
   fallible(call_status why, std::source_location by = std::source_location::current())
       : reply<T>(why) {
     SYNOD_EXPECTS_OF(
         by, why >= call_status::lease_expired || (std::is_void_v<T> && why == call_status::done),
         "fallible: this status is not one of a machine's rejections");
-  }
-
- private:
-  static reply<T> success() {
-    if constexpr (std::is_void_v<T>) {
-      return call_status::done;
-    } else {
-      return T{};
-    }
   }
 };
 
