@@ -61,7 +61,7 @@ lint_headers() { # cmake/synod-headers.cmake names exactly the headers of the tr
 
 lint_layers() { # a folder includes only those of the layers before its own (docs/decisions/0024)
   local layers=(base 'hash resilience' reflect 'check quorum ring' 'balance consensus' 'machine raft store'
-    'paxos replica zab' 'caspaxos election net' 'service wire' node coordination 'adapters sim')
+    'paxos replica zab' 'caspaxos election net' 'service wire' node coordination shard 'adapters sim')
   local below=' ' layer folder failed=0
   for layer in "${layers[@]}"; do
     for folder in $layer; do

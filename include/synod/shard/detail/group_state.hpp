@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: BSL-1.0
+// The state machine of one group, without its type.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/result.hpp"
+#include "synod/machine/context.hpp"
+#include "synod/shard/detail/ids.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// The members mean what they do in machine/state_machine.hpp.
+class group_state {
+ public:
+  virtual ~group_state() = default;
+
+  virtual std::unique_ptr<group_state> copy() const = 0;
+  virtual std::size_t apply(context const&, byte_view command,
+                            std::span<std::byte> out) noexcept = 0;
+  virtual std::size_t query(byte_view request, std::span<std::byte> out) const noexcept = 0;
+  virtual std::optional<instant> next_deadline() const noexcept = 0;
+  virtual void expire(instant now, log_index index) noexcept = 0;
+  virtual error halted() const noexcept = 0;
+  virtual std::uint64_t fingerprint() const noexcept = 0;
+  virtual void save(std::vector<std::byte>& out) const = 0;
+  virtual bool saves_within(std::uint64_t budget) const noexcept = 0;
+  /// Whether `copy` is cheap, and another thread may use the copy.
+  virtual bool can_freeze() const noexcept = 0;
+  virtual result<std::unique_ptr<group_state>> restored(byte_view saved) const = 0;
+};
+
+/// Makes the initial state of a data shard.
+using state_factory =
+    std::function<std::unique_ptr<group_state>(group_id shard, std::uint32_t shards)>;
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"
