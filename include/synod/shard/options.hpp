@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: BSL-1.0
+// The options of a sharded service. Its clients take `client_options`.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "synod/base/abi.hpp"
+#include "synod/service/service_options.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+/// Members without a comment mean what they do in `service_options`.
+struct sharded_options {
+  /// This node's ID in `peers`, from 1 to 2^32 - 1. A node that lost its disk needs a new one.
+  std::uint64_t id = 0;
+  /// The initial nodes, the same on all of them: "1=10.0.0.1:7379/zone=a/weight=2,2=...". A node
+  /// that joins lists itself and at least one running node.
+  std::string peers;
+  std::string data = {};
+  /// Fixed when the service is created, and the same on all nodes.
+  std::uint32_t shards = 64;
+  /// Replicas of each shard, from 1 to 7. Fixed like `shards`.
+  std::uint32_t replicas = 3;
+  /// With an empty directory: wait for `add_node` or `replace_node` instead of bootstrapping.
+  bool joins = false;
+  std::string clients = {};
+  std::string status = {};
+  open_encryption tls = {};
+  std::string cluster = "synod";
+  clamped_duration call_timeout = seconds(10);
+  /// Also about how long a silent node takes to count as failed.
+  clamped_duration election_timeout = milliseconds(1000);
+  std::size_t max_calls = 100'000;
+  /// For each shard.
+  std::uint64_t snapshot_entries = 10'000;
+  std::function<void(std::string_view)> events = print_event;
+  bootstrap_policy bootstrap = bootstrap_policy::majority;
+  std::string peer_listen = {};
+  std::uint32_t max_clients = 10'000;
+  /// For each shard, and the same on all nodes.
+  std::uint32_t max_sessions = 32'768;
+  /// A shard without requests stops its heartbeats after this time.
+  clamped_duration sleep_after = seconds(2);
+  /// Replicas that move at the same time, in the whole cluster.
+  std::uint32_t max_moves = 8;
+  /// Snapshots that this node sends at the same time.
+  std::uint32_t max_snapshot_transfers = 4;
+};
+
+}  // namespace synod::inline SYNOD_ABI
