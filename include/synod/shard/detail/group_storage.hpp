@@ -4,7 +4,9 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -31,7 +33,7 @@ class group_storage {
   virtual std::vector<group_id> groups() const = 0;
   /// The last replica of the group here, even if it was erased; 0 if there never was one.
   virtual node_id replica_of(group_id) const = 0;
-  /// Creates an empty log if there is none. Valid until `erase`.
+  /// Creates an empty log unless this replica has one. Valid until `erase`.
   virtual group_log& open(group_id, node_id replica) = 0;
   /// Leaves a tombstone.
   virtual void erase(group_id) = 0;
@@ -50,6 +52,10 @@ class group_storage {
   virtual std::optional<instant> next_completion() const = 0;
   /// After a failure nothing more becomes durable, and the node must stop.
   virtual error failure() const = 0;
+  /// The file and the cause of the failure.
+  virtual std::string failure_text() const { return failure().what; }
+  /// Free space on the volume; empty if it is unknown. Makes one system call.
+  virtual std::optional<std::uint64_t> available_bytes() const { return std::nullopt; }
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: BSL-1.0
+// The shared log on a simulated disk.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/contract.hpp"
+#include "synod/base/random.hpp"
+#include "synod/shard/log/shared_storage.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// Runs one sync at a time, which covers what was flushed before it began.
+class memory_device final : public log_device {
+ public:
+  void append(device_batch& batch) override { unsynced_.push_back(std::move(batch)); }
+  void flush(instant now) override {
+    flushed_ = durable_ + unsynced_.size();
+    poll(now);
+  }
+  void sync() override { persist(durable_ + unsynced_.size()); }
+  void poll(instant now) override {
+    while (next_poll()) {
+      if (syncing_ <= durable_) {
+        syncing_ = flushed_;
+        due_ = now + sync_delay_;
+      }
+      if (due_ > now) return;
+      persist(syncing_);
+    }
+  }
+  std::optional<instant> next_poll() const override {
+    if (failed_ || flushed_ <= durable_) return std::nullopt;
+    return due_;
+  }
+  std::uint64_t durable() const override { return durable_; }
+  std::size_t sync_padding() const override { return 0; }
+  std::string read(std::uint64_t file, std::uint64_t offset, std::span<std::byte> to) override {
+    auto const found = files_.find(file);
+    if (found == files_.end() || found->second.size() < offset + to.size()) return "missing bytes";
+    std::copy_n(found->second.data() + offset, to.size(), to.begin());
+    return {};
+  }
+  bool failed() const override { return failed_; }
+  std::string failure_text() const override { return "simulated disk failure"; }
+
+  void set_sync_delay(duration delay) noexcept { sync_delay_ = delay; }
+  void fail() noexcept { failed_ = true; }
+  void crash(std::uint64_t seed) {
+    persist(durable_ + splitmix64(seed).below(unsynced_.size() + 1));
+    unsynced_.clear();
+    flushed_ = syncing_ = durable_;
+    failed_ = false;
+  }
+  log_replay replay() const {
+    log_replay stored;
+    std::uint64_t number = durable_ - synced_.size();
+    bool valid = true;
+    for (auto const& frames : synced_) {
+      valid = valid && stored.add(++number, frames, 0).code == errc::ok;
+    }
+    SYNOD_EXPECTS(valid && stored.finish().code == errc::ok, "memory_storage: the log is invalid");
+    return stored;
+  }
+  std::set<std::uint64_t> files() const {
+    std::set<std::uint64_t> ids;
+    for (auto const& file : files_) ids.insert(file.first);
+    return ids;
+  }
+
+ private:
+  void persist(std::uint64_t upto) {
+    for (; !failed_ && durable_ < upto; unsynced_.pop_front()) {
+      device_batch& batch = unsynced_.front();
+      for (auto const& part : batch.parts) {
+        std::vector<std::byte>& file = files_[part.id];
+        file.insert(file.end(), part.bytes.begin(), part.bytes.end());
+      }
+      synced_.push_back(std::move(batch.frames));
+      ++durable_;
+      while (durable_ + 1 - synced_.size() < batch.first_needed) synced_.pop_front();
+      for (std::uint64_t const file : batch.dropped) files_.erase(file);
+    }
+  }
+
+  std::deque<std::vector<std::byte>> synced_;
+  std::deque<device_batch> unsynced_;
+  std::map<std::uint64_t, std::vector<std::byte>> files_;
+  std::uint64_t durable_ = 0;
+  std::uint64_t syncing_ = 0;
+  std::uint64_t flushed_ = 0;
+  duration sync_delay_;
+  instant due_;
+  bool failed_ = false;
+};
+
+/// Uses the format, reclamation and recovery of the durable log. Each write is its own batch, so a
+/// crash can fall between any two.
+class memory_storage final : public shared_storage {
+ public:
+  explicit memory_storage(std::uint64_t id = 1, duration sync_delay = {})
+      : shared_storage(
+            std::make_unique<memory_device>(), id,
+            {.batch_bytes = 1, .inline_snapshot_bytes = 1024, .slack_bytes = 16u << 10}) {
+    set_sync_delay(sync_delay);
+    reopen();
+  }
+
+  /// Loses a suffix of the unsynced writes and reopens the disk. Destroys every `group_log`.
+  void crash(std::uint64_t seed) {
+    disk().crash(seed);
+    reopen();
+  }
+  void set_sync_delay(duration delay) noexcept { disk().set_sync_delay(delay); }
+  /// Nothing becomes durable until the next `crash`.
+  void fail() noexcept { disk().fail(); }
+
+ private:
+  memory_device& disk() noexcept { return static_cast<memory_device&>(device()); }
+  void reopen() { (void)start(disk().replay(), disk().files()); }
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"
