@@ -196,6 +196,8 @@ class sessions {
     friend bool operator==(scratch const&, scratch const&) noexcept { return true; }
   };
   static constexpr std::size_t response_head = encoded_size(session_response{});
+  // Such a machine is always applied to that buffer (see `applier`), so it needs no `scratch`.
+  static constexpr bool has_buffer = requires(Inner const& m) { m.response_buffer(); };
 
   sessions(session_limits limits, Inner inner) : limits_(limits), inner_(std::move(inner)) {}
 
@@ -368,7 +370,9 @@ class sessions {
   std::span<std::byte const> execute(log_index index, session_request const& request,
                                      stored_reply& reply, std::span<std::byte> out) noexcept {
     std::size_t const most = limits_.max_reply_bytes;
-    bool const has_more = protocol_ >= long_responses_version && out.size() > response_head + most;
+    bool const has_more =
+        (has_buffer || protocol_ >= long_responses_version) && out.size() > response_head + most;
+    if constexpr (has_buffer) SYNOD_EXPECTS(has_more, "sessions: the response buffer is too small");
     auto const room = has_more ? out.subspan(response_head) : std::span{scratch_.bytes};
     std::size_t const size = apply_inner({index, now_, request.session}, request.command, room);
     reply.sequence = request.sequence;
@@ -418,7 +422,7 @@ class sessions {
   std::uint64_t cluster_id_ = 0;
   session_table open_;
   Inner inner_{};
-  scratch scratch_{std::vector<std::byte>(limits_.max_reply_bytes)};
+  scratch scratch_{std::vector<std::byte>(has_buffer ? 0 : limits_.max_reply_bytes)};
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -37,13 +38,15 @@ namespace synod::inline SYNOD_ABI {
 /// from a snapshot.
 template <log_store Store, state_machine Machine>
 class applier {
+  static constexpr bool shares_buffer = requires(Machine const& m) { m.inner().response_buffer(); };
+
  public:
   /// True if both the store and the machine support snapshots.
   static constexpr bool takes_snapshots = snapshot_store<Store> && saveable<Machine>;
 
   applier(Machine initial, replica_options const& o)
       : machine_(std::move(initial)),
-        response_(o.max_response_bytes),
+        response_(make_buffer(machine_, o)),
         in_place_bytes_(o.snapshot_in_place_bytes),
         snapshots_(detail::make_part<decltype(snapshots_)>(o)) {}
 
@@ -221,6 +224,16 @@ class applier {
   std::uint64_t catch_ups_abandoned() const noexcept { return abandoned_; }
 
  private:
+  /// Replicas in one thread can share a buffer, which their machines provide.
+  static auto make_buffer([[maybe_unused]] Machine const& initial,
+                          [[maybe_unused]] replica_options const& o) {
+    if constexpr (shares_buffer) {
+      return initial.inner().response_buffer();
+    } else {
+      return std::vector<std::byte>(o.max_response_bytes);
+    }
+  }
+
   void compact_unheld(Store& store) noexcept
     requires takes_snapshots
   {
@@ -298,7 +311,7 @@ class applier {
   Machine machine_;
   log_index applied_;
   waiting_list<requester> waiting_;
-  std::vector<std::byte> response_;
+  std::conditional_t<shares_buffer, std::span<std::byte>, std::vector<std::byte>> response_;
   std::uint64_t commands_ = 0;
   std::uint64_t taken_ = 0;
   std::uint64_t installed_ = 0;
