@@ -33,9 +33,9 @@ using tool::bad_input;
 using recovered = wal::recovered_directory<adapters::posix_files>;
 
 constexpr char about[] =
-    "Reads the log of a node that does not run, and checks every byte of it that counts.\n"
-    "DIRECTORY is the `data` of a service or of synod-server. Nothing in it is changed, but by "
-    "`alone`.\n`verify` and `restore` work on backups.";
+    "Reads and verifies the log of a stopped node.\n"
+    "DIRECTORY is the `data` of a service or of synod-server. Only `alone` changes it.\n"
+    "`verify` and `restore` work on backups.";
 
 using player = std::size_t (*)(std::span<std::string const>);
 using any_storage = option::storage<any_log>;
@@ -196,22 +196,22 @@ int main(int count, char** words) {
   wanted.most = 100;
   CLI::App command_line{about, "synod-log"};
   command_line.require_subcommand(1);
-  auto& summary = *command_line.add_subcommand("show", "what it holds, in a few lines");
-  auto& entries = *command_line.add_subcommand("entries", "its entries");
+  auto& summary = *command_line.add_subcommand("show", "summarize the log");
+  auto& entries = *command_line.add_subcommand("entries", "list log entries");
   auto& alone = *command_line.add_subcommand(
       "alone",
-      "changes the log: the disks of a majority are lost, and this node goes on without them");
+      "force a single-node cluster after the loss of a majority; may lose acknowledged writes");
   for (CLI::App* const each : {&summary, &entries, &alone}) {
-    each->add_option("DIRECTORY", wanted.directory, "the log")->required();
+    each->add_option("DIRECTORY", wanted.directory, "data directory")->required();
   }
   entries.add_option("--from", wanted.from, "the first index");
-  entries.add_option("--most", wanted.most, "how many")->capture_default_str();
+  entries.add_option("--most", wanted.most, "maximum number of entries")->capture_default_str();
   tool::add_format(entries, wanted.how);
   alone.add_option("ADDRESS", wanted.address, "HOST:PORT on which the node listens for peers")
       ->required();
-  auto& again = *command_line.add_subcommand("replay", "steps a core through the trace of a node");
-  again.add_option("FILE", wanted.trace, "what synod-server --trace has written")->required();
-  tool::add_choice(again, "--protocol", wanted.plays, "of the node",
+  auto& again = *command_line.add_subcommand("replay", "replay a node's trace on a consensus core");
+  again.add_option("FILE", wanted.trace, "trace from synod-server --trace")->required();
+  tool::add_choice(again, "--protocol", wanted.plays, "the node's consensus protocol",
                    {{"raft", wanted.plays},
                     {"paxos", player{replay<paxos::with<any_storage>>}},
                     {"zab", player{replay<zab::with<any_storage>>}}});

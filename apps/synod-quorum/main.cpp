@@ -15,12 +15,12 @@ namespace {
 using namespace synod_quorum;
 
 constexpr char about[] =
-    "Says what quorum systems tolerate and cost.\n"
+    "Reports the fault tolerance and cost of quorum systems.\n"
     "A SYSTEM is '[NAME =] QUORUMS' or '[NAME =] READS ; WRITES', as in\n"
     "  'zones = 2 of (majority(a, b, c), majority(d, e, f), majority(g, h, i))'\n"
     "  'rows = a and b or c and d ; dual'\n"
     "with 'and' (&, *), 'or' (|, +), 'K of (...)', 'majority(...)' and weights 'a:3'; names have\n"
-    "no port. The word dual stands for the most that meets all reads.";
+    "no port. The word dual stands for all sets that intersect every read quorum.";
 
 struct wishes {
   std::vector<std::string> systems;
@@ -86,7 +86,7 @@ void describe_common(CLI::App& command, wishes& wanted) {
   add_each(command, "--node", wanted.conditions.nodes,
            "what a node can do: NAME=READS[,WRITES[,LATENCY]]; else 1 of each");
   command.add_option("--survive", wanted.conditions.failures,
-                     "ask so many nodes more that so many may fail");
+                     "contact enough extra nodes to tolerate this many failures");
   tool::add_format(command, wanted.how);
 }
 
@@ -98,27 +98,28 @@ void add_failing(CLI::App& command, wishes& wanted) {
 void describe(CLI::App& all, wishes& wanted) {
   all.require_subcommand(1);
 
-  auto& show = *all.add_subcommand("show", "everything about each system");
+  auto& show = *all.add_subcommand("show", "analyze each system");
   describe_common(show, wanted);
   add_failing(show, wanted);
 
-  auto& compare = *all.add_subcommand("compare", "systems beside each other");
+  auto& compare = *all.add_subcommand("compare", "compare systems in a table");
   describe_common(compare, wanted);
   add_failing(compare, wanted);
   compare.add_option("--load-svg", wanted.pictures.load, "a chart of load by fraction of reads");
   compare.add_option("--availability-svg", wanted.pictures.availability,
-                     "a chart of how likely no quorum is up");
+                     "a chart of unavailability");
 
-  auto& strategy = *all.add_subcommand("strategy", "whom to ask, how often, for the least load");
+  auto& strategy = *all.add_subcommand("strategy", "find the optimal probability of each quorum");
   describe_common(strategy, wanted);
   using synod::strategy_goal;
-  tool::add_choice(strategy, "--least", wanted.strategy.goal, "for the least of what",
+  tool::add_choice(strategy, "--least", wanted.strategy.goal, "quantity to minimize",
                    {{"load", strategy_goal::load},
                     {"network", strategy_goal::network},
                     {"latency", strategy_goal::latency}});
-  strategy.add_option("--max-load", wanted.load_limit, "within this load");
-  strategy.add_option("--max-network", wanted.network_limit, "asking so many nodes on average");
-  strategy.add_option("--max-latency", wanted.latency_limit, "waiting so long on average");
+  strategy.add_option("--max-load", wanted.load_limit, "maximum load");
+  strategy.add_option("--max-network", wanted.network_limit,
+                      "maximum mean number of nodes contacted");
+  strategy.add_option("--max-latency", wanted.latency_limit, "maximum mean latency");
 }
 
 }  // namespace

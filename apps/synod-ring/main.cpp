@@ -89,7 +89,7 @@ void describe(CLI::App& all, wishes& wanted) {
   owners.add_option("--replicas", wanted.replicas, "nodes for each key")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
-  tool::add_choice(owners, "--spread", wanted.how, "how far apart",
+  tool::add_choice(owners, "--spread", wanted.how, "failure domains that replicas must not share",
                    {{"nodes", synod::spread::nodes},
                     {"zones", synod::spread::zones},
                     {"zones_first", synod::spread::zones_first}});
@@ -98,9 +98,9 @@ void describe(CLI::App& all, wishes& wanted) {
   describe_common(plan, wanted);
   plan.add_option("--after", wanted.after, "the nodes after the change, CSV (default: NODES)")
       ->check(tool::file_name_error);
-  plan.add_option("--add", wanted.changes.added, "a further node: name[,weight[,zone]]");
-  plan.add_option("--remove", wanted.changes.removed, "a node that goes: name");
-  plan.add_option("--reweight", wanted.changes.reweighted, "another weight: name,weight");
+  plan.add_option("--add", wanted.changes.added, "node to add: name[,weight[,zone]]");
+  plan.add_option("--remove", wanted.changes.removed, "node to remove: name");
+  plan.add_option("--reweight", wanted.changes.reweighted, "new weight: name,weight");
   plan.add_flag("--intervals", wanted.plan.intervals, "every interval, instead of sums");
   plan.add_option("--keys", wanted.keys, "count these keys, one per line, instead of hashes")
       ->check(tool::file_name_error);
