@@ -96,7 +96,8 @@ TEST_CASE("An older life and a copy of the disk are refused, and the connection 
   old.life = {4};
   ear last;
   node older(io, old, elsewhere, last);
-  CHECK(until(io, [&] { return last.count("life 4 of a node whose life 5 was met before") == 1; }));
+  CHECK(until(io,
+              [&] { return last.count("stale data directory: boot count 4, previously 5") == 1; }));
   CHECK(two.net.is_connected({1}));
   CHECK(ears[0].told == std::vector<std::string>{"+2 life 1"});
 }

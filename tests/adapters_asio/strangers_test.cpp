@@ -48,7 +48,7 @@ TEST_CASE("Garbage closes the connection, and its place is told") {
   stranger guest(s.io, s.port);
   guest.say(bytes_of("GET / HTTP/1.1\r\n\r\n"));
   CHECK(until(s.io, [&] { return guest.is_closed(); }));
-  CHECK(s.heard.count("!said no hello: frame: none begins here, at byte 0") == 1);
+  CHECK(s.heard.count("!said no hello: frame: invalid header, at byte 0") == 1);
   for (int i = 0; i < 20; ++i) {  // told once
     stranger again(s.io, s.port);
     again.say(bytes_of("GET / HTTP/1.1\r\n\r\n"));

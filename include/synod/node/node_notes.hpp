@@ -118,7 +118,7 @@ inline result<bool> found_if_empty(any_log& log, node_list const& nodes, bool jo
     return refused(detail::conflict_advice);
   if (log.note(protocol_note).value_or(agrees_by) != agrees_by) {
     return refused(
-        "it is of nodes that agree by another protocol. Start with the one that it was made "
+        "the log was written by another protocol. Start with the one that it was created "
         "with. If this node never got into its cluster, remove the directory instead");
   }
   if (joins) return false;

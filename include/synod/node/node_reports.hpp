@@ -52,7 +52,7 @@ class node_reports {
   }
   void unreachable(node_id peer, std::string_view why) const {
     to_(at_rest_.contains(peer) ? report_level::info : report_level::warning,
-        name(peer) + " cannot be reached: " + detail::single_line(why) + "; trying on");
+        name(peer) + " cannot be reached: " + detail::single_line(why) + "; retrying");
   }
   /// `own`: this node, and where it listens.
   void unmet(std::span<node_id const> peers, peer_location const& own) const {

@@ -101,7 +101,7 @@ inline result<frame> read_frame(std::uint32_t version, std::span<std::byte const
     return error{errc::bad_input, "frame: cut short", bytes.size()};
   }
   if (detail::number_at(bytes.data(), 4) != detail::frame_letters) {
-    return error{errc::bad_input, "frame: none begins here", 0};
+    return error{errc::bad_input, "frame: invalid header", 0};
   }
   if (detail::number_at(bytes.data() + 4, 4) != version) {
     if (detail::verified_frame_version(bytes) > version) {

@@ -79,7 +79,7 @@ inline result<scanned_frame> scan_frame(std::span<std::byte const> bytes,
       return error{errc::bad_input, "it speaks TLS, and this side does not", 0};
     }
     if (bytes[i] != head[i]) {
-      return error{errc::bad_input, i < 4 ? "frame: none begins here" : "frame: of another version",
+      return error{errc::bad_input, i < 4 ? "frame: invalid header" : "frame: of another version",
                    i};
     }
   }

@@ -137,7 +137,7 @@ inline std::string to_text(peer_refusal const& r) {
       return "another disk than the one known for this node" + instead +
              ": is its directory the right one? A node that has lost its disk needs a new number";
     case hello_refusal::older_life:
-      return "life " + found + " of a node whose life " + expected + " was met before";
+      return "stale data directory: boot count " + found + ", previously " + expected;
     case hello_refusal::second_process:
       return "a second process of the same node in life " + found + ": is its disk a copy?";
     case hello_refusal::not_recorded: return "incarnation " + found + " could not be recorded";
