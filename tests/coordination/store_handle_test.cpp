@@ -97,7 +97,7 @@ TEST_CASE("store: retention ends a slow watcher, but not an idle one",
           "[store_idle_watch_falls_behind]") {
   store_cluster cluster{
       1, with_limits(GENERATE(true, false) ? co::store_machine{.retained_revisions = 3}
-                                           : co::store_machine{.retained_bytes = 120})};
+                                           : co::store_machine{.retained_bytes = 480})};
   co::store const db{cluster};
   auto const idle = db.watch({"i"}).value();
   auto const slow = db.watch({"s"}, {.max_buffer_bytes = 1}).value();

@@ -182,7 +182,8 @@ struct versions {
     }
   }
   void append(logged_change change, record old) {
-    logged_bytes += item_overhead + change.key.size() + old.value.size();
+    constexpr std::size_t overhead = 160;  // in `undo` and `log`, whose pages are partly full
+    logged_bytes += overhead + change.key.size() + old.value.size();
     undo.insert({undo_key{change.key, next}, std::move(old)});
     log.insert({next, std::move(change)});
     ++next.index;
