@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: BSL-1.0
+// The placement of a sharded service, and the progress of rebalancing.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+struct shard_node_status {
+  std::uint64_t id = 0;
+  std::string address;
+  std::string zone;
+  std::uint32_t weight = 1;
+  bool is_draining = false;
+  std::uint32_t replicas = 0;  ///< of data shards, without incoming ones
+  std::uint32_t preferred_leaders = 0;
+};
+
+struct shard_placement {
+  std::vector<std::uint64_t> nodes;  ///< the preferred leader first
+  std::uint64_t moving_from = 0;     ///< 0 unless a move is in progress
+  std::uint64_t moving_to = 0;
+};
+
+struct cluster_status {
+  std::uint64_t version = 0;     ///< rises with each change
+  std::uint64_t moves_done = 0;  ///< since the service was created
+  std::uint32_t moves_active = 0;
+  std::uint32_t moves_pending = 0;
+  bool is_balanced = false;  ///< no move is active or pending
+  std::vector<shard_node_status> nodes;
+  std::vector<shard_placement> shards;
+  shard_placement metadata;
+};
+
+}  // namespace synod::inline SYNOD_ABI

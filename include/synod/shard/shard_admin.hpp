@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: BSL-1.0
+// Adds, drains and replaces the nodes of a sharded service.
+#pragma once
+
+#include <concepts>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/service/operation.hpp"
+#include "synod/shard/cluster_status.hpp"
+#include "synod/shard/detail/admin_requests.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+namespace detail::sharding {
+template <class Token>
+concept admin_token = !std::convertible_to<Token, call_options>;
+}  // namespace detail::sharding
+
+/// Thread-safe. Each operation blocks, unless its last argument is a callback or a completion
+/// token. A change yields a `reply<void>` once it is recorded; replicas then move in the
+/// background. Repeating a change is safe. docs/sharding-operations.md lists the rejections.
+class shard_admin {
+ public:
+  shard_admin(shard_admin const&) = delete;
+  shard_admin& operator=(shard_admin const&) = delete;
+
+  /// `entry` is like one of `peers`: "4=10.0.0.4:7379/zone=a/weight=2".
+  template <class Token = use_blocking>
+  auto add_node(std::string_view entry, call_options const& options = {},
+                Token&& token = {}) const {
+    return change(detail::sharding::metadata::add_node{std::string{entry}}, options,
+                  std::forward<Token>(token));
+  }
+  template <detail::sharding::admin_token Token>
+  auto add_node(std::string_view entry, Token&& token) const {
+    return add_node(entry, {}, std::forward<Token>(token));
+  }
+
+  /// Moves all replicas off a node, running or not, and then removes it.
+  template <class Token = use_blocking>
+  auto drain_node(std::uint64_t id, call_options const& options = {}, Token&& token = {}) const {
+    return change(detail::sharding::metadata::drain_node{{id}}, options,
+                  std::forward<Token>(token));
+  }
+  template <detail::sharding::admin_token Token>
+  auto drain_node(std::uint64_t id, Token&& token) const {
+    return drain_node(id, {}, std::forward<Token>(token));
+  }
+
+  /// The new node takes the old one's place on the ring and, by default, its zone and weight.
+  template <class Token = use_blocking>
+  auto replace_node(std::uint64_t id, std::string_view entry, call_options const& options = {},
+                    Token&& token = {}) const {
+    return change(detail::sharding::metadata::replace_node{{id}, std::string{entry}}, options,
+                  std::forward<Token>(token));
+  }
+  template <detail::sharding::admin_token Token>
+  auto replace_node(std::uint64_t id, std::string_view entry, Token&& token) const {
+    return replace_node(id, entry, {}, std::forward<Token>(token));
+  }
+
+  /// Yields a `reply<cluster_status>`.
+  template <class Token = use_blocking>
+  auto status(call_options const& options = {}, Token&& token = {}) const {
+    return detail::run_operation<cluster_status>(
+        admin_calls_->clock(), options, std::forward<Token>(token),
+        [to = admin_calls_](call_options const& chosen,
+                            detail::completion<cluster_status> const& then) {
+          detail::sharding::metadata::admin_request{*to, chosen}.report(then);
+        });
+  }
+  template <detail::sharding::admin_token Token>
+  auto status(Token&& token) const {
+    return status({}, std::forward<Token>(token));
+  }
+
+  /// Waits until no replica has to move. There is no timeout by default.
+  template <class Token = use_blocking>
+  auto wait_until_balanced(call_options const& options = {}, Token&& token = {}) const {
+    return detail::run_operation<void>(
+        admin_calls_->clock(), options, std::forward<Token>(token),
+        [to = admin_calls_](call_options const& chosen, detail::completion<void> const& then) {
+          detail::sharding::metadata::admin_request{*to, chosen}.wait_until_balanced(then);
+        });
+  }
+  template <detail::sharding::admin_token Token>
+  auto wait_until_balanced(Token&& token) const {
+    return wait_until_balanced({}, std::forward<Token>(token));
+  }
+
+ protected:
+  explicit shard_admin(detail::sharding::shard_calls& to) noexcept : admin_calls_(&to) {}
+  ~shard_admin() = default;
+
+ private:
+  template <class Token>
+  auto change(detail::sharding::metadata::command const& request, call_options const& options,
+              Token&& token) const {
+    return detail::run_operation<void>(
+        admin_calls_->clock(), options, std::forward<Token>(token),
+        [to = admin_calls_, request](call_options const& chosen,
+                                     detail::completion<void> const& then) {
+          detail::sharding::metadata::admin_request{*to, chosen}.change(request, then);
+        });
+  }
+
+  detail::sharding::shard_calls* admin_calls_;
+};
+
+}  // namespace synod::inline SYNOD_ABI
