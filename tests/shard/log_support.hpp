@@ -20,13 +20,16 @@ struct appender {
     REQUIRE(log.bootstrap(three()));
     last_write.life = log.recover()->life;
   }
-  void append(std::size_t size) {
+  void append(std::size_t size, ballot term = {1}) {
     std::vector<std::byte> bytes(framed_bytes(size));
     frame_entry(std::vector<std::byte>(size, std::byte{'x'}), bytes.data());
     log_batch batch;
-    batch.entries = entry_run{{next(log.last()), {1}}, next(log.last()), entry_kind::payload};
+    batch.entries = entry_run{{next(log.last()), term}, next(log.last()), entry_kind::payload};
+    write(batch, {bytes, 1});
+  }
+  void write(log_batch const& batch, payload entries) {
     ++last_write.sequence;
-    log.write(batch, {bytes, 1}, last_write);
+    log.write(batch, entries, last_write);
   }
 
   group_log& log;
