@@ -118,12 +118,15 @@ if(SYNOD_WITH_TLS) # the same with TLS
   synod_component(tls HEADERS ${SYNOD_TLS_HEADERS} LIBS OpenSSL::SSL Threads::Threads)
 endif()
 
-# Examples and benchmarks of services share one node, which is compiled apart (docs/service.md).
-if(SYNOD_WITH_ASIO AND (SYNOD_BUILD_EXAMPLES OR SYNOD_BUILD_BENCHMARKS))
-  file(CONFIGURE OUTPUT service_node.cpp CONTENT "#include \"synod/service_implementation.hpp\"\n")
-  add_library(synod-service-node STATIC EXCLUDE_FROM_ALL "${PROJECT_BINARY_DIR}/service_node.cpp")
-  target_link_libraries(synod-service-node PUBLIC synod::asio)
-  target_compile_definitions(synod-service-node PUBLIC SYNOD_SEPARATE_COMPILATION)
+# Programs share one node of each kind, which is compiled separately (docs/service.md):
+# synod-service-node and synod-sharded-node.
+if(SYNOD_WITH_ASIO AND (SYNOD_BUILD_TESTS OR SYNOD_BUILD_EXAMPLES OR SYNOD_BUILD_BENCHMARKS))
+  foreach(kind IN ITEMS service sharded)
+    file(CONFIGURE OUTPUT ${kind}_node.cpp CONTENT "#include \"synod/${kind}_implementation.hpp\"\n")
+    add_library(synod-${kind}-node STATIC EXCLUDE_FROM_ALL "${PROJECT_BINARY_DIR}/${kind}_node.cpp")
+    target_link_libraries(synod-${kind}-node PUBLIC synod::asio)
+    target_compile_definitions(synod-${kind}-node PUBLIC SYNOD_SEPARATE_COMPILATION)
+  endforeach()
 endif()
 
 if(SYNOD_BUILD_TESTS OR SYNOD_BUILD_EXAMPLES OR SYNOD_BUILD_BENCHMARKS)
