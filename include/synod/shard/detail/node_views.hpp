@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <functional>
 #include <optional>
 #include <span>
 #include <vector>
@@ -35,6 +36,22 @@ class local_groups {
  protected:
   ~local_groups() = default;
 };
+
+/// Adds what monitoring needs. The node must have a replica of the group.
+class hosted_groups : public local_groups {
+ public:
+  virtual bool is_asleep(group_id) const = 0;
+  virtual log_index applied(group_id) const = 0;
+  /// The leader's node.
+  virtual std::optional<node_id> leader_of(group_id) const = 0;
+
+ protected:
+  ~hosted_groups() = default;
+};
+
+/// Runs `work` in another thread, and afterwards `then` in the node's.
+using background_runner =
+    std::function<void(std::function<void()> work, std::function<void()> then)>;
 
 /// Called after a turn of the node, so it may use `local_groups` and `shard_calls`.
 class group_observer {

@@ -1,0 +1,440 @@
+// SPDX-License-Identifier: BSL-1.0
+// All Raft replicas of a node. A turn costs time only for the groups that something happened to,
+// sends their messages in batches, and flushes the storage once.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <queue>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/node/detail/cluster_node.hpp"
+#include "synod/shard/detail/group_compactor.hpp"
+#include "synod/shard/detail/group_reports.hpp"
+#include "synod/shard/detail/group_storage.hpp"
+#include "synod/shard/detail/snapshot_transfers.hpp"
+#include "synod/shard/options.hpp"
+#include "synod/wire/byte_buffer.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// The node around a `group_host`.
+class host_port : public group_observer {
+ public:
+  virtual std::unique_ptr<group_state> initial_state(group_id) = 0;
+  virtual bool is_up(node_id) const = 0;
+  virtual bool send(node_id, byte_view batch) = 0;
+  /// Must not call the host, except for `cancel_query`.
+  virtual void on_answer(ticket, answer const&) = 0;
+  virtual void on_elected(group_id) = 0;
+  virtual void report(std::string const& event) = 0;
+  /// The host has stopped.
+  virtual void on_failure(failure_kind, std::string const& why) = 0;
+
+ protected:
+  ~host_port() = default;
+};
+
+class group_host final : public hosted_groups, group_owner, group_compactor::owner {
+  using cluster_node = adapters::detail::cluster_node;
+
+ public:
+  /// The references outlive the host.
+  group_host(cluster_node& node, group_storage& storage, sharded_options const& options,
+             host_port& port, background_runner const& background)
+      : node_(node),
+        storage_(storage),
+        options_(options),
+        port_(port),
+        has_background_(background != nullptr),
+        compactor_(*this, options.max_log_bytes, background),
+        transfers_(options.max_snapshot_transfers) {}
+
+  /// Starts the stored replicas. Until then, all messages are dropped.
+  void start(std::uint32_t shards, std::function<bool(group_id)> const& is_preferred) {
+    slots_.resize(std::size_t{shards} + 1);
+    for (group_id const id : storage_.groups()) {
+      if (index_of(id) >= slots_.size())
+        return fail(id, failure_kind::data, "stored, but not in the map");
+      if (open(id, storage_.replica_of(id), is_preferred(id)) == nullptr) return;
+    }
+    request_turn();
+  }
+  /// Answers all outstanding requests. The replicas can still be inspected.
+  void stop() {
+    if (std::exchange(is_stopped_, true)) return;
+    for (auto const& group : slots_) {
+      if (group) group->replica().abandon();
+    }
+    turn_.cancel();
+    report_.cancel();
+  }
+  void request_turn() {
+    if (!is_stopped_ && !std::exchange(is_turn_due_, true)) turn_.set(node_.now());
+  }
+
+  error receive(node_id from, byte_view batch) {
+    instant const now = node_.now();
+    return read_messages(batch, from, {options_.id}, [&](group_message const& message) {
+      if (slot* const group = recipient_of(message)) touch(*group).receive(message, now);
+    });
+  }
+  /// `host_port::is_up` has changed.
+  void on_peer_change(node_id peer) {
+    if (is_stopped_) return;
+    instant const now = node_.now();
+    for (auto const& group : slots_) {
+      if (group && group->on_peer_change(peer, now)) touch(*group);
+    }
+  }
+
+  void propose(group_id id, ticket request, payload entries) {
+    instant const now = node_.now();
+    if (slot* const group = wake(id, now)) return group->replica().propose(request, entries, now);
+    on_answer(request, refused(refusal::not_leader));
+  }
+  void query(group_id id, ticket request, byte_view bytes) {
+    instant const now = node_.now();
+    if (slot* const group = wake(id, now))
+      return group->replica().query_until_cancelled(request, bytes, now);
+    on_answer(request, refused(refusal::not_leader));
+  }
+  void cancel_query(group_id id, ticket request) {
+    if (slot* const group = find(id)) group->replica().cancel_query(request);
+  }
+
+  std::vector<group_id> groups() const override {
+    std::vector<group_id> ids = storage_.groups();
+    std::erase_if(ids, [this](group_id id) { return find(id) == nullptr; });
+    return ids;
+  }
+  node_id replica_of(group_id id) const override {
+    return find(id) != nullptr ? at(id).self() : node_id{};
+  }
+  bool leads(group_id id) const override {
+    return !is_stopped_ && find(id) != nullptr && at(id).leads();
+  }
+  group_state const& state(group_id id) const override {
+    return at(id).replica().machine().inner().state();
+  }
+  std::optional<membership> committed_members(group_id id) const override {
+    auto const& s = at(id).raft_state();
+    bool const is_current =
+        s.commit >= s.in_force.at.index && (!leads(id) || s.commit >= s.term_start);
+    if (!is_current || s.member_count() == 0 || s.in_force.who.is_joint()) return std::nullopt;
+    return s.in_force.who;
+  }
+  bool has_caught_up(group_id id, node_id member) const override {
+    return is_up(node_of(member)) && at(id).replica().core().keeps_up(member, node_.now());
+  }
+  std::optional<refusal> change_members(group_id id,
+                                        std::span<membership_change const> changes) override {
+    slot* const group = wake(id, node_.now());
+    if (group == nullptr) return refusal::stopped;
+    return group->replica().change_members(changes, node_.now());
+  }
+  void transfer_leadership(group_id id, node_id member) override {
+    if (slot* const group = wake(id, node_.now()))
+      group->replica().transfer_leadership(member, node_.now());
+  }
+  void remove(group_id id) override {
+    if (is_stopped_ || find(id) == nullptr) return;
+    at(id).replica().abandon();
+    compactor_.forget(at(id));
+    transfers_.retain(id, [](node_id) { return false; });
+    slots_[index_of(id)].reset();
+    storage_.erase(id);
+    note("deleted its replica of", id);
+    request_turn();
+  }
+  bool is_asleep(group_id id) const override { return at(id).is_asleep(); }
+  log_index applied(group_id id) const override { return at(id).replica().applied(); }
+  std::optional<node_id> leader_of(group_id id) const override {
+    std::optional<node_id> const leader = at(id).raft_state().leader;
+    return leader ? std::optional{node_of(*leader)} : std::nullopt;
+  }
+
+  void add_metrics(metrics_text& out) const {
+    std::vector<hosted_group const*> all;
+    for (auto const& group : slots_) {
+      if (group) all.push_back(group.get());
+    }
+    auto const count = [&](auto const& is_counted) {
+      return static_cast<std::uint64_t>(std::count_if(all.begin(), all.end(), is_counted));
+    };
+    out.add("groups", all.size());
+    out.add("groups_led", count([](auto* group) { return group->leads(); }));
+    out.add("groups_asleep", count([](auto* group) { return group->is_asleep(); }));
+    out.add("groups_leaderless", count([](auto* group) { return !group->raft_state().leader; }));
+    out.add("log_bytes", compactor_.log_bytes());
+    out.add("snapshot_transfers", transfers_.active());
+    out.add("snapshot_transfers_waiting", transfers_.waiting());
+    out.add("group_messages_total", messages_);
+    out.add("group_batches_total", batches_);
+    out.add("group_send_overflows_total", overflows_);
+    out.add_shards(all);
+  }
+
+ private:
+  static constexpr instant never{UINT64_MAX};
+  static constexpr std::size_t max_proposal_bytes = std::size_t{2} << 20;
+
+  struct slot : hosted_group {
+    using hosted_group::hosted_group;
+
+    instant timer = never;  // other entries for this group in `timers_` are stale
+    bool is_touched = false;
+    // As last told to the port.
+    std::optional<log_index> known_applied;
+    ballot led_term;
+  };
+  using timer = std::pair<instant, group_id>;
+
+  /// The metadata group wraps around to 0.
+  static std::size_t index_of(group_id id) noexcept { return group_id{id + 1}; }
+  slot* find(group_id id) const noexcept {
+    return index_of(id) < slots_.size() ? slots_[index_of(id)].get() : nullptr;
+  }
+  slot& at(group_id id) const noexcept {
+    slot* const group = find(id);
+    SYNOD_EXPECTS(group != nullptr, "group_host: this node has no replica of the group");
+    return *group;
+  }
+  hosted_group& touch(group_id id) override { return touch(at(id)); }
+  slot& touch(slot& group) {
+    if (!std::exchange(group.is_touched, true)) touched_.push_back(group.id());
+    request_turn();
+    return group;
+  }
+  slot* wake(group_id id, instant now) {
+    slot* const group = is_stopped_ ? nullptr : find(id);
+    if (group != nullptr) touch(*group).wake(options_.sleep_after, now);
+    return group;
+  }
+
+  duration heartbeat() const noexcept { return {duration{options_.election_timeout}.ns / 10}; }
+  replica_options replica_settings() const {
+    replica_options chosen;
+    chosen.max_batch_bytes = max_proposal_bytes;
+    // With several shards, a caller's next command is unlikely to be for the same one.
+    if (slots_.size() > 2) chosen.batch_delay = {};
+    chosen.answer_timeout = seconds(2);
+    chosen.max_apply_entries = 10'000;
+    chosen.snapshot_entries = options_.snapshot_entries;
+    chosen.keep_entries = std::min(chosen.keep_entries, chosen.snapshot_entries);
+    if (has_background_) chosen.snapshot_in_place_bytes = options_.snapshot_in_place_bytes;
+    return chosen;
+  }
+  group_sessions initial_machine(group_id id) override {
+    return {{port_.initial_state(id), responses_.room(group_machine::buffer_bytes)},
+            options_.max_sessions};
+  }
+  slot* open(group_id id, node_id self, bool is_preferred) {
+    raft::options const core{.self = self,
+                             .seed = node_.driver().random_bits(),
+                             .joins = true,
+                             .election_timeout = options_.election_timeout,
+                             .heartbeat = heartbeat(),
+                             .max_message_bytes = max_proposal_bytes};
+    auto group =
+        std::make_unique<slot>(id, storage_.open(id, self), static_cast<group_owner&>(*this));
+    error const bad =
+        group->start(core, replica_settings(), initial_machine(id), is_preferred, node_.now());
+    if (bad.code != errc::ok) {
+      fail(id, failure_kind::data, bad.what);
+      return nullptr;
+    }
+    slots_[index_of(id)] = std::move(group);
+    return &touch(at(id));
+  }
+
+  /// A leader's message creates a replica of a higher generation than this disk has ever had.
+  /// Generation 0 comes only from the bootstrap.
+  slot* recipient_of(group_message const& message) {
+    group_id const id = message.group;
+    if (is_stopped_ || index_of(id) >= slots_.size()) return nullptr;
+    if (replica_of(id) == message.to) return find(id);
+    node_id const last =
+        SYNOD_MUTANT(tombstone_is_ignored, storage_.replica_of(id), replica_of(id));
+    bool const is_from_leader = message.body.type == raft::message_type::append ||
+                                message.body.type == raft::message_type::snapshot;
+    if (!is_from_leader || generation_of(message.to) <= generation_of(last)) return nullptr;
+    remove(id);
+    note("created a replica of", id);
+    return open(id, message.to, false);
+  }
+
+  bool is_up(node_id peer) const override { return peer.value == options_.id || port_.is_up(peer); }
+  void on_answer(ticket request, answer const& what) noexcept override {
+    port_.on_answer(request, what);
+  }
+  void send(group_message const& message) override {
+    if (message.body.type != raft::message_type::snapshot || transfers_.admit(message))
+      enqueue(message);
+  }
+  void enqueue(group_message const& message) { ++(outbox_.add(message) ? messages_ : overflows_); }
+
+  void turn() {
+    is_turn_due_ = true;  // what is touched from here on is handled below
+    instant const now = node_.now();
+    complete_writes(now);
+    if (is_stopped_) return;
+    fire_timers(now);
+    compactor_.turn(now);
+    for (group_id const id : touched_) {
+      if (slot* const group = find(id); group != nullptr && !is_stopped_) settle(*group, now);
+    }
+    touched_.clear();
+    if (is_stopped_) return;
+    is_turn_due_ = false;
+    start_transfers();
+    outbox_.flush(
+        [this](node_id to, byte_view batch) { ++(port_.send(to, batch) ? batches_ : overflows_); });
+    storage_.flush(now);
+    notify();
+    if (!is_stopped_) schedule(now);
+  }
+
+  void complete_writes(instant now) {
+    progressed_.clear();
+    storage_.poll(now, progressed_);
+    if (error const bad = storage_.failure(); bad.code != errc::ok) {
+      return fail(failure_kind::disk, std::string{bad.what} + ": " + storage_.failure_text());
+    }
+    for (group_id const id : progressed_) {
+      if (slot* const group = find(id)) touch(*group).replica().poll(now, false);
+    }
+  }
+
+  void fire_timers(instant now) {
+    if (timers_.empty() || now < timers_held_until_) return;
+    // After a stall, read what the peers have sent before timing them out.
+    bool const was_held = std::exchange(timers_held_until_, {}) != instant{};
+    if (!was_held && (now - timers_.top().first).ns > 3 * heartbeat().ns) {
+      timers_held_until_ = now + duration{heartbeat().ns / 4};
+      return;
+    }
+    for (; !timers_.empty() && timers_.top().first <= now; timers_.pop()) {
+      slot* const group = find(timers_.top().second);
+      if (group == nullptr || group->timer != timers_.top().first) continue;
+      group->timer = never;
+      touch(*group).on_timer(now);
+    }
+  }
+  /// Distant deadlines are rounded up, so that the heartbeats of many groups share a batch.
+  void set_timer(slot& group, instant now) {
+    if (SYNOD_MUTANT(sleep_stops_replicated_time, false, group.is_asleep())) return;
+    instant due = std::max(now, group.replica().next_deadline().value_or(never));
+    std::uint64_t const grain = heartbeat().ns / 10 + 1;
+    if ((due - now).ns > 5 * grain) due = due + duration{grain - due.ns % grain};
+    if (due >= group.timer) return;
+    group.timer = due;
+    timers_.emplace(due, group.id());
+  }
+
+  void settle(slot& group, instant now) {
+    group_id const id = group.id();
+    group.is_touched = false;
+    error const why = group.replica().stopped();
+    if (why.code == errc::removed) return remove(id);
+    if (why.code != errc::ok)
+      return fail(id, group.log().failure() ? failure_kind::disk : failure_kind::internal,
+                  why.what);
+    group.end_turn(now);
+    compactor_.update(group);
+    transfers_.retain(id, [&](node_id to) { return group.sends_snapshot_to(to); });
+    set_timer(group, now);
+    if (group.known_applied != group.replica().applied() || group.led_term != term_led_by(group))
+      changed_.push_back(id);
+  }
+  static ballot term_led_by(slot const& group) noexcept {
+    return group.leads() ? group.raft_state().term : ballot{};
+  }
+
+  void start_transfers() {
+    while (std::optional<group_message> chunk = transfers_.start_next()) {
+      auto const bytes = at(chunk->group).log().read_snapshot(chunk_in(chunk->body));
+      if (!bytes) {  // replaced by a newer snapshot, which Raft will send
+        transfers_.retain(chunk->group, [&](node_id to) { return to != chunk->to; });
+        continue;
+      }
+      if (chunk->body.number == 0) note("sends a snapshot of", chunk->group);
+      chunk->attached.bytes = *bytes;
+      enqueue(*chunk);
+    }
+  }
+
+  void notify() {
+    for (group_id const id : changed_) {
+      slot* const group = find(id);
+      if (group == nullptr || is_stopped_) continue;
+      group->known_applied = group->replica().applied();
+      if (group->led_term != term_led_by(*group)) {
+        group->led_term = term_led_by(*group);
+        note(group->leads() ? "leads" : "no longer leads", id);
+        if (group->leads()) port_.on_elected(id);
+      }
+      port_.on_change(id);
+    }
+    changed_.clear();
+  }
+
+  void schedule(instant now) {
+    instant due = std::min(storage_.next_completion().value_or(never),
+                           compactor_.next_turn(now).value_or(never));
+    if (!timers_.empty()) due = std::min(due, std::max(timers_.top().first, timers_held_until_));
+    if (storage_.failure().code != errc::ok) due = now;
+    if (due != never) turn_.set(due);
+  }
+
+  void note(std::string_view what, group_id id) {
+    events_.add(what, id);
+    report_.set(node_.now() + seconds(1));
+  }
+  void fail(group_id id, failure_kind kind, char const* why) {
+    fail(kind, std::string{"shard "}.append(shard_label(id)).append(": ").append(why));
+  }
+  void fail(failure_kind kind, std::string const& why) {
+    stop();
+    port_.on_failure(kind, why);
+  }
+
+  cluster_node& node_;
+  group_storage& storage_;
+  sharded_options const& options_;
+  host_port& port_;
+  bool has_background_;
+  bool is_stopped_ = false;
+  bool is_turn_due_ = false;
+  adapters::byte_buffer responses_;  // always empty: the groups share its room
+  std::vector<std::unique_ptr<slot>> slots_;
+  std::vector<group_id> progressed_;
+  std::vector<group_id> touched_;
+  std::vector<group_id> changed_;
+  std::priority_queue<timer, std::vector<timer>, std::greater<>> timers_;
+  instant timers_held_until_;
+  group_compactor compactor_;
+  snapshot_transfers transfers_;
+  group_outbox outbox_;
+  event_digest events_;
+  std::uint64_t messages_ = 0;
+  std::uint64_t batches_ = 0;
+  std::uint64_t overflows_ = 0;
+  cluster_node::alarm turn_{node_, [this] { turn(); }};
+  cluster_node::alarm report_{
+      node_, [this] { events_.flush([this](std::string const& line) { port_.report(line); }); }};
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

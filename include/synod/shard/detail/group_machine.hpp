@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: BSL-1.0
+// A `group_state` behind client sessions, as the state machine of a replica.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/machine/sessions.hpp"
+#include "synod/shard/detail/group_state.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// 1 MiB, and room for the framing of a transaction.
+inline constexpr std::uint32_t max_group_response_bytes = (1u << 20) + (64u << 10);
+
+/// A default-constructed one may only be assigned to.
+class group_machine {
+ public:
+  static constexpr std::size_t buffer_bytes = std::size_t{max_group_response_bytes} + 64;
+
+  group_machine() = default;
+  /// All groups of a node share `responses`, which has `buffer_bytes`.
+  group_machine(std::unique_ptr<group_state> initial, std::span<std::byte> responses) noexcept
+      : state_(std::move(initial)), responses_(responses) {}
+  group_machine(group_machine const& other)
+      : state_(other.state_->copy()), responses_(other.responses_) {}
+  group_machine(group_machine&&) noexcept = default;
+  group_machine& operator=(group_machine const& other) {
+    if (this != &other) *this = group_machine{other};
+    return *this;
+  }
+  group_machine& operator=(group_machine&&) noexcept = default;
+
+  group_state const& state() const noexcept { return *state_; }
+  std::span<std::byte> response_buffer() const noexcept { return responses_; }
+
+  std::size_t apply(context const& in, byte_view command, std::span<std::byte> out) noexcept {
+    return state_->apply(in, command, out);
+  }
+  std::size_t apply(log_index index, byte_view command, std::span<std::byte> out) noexcept {
+    return state_->apply({index, {}, {}}, command, out);
+  }
+  std::size_t query(byte_view request, std::span<std::byte> out) const noexcept {
+    return state_->query(request, out);
+  }
+  std::optional<instant> next_deadline() const noexcept { return state_->next_deadline(); }
+  void expire(instant now, log_index index = {}) noexcept { state_->expire(now, index); }
+  error halted() const noexcept { return state_->halted(); }
+  std::uint64_t fingerprint() const noexcept { return state_->fingerprint(); }
+
+  void save(std::vector<std::byte>& out) const { state_->save(out); }
+  bool saves_within(std::uint64_t budget) const noexcept { return state_->saves_within(budget); }
+  result<group_machine> restored(byte_view saved) const {
+    auto loaded = state_->restored(saved);
+    if (!loaded) return loaded.error();
+    return group_machine{std::move(loaded).value(), responses_};
+  }
+
+  friend bool operator==(group_machine const& a, group_machine const& b) {
+    std::vector<std::byte> left;
+    std::vector<std::byte> right;
+    a.save(left);
+    b.save(right);
+    return left == right;
+  }
+
+ private:
+  std::unique_ptr<group_state> state_;
+  std::span<std::byte> responses_;
+};
+
+/// Sessions expire with the time entry before the next command, so they never wake a group.
+class group_sessions : public machine::sessions<group_machine> {
+  using base = machine::sessions<group_machine>;
+
+ public:
+  group_sessions() = default;
+  /// `max_sessions` is not zero.
+  group_sessions(group_machine initial, std::uint32_t max_sessions)
+      : base(make({max_sessions, 64, max_group_response_bytes}, std::move(initial)).value()) {}
+
+  std::optional<instant> next_deadline() const noexcept { return inner().next_deadline(); }
+  result<group_sessions> restored(byte_view saved) const {
+    auto loaded = base::restored(saved);
+    if (!loaded) return loaded.error();
+    return group_sessions{std::move(loaded).value()};
+  }
+
+ private:
+  explicit group_sessions(base&& loaded) : base(std::move(loaded)) {}
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: BSL-1.0
+// Log lines and metrics that name the shard, at a volume that suits thousands of groups.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/shard/detail/hosted_group.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+inline std::string shard_label(group_id group) {
+  return group == metadata_group ? "metadata" : std::to_string(group);
+}
+
+/// Collects events into one line for each kind: "leads shards 1, 4, 7 and 20 more".
+class event_digest {
+ public:
+  /// `what` is a string literal.
+  void add(std::string_view what, group_id group) {
+    line& entry = lines_[what];
+    if (++entry.count <= max_named)
+      entry.names.append(entry.count == 1 ? "" : ", ").append(shard_label(group));
+  }
+  void flush(auto const& report) {
+    for (auto const& [what, entry] : std::exchange(lines_, {})) {
+      std::string text{what};
+      text.append(entry.count == 1 ? " shard " : " shards ").append(entry.names);
+      if (entry.count > max_named)
+        text.append(" and ").append(std::to_string(entry.count - max_named)).append(" more");
+      report(text);
+    }
+  }
+
+ private:
+  static constexpr std::size_t max_named = 16;
+  struct line {
+    std::size_t count = 0;
+    std::string names;
+  };
+  std::map<std::string_view, line> lines_;
+};
+
+/// Prometheus text. A name that ends in "_total" is a counter.
+class metrics_text {
+ public:
+  void add(std::string_view name, std::uint64_t value) {
+    declare(name);
+    sample(name, {}, value);
+  }
+  void add_shards(std::span<hosted_group const* const> groups) {
+    using group = hosted_group const&;
+    auto const each = [&](std::string_view name, auto const& value_of) {
+      declare(name);
+      for (hosted_group const* const one : groups)
+        sample(name, shard_label(one->id()), value_of(*one));
+    };
+    each("shard_leader",
+         [](group g) { return node_of(g.raft_state().leader.value_or(node_id{})).value; });
+    each("shard_leads", [](group g) { return g.leads() ? 1u : 0u; });
+    each("shard_asleep", [](group g) { return g.is_asleep() ? 1u : 0u; });
+    each("shard_term", [](group g) { return g.raft_state().term.value; });
+    each("shard_applied_index", [](group g) { return g.replica().applied().value; });
+    each("shard_log_bytes", [](group g) { return g.log_bytes(); });
+  }
+  std::string take() noexcept { return std::move(text_); }
+
+ private:
+  void declare(std::string_view name) {
+    text_.append("# TYPE synod_")
+        .append(name)
+        .append(name.ends_with("_total") ? " counter\n" : " gauge\n");
+  }
+  void sample(std::string_view name, std::string const& shard, std::uint64_t value) {
+    text_.append("synod_").append(name);
+    if (!shard.empty()) text_.append("{shard=\"").append(shard).append("\"}");
+    text_.append(" ").append(std::to_string(value)).append("\n");
+  }
+
+  std::string text_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

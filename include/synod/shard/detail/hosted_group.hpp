@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: BSL-1.0
+// One replica on a sharded node, and the rules by which it sleeps and wakes.
+//
+// A leader sleeps once it is idle and every connected member has its whole log. Its last heartbeat
+// tells the followers, which then trust it for as long as its node stays connected. A replica
+// without a leader sleeps while it could not win an election. A sleeping replica handles all events
+// as usual; only its Raft timer is stopped.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/base/random.hpp"
+#include "synod/replica/log_retention.hpp"
+#include "synod/replica/replica.hpp"
+#include "synod/shard/detail/group_core.hpp"
+#include "synod/shard/detail/group_machine.hpp"
+#include "synod/shard/detail/group_messages.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// None of these may call the group.
+class group_owner {
+ public:
+  /// True for the node itself.
+  virtual bool is_up(node_id node) const = 0;
+  virtual void send(group_message const&) = 0;
+  virtual void on_answer(ticket, answer const&) noexcept = 0;
+
+ protected:
+  ~group_owner() = default;
+};
+
+class hosted_group {
+  struct sender {
+    hosted_group* group;
+    void send(node_id to, raft::message const& body, payload attached) const noexcept {
+      group->send(to, body, attached);
+    }
+  };
+
+ public:
+  using replica_type = synod::replica<group_core, sender, group_sessions, group_owner>;
+
+  hosted_group(group_id group, group_log& stored, group_owner& owner) noexcept
+      : id_(group), log_(stored), owner_(owner) {}
+  hosted_group(hosted_group const&) = delete;
+  hosted_group& operator=(hosted_group const&) = delete;
+
+  /// A preferred leader campaigns as soon as a quorum is connected, until it has seen a leader.
+  error start(raft::options const& core, replica_options const& options, group_sessions initial,
+              bool is_preferred, instant now) {
+    auto started = replica_type::start({core, &controls_}, log_, {this}, std::move(initial), owner_,
+                                       now, options);
+    if (!started) return started.error();
+    replica_.emplace(std::move(started).value());
+    is_preferred_ = is_preferred;
+    update_sleep(now);
+    return {};
+  }
+
+  group_id id() const noexcept { return id_; }
+  replica_type& replica() noexcept { return *replica_; }
+  replica_type const& replica() const noexcept { return *replica_; }
+  group_log& log() noexcept { return log_; }
+  auto const& raft_state() const noexcept { return replica_->core().observe(); }
+  membership const& members() const noexcept { return raft_state().in_force.who; }
+  node_id self() const noexcept { return raft_state().options.self; }
+  bool leads() const noexcept { return replica_->core().leads(); }
+  bool is_asleep() const noexcept { return controls_.clock.is_paused(); }
+  std::uint64_t log_bytes() const noexcept {
+    return log_.base().index < log_.last() ? log_.bytes_of(next(log_.base().index), log_.last())
+                                           : 0;
+  }
+  bool sends_snapshot_to(node_id member) const noexcept {
+    std::size_t const place = members().place_of(member);
+    return leads() && place < members().members.size() && is_up(member) &&
+           raft_state().peers[place].state == replication_state::snapshot;
+  }
+
+  /// Call it before a request. A leader stays awake for at least `span`.
+  void wake(duration span, instant now) {
+    if (leads()) awake_until_ = now + span;
+    ask_for_heartbeat();
+    is_quiesced_ = false;
+    update_sleep(now);
+  }
+
+  void receive(group_message const& message, instant now) {
+    if (message.signal == sleep_signal::wake) {
+      is_quiesced_ = false;
+      return update_sleep(now);
+    }
+    raft::message const& body = message.body;
+    if (outranks(message)) return;
+    if (body.type == raft::message_type::pre_vote || body.type == raft::message_type::vote) {
+      end_restart_lease(now);
+      ask_for_heartbeat();
+    }
+    replica_->receive(message.from, body, message.attached, now);
+    if (!is_reply(body.type) && (leads() || raft_state().leader == message.from)) {
+      is_quiesced_ = message.signal == sleep_signal::sleep && body.term == raft_state().term &&
+                     body.position.index == raft_state().commit;
+    }
+    update_sleep(now);
+  }
+
+  /// Returns whether the node has a member of this group.
+  bool on_peer_change(node_id node, instant now) {
+    if (SYNOD_MUTANT(sleeper_ignores_lost_leader, false, is_quiesced_ && !leads())) return false;
+    bool is_member = raft_state().leader && node_of(*raft_state().leader) == node;
+    for (group_member const& member : members().members) {
+      if (node_of(member.node) != node) continue;
+      is_member = true;
+      if (is_up(member.node)) continue;
+      controls_.lost = member.node;
+      replica_->poll(now);
+    }
+    if (is_member) update_sleep(now);
+    return is_member;
+  }
+
+  void on_timer(instant now) {
+    std::optional<instant> const heartbeat = replica_->core().next_deadline();
+    is_announcing_sleep_ =
+        leads() && heartbeat && *heartbeat <= now && awake_until_ <= now && is_idle(now);
+    if (is_announcing_sleep_) is_quiesced_ = true;
+    replica_->poll(now);
+    is_announcing_sleep_ = false;
+    update_sleep(now);
+  }
+
+  /// Call it at the end of each turn in which the replica was used.
+  void end_turn(instant now) {
+    log_retention{}.turn(*replica_, controls_.clock.read(now));
+    update_sleep(now);
+  }
+
+ private:
+  bool is_up(node_id member) const { return owner_.is_up(node_of(member)); }
+
+  void send(node_id to, raft::message const& body, payload attached) {
+    if (!is_up(to)) return;
+    bool const is_heartbeat = body.type == raft::message_type::append && body.count == 0;
+    if (!is_reply(body.type) && !is_announcing_sleep_) is_quiesced_ = false;
+    auto const signal =
+        is_announcing_sleep_ && is_heartbeat ? sleep_signal::sleep : sleep_signal::none;
+    owner_.send({id_, self(), to, signal, body, attached});
+  }
+
+  /// A sleeping follower restarts its election timer, and its leader must show that it still leads.
+  void ask_for_heartbeat() {
+    if (!is_quiesced_ || leads() || !raft_state().leader) return;
+    is_quiesced_ = false;
+    owner_.send({id_, self(), *raft_state().leader, sleep_signal::wake, {}, {}});
+  }
+
+  void update_sleep(instant now) {
+    auto const& s = raft_state();
+    is_quiesced_ = is_quiesced_ && s.leader && (leads() ? is_idle(now) : is_up(*s.leader));
+    if (s.leader) is_preferred_ = false;
+    bool const sleeps = s.leader ? is_quiesced_ : !could_win();
+    if (is_preferred_ && is_asleep() && !sleeps && s.deadline) {
+      controls_.clock.skip(*s.deadline - controls_.clock.read(now), now);
+    }
+    controls_.clock.set_paused(sleeps, now);
+  }
+
+  /// Whether a leader's heartbeats would achieve nothing.
+  bool is_idle(instant now) const {
+    auto const& s = raft_state();
+    log_index const last = s.log.last_index();
+    if (s.commit != last || s.writes.outstanding() != 0 || !s.reads.waiting.empty() ||
+        s.successor != node_id{})
+      return false;
+    for (std::size_t place = 0; place < s.member_count(); ++place) {
+      if (place == s.own_place() || !is_up(members().members[place].node)) continue;
+      if (!s.peers[place].has_replied || s.peers[place].match_index != last) return false;
+    }
+    if (!s.all_vote && raft::next_configuration(s, controls_.clock.read(now))) return false;
+    return !replica_->core().is_cut_off([this](node_id member) { return is_up(member); });
+  }
+
+  bool could_win() const {
+    int margin = 0;
+    for (group_member const& member : members().members) {
+      if (member.incoming) margin += is_up(member.node) ? 1 : -1;
+    }
+    return margin > 0 && raft_state().is_voter();
+  }
+
+  /// A restarted core refuses votes for an election timeout, which never ends on a stopped clock.
+  void end_restart_lease(instant now) {
+    auto const& s = raft_state();
+    if (!s.has_restarted || !s.deadline) return;
+    duration const left = (*s.deadline + s.options.election_timeout) -
+                          (controls_.clock.read(now) + s.randomized_election_timeout);
+    controls_.clock.skip(left, now);
+  }
+
+  /// When many groups fail over at once, a turn outlasts the delay that separates the followers'
+  /// pre-votes. Of two that cross, only one is granted, or the vote would split.
+  bool outranks(group_message const& rival) const {
+    auto const& s = raft_state();
+    return rival.body.type == raft::message_type::pre_vote && s.role == raft::role::pre_candidate &&
+           s.quick_elections != 0 && rival.body.term == next(s.term) &&
+           rival.body.position == s.log.last() && !is_asleep() &&
+           mix64(mix64(id_) ^ self().value) > mix64(mix64(id_) ^ rival.from.value);
+  }
+
+  group_id id_;
+  group_log& log_;
+  group_owner& owner_;
+  core_controls controls_;
+  std::optional<replica_type> replica_;
+  instant awake_until_;
+  bool is_preferred_ = false;
+  bool is_quiesced_ = false;  // the leader's last request was a heartbeat with `sleep`
+  bool is_announcing_sleep_ = false;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"
