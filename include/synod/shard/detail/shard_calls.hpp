@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -33,6 +34,11 @@ class shard_calls {
   /// `how` is `question` or `exactly_once`, with the guarantees of `replicated` within each group.
   virtual void send(group_id, delivery how, byte_view request, call_options const&,
                     response_handler then) = 0;
+  /// Calls to one group with the same `order`, unless it is 0, execute in the order of sending.
+  virtual void send_ordered(group_id group, delivery how, byte_view request, call_options const& options,
+                            [[maybe_unused]] std::uint64_t order, response_handler then) {
+    send(group, how, request, options, std::move(then));
+  }
 
  protected:
   ~shard_calls() = default;

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: BSL-1.0
+// The frames of a sharded service, within the framing of wire/peer_frames.hpp.
+//
+// | kind      | body                                        |
+// |-----------|---------------------------------------------|
+// | hello     | peer_hello, shard_hello                     |
+// | refusal   | peer_refusal                                |
+// | ready     | mesh_notice                                 |
+// | message   | consensus messages of any number of groups  |
+// | forwarded | call_record, repeated                       |
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/machine/detail/append.hpp"
+#include "synod/reflect/base_types.hpp"
+#include "synod/reflect/decode.hpp"
+#include "synod/reflect/plain_struct.hpp"
+#include "synod/replica/answer.hpp"
+#include "synod/shard/detail/disk_ledger.hpp"
+#include "synod/shard/detail/ids.hpp"
+#include "synod/wire/peer_frames.hpp"
+#include "synod/wire/peer_hello.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+inline constexpr std::uint32_t mesh_version = 1;
+/// In `peer_identity::agrees_by`, so that a single group rejects us, and in our own refusals.
+inline constexpr char const* mesh_protocol = "sharded raft";
+/// In a client's `peer_hello::to`, so that a single group's client port rejects it.
+inline constexpr node_id any_sharded_node{UINT64_MAX};
+
+/// Fixed when the service is created. Clients set only `machine`.
+struct cluster_settings {
+  std::uint64_t machine = 0;
+  std::uint32_t shards = 0;
+  std::uint32_t replicas = 0;
+  std::uint64_t limits = 0;  ///< a hash of the options that affect replicated state
+  std::uint64_t origin = 0;  ///< a hash of the initial map; 0 until a joining node is added
+};
+
+/// Later versions may append to it.
+struct shard_hello {
+  std::uint32_t version = mesh_version;
+  std::uint32_t oldest = mesh_version;  ///< that the sender can work with
+  cluster_settings settings;
+  std::uint64_t map_version = 0;  ///< 0: no map
+};
+
+struct mesh_hello {
+  adapters::peer_hello peer;
+  shard_hello shard;
+
+  bool is_sharded() const { return peer.from.agrees_by == mesh_protocol; }
+};
+
+/// The second step of the handshake between nodes.
+struct introduction {
+  disk_ledger ledger;
+  std::string client_address;
+  byte_view map;  ///< empty unless it is newer than the receiver's
+};
+struct progress_notice {
+  std::uint64_t map_version = 0;
+  std::uint64_t mark = 0;
+};
+struct map_request {
+  std::uint64_t known_version = 0;
+};
+struct map_response {
+  byte_view map;  ///< empty if there is no newer one
+};
+/// From a node to its clients.
+struct node_directory {
+  std::uint64_t map_version = 0;
+  std::map<node_id, std::string> client_addresses;  ///< of the nodes that it reaches
+};
+using mesh_notice =
+    std::variant<introduction, progress_notice, map_request, map_response, node_directory>;
+
+enum class call_verb : std::uint8_t { propose, query, cancel, respond };
+constexpr call_verb last_value(call_verb) noexcept { return call_verb::respond; }
+
+struct call_record {
+  call_verb verb = call_verb::propose;
+  group_id group = 0;
+  std::uint64_t number = 0;  ///< chosen by the requester
+  std::uint32_t node = 0;    ///< a request's destination; a response's leader hint, or 0
+  std::uint32_t count = 0;   ///< the responses that a request expects; a response's offset
+  byte_view bytes = {};
+  outcome what = outcome::unknown;
+  refusal reason = refusal::stopped;
+};
+
+constexpr std::uint32_t wire_node(node_id node_or_replica) noexcept {
+  return static_cast<std::uint32_t>(node_of(node_or_replica).value);
+}
+
+inline call_record response_record(group_id group, std::uint64_t number, answer const& what) {
+  return {call_verb::respond, group, number, wire_node(what.leader.value_or(node_id{})),
+          what.offset, what.response, what.what, what.reason};
+}
+
+inline answer answer_in(call_record const& response) {
+  answer what{response.what, response.count, response.bytes, response.reason, {}};
+  if (response.node != 0) what.leader = node_id{response.node};
+  return what;
+}
+
+/// Whether this outcome covers all remaining entries of a proposal.
+constexpr bool ends_request(outcome what) noexcept {
+  return what == outcome::refused || what == outcome::unknown;
+}
+
+inline constexpr error unexpected_frame{errc::bad_input, "frame: not expected here", 0};
+
+template <class... Values>
+std::vector<std::byte> mesh_bytes(Values const&... values) {
+  std::vector<std::byte> bytes;
+  machine::detail::append(bytes, values...);
+  return bytes;
+}
+
+inline result<mesh_hello> read_mesh_hello(byte_view body) {
+  mesh_hello hello;
+  byte_reader reader{body};
+  if (!reader.get(hello.peer)) return reader.error();
+  if (hello.is_sharded() && !reader.get(hello.shard)) return reader.error();
+  return hello;
+}
+
+/// Stops at the first record that is malformed, or for which `accept` returns false.
+template <class Accept>
+std::optional<error> read_calls(byte_view body, Accept accept) {
+  for (byte_reader reader{body}; reader.at() != body.size();) {
+    std::size_t const start = reader.at();
+    call_record record;
+    if (!reader.get(record)) return reader.error();
+    if (!accept(record)) return error{errc::bad_input, "call: not allowed here", start};
+  }
+  return std::nullopt;
+}
+
+inline constexpr std::size_t max_refusal_text = 400;
+
+inline adapters::peer_refusal mesh_refusal(
+    std::string_view text, adapters::hello_refusal why = adapters::hello_refusal::other_members) {
+  return {why, adapters::printable(text, max_refusal_text), mesh_protocol};
+}
+
+inline std::string refusal_text(adapters::peer_refusal const& sent) {
+  if (sent.expected != mesh_protocol) return "it runs a single group, not a sharded service";
+  if (sent.why == adapters::hello_refusal::another_agreement) return adapters::to_text(sent);
+  return adapters::printable(sent.found, max_refusal_text);
+}
+
+/// The checks that apply to both nodes and clients.
+inline std::optional<adapters::peer_refusal> check_hello(mesh_hello const& theirs,
+                                                         mesh_hello const& ours) {
+  using adapters::hello_refusal;
+  if (!theirs.is_sharded()) return mesh_refusal("a single group", hello_refusal::another_agreement);
+  if (theirs.shard.oldest > mesh_version || theirs.shard.version < ours.shard.oldest) {
+    return mesh_refusal("another sharding protocol version (" + std::to_string(theirs.shard.version) +
+                        " instead of " + std::to_string(mesh_version) + ")");
+  }
+  if (theirs.peer.from.cluster != ours.peer.from.cluster) {
+    return mesh_refusal("another cluster (" + theirs.peer.from.cluster + " instead of " +
+                        ours.peer.from.cluster + ")");
+  }
+  if (theirs.shard.settings.machine == ours.shard.settings.machine) return std::nullopt;
+  return mesh_refusal("another machine: its type or version differs", hello_refusal::another_machine);
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: BSL-1.0
+// A connection that batches the calls of all groups into few frames.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <list>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/node/detail/cluster_node.hpp"
+#include "synod/node/report_once.hpp"
+#include "synod/shard/detail/mesh_frames.hpp"
+#include "synod/shard/detail/network_ports.hpp"
+#include "synod/wire/detail/peer_link.hpp"
+#include "synod/wire/detail/single_line.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// A link that is silent for `silence` closes.
+inline adapters::peer_options mesh_link_options(duration silence, adapters::encryption* tls) {
+  adapters::peer_options options;
+  options.max_frame_bytes = max_peer_frame_bytes + 1;
+  options.max_queue_bytes = std::size_t{32} << 20;
+  options.keep_alive = {silence.ns / 4};
+  options.silence = silence;
+  options.encryption = tls;
+  return options;
+}
+
+inline constexpr duration client_silence = seconds(2);
+
+inline std::string node_text(node_id node) { return "node " + std::to_string(node.value); }
+
+class event_log {
+ public:
+  event_log(adapters::detail::cluster_node& node, std::function<void(std::string_view)> events)
+      : node_(node), events_(std::move(events)) {}
+
+  void report(std::string const& event) const {
+    if (events_) events_(adapters::detail::single_line(event));
+  }
+  /// At most once a minute.
+  void report_recurring(std::string const& event) {
+    if (recent_.is_due({}, event, node_.now())) report(event);
+  }
+
+ private:
+  adapters::detail::cluster_node& node_;
+  std::function<void(std::string_view)> events_;
+  adapters::report_once recent_;
+};
+
+/// Loses no call or notice while it is open. If the other side stops reading, it raises `on_end`.
+class mesh_link {
+ public:
+  using frame_kind = adapters::frame_kind;
+  using link_stage = adapters::detail::link_stage;
+
+  mesh_link(adapters::detail::cluster_node& node, adapters::detail::peer_link& link,
+            adapters::detail::link_events& events)
+      : node_(node), link_(link.shared()), events_(events), flush_(node, [this] { flush(); }) {}
+  ~mesh_link() { link_->close(); }
+
+  adapters::detail::peer_link& raw() const noexcept { return *link_; }
+  bool is_open() const noexcept { return link_->stage == link_stage::open; }
+
+  void send_hello(mesh_hello const& hello) {
+    link_->send(2, frame_kind::hello, mesh_bytes(hello.peer, hello.shard));
+  }
+
+  void send_notice(mesh_notice const& notice) {
+    if (link_->send(2, frame_kind::ready, mesh_bytes(notice))) return;
+    has_overflowed_ = true;
+    flush_.set({});
+  }
+
+  /// False: there is no room for another request. Responses and cancellations are always taken.
+  bool send_call(call_record const& record) {
+    bool const is_request = record.verb == call_verb::propose || record.verb == call_verb::query;
+    if (is_request && is_congested()) return false;
+    has_overflowed_ |= queued_bytes_ > max_queued_bytes;
+    if (has_overflowed_) return true;
+    if (batches_.empty()) flush_.set({});
+    if (batches_.empty() || batches_.back().size() >= batch_bytes) batches_.emplace_back();
+    machine::detail::append(batches_.back(), record);
+    queued_bytes_ += encoded_size(record);
+    return true;
+  }
+
+  bool is_congested() const noexcept { return queued_bytes_ > max_queued_bytes / 16; }
+
+  /// The link ends once the other side has read the reason.
+  void reject(adapters::peer_refusal const& why) {
+    send_batches();
+    link_->send(2, frame_kind::refusal, {}, why);
+    link_->end_gently();
+  }
+
+  void flush_and_close() {
+    send_batches();
+    link_->flush_and_close();
+  }
+
+ private:
+  static constexpr std::size_t batch_bytes = std::size_t{256} << 10;
+  static constexpr std::size_t max_queued_bytes = std::size_t{128} << 20;
+
+  // Calls fill at most half of the link's queue, which leaves room for consensus messages.
+  void send_batches() {
+    while (!batches_.empty() && link_->send(1, frame_kind::forwarded, batches_.front())) {
+      queued_bytes_ -= batches_.front().size();
+      batches_.pop_front();
+    }
+  }
+
+  void flush() {
+    if (!is_open()) return;
+    if (has_overflowed_) {
+      auto const link = link_;  // `on_end` destroys this object
+      link->close();
+      return events_.on_end(*link, link_stage::open, "it does not read what is sent to it");
+    }
+    send_batches();
+    if (!batches_.empty()) flush_.set(node_.now() + milliseconds(2));
+  }
+
+  adapters::detail::cluster_node& node_;
+  std::shared_ptr<adapters::detail::peer_link> link_;
+  adapters::detail::link_events& events_;
+  std::list<std::vector<std::byte>> batches_;
+  std::size_t queued_bytes_ = 0;
+  bool has_overflowed_ = false;
+  adapters::detail::cluster_node::alarm flush_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: BSL-1.0
+// What the network of a sharded node needs from the rest of the node.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "synod/base/abi.hpp"
+#include "synod/consensus/payload.hpp"
+#include "synod/replica/answer.hpp"
+#include "synod/service/service_options.hpp"
+#include "synod/shard/detail/ids.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+struct shard_map;
+
+inline constexpr std::size_t max_peer_frame_bytes = std::size_t{4} << 20;
+
+/// Null: plain connections. Both outlive the network.
+struct link_security {
+  adapters::encryption* peers = nullptr;
+  adapters::encryption* clients = nullptr;
+};
+
+class network_host {
+ public:
+  /// Up and down alternate for each node.
+  virtual void on_peer_up(node_id) = 0;
+  virtual void on_peer_down(node_id) = 0;
+  /// An error closes the connection.
+  virtual std::optional<error> on_peer_frame(node_id from, byte_view) = 0;
+
+  /// Every request is answered through `node_network::on_answer`, as `replica` would answer it.
+  /// Only the leader accepts requests, and it holds queries only while it leads.
+  virtual void propose(group_id, ticket, payload) = 0;
+  virtual void query(group_id, ticket, byte_view) = 0;
+  virtual void cancel_query(group_id, ticket) = 0;
+
+  virtual void on_map(shard_map const&) = 0;
+  /// The network has flushed the storage, which now needs polling.
+  virtual void on_storage_write() {}
+  /// The network has stopped.
+  virtual void on_failure(failure_kind, std::string const&) = 0;
+
+ protected:
+  ~network_host() = default;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: BSL-1.0
+// What a node stores about itself and its cluster, and which peers it admits.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/hash/xxh3.hpp"
+#include "synod/shard/detail/group_storage.hpp"
+#include "synod/shard/detail/mesh_link.hpp"
+#include "synod/shard/detail/placement.hpp"
+#include "synod/shard/detail/shard_map.hpp"
+#include "synod/shard/options.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+struct stored_identity {
+  std::uint32_t format = 1;
+  cluster_settings settings;
+  disk_ledger ledger;
+  std::string fence;  ///< why this directory must not serve again
+};
+
+/// Why a handshake fails.
+struct peer_verdict {
+  std::string why;
+  bool stops_this_node = false;
+};
+
+/// Begins with the name of the option; empty if they match.
+inline std::string settings_mismatch(cluster_settings const& found, cluster_settings const& expected) {
+  auto const instead = [](std::uint32_t a, std::uint32_t b) {
+    return " (" + std::to_string(a) + " instead of " + std::to_string(b) + ")";
+  };
+  if (found.machine != expected.machine) return "data: another machine type or version";
+  if (found.shards != expected.shards)
+    return "shards: another shard count" + instead(found.shards, expected.shards);
+  if (found.replicas != expected.replicas)
+    return "replicas: another replica count" + instead(found.replicas, expected.replicas);
+  if (found.limits != expected.limits) return "max_sessions or transactions: other limits";
+  if (found.origin != 0 && expected.origin != 0 && found.origin != expected.origin)
+    return "peers: another list of initial nodes; a node that is added later needs `joins`";
+  return {};
+}
+
+class node_identity {
+ public:
+  node_identity(group_storage& storage, sharded_options const& options)
+      : storage_(storage), options_(options), self_{options.id} {}
+
+  /// Loads or creates the records, and makes this boot durable.
+  std::optional<service_error> open(std::vector<map_node> const& peers, std::uint64_t machine,
+                                    std::uint64_t process) {
+    cluster_settings const wanted{machine, options_.shards, options_.replicas,
+                                  hash_of(mesh_bytes(options_.max_sessions))};
+    bool const is_new = storage_.record("identity").empty();
+    if (auto failed = is_new ? create(wanted, peers) : load(wanted)) return failed;
+    stored_.ledger.add_boot(self_, {storage_.disk_id(), storage_.boot_count().value, process, written_mark_});
+    if (save_and_sync()) return std::nullopt;
+    return service_error("data: " + storage_.failure_text(), failure_kind::data);
+  }
+
+  node_id self() const noexcept { return self_; }
+  disk_ledger const& ledger() const noexcept { return stored_.ledger; }
+  shard_map const* map() const noexcept { return map_ ? &*map_ : nullptr; }
+  shard_map const* first_map() const noexcept { return first_map_ ? &*first_map_ : nullptr; }
+  std::uint64_t map_version() const noexcept { return map_ ? map_->version : 0; }
+  bool is_removed(node_id node) const { return map_ && map_->is_removed(node); }
+  /// Whether enough initial nodes are known to accept this disk, according to `bootstrap`.
+  bool may_serve() const noexcept { return map_ && is_bootstrapped_; }
+
+  /// The encoded map; empty unless it is newer.
+  byte_view map_after(std::uint64_t version) const {
+    return version < map_version() ? storage_.record("map") : byte_view{};
+  }
+
+  /// False unless it is newer.
+  bool adopt(shard_map const& newer) {
+    if (newer.version <= map_version() || newer.shards() != options_.shards) return false;
+    map_ = newer;
+    storage_.put_record("map", encode_map(newer));
+    return true;
+  }
+
+  mesh_hello hello(node_id to) const {
+    mesh_hello ours;
+    ours.peer.from.cluster = options_.cluster;
+    ours.peer.from.node = self_;
+    ours.peer.from.process = ledger().boots.back().process;
+    ours.peer.from.agrees_by = mesh_protocol;
+    ours.peer.to = to;
+    ours.shard.settings = stored_.settings;
+    ours.shard.map_version = map_version();
+    return ours;
+  }
+
+  /// The first step of the handshake.
+  std::optional<adapters::peer_refusal> check(mesh_hello const& theirs) const {
+    node_id const peer = theirs.peer.from.node;
+    if (auto wrong = check_hello(theirs, hello(peer))) return wrong;
+    if (peer == node_id{}) return mesh_refusal("this is a peer port; use the `clients` address");
+    if (peer == self_) return mesh_refusal("both sides are " + node_text(peer));
+    if (theirs.peer.to != self_)
+      return mesh_refusal("meant for " + node_text(theirs.peer.to) + ", met " + node_text(self_));
+    std::string const mismatch = settings_mismatch(theirs.shard.settings, stored_.settings);
+    if (!mismatch.empty()) return mesh_refusal(mismatch);
+    bool const is_known = map_ && (map_->find(peer) != nullptr || is_removed(peer));
+    if (is_known || theirs.shard.map_version > map_version()) return std::nullopt;
+    return mesh_refusal(node_text(peer) + " is not a member yet; call add_node or replace_node");
+  }
+
+  /// The second step. Both sides have the same evidence, so the one at fault stops by itself.
+  std::optional<peer_verdict> judge(mesh_hello const& from, disk_ledger const& theirs) const {
+    node_id const peer = from.peer.from.node;
+    if (is_another_bootstrap(peer, theirs)) {
+      return peer_verdict{"the cluster was bootstrapped twice: " + node_text(self_) + " and " +
+                              node_text(peer) + " come from different bootstraps",
+                          ledger().initial_disks() < ledger().initial_nodes.size()};
+    }
+    auto const blame = [&](node_id node, char const* fault) {
+      return peer_verdict{node_text(node) + " " + fault +
+                              "; check `data`, or replace the node under a new ID", node == self_};
+    };
+    if (char const* const fault = ledger().fault_of(self_, theirs)) return blame(self_, fault);
+    if (char const* const fault = theirs.fault_of(peer, ledger())) return blame(peer, fault);
+    char const* const reused = "joins under the ID of an initial node";
+    if (!map_ && theirs.is_initial(self_)) return blame(self_, reused);
+    if (from.shard.map_version == 0 && ledger().is_initial(peer)) return blame(peer, reused);
+    return std::nullopt;
+  }
+
+  /// Records what an admitted peer knows. False: the storage has failed.
+  bool learn(mesh_hello const& from, disk_ledger const& theirs) {
+    if (stored_.settings.origin == 0) {
+      stored_.settings.origin = from.shard.settings.origin;
+      stored_.ledger.initial_nodes = theirs.initial_nodes;
+    }
+    std::size_t const known_disks = ledger().disks.size();
+    bool const has_changed = stored_.ledger.merge(theirs);
+    if (ledger().disks.size() != known_disks) return save_and_sync();
+    if (has_changed) save();
+    return true;
+  }
+
+  void fence(std::string const& why) {
+    stored_.fence = why;
+    save_and_sync();
+  }
+
+  void save() { storage_.put_record("identity", mesh_bytes(stored_)); }
+
+  std::uint64_t durable_mark() const { return ledger().disks.at(self_).mark; }
+  bool is_mark_pending() const { return durable_mark() != written_mark_; }
+  void raise_mark() { storage_.put_record("mark", mesh_bytes(++written_mark_)); }
+  void confirm_mark() {
+    if (storage_.are_records_durable()) note_mark(self_, written_mark_);
+  }
+  void note_mark(node_id node, std::uint64_t mark) {
+    std::uint64_t& known = stored_.ledger.disks.at(node).mark;
+    known = std::max(known, mark);
+  }
+
+ private:
+  static std::uint64_t hash_of(byte_view bytes) {
+    return hash_key<xxh3>(std::string_view{reinterpret_cast<char const*>(bytes.data()), bytes.size()});
+  }
+
+  std::optional<service_error> create(cluster_settings const& wanted, std::vector<map_node> const& peers) {
+    stored_.settings = wanted;
+    if (options_.joins) return std::nullopt;
+    if (options_.bootstrap == bootstrap_policy::never)
+      return service_error("bootstrap: is `never`, and the directory is empty", failure_kind::data);
+    std::string why;
+    first_map_ = initial_map(peers, options_.shards, options_.replicas, why);
+    if (!first_map_) return service_error("peers: " + why);
+    std::vector<std::byte> const encoded = encode_map(*first_map_);
+    storage_.put_record("first-map", encoded);
+    adopt(*first_map_);
+    stored_.settings.origin = hash_of(encoded) | 1;
+    for (map_node const& each : peers) stored_.ledger.initial_nodes.push_back(each.id);
+    return std::nullopt;
+  }
+
+  std::optional<service_error> load(cluster_settings const& wanted) {
+    auto const found = decode<stored_identity>(storage_.record("identity"));
+    if (!found || found->format != stored_.format || !found->ledger.is_valid_for(self_) ||
+        !load_map("map", map_) || !load_map("first-map", first_map_)) {
+      return service_error("data: the directory belongs to another node or to a newer version",
+                           failure_kind::data);
+    }
+    stored_ = *found;
+    if (!stored_.fence.empty())
+      return service_error("data: the directory is fenced: " + stored_.fence, failure_kind::data);
+    if (is_removed(self_))
+      return service_error("id: " + node_text(self_) + " was removed from the cluster", failure_kind::removed);
+    if (stored_.settings.origin == 0) stored_.settings = wanted;  // it has not joined yet
+    std::string const mismatch = settings_mismatch(wanted, stored_.settings);
+    if (!mismatch.empty()) return service_error(mismatch + " than the directory was created with");
+    if (auto const mark = decode<std::uint64_t>(storage_.record("mark"))) written_mark_ = *mark;
+    return std::nullopt;
+  }
+
+  bool load_map(std::string_view name, std::optional<shard_map>& into) const {
+    if (storage_.record(name).empty()) return true;
+    if (auto found = decode_map(storage_.record(name))) into = std::move(*found);
+    return into.has_value();
+  }
+
+  bool save_and_sync() {
+    save();
+    std::size_t const all = ledger().initial_nodes.size();
+    bool const needs_all = options_.bootstrap == bootstrap_policy::all && first_map_;
+    is_bootstrapped_ = ledger().initial_disks() >= (needs_all ? all : all / 2 + 1);
+    return storage_.sync().code == errc::ok;
+  }
+
+  bool is_another_bootstrap(node_id peer, disk_ledger const& theirs) const {
+    disk_ledger const& ours = ledger();
+    if (ours.disagrees_on(self_, theirs) && ours.disagrees_on(peer, theirs)) return true;
+    return std::any_of(ours.initial_nodes.begin(), ours.initial_nodes.end(), [&](node_id node) {
+      return node != self_ && node != peer && ours.disagrees_on(node, theirs);
+    });
+  }
+
+  group_storage& storage_;
+  sharded_options const& options_;
+  node_id self_;
+  stored_identity stored_;
+  std::optional<shard_map> map_;
+  std::optional<shard_map> first_map_;
+  std::uint64_t written_mark_ = 0;
+  bool is_bootstrapped_ = false;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: BSL-1.0
+// The network side of a sharded node: its peers, its clients, its own calls and the map.
+//
+// Nodes announce the version of their map. A node that is behind fetches the map from one peer.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "synod/base/abi.hpp"
+#include "synod/shard/detail/checked_options.hpp"
+#include "synod/shard/detail/client_port.hpp"
+#include "synod/shard/detail/node_mesh.hpp"
+#include "synod/shard/detail/shard_router.hpp"
+#include "synod/shard/metrics.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+class node_network final : private mesh_events, private router_links, private server_links {
+ public:
+  /// `machine` identifies the state machine's type and version.
+  node_network(adapters::detail::cluster_node& node, scheduler& clock, group_storage& storage,
+               sharded_options options, std::uint64_t machine, network_host& host, link_security tls = {})
+      : node_(node), storage_(storage), options_(std::move(options)), machine_(machine), host_(host),
+        log_(node, options_.events), identity_(storage, options_),
+        mesh_(node, identity_, mesh_link_options(options_.election_timeout, tls.peers), log_, *this),
+        server_(identity_.self(), options_.max_calls, host, *this),
+        clients_(node, identity_, server_, log_, options_.max_clients, tls.clients),
+        router_(std::make_shared<shard_router>(node, clock, static_cast<router_links&>(*this),
+                    adapters::call_limits{options_.call_timeout, options_.max_calls})),
+        tick_(node, [this] { tick(); }) {}
+
+  /// After an error, destroy the network.
+  std::optional<service_error> start() try {
+    using adapters::detail::refuse;
+    node_addresses const at = check_options(options_);
+    if (auto const why = mesh_.listen(at.listen)) refuse(at.listen_option, *why, failure_kind::address);
+    if (auto const why = at.clients ? clients_.listen(*at.clients) : std::nullopt)
+      refuse("clients", *why, failure_kind::address);
+    if (auto failed = identity_.open(at.peers, machine_, node_.driver().random_bits())) return failed;
+    clients_.set_address(identity_.self(), at.advertised_clients);
+    mesh_.start(at.peers, at.advertised_clients);
+    router_->on_new_routes();
+    return std::nullopt;
+  } catch (service_error const& failed) {
+    return failed;
+  }
+
+  /// Not from inside `network_host::propose` or `query`.
+  void stop() {
+    close();
+    router_->stop();
+  }
+
+  shard_calls& calls() const noexcept { return *router_; }
+  /// For callers that outlive the stopped node.
+  std::shared_ptr<shard_calls> shared_calls() const noexcept { return router_; }
+  void report(std::string const& event) const { log_.report(event); }
+
+  /// Null on a joining node until it is added.
+  shard_map const* map() const override { return identity_.map(); }
+  /// Null unless this disk took part in the bootstrap.
+  shard_map const* initial_map() const noexcept { return identity_.first_map(); }
+
+  /// `committed` is ignored unless it is newer.
+  void offer_map(shard_map const& committed) {
+    if (adopt(committed)) announce();
+  }
+
+  bool is_up(node_id node) const { return node == identity_.self() || peers_.contains(node); }
+
+  /// False: the peer is down, or its queue is full.
+  bool send(node_id to, byte_view frame) {
+    mesh_link const* const link = mesh_.link_to(to);
+    if (link == nullptr) return false;
+    note_activity();
+    return link->raw().send(2, adapters::frame_kind::message, frame);
+  }
+
+  void on_answer(ticket id, answer const& what) { server_.on_answer(id, what); }
+  void on_elected(group_id group) { router_->on_leader(group, identity_.self()); }
+
+  /// Why this node accepts no requests; empty if it does.
+  std::string unready() const {
+    if (is_closed_) return "stopped";
+    if (may_serve()) return {};
+    std::string const why = map() ? "waiting for more of the initial nodes" : "waiting to be added";
+    return mesh_.last_rejection().empty() ? why : why + "; " + mesh_.last_rejection();
+  }
+
+  /// Without `replicas`.
+  sharded_metrics metrics() const {
+    return {.map_version = identity_.map_version(), .connected = peers_.size(),
+            .calls = router_->waiting_calls(), .requests = server_.size(), .relayed = server_.relayed(),
+            .clients = clients_.size(), .client_rejections = clients_.rejections()};
+  }
+
+ private:
+  struct peer_progress {
+    std::uint64_t map_version = 0;
+    progress_notice sent;
+  };
+
+  void close() {
+    is_closed_ = true;
+    tick_.cancel();
+    mesh_.stop();
+    clients_.stop();
+    peers_.clear();
+  }
+
+  void flush_records() {
+    storage_.flush(node_.now());
+    host_.on_storage_write();
+  }
+
+  // --- the map and the disk's mark ---
+
+  bool adopt(shard_map const& newer) {
+    if (is_closed_ || !identity_.adopt(newer)) return false;
+    if (identity_.is_removed(identity_.self())) {
+      (void)storage_.sync();  // if it fails, the peers repeat the news at the next start
+      on_fatal(failure_kind::removed, node_text(identity_.self()) + " was removed from the cluster");
+      return false;
+    }
+    flush_records();
+    tick_later();
+    mesh_.follow_map();
+    router_->on_new_routes();
+    host_.on_map(*map());
+    return true;
+  }
+
+  void fetch_map() {
+    if (peers_.contains(fetching_from_)) return;
+    for (auto const& [id, peer] : peers_) {
+      if (peer.map_version <= identity_.map_version()) continue;
+      fetching_from_ = id;
+      return mesh_.link_to(id)->send_notice(map_request{identity_.map_version()});
+    }
+  }
+
+  void announce() {
+    progress_notice const now{identity_.map_version(), identity_.durable_mark()};
+    for (auto& [id, peer] : peers_) {
+      bool const knows_map = std::max(peer.map_version, peer.sent.map_version) >= now.map_version;
+      if (knows_map && peer.sent.mark == now.mark) continue;
+      peer.sent = now;
+      mesh_.link_to(id)->send_notice(now);
+    }
+  }
+
+  void note_activity() {
+    if (!std::exchange(was_active_, true)) tick_later();
+  }
+
+  void tick_later() {
+    duration const timeout = options_.election_timeout;
+    if (!is_closed_) tick_.set(node_.now() + duration{timeout.ns / 2});
+  }
+
+  // An idle node does not tick.
+  void tick() {
+    identity_.confirm_mark();
+    announce();
+    clients_.announce();
+    if (!identity_.is_mark_pending()) {
+      if (!std::exchange(was_active_, false)) return;
+      identity_.raise_mark();
+    }
+    flush_records();
+    tick_later();
+  }
+
+  // --- mesh_events ---
+
+  std::optional<error> on_encoded_map(byte_view encoded) override {
+    if (encoded.empty()) return std::nullopt;
+    auto const decoded = decode_map(encoded);
+    if (!decoded) return decoded.error();
+    adopt(*decoded);
+    return std::nullopt;
+  }
+
+  void on_up(node_id id, std::string const& client_address) override {
+    peers_[id] = {};
+    clients_.set_address(id, client_address);
+    flush_records();
+    tick_later();
+    router_->on_new_routes();
+    host_.on_peer_up(id);
+  }
+
+  void on_down(node_id id) override {
+    peers_.erase(id);
+    if (fetching_from_ == id) fetching_from_ = {};
+    fetch_map();
+    clients_.erase_address(id);
+    identity_.save();  // the peer's last mark
+    flush_records();
+    tick_later();
+    server_.on_disconnect(id.value);
+    router_->on_disconnect(id);
+    host_.on_peer_down(id);
+  }
+
+  std::optional<error> on_frame(node_id from, adapters::frame_kind kind, byte_view body) override {
+    if (kind == adapters::frame_kind::message) return host_.on_peer_frame(from, body);
+    if (kind == adapters::frame_kind::forwarded)
+      return read_calls(body, [&](call_record const& each) { return on_call(from, each); });
+    if (kind != adapters::frame_kind::ready) return unexpected_frame;
+    auto const notice = decode<mesh_notice>(body);
+    return notice ? on_notice(from, *notice) : notice.error();
+  }
+
+  std::optional<error> on_notice(node_id from, mesh_notice const& notice) {
+    if (auto const* const progress = std::get_if<progress_notice>(&notice)) {
+      peers_.at(from).map_version = progress->map_version;
+      identity_.note_mark(from, progress->mark);
+      if (progress->map_version > identity_.map_version()) fetch_map();
+    } else if (auto const* const request = std::get_if<map_request>(&notice)) {
+      mesh_.link_to(from)->send_notice(map_response{identity_.map_after(request->known_version)});
+    } else if (auto const* const response = std::get_if<map_response>(&notice)) {
+      if (auto const bad = on_encoded_map(response->map)) return bad;
+      fetching_from_ = {};
+      fetch_map();
+    } else {
+      return unexpected_frame;
+    }
+    return std::nullopt;
+  }
+
+  void on_fatal(failure_kind kind, std::string const& why) override {
+    close();
+    host_.on_failure(kind, kind == failure_kind::disk ? why + ": " + storage_.failure_text() : why);
+  }
+
+  // --- calls ---
+
+  bool on_call(node_id from, call_record const& record) {
+    if (record.verb != call_verb::respond) return server_.on_request(from.value, record);
+    if ((record.number & relayed_bit) != 0) {
+      server_.on_answer({record.number & ~relayed_bit}, answer_in(record));
+    } else {
+      router_->on_response(record);
+    }
+    return true;
+  }
+
+  mesh_link* link_to(origin_id to) const {
+    return to > last_node_origin ? clients_.link_to(to) : mesh_.link_to({to});
+  }
+  bool may_serve() const override { return !is_closed_ && identity_.may_serve(); }
+  bool is_congested(origin_id to) const override {
+    mesh_link const* const link = link_to(to);
+    return link != nullptr && link->is_congested();
+  }
+  bool transmit(origin_id to, call_record const& record) override {
+    note_activity();  // a shard with one replica sends no consensus messages
+    if (to == options_.id) return on_call(identity_.self(), record);
+    mesh_link* const link = link_to(to);
+    return link != nullptr && link->send_call(record);
+  }
+  node_id next_hop(node_id target) override { return is_up(target) ? target : node_id{}; }
+  bool send_call(node_id hop, call_record const& record) override { return transmit(hop.value, record); }
+
+  adapters::detail::cluster_node& node_;
+  group_storage& storage_;
+  sharded_options options_;
+  std::uint64_t machine_;
+  network_host& host_;
+  event_log log_;
+  node_identity identity_;
+  node_mesh mesh_;
+  request_server server_;
+  client_port clients_;
+  std::shared_ptr<shard_router> router_;
+  std::map<node_id, peer_progress> peers_;  // those that are up
+  node_id fetching_from_;
+  bool was_active_ = false;  // since the mark was last raised
+  bool is_closed_ = false;
+  adapters::detail::cluster_node::alarm tick_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: BSL-1.0
+// Passes requests to the local groups, or relays them for a client that cannot reach the leader.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <tuple>
+
+#include "synod/base/abi.hpp"
+#include "synod/machine/sessions.hpp"
+#include "synod/shard/detail/mesh_frames.hpp"
+#include "synod/shard/detail/network_ports.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// The sender of a request: a node's ID, or a higher number for a client's connection.
+using origin_id = std::uint64_t;
+inline constexpr origin_id last_node_origin = UINT32_MAX;
+
+/// Set in the numbers of relayed requests, and never in those of a router.
+inline constexpr std::uint64_t relayed_bit = std::uint64_t{1} << 63;
+
+class server_links {
+ public:
+  virtual bool may_serve() const = 0;
+  virtual bool is_congested(origin_id) const = 0;
+  /// False if it was certainly not sent.
+  virtual bool transmit(origin_id to, call_record const&) = 0;
+
+ protected:
+  ~server_links() = default;
+};
+
+/// A router sends only session commands. In particular, only a leader may advance the time.
+inline bool is_valid_request(call_record const& request) {
+  if (request.bytes.size() > max_peer_frame_bytes / 2) return false;
+  if (request.verb == call_verb::query) return request.count == 1;
+  if (request.verb != call_verb::propose) return request.verb == call_verb::cancel;
+  auto const entries = parse_payload(request.bytes);
+  if (!entries || entries->entries == 0 || entries->entries != request.count) return false;
+  for (payload_reader each{*entries}; !each.done();) {
+    using machine::session_verb;
+    byte_view const entry = each.next();
+    if (entry.empty()) return false;
+    auto const verb = static_cast<session_verb>(entry.front());
+    if (verb != session_verb::open && verb != session_verb::request && verb != session_verb::close) return false;
+  }
+  return true;
+}
+
+class request_server {
+ public:
+  /// Holds ten times `max_calls` requests, and twice that if the excess are proposals. Further
+  /// ones are refused, and their senders retry.
+  request_server(node_id self, std::size_t max_calls, network_host& host, server_links& links)
+      : self_(self), max_calls_(max_calls), host_(host), links_(links) {}
+
+  std::size_t size() const noexcept { return requests_.size(); }
+  std::uint64_t relayed() const noexcept { return relayed_; }
+
+  /// False if the request is malformed.
+  bool on_request(origin_id from, call_record const& in) {
+    if (!is_valid_request(in) || (in.node != self_.value && from <= last_node_origin)) return false;
+    bool const is_query = in.verb == call_verb::query;
+    if (in.verb == call_verb::cancel) {
+      auto const found = queries_.find({from, in.group, in.number});
+      if (found != queries_.end()) cancel(found->second);
+    } else if (!links_.may_serve()) {
+      links_.transmit(from, response_record(in.group, in.number, refused(refusal::not_leader)));
+    } else if (size() / (is_query ? 10 : 20) >= max_calls_) {
+      links_.transmit(from, response_record(in.group, in.number, refused(refusal::full)));
+    } else {
+      ticket const id{++last_ticket_};
+      if (is_query && !queries_.try_emplace({from, in.group, in.number}, id).second) return false;
+      requests_.emplace_hint(requests_.end(), id, request{from, in.number, in.group, in.node, in.count, is_query});
+      dispatch(id, in);
+    }
+    return true;
+  }
+
+  void on_answer(ticket id, answer const& what) {
+    auto const found = requests_.find(id);
+    if (found == requests_.end()) return;
+    request const asked = found->second;
+    if (ends_request(what.what) || --found->second.remaining == 0) erase(found);
+    bool const must_retry = asked.is_query && links_.is_congested(asked.from);
+    links_.transmit(asked.from, response_record(asked.group, asked.number, must_retry ? refused(refusal::full) : what));
+  }
+
+  void on_disconnect(origin_id gone) {
+    while (true) {
+      auto const held = queries_.lower_bound({gone, 0, 0});
+      if (held == queries_.end() || std::get<0>(held->first) != gone) break;
+      ticket const id = held->second;
+      cancel(id);
+      erase(requests_.find(id));
+    }
+    if (gone > last_node_origin) return;
+    // A node keeps its ID when it restarts, and must not get the responses for its predecessor.
+    std::erase_if(requests_, [&](auto const& each) {
+      return SYNOD_MUTANT(responses_outlive_connection, each.second.from == gone, false);
+    });
+    for (auto at = requests_.begin(); at != requests_.end();) {
+      auto const current = at++;
+      if (current->second.node == gone) on_answer(current->first, answer{});
+    }
+  }
+
+ private:
+  struct request {
+    origin_id from = 0;
+    std::uint64_t number = 0;
+    group_id group = 0;
+    std::uint32_t node = 0;
+    std::uint32_t remaining = 0;
+    bool is_query = false;
+  };
+
+  void dispatch(ticket id, call_record in) {
+    if (in.node != self_.value) {
+      ++relayed_;
+      in.number = id.value | relayed_bit;
+      if (!links_.transmit(in.node, in)) on_answer(id, refused(refusal::not_leader));
+    } else if (in.verb == call_verb::query) {
+      host_.query(in.group, id, in.bytes);
+    } else {
+      host_.propose(in.group, id, payload{in.bytes, in.count});
+    }
+  }
+
+  void cancel(ticket id) {
+    request const& held = requests_.at(id);
+    if (held.node == self_.value) return host_.cancel_query(held.group, id);
+    links_.transmit(held.node, {call_verb::cancel, held.group, id.value | relayed_bit, held.node});
+  }
+
+  void erase(std::map<ticket, request>::iterator at) {
+    if (at == requests_.end()) return;
+    if (at->second.is_query) queries_.erase({at->second.from, at->second.group, at->second.number});
+    requests_.erase(at);
+  }
+
+  node_id self_;
+  std::size_t max_calls_;
+  network_host& host_;
+  server_links& links_;
+  std::map<ticket, request> requests_;
+  std::map<std::tuple<origin_id, group_id, std::uint64_t>, ticket> queries_;
+  std::uint64_t last_ticket_ = 0;
+  std::uint64_t relayed_ = 0;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
