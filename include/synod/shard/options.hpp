@@ -23,7 +23,7 @@ struct sharded_options {
   std::string data = {};
   /// Fixed when the service is created, and the same on all nodes.
   std::uint32_t shards = 64;
-  /// Replicas of each shard, from 1 to 7. Fixed like `shards`.
+  /// Replicas of each shard, from 1 to 6. Fixed like `shards`.
   std::uint32_t replicas = 3;
   /// With an empty directory: wait for `add_node` or `replace_node` instead of bootstrapping.
   bool joins = false;

@@ -10,7 +10,6 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/checked_options.hpp"
-#include "synod/reflect/fingerprint.hpp"
 #include "synod/shard/detail/node_list.hpp"
 #include "synod/shard/detail/placement.hpp"
 #include "synod/shard/options.hpp"
@@ -33,10 +32,12 @@ inline void check_ranges(sharded_options const& o) {
   };
   within("id", o.id, UINT32_MAX);
   within("shards", o.shards, max_shards);
-  within("replicas", o.replicas, max_group_size);
+  within("replicas", o.replicas, max_replicas);
   within("max_clients", o.max_clients, UINT32_MAX);
   within("max_sessions", o.max_sessions, 1'000'000);
-  within("max_moves", o.max_moves, 1024);
+  within("max_moves", o.max_moves, max_map_moves);
+  within("max_snapshot_transfers", o.max_snapshot_transfers, 1024);
+  if (o.snapshot_entries == 0) adapters::detail::refuse("snapshot_entries", "is zero");
   adapters::detail::check_calls(o.cluster, o.call_timeout, o.max_calls);
   if (o.election_timeout < milliseconds(10) || o.election_timeout > minutes(1))
     adapters::detail::refuse("election_timeout", "not from 10 ms to a minute");
@@ -52,7 +53,8 @@ inline node_addresses check_options(sharded_options const& o) {
   if (!nodes) refuse("peers", why);
   auto const self = std::find_if(nodes->begin(), nodes->end(),
                                  [&](map_node const& each) { return each.id.value == o.id; });
-  if (self == nodes->end()) refuse("id", "node " + std::to_string(o.id) + " is not among the peers");
+  if (self == nodes->end())
+    refuse("id", "node " + std::to_string(o.id) + " is not among the peers");
   if (!o.status.empty()) (void)read_address("status", o.status);
 
   node_addresses parsed;

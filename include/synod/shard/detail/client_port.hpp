@@ -2,6 +2,8 @@
 // The connections of remote clients to a sharded node.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -23,7 +25,11 @@ class client_port final : private adapters::detail::link_events {
   client_port(adapters::detail::cluster_node& node, node_identity const& identity,
               request_server& server, event_log& log, std::uint32_t max_clients,
               adapters::encryption* tls)
-      : node_(node), identity_(identity), server_(server), log_(log), max_clients_(max_clients),
+      : node_(node),
+        identity_(identity),
+        server_(server),
+        log_(log),
+        max_clients_(max_clients),
         options_(mesh_link_options(client_silence, tls)) {}
   ~client_port() {
     if (is_listening_) network_->stop();
@@ -65,7 +71,9 @@ class client_port final : private adapters::detail::link_events {
 
   /// Sends the directory to all clients if it has changed.
   void announce() {
-    if (!std::exchange(has_new_addresses_, false) && directory_.map_version == identity_.map_version()) return;
+    if (!std::exchange(has_new_addresses_, false) &&
+        directory_.map_version == identity_.map_version())
+      return;
     directory_.map_version = identity_.map_version();
     mesh_notice const notice{directory_};
     for (auto const& [id, link] : links_) {
@@ -115,10 +123,13 @@ class client_port final : private adapters::detail::link_events {
   std::optional<error> on_frame(peer_link& raw, frame_kind kind, byte_view body) override {
     origin_id const id = ids_.at(&raw);
     auto const link = links_.at(id);
-    if (!link->is_open()) return kind == frame_kind::hello ? on_hello(id, *link, body) : unexpected_frame;
+    if (!link->is_open())
+      return kind == frame_kind::hello ? on_hello(id, *link, body) : unexpected_frame;
     if (kind == frame_kind::alive) return std::nullopt;
     if (kind == frame_kind::forwarded) {
-      return read_calls(body, [&](call_record const& each) { return !link->is_open() || server_.on_request(id, each); });
+      return read_calls(body, [&](call_record const& each) {
+        return !link->is_open() || server_.on_request(id, each);
+      });
     }
     auto const notice = decode<mesh_notice>(body);
     auto const* const request = notice ? std::get_if<map_request>(&*notice) : nullptr;
@@ -149,8 +160,9 @@ class client_port final : private adapters::detail::link_events {
     if (!identity_.may_serve()) return mesh_refusal("the node is not part of a cluster yet");
     if (size() < max_clients_) return std::nullopt;
     ++rejections_;
-    return mesh_refusal("limit of " + std::to_string(max_clients_) + " clients reached; raise max_clients",
-                        adapters::hello_refusal::stops);
+    return mesh_refusal(
+        "limit of " + std::to_string(max_clients_) + " clients reached; raise max_clients",
+        adapters::hello_refusal::stops);
   }
 
   adapters::detail::cluster_node& node_;
@@ -171,3 +183,5 @@ class client_port final : private adapters::detail::link_events {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

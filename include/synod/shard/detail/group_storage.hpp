@@ -41,6 +41,8 @@ class group_storage {
   /// Node-wide records, such as the map. Empty if absent.
   virtual byte_view record(std::string_view name) const = 0;
   virtual void put_record(std::string_view name, byte_view value) = 0;
+  /// Whether every `put_record` so far has reached the disk.
+  virtual bool are_records_durable() const = 0;
 
   /// Starts one sync for everything written so far.
   virtual void flush(instant now) = 0;

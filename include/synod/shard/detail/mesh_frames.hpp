@@ -105,8 +105,8 @@ constexpr std::uint32_t wire_node(node_id node_or_replica) noexcept {
 }
 
 inline call_record response_record(group_id group, std::uint64_t number, answer const& what) {
-  return {call_verb::respond, group, number, wire_node(what.leader.value_or(node_id{})),
-          what.offset, what.response, what.what, what.reason};
+  return {call_verb::respond, group,         number,    wire_node(what.leader.value_or(node_id{})),
+          what.offset,        what.response, what.what, what.reason};
 }
 
 inline answer answer_in(call_record const& response) {
@@ -168,15 +168,17 @@ inline std::optional<adapters::peer_refusal> check_hello(mesh_hello const& their
   using adapters::hello_refusal;
   if (!theirs.is_sharded()) return mesh_refusal("a single group", hello_refusal::another_agreement);
   if (theirs.shard.oldest > mesh_version || theirs.shard.version < ours.shard.oldest) {
-    return mesh_refusal("another sharding protocol version (" + std::to_string(theirs.shard.version) +
-                        " instead of " + std::to_string(mesh_version) + ")");
+    return mesh_refusal("another sharding protocol version (" +
+                        std::to_string(theirs.shard.version) + " instead of " +
+                        std::to_string(mesh_version) + ")");
   }
   if (theirs.peer.from.cluster != ours.peer.from.cluster) {
     return mesh_refusal("another cluster (" + theirs.peer.from.cluster + " instead of " +
                         ours.peer.from.cluster + ")");
   }
   if (theirs.shard.settings.machine == ours.shard.settings.machine) return std::nullopt;
-  return mesh_refusal("another machine: its type or version differs", hello_refusal::another_machine);
+  return mesh_refusal("another machine: its type or version differs",
+                      hello_refusal::another_machine);
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

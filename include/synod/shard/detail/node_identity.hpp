@@ -2,6 +2,8 @@
 // What a node stores about itself and its cluster, and which peers it admits.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -35,7 +37,8 @@ struct peer_verdict {
 };
 
 /// Begins with the name of the option; empty if they match.
-inline std::string settings_mismatch(cluster_settings const& found, cluster_settings const& expected) {
+inline std::string settings_mismatch(cluster_settings const& found,
+                                     cluster_settings const& expected) {
   auto const instead = [](std::uint32_t a, std::uint32_t b) {
     return " (" + std::to_string(a) + " instead of " + std::to_string(b) + ")";
   };
@@ -62,7 +65,8 @@ class node_identity {
                                   hash_of(mesh_bytes(options_.max_sessions))};
     bool const is_new = storage_.record("identity").empty();
     if (auto failed = is_new ? create(wanted, peers) : load(wanted)) return failed;
-    stored_.ledger.add_boot(self_, {storage_.disk_id(), storage_.boot_count().value, process, written_mark_});
+    stored_.ledger.add_boot(
+        self_, {storage_.disk_id(), storage_.boot_count().value, process, written_mark_});
     if (save_and_sync()) return std::nullopt;
     return service_error("data: " + storage_.failure_text(), failure_kind::data);
   }
@@ -125,8 +129,9 @@ class node_identity {
                           ledger().initial_disks() < ledger().initial_nodes.size()};
     }
     auto const blame = [&](node_id node, char const* fault) {
-      return peer_verdict{node_text(node) + " " + fault +
-                              "; check `data`, or replace the node under a new ID", node == self_};
+      return peer_verdict{
+          node_text(node) + " " + fault + "; check `data`, or replace the node under a new ID",
+          node == self_};
     };
     if (char const* const fault = ledger().fault_of(self_, theirs)) return blame(self_, fault);
     if (char const* const fault = theirs.fault_of(peer, ledger())) return blame(peer, fault);
@@ -169,10 +174,12 @@ class node_identity {
 
  private:
   static std::uint64_t hash_of(byte_view bytes) {
-    return hash_key<xxh3>(std::string_view{reinterpret_cast<char const*>(bytes.data()), bytes.size()});
+    return hash_key<xxh3>(
+        std::string_view{reinterpret_cast<char const*>(bytes.data()), bytes.size()});
   }
 
-  std::optional<service_error> create(cluster_settings const& wanted, std::vector<map_node> const& peers) {
+  std::optional<service_error> create(cluster_settings const& wanted,
+                                      std::vector<map_node> const& peers) {
     stored_.settings = wanted;
     if (options_.joins) return std::nullopt;
     if (options_.bootstrap == bootstrap_policy::never)
@@ -199,7 +206,8 @@ class node_identity {
     if (!stored_.fence.empty())
       return service_error("data: the directory is fenced: " + stored_.fence, failure_kind::data);
     if (is_removed(self_))
-      return service_error("id: " + node_text(self_) + " was removed from the cluster", failure_kind::removed);
+      return service_error("id: " + node_text(self_) + " was removed from the cluster",
+                           failure_kind::removed);
     if (stored_.settings.origin == 0) stored_.settings = wanted;  // it has not joined yet
     std::string const mismatch = settings_mismatch(wanted, stored_.settings);
     if (!mismatch.empty()) return service_error(mismatch + " than the directory was created with");
@@ -240,3 +248,5 @@ class node_identity {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

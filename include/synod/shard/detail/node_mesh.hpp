@@ -5,6 +5,8 @@
 // other answers with its own on only one connection, which settles simultaneous dials.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <map>
 #include <memory>
 #include <optional>
@@ -37,13 +39,19 @@ class node_mesh final : private adapters::detail::link_events {
  public:
   node_mesh(adapters::detail::cluster_node& node, node_identity& identity,
             adapters::peer_options const& options, event_log& log, mesh_events& events)
-      : node_(node), identity_(identity), options_(options), log_(log), events_(events),
+      : node_(node),
+        identity_(identity),
+        options_(options),
+        log_(log),
+        events_(events),
         network_(node.driver().make_network(options_, *this)) {}
   ~node_mesh() {
     if (!is_stopped_) network_->stop();
   }
 
-  std::optional<std::string> listen(adapters::peer_address const& at) { return network_->listen(at); }
+  std::optional<std::string> listen(adapters::peer_address const& at) {
+    return network_->listen(at);
+  }
 
   /// Addresses in `configured` override those in the map.
   void start(std::vector<map_node> const& configured, std::string client_address) {
@@ -97,7 +105,8 @@ class node_mesh final : private adapters::detail::link_events {
   struct peer_state {
     peer_state(node_mesh& mesh, node_id id, adapters::peer_address at)
         : address(std::move(at)),
-          pause(mesh.options_.least_pause, mesh.options_.longest_pause, mesh.node_.driver().random_bits()),
+          pause(mesh.options_.least_pause, mesh.options_.longest_pause,
+                mesh.node_.driver().random_bits()),
           redial(mesh.node_, [&mesh, id] { mesh.dial(id); }) {}
 
     adapters::peer_address address;
@@ -164,14 +173,17 @@ class node_mesh final : private adapters::detail::link_events {
     if (!peer.current) log_.report_recurring(node_text(id) + " cannot be reached: " + reason);
     dial_later(id);
   }
-  void on_local_shortage(node_id id, std::string const& reason) override { on_dial_failed(id, reason); }
+  void on_local_shortage(node_id id, std::string const& reason) override {
+    on_dial_failed(id, reason);
+  }
   void on_accepted(peer_link& link) override { track(link); }
   void on_accept_failed(std::string const& reason) override {
     log_.report_recurring("cannot accept peers: " + reason);
   }
 
   connection& track(peer_link& link) {
-    if (handshakes_.size() >= options_.max_half_open + 2 * peers_.size()) drop(handshakes_.front()->raw(), {});
+    if (handshakes_.size() >= options_.max_half_open + 2 * peers_.size())
+      drop(handshakes_.front()->raw(), {});
     link_events& events = *this;
     handshakes_.push_back(std::make_shared<connection>(node_, link, events));
     return *(connections_[&link] = handshakes_.back());
@@ -181,7 +193,8 @@ class node_mesh final : private adapters::detail::link_events {
 
   void on_late(peer_link& link) override { on_end(link, link.stage, "the handshake timed out"); }
   void on_end(peer_link& link, mesh_link::link_stage before, std::string const& reason) override {
-    bool const is_duplicate = before == mesh_link::link_stage::open && !connections_.at(&link)->is_up;
+    bool const is_duplicate =
+        before == mesh_link::link_stage::open && !connections_.at(&link)->is_up;
     drop(link, is_duplicate || before == mesh_link::link_stage::refused ? "" : reason);
   }
 
@@ -218,7 +231,8 @@ class node_mesh final : private adapters::detail::link_events {
       drop(raw, "it rejects this node: " + refusal_text(*why));
       return std::nullopt;
     }
-    if (!link->is_open()) return kind == frame_kind::hello ? on_hello(*link, body) : unexpected_frame;
+    if (!link->is_open())
+      return kind == frame_kind::hello ? on_hello(*link, body) : unexpected_frame;
     if (kind == frame_kind::alive) return std::nullopt;
     std::optional<error> failed = unexpected_frame;
     if (link->is_up) {
@@ -316,3 +330,5 @@ class node_mesh final : private adapters::detail::link_events {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

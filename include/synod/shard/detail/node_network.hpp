@@ -4,6 +4,8 @@
 // Nodes announce the version of their map. A node that is behind fetches the map from one peer.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -26,24 +28,34 @@ class node_network final : private mesh_events, private router_links, private se
  public:
   /// `machine` identifies the state machine's type and version.
   node_network(adapters::detail::cluster_node& node, scheduler& clock, group_storage& storage,
-               sharded_options options, std::uint64_t machine, network_host& host, link_security tls = {})
-      : node_(node), storage_(storage), options_(std::move(options)), machine_(machine), host_(host),
-        log_(node, options_.events), identity_(storage, options_),
-        mesh_(node, identity_, mesh_link_options(options_.election_timeout, tls.peers), log_, *this),
+               sharded_options options, std::uint64_t machine, network_host& host,
+               link_security tls = {})
+      : node_(node),
+        storage_(storage),
+        options_(std::move(options)),
+        machine_(machine),
+        host_(host),
+        log_(node, options_.events),
+        identity_(storage, options_),
+        mesh_(node, identity_, mesh_link_options(options_.election_timeout, tls.peers), log_,
+              *this),
         server_(identity_.self(), options_.max_calls, host, *this),
         clients_(node, identity_, server_, log_, options_.max_clients, tls.clients),
-        router_(std::make_shared<shard_router>(node, clock, static_cast<router_links&>(*this),
-                    adapters::call_limits{options_.call_timeout, options_.max_calls})),
+        router_(std::make_shared<shard_router>(
+            node, clock, static_cast<router_links&>(*this),
+            adapters::call_limits{options_.call_timeout, options_.max_calls})),
         tick_(node, [this] { tick(); }) {}
 
   /// After an error, destroy the network.
   std::optional<service_error> start() try {
     using adapters::detail::refuse;
     node_addresses const at = check_options(options_);
-    if (auto const why = mesh_.listen(at.listen)) refuse(at.listen_option, *why, failure_kind::address);
+    if (auto const why = mesh_.listen(at.listen))
+      refuse(at.listen_option, *why, failure_kind::address);
     if (auto const why = at.clients ? clients_.listen(*at.clients) : std::nullopt)
       refuse("clients", *why, failure_kind::address);
-    if (auto failed = identity_.open(at.peers, machine_, node_.driver().random_bits())) return failed;
+    if (auto failed = identity_.open(at.peers, machine_, node_.driver().random_bits()))
+      return failed;
     clients_.set_address(identity_.self(), at.advertised_clients);
     mesh_.start(at.peers, at.advertised_clients);
     router_->on_new_routes();
@@ -96,9 +108,13 @@ class node_network final : private mesh_events, private router_links, private se
 
   /// Without `replicas`.
   sharded_metrics metrics() const {
-    return {.map_version = identity_.map_version(), .connected = peers_.size(),
-            .calls = router_->waiting_calls(), .requests = server_.size(), .relayed = server_.relayed(),
-            .clients = clients_.size(), .client_rejections = clients_.rejections()};
+    return {.map_version = identity_.map_version(),
+            .connected = peers_.size(),
+            .calls = router_->waiting_calls(),
+            .requests = server_.size(),
+            .relayed = server_.relayed(),
+            .clients = clients_.size(),
+            .client_rejections = clients_.rejections()};
   }
 
  private:
@@ -126,7 +142,8 @@ class node_network final : private mesh_events, private router_links, private se
     if (is_closed_ || !identity_.adopt(newer)) return false;
     if (identity_.is_removed(identity_.self())) {
       (void)storage_.sync();  // if it fails, the peers repeat the news at the next start
-      on_fatal(failure_kind::removed, node_text(identity_.self()) + " was removed from the cluster");
+      on_fatal(failure_kind::removed,
+               node_text(identity_.self()) + " was removed from the cluster");
       return false;
     }
     flush_records();
@@ -268,7 +285,9 @@ class node_network final : private mesh_events, private router_links, private se
     return link != nullptr && link->send_call(record);
   }
   node_id next_hop(node_id target) override { return is_up(target) ? target : node_id{}; }
-  bool send_call(node_id hop, call_record const& record) override { return transmit(hop.value, record); }
+  bool send_call(node_id hop, call_record const& record) override {
+    return transmit(hop.value, record);
+  }
 
   adapters::detail::cluster_node& node_;
   group_storage& storage_;
@@ -289,3 +308,5 @@ class node_network final : private mesh_events, private router_links, private se
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
 // A client of a sharded service, without I/O.
 //
-// It dials its configured servers, learns the other addresses from them, and connects to a node when
-// it first needs it. Until then, or if that node is out of reach, a connected node relays.
+// It dials its configured servers, learns the other addresses from them, and connects to a node
+// when it first needs it. Until then, or if that node is out of reach, a connected node relays.
 #pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
 #include <map>
@@ -25,11 +27,14 @@ class remote_client final : private adapters::detail::link_events, private route
  public:
   remote_client(adapters::detail::cluster_node& node, scheduler& clock, client_options options,
                 std::uint64_t machine, adapters::encryption* tls = nullptr)
-      : node_(node), options_(std::move(options)), log_(node, options_.events),
+      : node_(node),
+        options_(std::move(options)),
+        log_(node, options_.events),
         link_options_(mesh_link_options(client_silence, tls)),
         network_(node.driver().make_network(link_options_, *this)),
-        router_(std::make_shared<shard_router>(node, clock, static_cast<router_links&>(*this),
-                    adapters::call_limits{options_.call_timeout, options_.max_calls})),
+        router_(std::make_shared<shard_router>(
+            node, clock, static_cast<router_links&>(*this),
+            adapters::call_limits{options_.call_timeout, options_.max_calls})),
         reconnect_(node, [this] { reconnect(); }) {
     hello_.peer.from.cluster = options_.cluster;
     hello_.peer.from.agrees_by = mesh_protocol;
@@ -73,9 +78,11 @@ class remote_client final : private adapters::detail::link_events, private route
   };
 
   server& server_at(adapters::peer_address const& at) {
-    node_id const key = keys_.try_emplace(adapters::to_text(at), node_id{keys_.size() + 1}).first->second;
+    node_id const key =
+        keys_.try_emplace(adapters::to_text(at), node_id{keys_.size() + 1}).first->second;
     if (auto const found = servers_.find(key); found != servers_.end()) return found->second;
-    adapters::redial_pause const pause{link_options_.least_pause, link_options_.longest_pause, router_->random_bits()};
+    adapters::redial_pause const pause{link_options_.least_pause, link_options_.longest_pause,
+                                       router_->random_bits()};
     return servers_.emplace(key, server{{key, at}, pause}).first->second;
   }
   server& server_of(peer_link const& link) { return servers_.at(link.dialled.value_or(node_id{})); }
@@ -84,7 +91,8 @@ class remote_client final : private adapters::detail::link_events, private route
 
   node_id next_hop(node_id target) override {
     if (connected_.contains(target)) return target;
-    if (auto const found = advertised_.find(target); found != advertised_.end()) dial(*found->second);
+    if (auto const found = advertised_.find(target); found != advertised_.end())
+      dial(*found->second);
     if (connected_.empty()) return {};
     for (auto const& [id, each] : connected_) {
       if (each->directory.client_addresses.contains(target)) return id;
@@ -135,8 +143,12 @@ class remote_client final : private adapters::detail::link_events, private route
     to.link->send_hello(hello_);
   }
 
-  void on_dial_failed(node_id key, std::string const& reason) override { drop(servers_.at(key), reason); }
-  void on_local_shortage(node_id key, std::string const& reason) override { on_dial_failed(key, reason); }
+  void on_dial_failed(node_id key, std::string const& reason) override {
+    drop(servers_.at(key), reason);
+  }
+  void on_local_shortage(node_id key, std::string const& reason) override {
+    on_dial_failed(key, reason);
+  }
   void on_late(peer_link& link) override { drop(server_of(link), "the handshake timed out"); }
   void on_end(peer_link& link, mesh_link::link_stage, std::string const& reason) override {
     drop(server_of(link), reason);
@@ -148,7 +160,8 @@ class remote_client final : private adapters::detail::link_events, private route
 
   void drop(server& gone, std::string const& reason, std::optional<call_status> rejection = {}) {
     if (!reason.empty())
-      log_.report_recurring("no connection with " + adapters::to_text(gone.location.at) + ": " + reason);
+      log_.report_recurring("no connection with " + adapters::to_text(gone.location.at) + ": " +
+                            reason);
     gone.link.reset();
     gone.is_dialing = false;
     gone.next_dial = node_.now() + gone.pause.next();
@@ -169,7 +182,8 @@ class remote_client final : private adapters::detail::link_events, private route
   std::optional<error> on_frame(peer_link& link, frame_kind kind, byte_view body) override {
     server& from = server_of(link);
     if (kind == frame_kind::refusal) return on_refusal(from, body);
-    if (!from.link->is_open()) return kind == frame_kind::hello ? on_hello(from, body) : unexpected_frame;
+    if (!from.link->is_open())
+      return kind == frame_kind::hello ? on_hello(from, body) : unexpected_frame;
     if (kind == frame_kind::alive) return std::nullopt;
     if (kind == frame_kind::ready) return on_notice(from, body);
     if (kind != frame_kind::forwarded) return unexpected_frame;
@@ -196,7 +210,8 @@ class remote_client final : private adapters::detail::link_events, private route
     if (check_hello(*hello, hello_) || node == node_id{}) return unexpected_frame;
     cluster_settings const& theirs = hello->shard.settings;
     if (map_ && theirs.shards != map_->shards()) {
-      drop(from, "it has another shard count than this client has used so far", call_status::wrong_shard);
+      drop(from, "it has another shard count than this client has used so far",
+           call_status::wrong_shard);
     } else if (!connected_.empty() && theirs.origin != origin_) {
       drop(from, "it belongs to another cluster than the connected nodes");
     } else if (connected_.contains(node)) {  // under another address
@@ -223,7 +238,8 @@ class remote_client final : private adapters::detail::link_events, private route
   std::optional<error> on_notice(server& from, byte_view body) {
     auto const notice = decode<mesh_notice>(body);
     if (!notice) return notice.error();
-    if (auto const* const response = std::get_if<map_response>(&*notice)) return on_map(response->map);
+    if (auto const* const response = std::get_if<map_response>(&*notice))
+      return on_map(response->map);
     auto const* const directory = std::get_if<node_directory>(&*notice);
     if (directory == nullptr) return unexpected_frame;
     from.directory = *directory;
@@ -264,3 +280,5 @@ class remote_client final : private adapters::detail::link_events, private route
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

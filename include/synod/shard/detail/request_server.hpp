@@ -44,7 +44,8 @@ inline bool is_valid_request(call_record const& request) {
     byte_view const entry = each.next();
     if (entry.empty()) return false;
     auto const verb = static_cast<session_verb>(entry.front());
-    if (verb != session_verb::open && verb != session_verb::request && verb != session_verb::close) return false;
+    if (verb != session_verb::open && verb != session_verb::request && verb != session_verb::close)
+      return false;
   }
   return true;
 }
@@ -73,7 +74,8 @@ class request_server {
     } else {
       ticket const id{++last_ticket_};
       if (is_query && !queries_.try_emplace({from, in.group, in.number}, id).second) return false;
-      requests_.emplace_hint(requests_.end(), id, request{from, in.number, in.group, in.node, in.count, is_query});
+      requests_.emplace_hint(requests_.end(), id,
+                             request{from, in.number, in.group, in.node, in.count, is_query});
       dispatch(id, in);
     }
     return true;
@@ -85,7 +87,8 @@ class request_server {
     request const asked = found->second;
     if (ends_request(what.what) || --found->second.remaining == 0) erase(found);
     bool const must_retry = asked.is_query && links_.is_congested(asked.from);
-    links_.transmit(asked.from, response_record(asked.group, asked.number, must_retry ? refused(refusal::full) : what));
+    links_.transmit(asked.from, response_record(asked.group, asked.number,
+                                                must_retry ? refused(refusal::full) : what));
   }
 
   void on_disconnect(origin_id gone) {

@@ -35,8 +35,9 @@ class shard_calls {
   virtual void send(group_id, delivery how, byte_view request, call_options const&,
                     response_handler then) = 0;
   /// Calls to one group with the same `order`, unless it is 0, execute in the order of sending.
-  virtual void send_ordered(group_id group, delivery how, byte_view request, call_options const& options,
-                            [[maybe_unused]] std::uint64_t order, response_handler then) {
+  virtual void send_ordered(group_id group, delivery how, byte_view request,
+                            call_options const& options, [[maybe_unused]] std::uint64_t order,
+                            response_handler then) {
     send(group, how, request, options, std::move(then));
   }
 

@@ -2,6 +2,8 @@
 // The calls to one group, and the search for its leader.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -37,7 +39,9 @@ class shard_route {
   /// Request numbers start at random, so that a late response for an earlier route matches nothing.
   shard_route(group_id group, router_links& links, std::uint64_t seed)
       : calls(adapters::detail::call_session_timeout, seconds(1), {.seed = seed | 1}),
-        group_(group), links_(links), first_number_(seed >> 2) {}
+        group_(group),
+        links_(links),
+        first_number_(seed >> 2) {}
 
   outstanding_calls calls;
 
@@ -97,12 +101,15 @@ class shard_route {
 
   // --- for `outstanding_calls::send` ---
 
-  void propose(ticket id, payload entries) { send(call_verb::propose, id, entries.entries, entries.bytes); }
+  void propose(ticket id, payload entries) {
+    send(call_verb::propose, id, entries.entries, entries.bytes);
+  }
   void query(ticket id, byte_view request) { send(call_verb::query, id, 1, request); }
   bool cancel_query(ticket id) {
     auto const found = in_flight_.find(id);
     if (found == in_flight_.end()) return true;
-    links_.send_call(found->second.hop, {call_verb::cancel, group_, first_number_ + id.value, wire_node(found->second.target)});
+    links_.send_call(found->second.hop, {call_verb::cancel, group_, first_number_ + id.value,
+                                         wire_node(found->second.target)});
     return true;
   }
 
@@ -123,7 +130,8 @@ class shard_route {
     if (hop_ == node_id{}) return calls.on_answer(id, refused(refusal::not_leader));
     bool const is_query = verb == call_verb::query;
     if (!is_query && proposals_++ == 0) heard_at_ = now_;
-    in_flight_.emplace_hint(in_flight_.end(), id, in_flight{hop_, target_, attempt_, count, is_query});
+    in_flight_.emplace_hint(in_flight_.end(), id,
+                            in_flight{hop_, target_, attempt_, count, is_query});
     std::uint64_t const number = first_number_ + id.value;
     if (links_.send_call(hop_, {verb, group_, number, wire_node(target_), count, bytes})) return;
     on_response(response_record(group_, number, refused(refusal::full)), now_);
@@ -132,7 +140,8 @@ class shard_route {
   /// The outcome of these requests is unknown.
   template <class Predicate>
   void abandon_if(Predicate is_lost) {
-    answer const lost = SYNOD_MUTANT(lost_request_counts_as_refused, answer{}, refused(refusal::not_leader));
+    answer const lost =
+        SYNOD_MUTANT(lost_request_counts_as_refused, answer{}, refused(refusal::not_leader));
     for (auto at = in_flight_.begin(); at != in_flight_.end();) {
       auto const current = at++;
       if (is_lost(current->second))
@@ -166,7 +175,8 @@ class shard_route {
     follows_hint_ = !follows_hint_ && hint != node_id{} && hint != target_;
     retarget(follows_hint_ ? hint : next_replica());
     if (misses_ % (replicas_ + 1) == 0)
-      retry_at_ = now_ + std::clamp(duration{(now_ - outage_start_).ns / 8}, milliseconds(5), longest_pause);
+      retry_at_ = now_ + std::clamp(duration{(now_ - outage_start_).ns / 8}, milliseconds(5),
+                                    longest_pause);
     links_.on_miss();
   }
 
@@ -197,3 +207,5 @@ class shard_route {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

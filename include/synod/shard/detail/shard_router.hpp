@@ -2,6 +2,8 @@
 // Implements `shard_calls` on nodes and clients. A group has a route only while it is in use.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -29,8 +31,12 @@ class shard_router final : public shard_calls,
  public:
   shard_router(adapters::detail::cluster_node& node, scheduler& timers, router_links& links,
                adapters::call_limits const& limits)
-      : node_(node), clock_(timers), links_(links), limits_(limits),
-        random_(node.driver().random_bits()), turn_(node, [this] { turn(); }) {}
+      : node_(node),
+        clock_(timers),
+        links_(links),
+        limits_(limits),
+        random_(node.driver().random_bits()),
+        turn_(node, [this] { turn(); }) {}
 
   scheduler& clock() override { return clock_; }
   std::uint32_t shards() const override { return shards_; }
@@ -57,14 +63,19 @@ class shard_router final : public shard_calls,
                     std::uint64_t order, response_handler then) override {
     if (is_stopped_) return then(call_status::not_running, {});
     duration const timeout = timeout_of(options);
-    outstanding_call call{.how = how, .until = node_.now() + timeout, .order = order,
-                          .bytes = request.size(), .handler = this, .id = add_waiter(group, std::move(then)),
+    outstanding_call call{.how = how,
+                          .until = node_.now() + timeout,
+                          .order = order,
+                          .bytes = request.size(),
+                          .handler = this,
+                          .id = add_waiter(group, std::move(then)),
                           .leeway = std::min(duration{timeout.ns / 8}, milliseconds(100))};
     if (call_status const verdict = admit(group, call, options); verdict != call_status::done)
       return finish(call.id, verdict, {});
     if (options.cancel) {
       call.scope = ++last_scope_;
-      waiter_of(call.id).link = options.cancel->subscribe([this, group, scope = call.scope] { cancel(group, scope); });
+      waiter_of(call.id).link =
+          options.cancel->subscribe([this, group, scope = call.scope] { cancel(group, scope); });
     }
     lane& to = lane_of(group);
     for (usage* const each : {&usage_[kind_of(call)], &to.used[kind_of(call)]}) {
@@ -146,7 +157,8 @@ class shard_router final : public shard_calls,
 
   struct lane {
     lane(shard_router& router, group_id id)
-        : group(id), route(id, router.links_, router.random_()),
+        : group(id),
+          route(id, router.links_, router.random_()),
           timer(router.node_, [&router, this] { router.mark_due(*this); }) {}
 
     group_id group;
@@ -184,7 +196,8 @@ class shard_router final : public shard_calls,
   }
 
   /// Beyond the limits each shard still has an equal share, so that a stuck one blocks no other.
-  call_status admit(group_id group, outstanding_call const& call, call_options const& options) const {
+  call_status admit(group_id group, outstanding_call const& call,
+                    call_options const& options) const {
     if (is_cancelled(options)) return call_status::cancelled;
     if (timeout_of(options) == duration{}) return call_status::timed_out;
     if (shards_ == 0) return call_status::shard_unavailable;
@@ -192,12 +205,14 @@ class shard_router final : public shard_calls,
     if (call.bytes > limits_.max_call_bytes) return call_status::too_large;
     auto const has_room = [&](usage_by_kind const& all, std::uint64_t sharers) {
       usage const& used = all[kind_of(call)];
-      return used.calls * sharers < limits_.max_calls && used.bytes * sharers < limits_.max_waiting_bytes;
+      return used.calls * sharers < limits_.max_calls &&
+             used.bytes * sharers < limits_.max_waiting_bytes;
     };
     if (has_room(usage_, 1)) return call_status::done;
     auto const found = lanes_.find(group);
     bool const has_share = found == lanes_.end() || has_room(found->second.used, shards_);
-    return SYNOD_MUTANT(stuck_shard_takes_all_calls, has_share, false) ? call_status::done : call_status::overloaded;
+    return SYNOD_MUTANT(stuck_shard_takes_all_calls, has_share, false) ? call_status::done
+                                                                       : call_status::overloaded;
   }
 
   lane& lane_of(group_id group) { return lanes_.try_emplace(group, *this, group).first->second; }
@@ -251,8 +266,9 @@ class shard_router final : public shard_calls,
       is_woken_ = true;  // what the handlers post needs no timer
     }
     deliver();
-    take_inbox();
+    if (!is_stopped_) take_inbox();
     run_posted();
+    if (is_stopped_) return;
     now_ = node_.now();
     for (group_id const group : std::exchange(due_, {})) poll(group);
   }
@@ -317,7 +333,8 @@ class shard_router final : public shard_calls,
     each.is_due = false;
     instant const due = each.route.poll(now_).value_or(each.last_used + idle_lifetime);
     // A session that is being closed keeps its route: late commands must be shut out first.
-    bool const is_idle = each.used[0].calls + each.used[1].calls == 0 && each.route.calls.is_settled();
+    bool const is_idle =
+        each.used[0].calls + each.used[1].calls == 0 && each.route.calls.is_settled();
     if (is_idle && each.last_used + idle_lifetime <= now_) {
       lanes_.erase(found);
     } else {
@@ -325,7 +342,8 @@ class shard_router final : public shard_calls,
     }
   }
 
-  void on_reply(outstanding_call const& call, call_status status, byte_view response) noexcept override {
+  void on_reply(outstanding_call const& call, call_status status,
+                byte_view response) noexcept override {
     lane& from = lanes_.find(waiter_of(call.id).group)->second;
     from.last_used = now_;
     for (usage* const each : {&usage_[kind_of(call)], &from.used[kind_of(call)]}) {
@@ -386,3 +404,5 @@ class shard_router final : public shard_calls,
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

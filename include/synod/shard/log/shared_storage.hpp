@@ -60,7 +60,7 @@ class shared_storage : public group_storage {
     for (std::uint64_t const orphan : files) stream_->drop_file(orphan);
     credited_ = stored.end.position;
     credit_ = 0;
-    seen_frames_ = 0;
+    seen_frames_ = record_batch_ = 0;
     copy_node();
     return stream_->sync();
   }
@@ -98,9 +98,11 @@ class shared_storage : public group_storage {
   }
   void put_record(std::string_view name, byte_view value) override {
     wal::note_record const note = binary_note(name, value);
+    record_batch_ = stream_->end().batch;
     stream_->add({log_frame_kind::node_change}, [&](wal::record_writer to) { to.add(note); });
     node_.apply(note);
   }
+  bool are_records_durable() const override { return record_batch_ <= device_->durable(); }
 
   void flush(instant now) override {
     reclaim();
@@ -244,6 +246,7 @@ class shared_storage : public group_storage {
   std::int64_t credit_ = 0;     // bytes that may be copied
   std::uint64_t seen_frames_ = 0;
   std::uint64_t polls_ = 0;
+  std::uint64_t record_batch_ = 0;  // of the last put_record
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
