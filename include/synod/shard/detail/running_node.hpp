@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: BSL-1.0
+// Puts a sharded node together: network, replicas, control plane and transaction resolver.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/shard/detail/control_plane.hpp"
+#include "synod/shard/detail/group_host.hpp"
+#include "synod/shard/detail/metadata_state.hpp"
+#include "synod/shard/detail/node_network.hpp"
+#include "synod/shard/detail/resolver.hpp"
+#include "synod/shard/detail/shard_node.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// Creates the initial replicas of `self`. It runs on every start, before any replica does, so a
+/// crash in the middle leaves nothing half done. A deleted replica is not created again.
+inline error bootstrap_replicas(group_storage& storage, shard_map const& first, node_id self) {
+  std::vector<group_id> stored = storage.groups();
+  std::sort(stored.begin(), stored.end());
+  for (group_id const group : first.groups_on(self)) {
+    node_id const last = storage.replica_of(group);
+    bool const is_stored = last == self && std::binary_search(stored.begin(), stored.end(), group);
+    if (last != node_id{} && !is_stored) continue;
+    group_log& log = storage.open(group, self);
+    if (log.last() != log_index{}) continue;
+    auto const voters = membership::make(first.replicas_of(group));
+    if (!voters) return voters.error();
+    if (auto const done = log.bootstrap(*voters); !done) return done.error();
+  }
+  return {};
+}
+
+class running_node final : public shard_node, network_host, host_port {
+ public:
+  running_node(node_environment environment, sharded_options options)
+      : env_(std::move(environment)),
+        options_(std::move(options)),
+        network_(env_.node, env_.clock, env_.storage, options_, env_.machine, *this, env_.tls),
+        host_(env_.node, env_.storage, options_, *this, env_.background),
+        resolver_(host_, network_.calls(), options_.abandon_after) {}
+
+  std::optional<service_error> start() override {
+    if (char const* const option = zero_option()) {
+      failure_.emplace(std::string{option} + ": must not be zero");
+    } else {
+      failure_ = network_.start();
+    }
+    if (!failure_ && network_.map() != nullptr) on_map(*network_.map());
+    if (failure_) stop();
+    return failure_;
+  }
+  void stop() override {
+    shutdown_.cancel();
+    host_.stop();
+    network_.stop();
+    control_.reset();
+  }
+  void on_storage_progress() override { host_.request_turn(); }
+
+  node_network& network() override { return network_; }
+  shard_calls& calls() override { return network_.calls(); }
+  hosted_groups& groups() override { return host_; }
+  std::optional<service_error> const& failure() const override { return failure_; }
+  std::string metrics() const override {
+    metrics_text out;
+    host_.add_metrics(out);
+    return out.take();
+  }
+  std::string unready() const override { return failure_ ? failure_->what() : network_.unready(); }
+
+ private:
+  node_id self() const noexcept { return {options_.id}; }
+  char const* zero_option() const noexcept {
+    if (options_.snapshot_entries == 0) return "snapshot_entries";
+    if (options_.max_snapshot_transfers == 0) return "max_snapshot_transfers";
+    if (options_.max_log_bytes == 0) return "max_log_bytes";
+    if (duration{options_.abandon_after} == duration{}) return "abandon_after";
+    return nullptr;
+  }
+
+  void on_map(shard_map const& map) override {
+    if (failure_) return;
+    if (control_) return control_->on_map();
+    if (shard_map const* const first = network_.initial_map()) {
+      error const bad = bootstrap_replicas(env_.storage, *first, self());
+      if (bad.code != errc::ok) return on_failure(failure_kind::data, bad.what);
+    }
+    host_.start(map.shards(),
+                [&](group_id group) { return map.nodes_of(group).front() == self(); });
+    if (failure_) return;
+    control_.emplace(
+        control_environment{self(), host_, network_.calls(), [this] { return network_.map(); },
+                            [this](shard_map const& newer) { network_.offer_map(newer); },
+                            [this](node_id peer) { return is_up(peer); },
+                            [this](std::string const& event) { report(event); }},
+        options_.max_moves);
+  }
+  /// The network may be on the call stack, so it stops later.
+  void on_failure(failure_kind kind, std::string const& why) override {
+    if (failure_) return;
+    failure_.emplace(why, kind);
+    host_.stop();
+    shutdown_.set(env_.node.now());
+  }
+  void shut_down() {
+    stop();
+    if (env_.on_failure) env_.on_failure(*failure_);
+  }
+
+  // --- network_host ---
+
+  void on_peer_up(node_id peer) override {
+    host_.on_peer_change(peer);
+    if (control_) control_->on_peer_up(peer);
+  }
+  void on_peer_down(node_id peer) override { host_.on_peer_change(peer); }
+  std::optional<error> on_peer_frame(node_id from, byte_view batch) override {
+    error const bad = host_.receive(from, batch);
+    return bad.code == errc::ok ? std::nullopt : std::optional{bad};
+  }
+  void propose(group_id group, ticket id, payload entries) override {
+    host_.propose(group, id, entries);
+  }
+  void query(group_id group, ticket id, byte_view request) override {
+    host_.query(group, id, request);
+  }
+  void cancel_query(group_id group, ticket id) override { host_.cancel_query(group, id); }
+  void on_storage_write() override { host_.request_turn(); }
+
+  // --- host_port ---
+
+  std::unique_ptr<group_state> initial_state(group_id group) override {
+    return group == metadata_group ? make_metadata_state()
+                                   : env_.make_state(group, network_.map()->shards());
+  }
+  bool is_up(node_id peer) const override { return network_.is_up(peer); }
+  bool send(node_id to, byte_view batch) override { return network_.send(to, batch); }
+  void on_answer(ticket id, answer const& what) override { network_.on_answer(id, what); }
+  void on_elected(group_id group) override { network_.on_elected(group); }
+  void on_change(group_id group) override {
+    resolver_.on_change(group);
+    if (control_) control_->on_change(group);
+  }
+  void report(std::string const& event) override { network_.report(event); }
+
+  node_environment env_;
+  sharded_options options_;
+  std::optional<service_error> failure_;
+  node_network network_;
+  group_host host_;
+  resolver resolver_;
+  std::optional<control_plane> control_;  // once there is a map
+  adapters::detail::cluster_node::alarm shutdown_{env_.node, [this] { shut_down(); }};
+};
+
+template <class Node>
+std::unique_ptr<shard_node> make_shard_node(node_environment environment,
+                                            sharded_options const& options) {
+  return std::make_unique<Node>(std::move(environment), options);
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"
