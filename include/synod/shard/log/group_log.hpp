@@ -75,7 +75,7 @@ class group_log : public completes_writes {
       if (batch.hard != hard()) put(to, wal::hard_record{batch.hard});
     });
   }
-  std::optional<completion> poll(instant) noexcept {
+  std::optional<synod::completion> poll(instant) noexcept {
     if (reported_ == durable_) return std::nullopt;
     return complete({life_, ++reported_});
   }
