@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: BSL-1.0
+// The user's state machine in one shard, and its images for backup and restore. No locking.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/service/any_typed_machine.hpp"
+#include "synod/shard/detail/transaction_messages.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+enum class hook_phase : std::uint8_t { prepare, commit, abort };
+/// Runs the user's hook for an encoded command. `prepare` responds as `apply` does.
+using hook_runner = std::size_t (*)(any_typed_machine&, hook_phase, context const&, transaction,
+                                    byte_view command, std::span<std::byte> out) noexcept;
+
+struct image_header {
+  std::uint8_t format = 1;
+  group_id shard = 0;
+  std::uint32_t shards = 0;
+  log_index index{};
+  instant now{};
+};
+struct shard_image {
+  instant expires{};
+  log_index created{};
+  byte_string bytes{};  ///< an `image_header` and the saved state machine
+};
+struct shard_machine_data {
+  bool is_used = false;
+  // After a restore, indexes and time continue from those of the image.
+  std::uint64_t index_offset = 0;
+  instant restored_at{};
+  instant image_time{};
+  std::map<std::uint64_t, shard_image> images{};
+};
+struct shard_config {
+  group_id shard = 0;
+  std::uint32_t shards = 0;
+  transaction_limits limits{};
+  hook_runner run_hook = nullptr;
+};
+
+class shard_machine {
+ public:
+  shard_machine(shard_config const& config, any_typed_machine user, shard_machine_data data = {})
+      : config_(config), user_(std::move(user)), data_(std::move(data)) {}
+
+  shard_config const& config() const noexcept { return config_; }
+  any_typed_machine const& user() const noexcept { return user_; }
+  shard_machine_data const& data() const noexcept { return data_; }
+
+  std::size_t apply(context const& in, byte_view command, std::span<std::byte> out) {
+    data_.is_used = true;
+    return user_.apply(shifted(in), command, out);
+  }
+
+  /// Runs the reads, then prepares the writes and moves them to `prepared`. The caller must
+  /// `finish` these, also after a failure.
+  step_response prepare(context const& in, transaction id, std::vector<shard_operation>& operations,
+                        std::vector<shard_operation>& prepared) {
+    step_response response{.results = responses(operations.size())};
+    std::size_t room = config_.limits.max_result_bytes;
+    std::span<std::byte> const out = scratch();
+    for (bool const writes : {false, true}) {
+      for (std::size_t i = 0; i < operations.size(); ++i) {
+        action const what = operations[i].what;
+        if (is_write(what) != writes) continue;
+        std::size_t const size = start(in, id, operations[i], out);
+        if (size == no_answer_yet) return {step_verdict::would_block};
+        call_status const why = size <= out.size() ? status_in(out.first(size)) : call_status::done;
+        if (why != call_status::done) return rejected_step(why);
+        if (writes) prepared.push_back(std::move(operations[i]));
+        if (size > room) {
+          return rejected_step(what == action::apply ? call_status::response_too_large
+                                                     : call_status::result_too_large);
+        }
+        room -= size;
+        response.results[i].assign(out.data(), out.data() + size);
+      }
+    }
+    return response;
+  }
+  /// Commits in order, or aborts in reverse order.
+  void finish(context const& in, transaction id, std::span<shard_operation const> prepared,
+              bool is_committed) {
+    hook_phase const phase = is_committed ? hook_phase::commit : hook_phase::abort;
+    for (std::size_t i = 0; i < prepared.size(); ++i) {
+      shard_operation const& one = prepared[is_committed ? i : prepared.size() - 1 - i];
+      if (one.what == action::prepare)
+        config_.run_hook(user_, phase, shifted(in), id, one.call, {});
+      if (one.what == action::load && is_committed) commit_load(in, one.call);
+      data_.is_used = data_.is_used || is_committed;
+    }
+  }
+
+  std::optional<instant> user_deadline() const {
+    std::optional<instant> const due = user_.next_deadline();
+    if (!due) return due;
+    return data_.restored_at + (*due - data_.image_time);
+  }
+  void expire_user(context const& in) { user_.expire(shifted(in).now, shifted(in).index); }
+  void expire_images(instant now) {
+    std::erase_if(data_.images, [&](auto const& one) { return one.second.expires <= now; });
+  }
+
+  std::size_t read(read_image const& request, std::span<std::byte> out) const {
+    auto const found = data_.images.find(request.image);
+    if (found == data_.images.end()) return write_status(call_status::not_found, out);
+    byte_view rest = found->second.bytes;
+    if (request.offset > rest.size()) return write_status(call_status::invalid_argument, out);
+    rest = rest.subspan(static_cast<std::size_t>(request.offset));
+    return write_value(rest.first(std::min<std::size_t>(rest.size(), request.max_bytes)), out);
+  }
+  call_status write(context const& in, write_image const& request) {
+    if (data_.is_used) return call_status::already_exists;
+    if (request.offset == 0) new_image(in, request.image);
+    auto const found = data_.images.find(request.image);
+    if (found == data_.images.end()) return call_status::not_found;
+    byte_string& bytes = found->second.bytes;
+    if (request.offset != bytes.size()) return call_status::sequence_gap;
+    if (request.offset + request.bytes.size() > config_.limits.max_image_bytes)
+      return call_status::value_too_large;
+    bytes.insert(bytes.end(), request.bytes.begin(), request.bytes.end());
+    return call_status::done;
+  }
+  void drop(std::uint64_t image) { data_.images.erase(image); }
+
+ private:
+  /// Shared by the shards of a thread. A rejection always fits.
+  std::span<std::byte> scratch() const {
+    thread_local byte_string buffer;
+    std::size_t const size = std::max<std::size_t>(config_.limits.max_result_bytes, 3);
+    if (buffer.size() < size) buffer.resize(size);
+    return {buffer.data(), size};
+  }
+  context shifted(context in) const {
+    in.index.value += data_.index_offset;
+    if (in.session != log_index{}) in.session.value += data_.index_offset;
+    in.now = data_.image_time + (in.now - data_.restored_at);
+    return in;
+  }
+
+  std::size_t start(context const& in, transaction id, shard_operation& one,
+                    std::span<std::byte> out) {
+    switch (one.what) {
+      case action::query: return query_without_waiting(one.call, out);
+      case action::capture: return capture(in, one.call, out);
+      case action::prepare:
+        return config_.run_hook(user_, hook_phase::prepare, shifted(in), id, one.call, out);
+      case action::apply: return apply(in, one.call, out);
+      case action::load: return write_status(prepare_load(one.call), out);
+      case action::none: break;
+    }
+    return write_status(call_status::done, out);
+  }
+  std::size_t query_without_waiting(byte_view call, std::span<std::byte> out) const {
+    wake_sink* const sink = std::exchange(current_wake_sink, nullptr);
+    std::size_t const size = user_.query(call, out);
+    current_wake_sink = sink;
+    return size;
+  }
+
+  byte_string& new_image(context const& in, std::uint64_t image) {
+    auto& images = data_.images;
+    images.erase(image);
+    if (!images.empty() && images.size() >= config_.limits.max_images) {
+      images.erase(std::min_element(images.begin(), images.end(), [](auto const& a, auto const& b) {
+        return a.second.created < b.second.created;
+      }));
+    }
+    return (images[image] = {in.now + config_.limits.image_ttl, in.index}).bytes;
+  }
+  std::size_t capture(context const& in, byte_view call, std::span<std::byte> out) {
+    auto const image = decode<std::uint64_t>(call);
+    if (!image) return write_status(call_status::invalid_argument, out);
+    context const at = shifted(in);
+    image_header const header{
+        .shard = config_.shard, .shards = config_.shards, .index = at.index, .now = at.now};
+    std::uint64_t const size = encoded_size(header) + user_.saved_size();
+    if (size > config_.limits.max_image_bytes)
+      return write_status(call_status::value_too_large, out);
+    user_.save(new_image(in, *image) = to_bytes(header));
+    return write_value(size, out);
+  }
+  /// Appends the image to `call`, so that the commit does not depend on the image's lifetime.
+  call_status prepare_load(byte_string& call) const {
+    if (data_.is_used) return call_status::already_exists;
+    auto const image = decode<std::uint64_t>(call);
+    auto const found = image ? data_.images.find(*image) : data_.images.end();
+    if (found == data_.images.end()) return call_status::not_found;
+    byte_view const bytes = found->second.bytes;
+    byte_reader from{bytes};
+    image_header header;
+    if (!from.get(header) || header.format != image_header{}.format)
+      return call_status::invalid_argument;
+    if (header.shard != config_.shard || header.shards != config_.shards)
+      return call_status::wrong_shard;
+    if (!user_.restored(bytes.subspan(from.at()))) return call_status::invalid_argument;
+    call.insert(call.end(), bytes.begin(), bytes.end());
+    return call_status::done;
+  }
+  void commit_load(context const& in, byte_view call) {
+    byte_reader from{call};
+    std::uint64_t image = 0;
+    image_header header;
+    bool const has_header = from.get(image) && from.get(header);
+    auto loaded = user_.restored(call.subspan(from.at()));
+    SYNOD_EXPECTS(has_header && loaded, "shard: a prepared image can no longer be decoded");
+    user_ = *std::move(loaded);
+    data_.index_offset = header.index.value;
+    data_.restored_at = in.now;
+    data_.image_time = header.now;
+    drop(image);
+  }
+
+  shard_config config_;
+  any_typed_machine user_;
+  shard_machine_data data_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

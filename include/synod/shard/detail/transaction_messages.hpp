@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: BSL-1.0
+// The requests and responses of a data shard. They are stored in logs.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <array>
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/reply.hpp"
+#include "synod/machine/detail/append.hpp"
+#include "synod/machine/respond.hpp"
+#include "synod/machine/typed_machine.hpp"
+#include "synod/shard/detail/ids.hpp"
+#include "synod/shard/transaction.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+using byte_string = std::vector<std::byte>;
+/// Each is in the format of `typed_machine`.
+using responses = std::vector<byte_string>;
+
+struct lock_request {
+  std::optional<std::uint64_t> key{};  ///< from `lock_key`; empty: the whole shard
+  bool is_exclusive = false;
+
+  friend auto operator<=>(lock_request const&, lock_request const&) = default;
+};
+
+enum class action : std::uint8_t {
+  none,     ///< only locks
+  query,    ///< sees the state before the transaction
+  capture,  ///< saves the state machine as the image whose number is the call
+  prepare,  ///< a command with prepare, commit and abort
+  apply,    ///< any command; it cannot be undone, so it must be the transaction's only call
+  load,     ///< replaces an unused state machine with an image
+};
+constexpr action last_value(action) { return action::load; }
+constexpr bool is_write(action what) { return what >= action::prepare; }
+
+struct shard_operation {
+  action what = action::none;
+  byte_string call{};
+};
+
+/// The participant whose log decides a transaction.
+struct decider_ref {
+  group_id shard = 0;
+  /// The decider admits the transaction only in this epoch. Empty if it has already admitted it.
+  std::optional<std::uint64_t> epoch{};
+};
+
+enum class step_kind : std::uint8_t {
+  try_lock,
+  enqueue,
+  prepare,  ///< locks, runs the operations and keeps the locks
+  execute,  ///< locks, runs the operations, commits and unlocks
+};
+constexpr step_kind last_value(step_kind) { return step_kind::execute; }
+
+/// A command or query. The response is the state machine's, or `locked_response`.
+struct plain_call {
+  std::uint32_t shards = 0;
+  std::vector<lock_request> locks{};
+  byte_view call{};
+};
+inline constexpr std::array locked_response{std::byte{0}, std::byte{3}};
+
+// Commands that yield a `step_response`.
+struct transaction_step {
+  transaction id{};
+  std::uint32_t shards = 0;
+  step_kind kind = step_kind::execute;
+  bool holds_locks = false;  ///< from an earlier step; this one fails if they were lost
+  std::vector<lock_request> locks{};
+  std::vector<shard_operation> operations{};
+  std::optional<decider_ref> decider{};
+  std::vector<transaction> forget{};  ///< saves a `forget_outcomes` entry
+};
+/// The commit point. The outcome is kept until the other `writers` have committed.
+struct decide_commit {
+  transaction id{};
+  std::vector<group_id> writers{};
+};
+struct finish_transactions {
+  std::vector<transaction> ids{};
+  bool is_committed = false;
+};
+/// To the decider: `ok` if committed. Otherwise `lost`, and the transaction can never commit.
+struct resolve_transaction {
+  transaction id{};
+  std::optional<std::uint64_t> epoch{};
+};
+/// Aborts it, unless another shard decides it: then it is marked as in doubt.
+struct abandon_transaction {
+  transaction id{};
+};
+struct renew_locks {
+  transaction id{};
+};
+struct forget_outcomes {
+  std::vector<transaction> ids{};
+};
+
+/// A query that blocks while the transaction is queued, and yields a `step_response`.
+struct await_locks {
+  transaction id{};
+};
+/// A query of the state machine; rejected with `conflict` unless the locks are held.
+struct locked_query {
+  transaction id{};
+  byte_view call{};
+};
+
+struct read_image {
+  std::uint64_t image = 0;
+  std::uint64_t offset = 0;
+  std::uint32_t max_bytes = 0;
+};
+/// Appends. Offset 0 starts a new image.
+struct write_image {
+  std::uint64_t image = 0;
+  std::uint64_t offset = 0;
+  byte_view bytes{};
+};
+struct drop_image {
+  std::uint64_t image = 0;
+};
+
+/// Add new requests at the end.
+using data_request =
+    std::variant<plain_call, transaction_step, decide_commit, finish_transactions,
+                 resolve_transaction, abandon_transaction, renew_locks, forget_outcomes,
+                 await_locks, locked_query, read_image, write_image, drop_image>;
+
+enum class step_verdict : std::uint8_t {
+  ok,
+  queued,
+  busy,         ///< a lock is taken, or the epoch is stale
+  in_doubt,     ///< a lock is held by a transaction whose decider is unreachable
+  lost,         ///< the transaction was aborted
+  would_block,  ///< a query has no response yet
+  rejected,
+};
+constexpr step_verdict last_value(step_verdict) { return step_verdict::rejected; }
+
+struct step_response {
+  step_verdict verdict = step_verdict::ok;
+  std::uint8_t status = 0;  ///< the `call_status` of a rejection
+  std::uint64_t epoch = 0;
+  responses results{};
+};
+inline step_response rejected_step(call_status why) {
+  return {step_verdict::rejected, static_cast<std::uint8_t>(why)};
+}
+
+template <class... T>
+byte_string to_bytes(T const&... values) {
+  byte_string bytes;
+  machine::detail::append(bytes, values...);
+  return bytes;
+}
+inline byte_string request_bytes(data_request const& request) { return to_bytes(request); }
+
+template <class T>
+std::size_t write_value(T value, std::span<std::byte> out) noexcept {
+  return detail::respond(std::pair{true, std::move(value)}, out);
+}
+/// `why` is `done`, `not_understood` or one of a state machine's rejections.
+inline std::size_t write_status(call_status why, std::span<std::byte> out) noexcept {
+  if (why < call_status::lease_expired) return detail::respond(why == call_status::done, out);
+  return detail::respond(std::array<std::uint8_t, 3>{0, 2, static_cast<std::uint8_t>(why)}, out);
+}
+template <class T>
+reply<T> value_in(byte_view response) {
+  if (call_status const why = status_in(response); why != call_status::done) return why;
+  auto value = decode<T>(response.subspan(1));
+  if (!value) return call_status::answer_unreadable;
+  return *std::move(value);
+}
+/// A call that failed becomes a rejection with its status.
+inline step_response step_response_in(call_status status, byte_view response) {
+  if (status != call_status::done) return rejected_step(status);
+  auto value = value_in<step_response>(response);
+  return value ? *std::move(value) : rejected_step(value.status());
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

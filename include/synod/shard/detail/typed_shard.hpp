@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: BSL-1.0
+// Makes the shards of a typed state machine.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <exception>
+#include <memory>
+#include <span>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/service/call_type.hpp"
+#include "synod/shard/detail/shard_state.hpp"
+#include "synod/shard/detail/transaction_hooks.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+template <class Machine, class List = all_calls<Machine>>
+class hook_dispatch;
+
+template <class Machine, class... Calls>
+class hook_dispatch<Machine, calls<Calls...>> {
+ public:
+  static constexpr std::array<bool, sizeof...(Calls)> has_hooks{transactional<Calls, Machine>...};
+
+  static std::size_t run(any_typed_machine& held, hook_phase phase, context const& in,
+                         transaction id, byte_view command, std::span<std::byte> out) noexcept {
+    // `held` is mutable, but exposes its value only as const.
+    invocation const one{const_cast<Machine&>(held.value<Machine>()), phase, in, id, command, out};
+    std::size_t size = 0;
+    bool const is_known = (try_run<Calls>(one, size) || ...);
+    return is_known ? size : write_status(call_status::not_understood, out);
+  }
+
+ private:
+  struct invocation {
+    Machine& whole;
+    hook_phase phase;
+    context in;
+    transaction id;
+    byte_view command;
+    std::span<std::byte> out;
+  };
+
+  template <class Call>
+  static bool try_run([[maybe_unused]] invocation const& one, [[maybe_unused]] std::size_t& size) {
+    if constexpr (transactional<Call, Machine>) {
+      auto const call = typed_machine<Machine>::template decode_call<Call>(one.command);
+      if (!call) return false;
+#if defined(__cpp_exceptions)
+      try {
+        size = run_phase(one, *call);
+      } catch (std::exception const& thrown) {
+        thrown_at(one.in.index, qualified_type_name<Call>(), thrown.what());
+      }
+#else
+      size = run_phase(one, *call);
+#endif
+    }
+    return transactional<Call, Machine>;
+  }
+  template <class Call>
+  static std::size_t run_phase(invocation const& one, Call const& call) {
+    lease_scope const scope{one.whole};
+    if (one.phase == hook_phase::prepare) return prepare(one, call);
+    if (one.phase == hook_phase::commit) {
+      sharding::call_hook<commit_hook>(one.whole, one.in, one.id, call);
+    } else {
+      sharding::call_hook<abort_hook>(one.whole, one.in, one.id, call);
+    }
+    detail::run_lease_hooks(one.whole,
+                            {one.in.index, one.in.now, one.in.session, declared_version<Machine>});
+    return 0;
+  }
+  template <class Call>
+  static std::size_t prepare(invocation const& one, Call const& call) {
+    if constexpr (has_leases<Machine> && names_lease<Call>) {
+      if (!one.in.has_lease(call.lease)) return write_status(call_status::lease_expired, one.out);
+    }
+    auto const vote = sharding::call_prepare(one.whole, one.in, one.id, call);
+    if (!vote.done()) return write_status(vote.status(), one.out);
+    std::size_t const size = 1 + detail::open_size(*vote);
+    if (size <= one.out.size()) {
+      byte_writer to{one.out.data()};
+      to.put(true);
+      detail::put_open(to, *vote);
+    }
+    return size;
+  }
+};
+
+/// Every shard starts as a copy of `initial`.
+template <class Machine>
+state_factory shard_factory(Machine initial = {}, transaction_limits const& limits = {}) {
+  return [user = any_typed_machine{typed_machine<Machine>{std::move(initial)}}, limits](
+             group_id shard, std::uint32_t shards) -> std::unique_ptr<group_state> {
+    return std::make_unique<shard_state>(
+        shard_machine{{shard, shards, limits, &hook_dispatch<Machine>::run}, user});
+  };
+}
+
+/// Shards do not negotiate versions, so programs whose signatures differ must not share a log.
+template <class Machine>
+std::uint64_t machine_signature() {
+  fingerprint_fold fold;
+  fold.add(typed_machine<Machine>::known_versions());
+  fold.add(hook_dispatch<Machine>::has_hooks);
+  return fold.value();
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: BSL-1.0
+// A sharded state machine as its callers see it.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/service/operation.hpp"
+#include "synod/shard/detail/shard_target.hpp"
+#include "synod/shard/detail/typed_participants.hpp"
+#include "synod/shard/shard_admin.hpp"
+#include "synod/shard/transaction.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+template <class Machine>
+class sharded;
+
+namespace detail::sharding {
+template <class Machine>
+transaction_runner runner_of(sharded<Machine> const& from) {
+  return from.runner_;
+}
+}  // namespace detail::sharding
+
+/// What `sharded_service`, `sharded_client` and `sharded_cluster` have in common. Thread-safe.
+///
+/// Each shard has its own `Machine`. All operations together are strictly serializable, provided
+/// that a call with a key touches only the state that belongs to that key. Operations block unless
+/// they are given a callback or a completion token.
+template <class Machine>
+class sharded : public shard_admin {
+ public:
+  sharded(sharded const&) = delete;
+  sharded& operator=(sharded const&) = delete;
+
+  /// Executes a command exactly once, or a query, on the key's shard.
+  template <class Call, class Token = use_blocking>
+  auto call(std::string_view key, Call request, call_options const& options = {},
+            Token&& token = {}) const {
+    static_assert(call_of<Call, Machine>, "the machine does not name this in its list of `calls`");
+    using response = answer_of<Machine, Call>;
+    return start<response>(
+        options, std::forward<Token>(token),
+        [one = synod::on(key, std::move(request))](runner const& to, call_options const& rest,
+                                                   detail::completion<response> then) {
+          to.call(
+              detail::sharding::keyed_participant<Machine>(one, to.calls().shards(), action::apply),
+              rest,
+              [done = std::move(then)](call_status status, detail::sharding::byte_view bytes) {
+                status == call_status::done ? done(read_reply<Machine, Call>(bytes)) : done(status);
+              });
+        });
+  }
+
+  /// The key's shard, for leases, locks, queues and calls that touch several keys. Its calls are
+  /// isolated from all transactions on that shard. Valid as long as `*this`.
+  replicated<Machine>& at(std::string_view key) const {
+    std::uint32_t const shards = shard_count_;
+    std::lock_guard const lock(mutex_);
+    auto& handle = shards == 0 ? early_handles_[std::string{key}]
+                               : handles_[detail::sharding::shard_of(key, shards)];
+    if (!handle) handle = std::make_unique<shard_handle>(runner_, key, shard_count_);
+    return handle->machine;
+  }
+
+  /// Executes all participants or none. Each is `synod::on(key, call)` or a vector of those. Yields
+  /// a tuple with a response, or a vector of responses, for each. Queries see the state before the
+  /// transaction; a command's response comes from its `prepare`.
+  template <detail::sharding::keyed_calls... Each, class Token = use_blocking>
+  auto transact(std::tuple<Each...> all, call_options const& options = {},
+                Token&& token = {}) const {
+    return run(std::move(all), options, std::forward<Token>(token));
+  }
+  /// A single argument yields its response without a tuple.
+  template <detail::sharding::keyed_calls A, class Token = use_blocking>
+  auto transact(A a, call_options const& options = {}, Token&& token = {}) const {
+    return run(std::move(a), options, std::forward<Token>(token));
+  }
+  template <detail::sharding::keyed_calls A, detail::sharding::keyed_calls B,
+            class Token = use_blocking>
+  auto transact(A a, B b, call_options const& options = {}, Token&& token = {}) const {
+    return run(std::tuple{std::move(a), std::move(b)}, options, std::forward<Token>(token));
+  }
+  template <detail::sharding::keyed_calls A, detail::sharding::keyed_calls B,
+            detail::sharding::keyed_calls C, class Token = use_blocking>
+  auto transact(A a, B b, C c, call_options const& options = {}, Token&& token = {}) const {
+    return run(std::tuple{std::move(a), std::move(b), std::move(c)}, options,
+               std::forward<Token>(token));
+  }
+  /// To add options or a token to more than three arguments, pass those as a `std::tuple`.
+  template <detail::sharding::keyed_calls... Each>
+    requires(sizeof...(Each) > 3)
+  auto transact(Each... each) const {
+    return run(std::tuple{std::move(each)...}, {}, use_blocking{});
+  }
+
+  /// Runs a query on every shard at one instant. Yields the responses in the order of the shards.
+  template <class Query, class Token = use_blocking>
+  auto query_all(Query const& query, call_options const& options = {}, Token&& token = {}) const {
+    static_assert(call_of<Query, Machine> && question_of<Query, Machine>,
+                  "query_all: this is not one of the machine's queries");
+    using response = std::vector<detail::sharding::participant_response<Machine, Query>>;
+    return start<response>(
+        options, std::forward<Token>(token),
+        [bytes = detail::sharding::call_bytes<Machine>(query)](
+            runner const& to, call_options const& rest, detail::completion<response> then) {
+          std::uint32_t const shards = to.calls().shards();
+          std::vector<detail::sharding::participant> work(
+              shards, {0, {detail::sharding::lock_request{}}, action::query, bytes});
+          for (std::uint32_t shard = 0; shard < shards; ++shard) work[shard].shard = shard;
+          to.run(std::move(work), rest, decoding(std::move(then), [shards](decoder& from) {
+                   return from.template next<Query>(shards);
+                 }));
+        });
+  }
+
+  // The same with a token and default options.
+  template <class Call, detail::sharding::operation_token Token>
+  auto call(std::string_view key, Call request, Token&& token) const {
+    return call(key, std::move(request), call_options{}, std::forward<Token>(token));
+  }
+  template <class A, detail::sharding::operation_token Token>
+  auto transact(A a, Token&& token) const {
+    return transact(std::move(a), call_options{}, std::forward<Token>(token));
+  }
+  template <class A, detail::sharding::keyed_calls B, detail::sharding::operation_token Token>
+  auto transact(A a, B b, Token&& token) const {
+    return transact(std::tuple{std::move(a), std::move(b)}, std::forward<Token>(token));
+  }
+  template <class A, class B, detail::sharding::keyed_calls C,
+            detail::sharding::operation_token Token>
+  auto transact(A a, B b, C c, Token&& token) const {
+    return transact(std::tuple{std::move(a), std::move(b), std::move(c)},
+                    std::forward<Token>(token));
+  }
+  template <class Query, detail::sharding::operation_token Token>
+  auto query_all(Query const& query, Token&& token) const {
+    return query_all(query, call_options{}, std::forward<Token>(token));
+  }
+
+ protected:
+  /// Only stores the reference. The derived class ends all calls in its destructor.
+  explicit sharded(detail::sharding::shard_calls& to) : shard_admin(to), runner_(to) {}
+  ~sharded() = default;
+
+ private:
+  using runner = detail::sharding::transaction_runner;
+  using action = detail::sharding::action;
+  using decoder = detail::sharding::response_decoder<Machine>;
+  friend runner detail::sharding::runner_of<Machine>(sharded const&);
+
+  struct shard_handle final : detail::sharding::shard_target {
+    struct view final : replicated<Machine> {
+      explicit view(detail::call_target& target) : replicated<Machine>(target) {}
+    };
+    shard_handle(runner const& to, std::string_view key, std::atomic<std::uint32_t>& shards)
+        : shard_target(to, detail::call_types<Machine, detail::all_calls<Machine>>,
+                       std::string{key}, shards) {}
+    view machine{*this};
+  };
+
+  /// Calls `body(runner, options, completion<T>)` once, in the client's thread.
+  template <class T, class Token, class Body>
+  auto start(call_options const& options, Token&& token, Body body) const {
+    return detail::run_operation<T>(
+        runner_.calls().clock(), options, std::forward<Token>(token),
+        [to = runner_, held = std::move(body)](call_options const& chosen,
+                                               detail::completion<T> then) {
+          to.post(chosen, [to, own = held, done = std::move(then)](
+                              call_status status, call_options const& rest) mutable {
+            status == call_status::done ? own(to, rest, std::move(done)) : done(status);
+          });
+        });
+  }
+  template <class Arguments, class Token>
+  auto run(Arguments arguments, call_options const& options, Token&& token) const {
+    using response = decltype(std::declval<decoder&>().take(arguments));
+    return start<response>(
+        options, std::forward<Token>(token),
+        [all = std::make_shared<Arguments>(std::move(arguments))](
+            runner const& to, call_options const& rest, detail::completion<response> then) {
+          detail::sharding::participant_encoder<Machine> encoder{to.calls().shards()};
+          encoder.add(*all);
+          to.run(std::move(encoder.work), rest,
+                 decoding(std::move(then), [all](decoder& from) { return from.take(*all); }));
+        });
+  }
+  template <class T, class Take>
+  static auto decoding(detail::completion<T> then, Take const& take) {
+    return [done = std::move(then), take](reply<detail::sharding::responses> results) {
+      if (!results) return done(results.status());
+      decoder from{*std::move(results)};
+      done(from.checked(take(from)));
+    };
+  }
+
+  runner runner_;
+  mutable std::atomic<std::uint32_t> shard_count_ = 0;  ///< 0 until the first call through `at`
+  mutable std::mutex mutex_;
+  mutable std::map<std::uint32_t, std::unique_ptr<shard_handle>> handles_;
+  mutable std::map<std::string, std::unique_ptr<shard_handle>> early_handles_;
+};
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

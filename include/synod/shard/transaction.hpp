@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: BSL-1.0
+// The vocabulary of transactions across shards.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <compare>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/time.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+/// Identifies one attempt of a transaction to `prepare`, `commit` and `abort`. A state machine may
+/// store it, also as the key of a map.
+struct transaction {
+  std::uint64_t high = 0;
+  std::uint64_t low = 0;
+
+  friend constexpr auto operator<=>(transaction, transaction) = default;
+};
+
+template <class Call>
+struct keyed_call {
+  std::string key;
+  Call call;
+};
+
+/// A participant of `sharded::transact`. The key selects the shard and the lock.
+template <class Call>
+keyed_call<Call> on(std::string_view key, Call call) {
+  return {std::string{key}, std::move(call)};
+}
+
+/// Per shard. They must be the same on all nodes.
+struct transaction_limits {
+  /// Transactions and calls that hold or await locks; separately, uncollected outcome records.
+  std::uint32_t max_transactions = 16384;
+  /// Calls, and separately locks, of one transaction.
+  std::uint32_t max_operations = 4096;
+  /// The sum of one transaction's responses.
+  std::uint32_t max_result_bytes = 1 << 20;
+  /// Copies of the state that are kept for backups and restores. A new one evicts the oldest.
+  std::uint32_t max_images = 2;
+  std::uint32_t max_image_bytes = 1 << 30;
+  duration image_ttl = hours(1);
+};
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"
