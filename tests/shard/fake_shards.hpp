@@ -97,6 +97,7 @@ class fake_world final : public synod::detail::scheduler,
   void run_until(bool const& is_done) override {
     is_running_ = true;
     while (!is_done) {
+      for (group_id g = 0; g < shards(); ++g) resolver_.on_change(g);
       synod::instant due = next_timer().value();
       for (auto const& each : states_) due = std::min(due, each->next_deadline().value_or(due));
       now_ = std::max(now_, due);
@@ -177,7 +178,6 @@ class fake_world final : public synod::detail::scheduler,
       if (is_due && one->then) after({}, [this, one] { serve(one); });
       return is_due;
     });
-    resolver_.on_change(g);
   }
   std::set<std::uint64_t> keys_of(std::function<void()> const& run) {
     synod::detail::current_wake_sink = this;
@@ -196,7 +196,7 @@ class fake_world final : public synod::detail::scheduler,
   }
   void wait_on_range(synod::wake_key, synod::wake_key, synod::wake_key) noexcept override {}
 
-  bool leads(group_id g) const override { return g < shards(); }
+  bool leads(group_id g) const override { return !down.contains(g); }
   sharding::group_state const& state(group_id g) const override { return *states_[g]; }
   // The resolver does not use these.
   std::vector<group_id> groups() const override { return {}; }

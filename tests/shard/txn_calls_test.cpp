@@ -154,6 +154,7 @@ TEST_CASE("txn: a shard rejects malformed, misrouted and overtaken requests") {
           call_status::not_understood);
   CHECK(status(sh::plain_call{4}) == call_status::wrong_shard);
   CHECK(status(sh::transaction_step{.shards = 4}) == call_status::wrong_shard);
+  CHECK(status(sh::decide_commit{{}, {shard_count}}) == call_status::wrong_shard);
   CHECK(shard->fingerprint() == before);
 
   CHECK(apply(bytes).verdict == sh::step_verdict::ok);

@@ -5,7 +5,7 @@
 namespace txn_test {
 
 TEST_CASE("txn: a client may crash at every step",
-          "[txn_prepared_times_out][txn_forgets_outcome_early]"
+          "[txn_forgets_outcome_early]"
           "[txn_query_ignores_locks][txn_snapshot_drops_locks]") {
   for (bool const is_contended : {false, true}) {
     std::set<std::int64_t> seen;
@@ -125,11 +125,11 @@ TEST_CASE("txn: a shard without quorum leaves the other shards' keys usable") {
   }
 }
 
-TEST_CASE("txn: a transaction in doubt blocks only its own keys") {
+TEST_CASE("txn: a transaction in doubt blocks only its own keys", "[txn_prepared_times_out]") {
   fake_bank bank{shard_count};
   fund(bank);
   bank_client doomed{bank.world};
-  doomed.link.sends_left = 2;
+  doomed.link.sends_left = 3;
   doomed.transact(transfer(ann, bob), status_slot{});
   bank.world.pass(milliseconds(10));
   bank.world.down = {0};
@@ -138,7 +138,7 @@ TEST_CASE("txn: a transaction in doubt blocks only its own keys") {
   CHECK(bank.call(bob, balance_of{bob}).status() == call_status::shard_unavailable);
   CHECK(bank.transact(transfer(ben, cy), {.timeout = milliseconds(50)}).done());
   bank.world.down = {};
-  CHECK(balance(bank, bob) == 100);
+  CHECK(balance(bank, bob) == 110);
   bank.world.pass(seconds(1));
   CHECK(whole_shard.is(call_status::done));
 }

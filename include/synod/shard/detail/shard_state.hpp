@@ -212,6 +212,9 @@ class shard_state : public group_state {
     return response;
   }
   step_response handle(context const& in, decide_commit& request) {
+    for (group_id const writer : request.writers) {
+      if (writer >= config().shards) return rejected_step(call_status::wrong_shard);
+    }
     if (table_.outcomes.contains(request.id)) return {};
     auto const found = table_.open.find(request.id);
     bool const is_prepared = found != table_.open.end() && decides(found->second.decider);

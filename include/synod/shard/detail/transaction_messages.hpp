@@ -20,6 +20,7 @@
 #include "synod/machine/detail/append.hpp"
 #include "synod/machine/respond.hpp"
 #include "synod/machine/typed_machine.hpp"
+#include "synod/reflect/time_types.hpp"
 #include "synod/shard/detail/ids.hpp"
 #include "synod/shard/transaction.hpp"
 
