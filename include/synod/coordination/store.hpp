@@ -4,13 +4,10 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <concepts>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <type_traits>
 #include <utility>
 
 #include "synod/base/abi.hpp"
@@ -103,21 +100,8 @@ class store {
   /// each distinct read, and must neither block nor throw.
   template <class Function, class Token = use_blocking>
   auto transact(Function function, call_options const& options = {}, Token&& token = {}) const {
-    using runner = synod::detail::mvcc::transaction_runner;
-    using body_type = synod::detail::mvcc::transaction_body<Function>;
-    auto const body = std::make_shared<body_type>(body_type{std::move(function)});
-    if constexpr (std::same_as<std::decay_t<Token>, use_blocking>) {
-      return body->take(runner{backend_, limits_, options, std::ref(*body)}.run(token.caller));
-    } else {
-      return synod::detail::run_operation<typename body_type::value_type>(
-          backend_->clock(), options, std::forward<Token>(token),
-          [self = *this, body](call_options const& chosen, auto then) {
-            std::make_shared<runner>(self.backend_, self.limits_, chosen, std::ref(*body))
-                ->start([body, done = std::move(then)](reply<void> outcome) {
-                  done(body->take(outcome.status()));
-                });
-          });
-    }
+    return synod::detail::mvcc::run_transaction<synod::detail::mvcc::transaction_runner>(
+        backend_, limits_, std::move(function), options, std::forward<Token>(token));
   }
 
   /// Yields a `watcher`. If the start is compacted, its first `next` reports that.

@@ -183,6 +183,11 @@ struct compact {
   std::int64_t revision = 0;
 };
 struct status {};
+/// Whether any of the keys was put or deleted after `revision`. Also true if that is compacted.
+struct changed_since {
+  std::vector<std::string> keys{};
+  std::int64_t revision = 0;
+};
 struct lease_keys {
   lease_id lease{};
   std::string cursor{};

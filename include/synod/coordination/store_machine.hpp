@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 
 #include "synod/base/abi.hpp"
 #include "synod/coordination/detail/store_compaction.hpp"
@@ -24,10 +25,11 @@ namespace synod::inline SYNOD_ABI::coordination {
 
 /// Run it as `with_leases<store_machine>`, or as a `part` next to a `lease_table`.
 struct store_machine {
-  using calls = synod::calls<store_calls::range, store_calls::next_page, store_calls::put,
-                             store_calls::erase, store_calls::txn, store_calls::read_txn,
-                             store_calls::erase_txn, store_calls::compact, store_calls::status,
-                             store_calls::lease_keys, store_calls::watch>;
+  using calls =
+      synod::calls<store_calls::range, store_calls::next_page, store_calls::put, store_calls::erase,
+                   store_calls::txn, store_calls::read_txn, store_calls::erase_txn,
+                   store_calls::compact, store_calls::status, store_calls::lease_keys,
+                   store_calls::watch, store_calls::changed_since>;
   static constexpr bool snapshot_by_copy = true;
 
   /// Of a key and its value together. A watch event holds two, and must fit in one response.
@@ -77,6 +79,49 @@ struct store_machine {
     return query(store_calls::status{});
   }
 
+  /// One shard's part of a transaction (shard/store.hpp): compares, and plain puts and erases.
+  /// Returns the number of keys in the erased ranges, or `conflict` if a compare fails.
+  fallible<std::int64_t> prepare(context const& in, auto const& /*transaction*/,
+                                 store_calls::txn const& request) const {
+    if (!request.otherwise.empty()) return call_status::not_supported;
+    auto const holds = validate(in, request);
+    if (!holds.done()) return holds.status();
+    if (SYNOD_MUTANT(store_prepare_ignores_compares, !*holds, false)) return call_status::conflict;
+    std::int64_t erased = 0;
+    for (auto const& each : request.then) {
+      auto const* const put = std::get_if<store_calls::put>(&each);
+      if (auto const* erase = std::get_if<store_calls::erase>(&each)) {
+        erased += data.count(erase->keys, data.next);
+      } else if (put == nullptr || put->ignore_value || put->ignore_lease) {
+        return call_status::not_supported;
+      }
+    }
+    return erased;
+  }
+  /// Checks nothing again. A lease that has ended since `prepare` deletes its keys afterwards.
+  void commit(context const& in, auto const& /*transaction*/, store_calls::txn const& request) {
+    for (auto const& each : request.then) {
+      if (auto const* put = std::get_if<store_calls::put>(&each)) data.put(*put);
+      if (auto const* erase = std::get_if<store_calls::erase>(&each)) data.erase(erase->keys);
+    }
+    close_revision(in);
+    for (auto const& each : request.then) {
+      auto const* const put = std::get_if<store_calls::put>(&each);
+      if (put != nullptr && put->lease && !in.has_lease(*put->lease)) lease_ended(in, *put->lease);
+    }
+  }
+  void abort(auto const& /*transaction*/, store_calls::txn const&) const {}
+
+  bool query(store_calls::changed_since const& request) const {
+    if (request.revision >= data.revision()) return false;
+    return request.revision < compacted.retained ||
+           std::any_of(
+               request.keys.begin(), request.keys.end(),
+               [&](std::string const& key) {
+                 auto const change = data.seek_undo(key, {request.revision + 1});
+                 return change != data.undo.end() && change->first.first.view() == key;
+               });
+  }
   fallible<store_result> query(store_calls::range const& request) const {
     return execute(data, {}, request);
   }
@@ -141,7 +186,7 @@ struct store_machine {
       if (first == data.leased.end() || first->first.first != ended) break;
       if (data.erase({std::string{first->first.second.view()}}) == 0) break;
     }
-    commit(in);
+    close_revision(in);
   }
   std::optional<instant> next_deadline() const { return compacted.next_deadline(); }
   void expire(context const& in) { compacted.step(data, in.now); }
@@ -169,12 +214,12 @@ struct store_machine {
   template <class Request>
   fallible<store_result> write(context const& in, Request const& request) {
     auto response = execute(data, in, request);
-    commit(in);
+    close_revision(in);
     return response;
   }
 
   /// Closes the revision in progress, if anything changed.
-  void commit(context const& in) {
+  void close_revision(context const& in) {
     std::uint64_t const changes = data.next.index;
     if (SYNOD_MUTANT(store_no_op_takes_revision, changes == 0, false)) return;
     auto change = data.log.end();

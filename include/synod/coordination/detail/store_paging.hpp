@@ -25,6 +25,12 @@ inline api::next_page continuation(api::range request, store_result const& recei
           received.items.empty() ? "" : received.items.back().key};
 }
 
+inline void append_page(store_result& into, store_result fetched) {
+  std::move(fetched.items.begin(), fetched.items.end(), std::back_inserter(into.items));
+  into.more = fetched.more;
+  into.rest = fetched.rest;
+}
+
 /// Executes an operation, and completes every result in its response.
 class result_collector : public std::enable_shared_from_this<result_collector> {
  public:
@@ -107,9 +113,7 @@ class result_collector : public std::enable_shared_from_this<result_collector> {
   }
   void append(store_result fetched) {
     store_result& into = *gaps_.back().into;
-    std::move(fetched.items.begin(), fetched.items.end(), std::back_inserter(into.items));
-    into.more = fetched.more;
-    into.rest = fetched.rest;
+    append_page(into, std::move(fetched));
     if (into.rest) return;
     if (gaps_.back().sort_as != nullptr) sort(*gaps_.back().sort_as, into);
     gaps_.pop_back();

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <concepts>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -36,6 +37,10 @@ struct read_set {
     return found != cache.end() ? &found->second : nullptr;
   }
   void add(key_range const& keys, std::int64_t limit, store_result found) {
+    guard(keys, found);
+    cache[{keys.key, keys.end, limit}] = std::move(found);
+  }
+  void guard(key_range const& keys, store_result const& found) {
     if (revision == 0) revision = found.revision;
     if (keys.end.empty()) {
       guards.push_back(found.items.empty() ? api::is_missing(keys.key)
@@ -50,7 +55,6 @@ struct read_set {
         guards.push_back(
             {covered, api::compare_target::count, api::relation::equal, std::ssize(found.items)});
     }
-    cache[{keys.key, keys.end, limit}] = std::move(found);
   }
 };
 
@@ -66,6 +70,7 @@ class transaction_runner : public std::enable_shared_from_this<transaction_runne
         limits_(limits),
         deadline_(*backend_, options),
         body_(std::move(function)) {}
+  virtual ~transaction_runner() = default;
 
   call_status run(std::source_location by) {
     auto const wait = [&](auto const& step) {
@@ -88,7 +93,7 @@ class transaction_runner : public std::enable_shared_from_this<transaction_runne
     resume_at({}, next_step());
   }
 
- private:
+ protected:
   // Ends each step, and keeps the runner alive until then.
   using resume = std::function<void()>;
 
@@ -125,6 +130,10 @@ class transaction_runner : public std::enable_shared_from_this<transaction_runne
   void fetch(key_range const& keys, std::int64_t limit, resume const& then) {
     if (reads_.cache.size() >= limits_.max_operations)
       return finish(call_status::too_many_operations, then);
+    read(keys, limit, then);
+  }
+  /// Adds the result to `reads_`, or else calls `retry` or `finish`.
+  virtual void read(key_range const& keys, std::int64_t limit, resume const& then) {
     collect(backend_,
             api::range{keys, limit, SYNOD_MUTANT(transact_reads_latest, reads_.revision, 0)},
             deadline_.remaining(), [this, keys, limit, then](reply<store_result> response) {
@@ -138,7 +147,7 @@ class transaction_runner : public std::enable_shared_from_this<transaction_runne
               then();
             });
   }
-  void commit(std::vector<api::operation> writes, resume const& then) {
+  virtual void commit(std::vector<api::operation> writes, resume const& then) {
     // Without writes, the transaction takes effect at its first read.
     if (writes.empty()) return finish(call_status::done, then);
     backend_->send(
@@ -167,7 +176,7 @@ class transaction_runner : public std::enable_shared_from_this<transaction_runne
       then();
     });
   }
-  void finish(call_status status, resume const& then) {
+  virtual void finish(call_status status, resume const& then) {
     outcome_ = status;
     then();
   }
@@ -208,6 +217,25 @@ struct transaction_body {
     return *std::move(latest);
   }
 };
+
+template <class Runner, class Backend, class Function, class Token>
+auto run_transaction(Backend const& backend, coordination::transact_options limits,
+                     Function function, call_options const& options, Token&& token) {
+  using body_type = transaction_body<Function>;
+  auto const body = std::make_shared<body_type>(body_type{std::move(function)});
+  if constexpr (std::same_as<std::decay_t<Token>, use_blocking>) {
+    return body->take(Runner{backend, limits, options, std::ref(*body)}.run(token.caller));
+  } else {
+    return detail::run_operation<typename body_type::value_type>(
+        backend->clock(), options, std::forward<Token>(token),
+        [backend, limits, body](call_options const& chosen, auto then) {
+          std::make_shared<Runner>(backend, limits, chosen, std::ref(*body))
+              ->start([body, done = std::move(then)](reply<void> outcome) {
+                done(body->take(outcome.status()));
+              });
+        });
+  }
+}
 
 }  // namespace synod::inline SYNOD_ABI::detail::mvcc
 
