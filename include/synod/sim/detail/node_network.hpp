@@ -5,7 +5,6 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -16,6 +15,7 @@
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/node_driver.hpp"
@@ -62,9 +62,17 @@ class network {
   class endpoint;
 
   explicit network(world& in) : world_(in), latency_(in.up_to(milliseconds(10))) {}
+  /// The host of a port is its remainder by `port_stride`.
+  network(world& in, duration latency, std::size_t port_stride)
+      : world_(in), latency_(latency), port_stride_(port_stride) {}
 
-  route& between(std::size_t from, std::size_t to) { return routes_.at(from).at(to); }
-  void heal() { routes_ = {}; }
+  /// Valid until the next call.
+  route& between(std::size_t from, std::size_t to) {
+    if (routes_.size() <= from) routes_.resize(from + 1);
+    if (routes_[from].size() <= to) routes_[from].resize(to + 1);
+    return routes_[from][to];
+  }
+  void heal() { routes_.clear(); }
 
   class link final : public adapters::detail::peer_link {
    public:
@@ -100,7 +108,7 @@ class network {
     route const& path() const { return owner_.net_.between(owner_.host_, other_->owner_.host_); }
     void wake() override {
       if (frames_ != 1) return;
-      stamp_ = owner_.tap_.stamp(owner_.run_);
+      if (owner_.tap_ != nullptr) stamp_ = owner_.tap_->stamp(*owner_.run_);
       world_.after({}, [this] { try_flush(); });
     }
     void try_flush() override {
@@ -133,12 +141,14 @@ class network {
             adapters::scan_frame(bytes, stage == link_stage::open ? options_.max_frame_bytes
                                                                   : adapters::max_hello_bytes);
         if (!found || found->size == 0) return world_.fail("wire: an unreadable frame");
-        tapped_frame const frame{other_->owner_.run_, owner_.run_, arrived.stamp, found->kind,
-                                 found->body};
-        owner_.tap_.before_frame(frame);
+        auto const tapped = [&] {
+          return tapped_frame{*other_->owner_.run_, *owner_.run_, arrived.stamp, found->kind,
+                              found->body};
+        };
+        if (owner_.tap_ != nullptr) owner_.tap_->before_frame(tapped());
         if (auto const bad = owner_.events_.on_frame(*this, found->kind, found->body))
           return world_.fail(std::string("wire: ") + bad->what);
-        owner_.tap_.after_frame(frame, stage == link_stage::open);
+        if (owner_.tap_ != nullptr) owner_.tap_->after_frame(tapped(), stage == link_stage::open);
         bytes = bytes.subspan(found->size);
       }
     }
@@ -171,11 +181,14 @@ class network {
    public:
     endpoint(network& net, member_run& run, wire_tap& tap, adapters::peer_options const& options,
              adapters::detail::link_events& events)
-        : net_(net), run_(run), tap_(tap), options_(options), events_(events) {}
+        : net_(net), run_(&run), tap_(&tap), options_(options), events_(events) {}
+    endpoint(network& net, std::size_t host, adapters::peer_options const& options,
+             adapters::detail::link_events& events)
+        : net_(net), options_(options), events_(events), host_(host) {}
 
     std::optional<std::string> listen(adapters::peer_address const& at) override {
       port_ = at.port;
-      host_ = port_ % 10U;
+      host_ = net_.host_of(port_);
       return std::nullopt;
     }
     std::uint16_t port() const override { return port_; }
@@ -225,8 +238,8 @@ class network {
         auto const current = dials_.find(to.node);
         if (current == dials_.end() || current->second != to.number) return;
         instant const now = net_.world_.now();
-        bool const is_cut = now < net_.between(host_, to.port % 10U).cut_until ||
-                            now < net_.between(to.port % 10U, host_).cut_until;
+        bool const is_cut = now < net_.between(host_, net_.host_of(to.port)).cut_until ||
+                            now < net_.between(net_.host_of(to.port), host_).cut_until;
         if (is_cut && now < to.deadline) return attempt(to, milliseconds(500));
         dials_.erase(current);
         auto const listener = net_.listeners_.find(to.port);
@@ -246,8 +259,8 @@ class network {
     }
 
     network& net_;
-    member_run& run_;
-    wire_tap& tap_;
+    member_run* run_ = nullptr;
+    wire_tap* tap_ = nullptr;
     adapters::peer_options options_;
     adapters::detail::link_events& events_;
     std::uint16_t port_ = 0;
@@ -261,11 +274,19 @@ class network {
                    adapters::detail::link_events& events) {
     return endpoints_.emplace_back(*this, run, tap, options, events);
   }
+  /// Without a tap. The endpoint need not listen.
+  endpoint& attach(std::size_t host, adapters::peer_options const& options,
+                   adapters::detail::link_events& events) {
+    return endpoints_.emplace_back(*this, host, options, events);
+  }
 
  private:
+  std::size_t host_of(std::uint16_t port) const noexcept { return port % port_stride_; }
+
   world& world_;
   duration latency_;
-  std::array<std::array<route, max_hosts>, max_hosts> routes_{};
+  std::size_t port_stride_ = 10;
+  std::vector<std::vector<route>> routes_;
   std::map<std::uint16_t, endpoint*> listeners_;
   std::deque<endpoint> endpoints_;
 };

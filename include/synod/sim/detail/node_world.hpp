@@ -31,7 +31,8 @@ using trace_sink = std::function<void(instant, std::string const&)>;
 /// Never draw twice among the operands of one expression: compilers order them differently.
 class world {
  public:
-  world(std::uint64_t seed, trace_sink trace) : random_(mix64(seed)), trace_(std::move(trace)) {}
+  world(std::uint64_t seed, trace_sink trace, std::uint64_t max_events = 1'000'000)
+      : max_events_(max_events), random_(mix64(seed)), trace_(std::move(trace)) {}
 
   instant now() const noexcept { return now_; }
   std::uint64_t bits() noexcept { return random_(); }
@@ -54,15 +55,20 @@ class world {
 
   void run_for(duration span) {
     instant const end = now_ + span;
-    while (!is_over_ && !queue_.empty() && queue_.top().at <= end) {
-      sim_event const due = queue_.pop();
-      now_ = due.at;
-      result_.hash = mix64(result_.hash + now_.ns);
-      free_.push_back(static_cast<std::size_t>(due.what));
-      std::exchange(actions_[free_.back()], nullptr)();
-      if (++events_ == max_events) fail("busy loop: too many events");
+    while (step(end)) {
     }
     now_ = end;
+  }
+  /// Runs the next event, if one is due by `end`.
+  bool step(instant end) {
+    if (is_over_ || queue_.empty() || end < queue_.top().at) return false;
+    sim_event const due = queue_.pop();
+    now_ = due.at;
+    result_.hash = mix64(result_.hash + now_.ns);
+    free_.push_back(static_cast<std::size_t>(due.what));
+    std::exchange(actions_[free_.back()], nullptr)();
+    if (++events_ == max_events_) fail("busy loop: too many events");
+    return true;
   }
 
   bool is_traced() const noexcept { return trace_ != nullptr; }
@@ -82,8 +88,7 @@ class world {
   run_result const& outcome() const noexcept { return result_; }
 
  private:
-  static constexpr std::uint64_t max_events = 1'000'000;
-
+  std::uint64_t max_events_;
   splitmix64 random_;
   trace_sink trace_;
   instant now_ = instant{} + seconds(1);

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: BSL-1.0
+// One run of a sharded node or client on a simulated host.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/contract.hpp"
+#include "synod/service/detail/scheduler.hpp"
+#include "synod/shard/detail/remote_client.hpp"
+#include "synod/shard/detail/shard_node.hpp"
+#include "synod/sim/detail/node_network.hpp"
+#include "synod/sim/detail/simulated_driver.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// A world that blocking operations can run.
+class blocking_world : public node_sim::world {
+ public:
+  using world::world;
+
+  bool is_running() const noexcept { return is_running_; }
+  void pass(duration span) {
+    running_scope const scope{is_running_};
+    run_for(span);
+  }
+  void run_until(bool const& is_done) {
+    running_scope const scope{is_running_};
+    instant const limit = now() + hours(1);
+    while (!is_done && step(limit)) {
+    }
+    SYNOD_EXPECTS(is_done,
+                  "an operation has blocked for an hour of virtual time; it probably waits for "
+                  "its own thread, so give it a timeout or a callback");
+  }
+
+ private:
+  struct running_scope {
+    explicit running_scope(bool& flag) : is_inside(flag) {
+      SYNOD_EXPECTS(!is_inside, "virtual time cannot pass inside a callback");
+      is_inside = true;
+    }
+    ~running_scope() { is_inside = false; }
+    bool& is_inside;
+  };
+
+  bool is_running_ = false;
+};
+
+/// Holds either a `node` or a `client`.
+class shard_process final : public node_sim::simulated_driver, public scheduler {
+ public:
+  shard_process(blocking_world& in, node_sim::network& net, std::size_t host,
+                duration clock_offset = {})
+      : simulated_driver(in, clock_offset), world_(in), net_(net), host_(host) {}
+  ~shard_process() { kill(false); }
+
+  instant now() const noexcept override { return simulated_driver::now(); }
+  bool can_block() const override { return !world_.is_running(); }
+  void run_until(bool const& is_done) override { world_.run_until(is_done); }
+
+  adapters::detail::cluster_node& alarms() noexcept { return node_; }
+  std::size_t host() const noexcept { return host_; }
+  bool is_alive() const noexcept { return is_alive_; }
+  shard_calls& calls() { return node ? node->calls() : client->calls(); }
+
+  /// Nothing more is sent. A client stays usable, and ends its calls; a node is destroyed.
+  void kill(bool notifies_peers) {
+    if (!std::exchange(is_alive_, false)) return;
+    for (auto* const each : endpoints_) each->kill(notifies_peers);
+    node.reset();
+    if (!client) return;
+    client->stop();
+    stop_timers();
+  }
+  void reset_links_to(std::size_t other) {
+    for (auto* const each : endpoints_) each->reset_links_to(other);
+  }
+
+ private:
+  std::shared_ptr<adapters::detail::peer_network> make_network(
+      adapters::peer_options const& options, adapters::detail::link_events& events) override {
+    endpoints_.push_back(&net_.attach(host_, options, events));
+    return {std::shared_ptr<void>{}, endpoints_.back()};
+  }
+  void on_earlier_timer() override { alarm_.set(now()); }
+  void on_alarm() {
+    if (!is_alive_) return;
+    try {
+      run_timers(now());
+    } catch (...) {
+      on_earlier_timer();
+      throw;
+    }
+    if (auto const next = next_timer()) alarm_.set(*next);
+  }
+
+  blocking_world& world_;
+  node_sim::network& net_;
+  std::size_t host_;
+  std::vector<node_sim::network::endpoint*> endpoints_;
+  adapters::detail::cluster_node::alarm alarm_{node_, [this] { on_alarm(); }};
+  bool is_alive_ = true;
+
+ public:
+  std::unique_ptr<shard_node> node;
+  std::unique_ptr<remote_client> client;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"
