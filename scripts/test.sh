@@ -67,6 +67,9 @@ cmd_sim() {
   if [[ ${1-} == --nodes ]]; then
     shift
     program=synod-node-sim
+  elif [[ ${1-} == --shards ]]; then
+    shift
+    program=synod-shard-sim
   fi
   build release $program
   "build/release/tests/$program" "$@"
@@ -107,6 +110,9 @@ cmd_search() {
   ./dev sim --seeds 5000
   ./dev sim --nodes --seeds 50000
   ./dev sim --nodes --mutants
+  ./dev sim --shards --seeds 20000
+  ./dev sim --shards --mutants
+  ./dev sim --shards --zone-loss
   ./dev mutants
   need tests
   build dev synod-test-coordination

@@ -4,20 +4,18 @@
 #define SYNOD_MUTANTS 1
 #endif
 
-#include <charconv>
 #include <cstdint>
-#include <iomanip>
 #include <iostream>
-#include <optional>
+#include <iterator>
 #include <string>
 #include <string_view>
-#include <system_error>
 
 #include "synod/base/contract.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/sim/detail/node_simulation.hpp"
 #include "tests/sim/node_protocols.hpp"
 #include "tests/sim/node_scenarios.hpp"
+#include "tests/sim/seed_search.hpp"
 
 namespace {
 
@@ -93,70 +91,18 @@ constexpr std::string_view required_coverage[] = {"bootstrap: all",
                                                   "seen: two histories",
                                                   "seen: unsynced writes lost"};
 
-struct request {
-  std::optional<std::uint64_t> seeds;
-  std::optional<std::uint64_t> seed;
-  std::uint64_t first = 0;
-  char const* mutant = nullptr;
-  bool hunts_mutants = false;
-};
-
-std::optional<request> parse(int argc, char** argv) {
-  request asked;
-  for (int i = 1; i < argc; ++i) {
-    std::string_view const option = argv[i];
-    if (option == "--mutants") {
-      asked.hunts_mutants = true;
-      continue;
-    }
-    if (++i == argc) return std::nullopt;
-    if (option == "--mutant") {
-      asked.mutant = argv[i];
-      continue;
-    }
-    std::string_view const text = argv[i];
-    std::uint64_t number = 0;
-    auto const [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (failed != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    if (option == "--seeds") {
-      asked.seeds = number;
-    } else if (option == "--first") {
-      asked.first = number;
-    } else if (option == "--seed") {
-      asked.seed = number;
-    } else {
-      return std::nullopt;
-    }
-  }
-  return asked;
-}
-
 std::uint64_t current_seed = 0;  // for the contract handler
 
 test::node_protocol const& protocol_of(std::uint64_t seed) {
   return test::node_protocols[static_cast<std::size_t>(seed % test::node_protocols.size())];
 }
-run_result run(std::uint64_t seed, trace_sink const& trace = {}) {
+run_result run(std::uint64_t seed, trace_sink const& trace) {
   current_seed = seed;
   return node_simulation{protocol_of(seed).start, seed, trace}.run();
 }
 void print_verdict(std::uint64_t seed, std::string const& what) {
   std::cout << "seed " << seed << " (" << protocol_of(seed).name << "): " << what << '\n'
             << std::flush;
-}
-void print_counts(run_result const& outcome) {
-  for (auto const& [what, count] : outcome.counts)
-    std::cout << std::setw(10) << count << "  " << what << '\n';
-  std::cout << "trace hash " << outcome.hash << '\n';
-}
-
-int show(std::uint64_t seed) {
-  run_result const outcome = run(seed, [](instant at, std::string const& line) {
-    std::cout << std::setw(6) << at.ns / 1'000'000 << " ms  " << line << '\n';
-  });
-  print_counts(outcome);
-  print_verdict(seed, outcome.violation.empty() ? "passed" : outcome.violation);
-  return outcome.violation.empty() ? 0 : 1;
 }
 
 /// Runs each script up to its first failure. Returns how many failed.
@@ -186,54 +132,10 @@ bool fails_a_script(char const* name) {
   return is_found;
 }
 
-int search_seeds(std::uint64_t first, std::uint64_t seeds) {
-  constexpr std::uint64_t max_violations = 30;
-  run_result total;
-  std::uint64_t violations = run_scripts();
-  std::uint64_t done = 0;
-  for (; done < seeds && violations < max_violations; ++done) {
-    run_result const outcome = run(first + done);
-    for (auto const& [what, count] : outcome.counts) total.counts[what] += count;
-    total.hash = mix64(total.hash + outcome.hash);
-    if (outcome.violation.empty()) continue;
-    ++violations;
-    print_verdict(first + done, outcome.violation);
-  }
-  print_counts(total);
-  std::cout << done << " seeds, " << violations << " violations\n";
-  if (violations != 0) return 1;
-  if (mutant::chosen != 0 && mutant::reached == 0) {
-    std::cout << "never exercised: the mutant\n";
-    return 3;
-  }
-  int status = 0;
-  for (std::string_view const what : required_coverage) {
-    if (total.counts.contains(what)) continue;
-    std::cout << "never exercised: " << what << '\n';
-    status = 3;
-  }
-  return status;
-}
-
-/// A seed counts only if it passes without the mutant.
-bool find_mutant(char const* name, std::uint64_t first, std::uint64_t seeds) {
-  std::cout << name << ": ";
-  for (std::uint64_t seed = first; seed - first < seeds; ++seed) {
-    mutant::chosen = mutant::id(name);
-    std::string const violation = run(seed).violation;
-    mutant::chosen = 0;
-    if (violation.empty() || !run(seed).violation.empty()) continue;
-    print_verdict(seed, violation);
-    return true;
-  }
-  std::cout << "SURVIVED\n";
-  return false;
-}
-
 }  // namespace
 
 int main(int argc, char** argv) {
-  auto const asked = parse(argc, argv);
+  auto const asked = test::seeds::parse(argc, argv);
   if (!asked) {
     std::cerr << usage;
     return 2;
@@ -242,14 +144,18 @@ int main(int argc, char** argv) {
     print_verdict(current_seed, broken.error.what);
   });
   if (asked->mutant != nullptr) mutant::chosen = mutant::id(asked->mutant);
-  if (asked->seed) return show(*asked->seed);
-  if (!asked->hunts_mutants) return search_seeds(asked->first, asked->seeds.value_or(1000));
+  test::seeds::simulator const nodes{run,
+                                     print_verdict,
+                                     run_scripts,
+                                     {std::begin(required_coverage), std::end(required_coverage)}};
+  if (asked->seed) return nodes.show(*asked->seed);
+  if (!asked->hunts_mutants) return nodes.search_seeds(asked->first, asked->seeds.value_or(1000));
   int status = run_scripts() == 0 ? 0 : 1;
   for (char const* name : script_mutants) {
     if (!fails_a_script(name)) status = 1;
   }
   for (char const* name : mutants) {
-    if (!find_mutant(name, asked->first, asked->seeds.value_or(50'000))) status = 1;
+    if (!nodes.find_mutant(name, asked->first, asked->seeds.value_or(50'000))) status = 1;
   }
   return status;
 }

@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: BSL-1.0
+// Checks the replicas during a run, and the whole cluster once the faults have ended.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "synod/shard/detail/node_network.hpp"
+#include "synod/sim/detail/shard_hosts.hpp"
+#include "tests/sim/shard/workload.hpp"
+
+namespace synod::test::shard_sim {
+
+class cluster_oracle {
+ public:
+  cluster_oracle(blocking_world& in, shard_hosts& hosts) : world_(in), hosts_(hosts) {}
+
+  /// The newest map that any running node has shown.
+  shard_map const& map() {
+    for (auto const& [id, node] : hosts_.nodes()) {
+      shard_map const* const own = node.runs() ? node.process->node->network().map() : nullptr;
+      if (own != nullptr && (map_.shards() == 0 || own->version > map_.version)) map_ = *own;
+    }
+    return map_;
+  }
+
+  /// What must hold at any time.
+  void sample() {
+    for (auto const& [id, node] : hosts_.nodes()) {
+      if (node.runs()) {
+        map_.for_each_group([&, &one = node](group_id group) { sample(one, group); });
+      } else if (node.failure &&
+                 (node.failure->kind != failure_kind::removed || !leaving.contains(id))) {
+        world_.fail("node " + std::to_string(id) + " stopped: " + node.failure->what());
+      }
+    }
+  }
+
+  /// Lets time pass until `obstacle` returns nothing. Fails the run if that takes too long.
+  template <class Obstacle>
+  bool await(duration limit, Obstacle obstacle) {
+    for (instant const end = world_.now() + limit; !world_.is_over();
+         world_.pass(milliseconds(100))) {
+      std::string const why = obstacle();
+      if (why.empty()) return true;
+      if (world_.now() >= end) world_.fail("no progress: " + why);
+    }
+    return false;
+  }
+  /// Sends no request, so the cluster has to repair itself.
+  bool await_rest(duration limit) {
+    return await(limit, [this] {
+      std::string why = unsettled_nodes();
+      map_.for_each_group([&](group_id group) {
+        char const* const found = why.empty() ? unsettled(group) : nullptr;
+        if (found != nullptr) why = group_label(group) + " " + found;
+      });
+      return why;
+    });
+  }
+  /// Runs `start(n, then)` for each `n` below `total`, 64 at a time. Each must be done.
+  template <class Start>
+  bool expect_done(std::string const& what, std::uint32_t total, Start start) {
+    started_ = finished_ = 0;
+    next_ = [=, this] {
+      if (started_ == total || world_.is_over()) return;
+      start(started_++, [=, this](call_status status) {
+        if (status != call_status::done) world_.fail(what + ": " + name_of(status));
+        ++finished_;
+        next_();
+      });
+    };
+    for (int i = 0; i < 64; ++i) next_();
+    return await(minutes(5), [&] { return finished_ == total ? "" : what + " never ends"; });
+  }
+  bool expect_deposits(std::string const& when, workload& work, sharded<ledger>& bank) {
+    return expect_done("a deposit " + when, work.accounts(),
+                       [&](std::uint32_t account, workload::continuation const& then) {
+                         work.issue(bank, {{account, 100}}, {}, then);
+                       });
+  }
+  void check_history(workload& work, sharded<ledger>& bank) {
+    auto const audit = [&](std::uint32_t, workload::continuation const& then) {
+      work.audit(bank, {}, then);
+    };
+    if (expect_done("the final audit", 1, audit)) work.check();
+  }
+
+  std::set<std::size_t> leaving;  ///< nodes that the operator has tried to remove
+
+ private:
+  struct replica_record {
+    node_id latest;
+    bool is_deleted = false;
+    bool is_asleep = false;
+  };
+
+  void sample(shard_hosts::slot const& node, group_id group) {
+    hosted_groups const& groups = node.groups();
+    node_id const replica = groups.replica_of(group);
+    replica_record& known = replicas_[{node.process, group}];
+    if (replica == node_id{}) {
+      known.is_deleted = true;
+      return;
+    }
+    if (replica < known.latest || (replica == known.latest && known.is_deleted))
+      world_.fail(group_label(group) + ": a deleted replica has returned");
+    if (known.latest != node_id{} && replica != known.latest)
+      world_.count("seen: a group returns to a node");
+    if (known.is_asleep && !groups.is_asleep(group)) world_.count("seen: a replica wakes");
+    known = {replica, false, groups.is_asleep(group)};
+    if (groups.leads(group)) check_new_voter(groups, group);
+  }
+  void check_new_voter(hosted_groups const& leader, group_id group) {
+    replica_move const* const moving = map().move_of(group);
+    if (moving == nullptr) return;
+    if (moving->is_cancelled && cancelled_.insert({group, moving->to}).second)
+      world_.count("seen: a cancelled move");
+    auto const members = leader.committed_members(group);
+    group_member const* const target = members ? members->find(moving->to) : nullptr;
+    if (target != nullptr && target->votes() &&
+        host_of(moving->to).disk->replica_of(group) < moving->to)
+      world_.fail(group_label(group) + ": a replica votes before it has received anything");
+  }
+  shard_hosts::slot const& host_of(node_id replica) const {
+    return hosts_.at(static_cast<std::size_t>(node_of(replica).value));
+  }
+
+  std::string unsettled_nodes() {
+    if (!map().moves.empty()) return group_label(map_.moves.begin()->first) + " is still moving";
+    for (map_node const& each : map_.nodes) {
+      std::string const name = "node " + std::to_string(each.id.value);
+      if (each.is_draining) return name + " is still draining";
+      if (!host_of(each.id).runs()) continue;
+      shard_map const* const own = host_of(each.id).process->node->network().map();
+      if (own == nullptr || *own != map_) return name + " has another map";
+    }
+    return map_.shards() == 0 ? "no node has a map" : "";
+  }
+  char const* unsettled(group_id group) const {
+    hosted_groups const* leader = nullptr;
+    for (map_node const& each : map_.nodes) {
+      shard_hosts::slot const& node = host_of(each.id);
+      if (!node.runs()) continue;
+      if (node.groups().replica_of(group) != map_.replica_on(group, each.id))
+        return "is not where the map says";
+      if (node.groups().leads(group) && std::exchange(leader, &node.groups()) != nullptr)
+        return "has two leaders";
+    }
+    if (leader == nullptr) return "has no leader";
+    if (group != metadata_group) {
+      if (char const* const left = leftovers(static_cast<shard_state const&>(leader->state(group))))
+        return left;
+    }
+    auto const members = leader->committed_members(group);
+    if (!members || members->members.size() != map_.replicas)
+      return "has other members than the map says";
+    for (node_id const replica : map_.row(group)) {
+      group_member const* const member = members->find(replica);
+      if (member == nullptr || !member->votes()) return "lacks a voter that the map names";
+      if (!host_of(replica).runs()) continue;
+      hosted_groups const& groups = host_of(replica).groups();
+      if (!groups.is_asleep(group)) return "is awake";
+      if (groups.applied(group) != leader->applied(group)) return "has a lagging replica";
+      if (groups.state(group).fingerprint() != leader->state(group).fingerprint())
+        return "has replicas that differ";
+    }
+    return nullptr;
+  }
+  static char const* leftovers(shard_state const& state) {
+    if (state.open_transactions() != 0) return "holds locks";
+    if (state.outcome_records() != 0) return "keeps outcome records";
+    if (!state.value<ledger>().prepared.empty()) return "has a prepare without commit or abort";
+    return state.value<ledger>().timer ? "has a deadline that does not expire" : nullptr;
+  }
+
+  blocking_world& world_;
+  shard_hosts& hosts_;
+  shard_map map_;
+  std::map<std::pair<shard_process const*, group_id>, replica_record> replicas_;  // never iterated
+  std::set<std::pair<group_id, node_id>> cancelled_;
+  std::function<void()> next_;
+  std::uint32_t started_ = 0;
+  std::uint32_t finished_ = 0;
+};
+
+}  // namespace synod::test::shard_sim

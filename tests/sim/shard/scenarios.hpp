@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: BSL-1.0
+// Scripted runs with default options: the loss of a zone, and of the metadata group.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <numeric>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/sim/shard/seeded_run.hpp"
+
+namespace synod::test::shard_sim {
+
+class scripted_run {
+ public:
+  /// `progress` gets one line for each stage.
+  scripted_run(sharded_cluster_options const& shape, trace_sink progress)
+      : progress_(std::move(progress)),
+        world_(shape.seed, {}, UINT64_MAX),
+        hosts_(world_, hosts_setup(shape, ledger{})) {}
+  ~scripted_run() { hosts_.kill_all(); }
+
+  /// A zone loses power during transfers, while most groups sleep. Needs a zone to spare.
+  run_result lose_zone() {
+    if (!fund()) return world_.outcome();
+    std::vector<std::size_t> lost;
+    for (auto const& each : hosts_.nodes()) {
+      if (hosts_.zone_of(each.first) == hosts_.zone_of(1)) lost.push_back(each.first);
+    }
+    world_.after(milliseconds(10), [this, lost] {
+      for (std::size_t const id : lost) hosts_.kill(id, false);
+      report(std::to_string(lost.size()) + " nodes lose power");
+    });
+    std::vector<std::uint32_t> all(work_.accounts());
+    std::iota(all.begin(), all.end(), 0U);
+    transfer_among(all, bank_);
+    oracle_.await_rest(seconds(60));
+    report("all groups sleep with the zone down");
+    oracle_.expect_done("drain_node", static_cast<std::uint32_t>(lost.size()),
+                        [this, lost](std::uint32_t n, workload::continuation const& then) {
+                          bank_.drain_node(lost[n], [then](reply<void> const& response) {
+                            then(response.status());
+                          });
+                        });
+    oracle_.await_rest(minutes(10));
+    if (oracle_.map().removed.size() != lost.size()) world_.fail("a lost node is still in the map");
+    report(std::to_string(oracle_.map().moves_done) + " replicas rebuilt in the other zones");
+    return finish();
+  }
+
+  /// All its replicas die. Then the other nodes restart, and a new client connects.
+  run_result lose_metadata() {
+    if (!fund()) return world_.outcome();
+    std::vector<std::size_t> const lost = hosts_.nodes_of(metadata_group);
+    for (std::size_t const id : lost) hosts_.kill(id, false);
+    std::vector<std::uint32_t> with_quorum;
+    for (std::uint32_t shard = 0; shard < hosts_.shards(); ++shard) {
+      if (hosts_.nodes_of(shard).size() >= 2) with_quorum.push_back(shard);
+    }
+    if (with_quorum.size() < 2) world_.fail("too few shards have kept a quorum");
+    transfer_among(with_quorum, bank_);
+    for (auto const& [id, node] : hosts_.nodes()) {
+      if (node.runs()) hosts_.start(id);
+    }
+    transfer_among(with_quorum, newcomer_.emplace(hosts_.start_client().calls()));
+    for (std::size_t const id : lost) hosts_.start(id);
+    oracle_.await_rest(seconds(60));
+    return finish();
+  }
+
+ private:
+  bool fund() {
+    oracle_.expect_deposits("before the faults", work_, bank_);
+    oracle_.await_rest(seconds(60));
+    report(std::to_string(hosts_.shards()) + " shards on " + std::to_string(hosts_.nodes().size()) +
+           " nodes are written and asleep");
+    return !world_.is_over();
+  }
+  void transfer_among(std::vector<std::uint32_t> const& accounts, sharded<ledger>& bank) {
+    auto const pairs = static_cast<std::uint32_t>((accounts.size() + 1) / 2);
+    oracle_.expect_done(
+        "a transfer", pairs, [=, this, &bank](std::uint32_t n, workload::continuation const& then) {
+          work_.issue(bank, {{accounts[n], -10}, {accounts[(n + pairs) % accounts.size()], 10}}, {},
+                      then);
+        });
+    report(std::to_string(accounts.size()) + " shards have committed a transfer");
+  }
+  run_result finish() {
+    oracle_.sample();
+    oracle_.check_history(work_, bank_);
+    report("the history, with an audit of all shards, is strictly serializable");
+    return world_.outcome();
+  }
+  void report(std::string const& stage) const {
+    if (progress_ && !world_.is_over()) progress_(world_.now(), stage);
+  }
+
+  trace_sink progress_;
+  blocking_world world_;
+  shard_hosts hosts_;
+  workload work_{world_, hosts_.shards(), 1};
+  cluster_oracle oracle_{world_, hosts_};
+  bank_client bank_{hosts_.start_client().calls()};
+  std::optional<bank_client> newcomer_;
+};
+
+}  // namespace synod::test::shard_sim

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: BSL-1.0
+// synod-shard-sim: searches seeds of the sharded service for a violation, or traces one.
+#ifndef SYNOD_MUTANTS  // for tools that read this file without its build flags
+#define SYNOD_MUTANTS 1
+#endif
+
+#include <cstddef>
+#include <cstdint>
+#include <iostream>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "tests/sim/seed_search.hpp"
+#include "tests/sim/shard/scenarios.hpp"
+
+namespace {
+
+using namespace synod;
+using namespace synod::test::shard_sim;
+
+constexpr char const* usage =
+    "synod-shard-sim [--seeds N] [--first S] [--mutant NAME]\n"
+    "    runs the scripts and N seeds from S on (default: 1000 from 0)\n"
+    "synod-shard-sim --seed K [--mutant NAME]\n"
+    "    runs one seed and prints its trace\n"
+    "synod-shard-sim --mutants [--seeds N] [--first S] [--mutant NAME]\n"
+    "    each mutant, or the named one, must be found within N seeds (default: 20000)\n"
+    "synod-shard-sim --zone-loss\n"
+    "    100 nodes with 4096 shards lose one of four zones\n"
+    "Exit: 0 passed, 1 a violation or a surviving mutant, 2 usage, 3 something was not exercised\n";
+
+constexpr char const* mutants[] = {"txn_ignores_locks",
+                                   "txn_query_ignores_locks",
+                                   "txn_prepared_times_out",
+                                   "txn_forgets_outcome_early",
+                                   "txn_resolve_does_not_fence",
+                                   "txn_commits_without_record",
+                                   "txn_skips_read_validation",
+                                   "txn_unknown_is_aborted",
+                                   "txn_snapshot_drops_locks",
+                                   "txn_expiry_ignores_locks",
+                                   "txn_collects_unacknowledged",
+                                   "sleeper_ignores_lost_leader",
+                                   "sleep_stops_replicated_time",
+                                   "tombstone_is_ignored",
+                                   "follower_deletes_unknown_replica",
+                                   "move_promotes_before_catch_up",
+                                   "move_trusts_stale_map",
+                                   "move_reuses_generation",
+                                   "move_undone_without_commit"};
+
+std::vector<std::string> required_coverage() {
+  std::vector<std::string> all{"change: add",
+                               "change: drain",
+                               "change: rejected",
+                               "change: replace",
+                               "done: audit",
+                               "done: read",
+                               "done: read-only transaction",
+                               "done: transaction",
+                               "done: write",
+                               "fault: a node is lost for good",
+                               "fault: all nodes crash",
+                               "fault: client crash",
+                               "fault: clock skew",
+                               "fault: delayed request",
+                               "fault: hung disk",
+                               "fault: isolated node",
+                               "fault: node crash",
+                               "fault: partial partition",
+                               "fault: power loss",
+                               "fault: reset connections",
+                               "fault: stalled link",
+                               "seen: a cancelled move",
+                               "seen: a group returns to a node",
+                               "seen: a replica wakes",
+                               "seen: a run with expiry",
+                               "seen: a run with moves",
+                               "seen: a sleeping leader crashes",
+                               "seen: locks restored from a snapshot",
+                               "seen: outcomes restored from a snapshot",
+                               "unknown: had no effect",
+                               "unknown: took effect",
+                               name_of(call_status::aborted),
+                               name_of(call_status::cancelled),
+                               name_of(call_status::shard_unavailable),
+                               name_of(call_status::timed_out)};
+  for (std::size_t i = 0; i < step_names.size(); ++i) {
+    all.emplace_back("crash: leader, after ").append(step_names[i]);
+    if (i >= client_steps) continue;
+    for (char const* crash : {"leader, during ", "client, before ", "client, during "})
+      all.emplace_back("crash: ").append(crash).append(step_names[i]);
+  }
+  return all;
+}
+
+std::uint64_t current_seed = 0;  // for the contract handler
+
+run_result run(std::uint64_t seed, trace_sink const& trace) {
+  current_seed = seed;
+  return seeded_run{seed, trace}.run();
+}
+void print_verdict(std::uint64_t seed, std::string const& what) {
+  std::cout << "seed " << seed << ": " << what << '\n' << std::flush;
+}
+
+bool passes(char const* script, run_result const& outcome) {
+  std::cout << script << ": " << (outcome.violation.empty() ? "passed" : outcome.violation) << '\n';
+  return outcome.violation.empty();
+}
+std::uint64_t run_scripts() {
+  sharded_cluster_options const shape{.nodes = 12, .shards = 32, .zones = 4};
+  std::uint64_t failures = 0;
+  if (!passes("loss of a zone", scripted_run{shape, {}}.lose_zone())) ++failures;
+  if (!passes("loss of the metadata group", scripted_run{shape, {}}.lose_metadata())) ++failures;
+  run_result repeated = run(0, {});
+  if (repeated.hash != run(0, {}).hash) repeated.violation = "two runs of one seed differ";
+  if (!passes("determinism", repeated)) ++failures;
+  return failures;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  if (argc == 2 && std::string_view{argv[1]} == "--zone-loss") {
+    scripted_run large{{.nodes = 100, .shards = 4096, .zones = 4}, test::seeds::print_trace};
+    return passes("loss of a zone", large.lose_zone()) ? 0 : 1;
+  }
+  auto const asked = test::seeds::parse(argc, argv);
+  if (!asked) {
+    std::cerr << usage;
+    return 2;
+  }
+  set_contract_handler([](contract_violation const& broken) noexcept {
+    print_verdict(current_seed, broken.error.what);
+  });
+  test::seeds::simulator const shards{run, print_verdict, run_scripts, required_coverage()};
+  if (asked->mutant != nullptr) mutant::chosen = mutant::id(asked->mutant);
+  if (asked->seed) return shards.show(*asked->seed);
+  if (!asked->hunts_mutants) return shards.search_seeds(asked->first, asked->seeds.value_or(1000));
+  auto const survives = [&](char const* name) {
+    return !shards.find_mutant(name, asked->first, asked->seeds.value_or(20'000));
+  };
+  if (asked->mutant != nullptr) return survives(asked->mutant) ? 1 : 0;
+  return std::ranges::count_if(mutants, survives) == 0 ? 0 : 1;
+}
