@@ -16,6 +16,12 @@ std::optional<shard_map> map_of(std::string_view list) {
   auto const nodes = parse_nodes(list, why);
   return nodes ? initial_map(*nodes, 4, 2, why) : std::nullopt;
 }
+metadata_state three_nodes() {
+  metadata::initialize const first{encode_map(*map_of("1=h:1,2=h:2,3=h:3"))};
+  metadata_state state;
+  state.apply({}, metadata::command_bytes(first), {});
+  return state;
+}
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
@@ -23,10 +29,8 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   if (auto const map = map_of({reinterpret_cast<char const*>(data), size})) check_round_trip(*map);
   if (auto const editor = map_editor::load(bytes)) check_round_trip(editor->map());
 
-  static auto const first =
-      metadata::command_bytes(metadata::initialize{encode_map(*map_of("1=h:1,2=h:2,3=h:3"))});
-  metadata_state state;
-  state.apply({}, first, {});
+  static metadata_state const initial = three_nodes();
+  metadata_state state = initial;
   while (auto const command = synod::decode_prefix<metadata::command>(bytes)) {
     state.apply({}, bytes.first(command->second), {});
     check_round_trip(state.editor()->map());
