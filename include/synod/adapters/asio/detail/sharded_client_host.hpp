@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: BSL-1.0
+// Runs a `remote_client` on an Asio loop.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "synod/adapters/asio/detail/node_runner.hpp"
+#include "synod/adapters/asio/detail/sharded_host.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/shard/detail/remote_client.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+class sharded_client_host final : public sharded_host {
+ public:
+  sharded_client_host(boost::asio::io_context& loop, client_options const& options, std::uint64_t machine)
+      : sharded_host(loop, options.events),
+        tls_(detail::open(options.tls, false, event_sink())),
+        runner_(std::make_shared<node_runner>(loop)),
+        client_(runner_->node(), *timers(), with_own_events(options), machine, tls_.get()) {
+    if (auto const failed = client_.start()) throw service_error(*failed);
+  }
+
+  sharding::shard_calls& router() const override { return client_.calls(); }
+
+ private:
+  client_options with_own_events(client_options options) {
+    options.events = event_sink();
+    return options;
+  }
+
+  void end() noexcept override { client_.stop(); }
+
+  std::shared_ptr<encryption> tls_;
+  std::shared_ptr<node_runner> runner_;
+  sharding::remote_client client_;
+};
+
+template <class Host>
+std::shared_ptr<call_host> start_sharded_client(boost::asio::io_context& loop,
+                                                client_options const& options, std::uint64_t machine) {
+  return std::make_shared<Host>(loop, options, machine);
+}
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail

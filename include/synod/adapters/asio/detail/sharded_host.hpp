@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: BSL-1.0
+// What `sharded_service` and `sharded_client` see of their implementations.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "synod/adapters/asio/call_host.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/shard/detail/group_state.hpp"
+#include "synod/shard/detail/shard_calls.hpp"
+#include "synod/shard/metrics.hpp"
+#include "synod/shard/options.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+namespace sharding = synod::detail::sharding;
+
+/// Takes its timers, its events and its way of stopping from `call_host`. Calls use `router`.
+class sharded_host : public call_host {
+ public:
+  /// Stays valid after `stop`.
+  virtual sharding::shard_calls& router() const = 0;
+
+ protected:
+  sharded_host(boost::asio::io_context& loop, std::function<void(std::string_view)> events)
+      : call_host(loop, {}, {}, std::move(events)) {}
+  ~sharded_host() = default;
+
+  std::function<void(std::string_view)> event_sink() {
+    return [this](std::string_view event) { say(event); };
+  }
+
+ private:
+  void propose(ticket, payload) noexcept final {}
+  void query(ticket, std::span<std::byte const>) noexcept final {}
+  void serve(instant) noexcept final {}
+};
+
+class sharded_node_base : public sharded_host {
+ public:
+  /// Both may be called from any thread.
+  virtual sharded_metrics metrics() = 0;
+  virtual std::string metrics_text() = 0;
+
+ protected:
+  using sharded_host::sharded_host;
+  ~sharded_node_base() = default;
+};
+
+class sharded_node_host;
+class sharded_client_host;
+
+/// Both throw `service_error`. They are templates so that one translation unit can compile them.
+template <class Host>
+std::shared_ptr<call_host> start_sharded_node(boost::asio::io_context&, sharded_options const&,
+                                              std::uint64_t machine, sharding::state_factory const&);
+template <class Host>
+std::shared_ptr<call_host> start_sharded_client(boost::asio::io_context&, client_options const&,
+                                                std::uint64_t machine);
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: BSL-1.0
+// Runs a `shard_node` on an Asio loop, with files, TLS and the status pages.
+#pragma once
+
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <boost/asio/post.hpp>
+#include <boost/asio/thread_pool.hpp>
+#include <condition_variable>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "synod/adapters/asio/detail/blocked_signals.hpp"
+#include "synod/adapters/asio/detail/node_runner.hpp"
+#include "synod/adapters/asio/detail/sharded_host.hpp"
+#include "synod/adapters/asio/status_pages.hpp"
+#include "synod/adapters/files/shared_log.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/shard/detail/node_network.hpp"
+#include "synod/shard/detail/running_node.hpp"
+#include "synod/shard/log/memory_storage.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// Makes a `tcp_network` accept the certificates of clients.
+class client_port_encryption final : public encryption {
+ public:
+  explicit client_port_encryption(encryption* tls) : tls_(tls) {}
+  std::unique_ptr<encrypted_stream> begin(link_side) override {
+    return begin_stream(tls_, link_side::from_client);
+  }
+
+ private:
+  encryption* tls_;
+};
+
+class sharded_node_host final : public sharded_node_base {
+ public:
+  sharded_node_host(boost::asio::io_context& loop, sharded_options const& options)
+      : sharded_node_base(loop, options.events), options_(options),
+        tls_(detail::open(options.tls, true, event_sink())), client_tls_(tls_.get()),
+        runner_(std::make_shared<node_runner>(loop)),
+        certificate_check_(runner_->node(), [this] { check_certificates(); }) {
+    options_.events = event_sink();
+  }
+
+  void start(std::uint64_t machine, sharding::state_factory const& make_state) {
+    sharding::node_addresses const at = sharding::check_options(options_);
+    // A wrong `id` usually shows here, before the directory records it.
+    if (auto const why = peer_acceptor{loop_}.listen(at.listen)) refuse(at.listen_option, *why, failure_kind::address);
+    if (!options_.status.empty()) listen_for_status();
+    if (at.clients) reserve_descriptors();
+    open_storage();
+    node_ = sharding::make_shard_node<sharding::running_node>(
+        {.node = runner_->node(), .clock = *timers(), .storage = *storage_, .machine = machine,
+         .make_state = make_state,
+         .on_failure = [this](service_error const& why) { fail(why.what(), why.kind); },
+         .background = [this](task work, task then) { run_in_background(std::move(work), std::move(then)); },
+         .tls = {tls_.get(), &client_tls_}},
+        options_);
+    if (auto const failed = node_->start()) throw service_error(*failed);
+    router_ = node_->network().shared_calls();
+    if (status_) status_->begin();
+    if (tls_) check_certificates();
+  }
+
+  sharding::shard_calls& router() const override { return *router_; }
+  sharded_metrics metrics() override { return read_in_loop(&sharded_node_host::current_metrics, last_metrics_); }
+  std::string metrics_text() override { return read_in_loop(&sharded_node_host::current_text, last_text_); }
+
+ private:
+  using task = std::function<void()>;
+
+  /// From any thread. The action is dropped if the node has stopped by then.
+  void post_while_running(task action) {
+    post_to(loop_, [this, weak = weak_from_this(), run = std::move(action)] {
+      if (auto const self = weak.lock(); self && node_) run();
+    });
+  }
+
+  void open_storage() {
+    if (options_.data.empty()) {
+      storage_ = std::make_unique<sharding::memory_storage>(random_bits());
+      return;
+    }
+    auto const on_progress = [this] { post_while_running([this] { node_->on_storage_progress(); }); };
+    std::string why;
+    auto opened = open_shared_log(options_.data, {options_.cluster, {options_.id}},
+                                  {.entropy = random_bits(), .on_progress = on_progress}, why);
+    if (!opened) refuse("data", why, failure_kind::data);
+    storage_ = std::move(opened).value();
+  }
+
+  void run_in_background(task work, task then) {
+    if (!worker_) {
+      blocked_signals const inherited;
+      worker_ = std::make_unique<boost::asio::thread_pool>(1);
+    }
+    boost::asio::post(*worker_, [this, run = std::move(work), after = std::move(then)]() mutable {
+      std::exchange(run, nullptr)();
+      post_while_running(std::move(after));
+    });
+  }
+
+  /// Clients must not take the descriptors that the log and the peers need.
+  void reserve_descriptors() {
+    ::rlimit limit{};
+    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+    ::rlim_t const available = limit.rlim_cur - std::min<::rlim_t>(limit.rlim_cur / 2, 2048);
+    if (available >= options_.max_clients) return;
+    options_.max_clients = static_cast<std::uint32_t>(available);
+    say("max_clients is lowered to " + std::to_string(available) + " by the limit of open files (ulimit -n)");
+  }
+
+  void listen_for_status() {
+    status_ = std::make_shared<status_pages>(
+        loop_, status_pages::host{.metrics = [this] { return current_text(); },
+                                  .unready = [this] { return node_->unready(); },
+                                  .warn = event_sink()});
+    if (auto const why = status_->listen(read_address("status", options_.status)))
+      refuse("status", *why, failure_kind::address);
+  }
+
+  void check_certificates() {
+    tls_->look();
+    certificate_check_.set(now() + seconds(1));
+  }
+
+  sharded_metrics network_metrics() const {
+    sharded_metrics all = node_->network().metrics();
+    if (tls_) all.certificate_expires_at = tls_->expires_at();
+    return all;
+  }
+
+  sharded_metrics current_metrics() const {
+    sharded_metrics all = network_metrics();
+    auto const& hosted = node_->groups();
+    for (sharding::group_id const id : hosted.groups()) {
+      if (id == sharding::metadata_group) continue;
+      all.replicas.push_back({id, hosted.leads(id), hosted.is_asleep(id), hosted.applied(id).value});
+    }
+    return all;
+  }
+
+  std::string current_text() const { return sharding::prometheus_text(network_metrics()) + node_->metrics(); }
+
+  /// Metrics are computed on demand, because their cost grows with the number of shards.
+  template <class T>
+  T read_in_loop(T (sharded_node_host::*compute)() const, T& last) {
+    auto const done = std::make_shared<bool>(false);
+    auto const refresh = [this, compute, &last, done] {
+      std::lock_guard const lock(metrics_mutex_);
+      if (!has_ended_) last = (this->*compute)();
+      *done = true;
+      metrics_changed_.notify_all();
+    };
+    if (loop_.get_executor().running_in_this_thread()) refresh();
+    std::unique_lock lock(metrics_mutex_);
+    if (!*done && !has_ended_) post_while_running(refresh);
+    metrics_changed_.wait_for(lock, std::chrono::seconds(2), [&] { return *done || has_ended_; });
+    return last;
+  }
+
+  void end() noexcept override {
+    {
+      std::lock_guard const lock(metrics_mutex_);
+      last_metrics_ = current_metrics();
+      last_text_ = current_text();
+      has_ended_ = true;
+      metrics_changed_.notify_all();
+    }
+    certificate_check_.cancel();
+    if (status_) status_->stop();
+    node_->stop();
+  }
+
+  void close() noexcept override {
+    // A failed node ends its calls before it reports, so it may be below a callback on the stack.
+if (node_->failure() && failure().empty()) return post_to(loop_, [this, self = shared_from_this()] { release(); });
+release();
+}
+
+void release() noexcept {
+worker_.reset(); node_.reset();
+    storage_.reset();
+  }
+
+  sharded_options options_;
+  std::shared_ptr<encryption> tls_;
+  client_port_encryption client_tls_;
+  std::shared_ptr<node_runner> runner_;
+  cluster_node::alarm certificate_check_;
+  std::shared_ptr<status_pages> status_;
+  std::unique_ptr<sharding::group_storage> storage_;
+  std::unique_ptr<sharding::shard_node> node_;
+  std::shared_ptr<sharding::shard_calls> router_;
+  std::unique_ptr<boost::asio::thread_pool> worker_;  // started by the first large snapshot
+
+  std::mutex metrics_mutex_;
+  std::condition_variable metrics_changed_;
+  sharded_metrics last_metrics_;
+  std::string last_text_;
+  bool has_ended_ = false;
+};
+
+template <class Host>
+std::shared_ptr<call_host> start_sharded_node(boost::asio::io_context& loop, sharded_options const& options,
+                                              std::uint64_t machine, sharding::state_factory const& make_state) {
+  auto host = std::make_shared<Host>(loop, options);
+  host->start(machine, make_state);
+  return host;
+}
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: BSL-1.0
+// One node of a sharded service. It is slow to compile: include shard/sharded.hpp where you only
+// make calls, and see sharded_implementation.hpp.
+#pragma once
+
+#include "synod/base/detail/supported_system.hpp"
+#if SYNOD_SUPPORTED_SYSTEM
+
+#include <source_location>
+#include <string>
+#include <utility>
+
+#include "synod/adapters/asio/detail/sharded_host.hpp"
+#include "synod/adapters/asio/running_host.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/shard/sharded.hpp"
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/adapters/asio/detail/sharded_node_host.hpp"
+#endif
+
+namespace synod::inline SYNOD_ABI {
+
+/// Hosts this node's replicas, and routes calls to any shard.
+///
+///     synod::sharded_service<accounts> bank{{.id = 1, .peers = "1=a:7379,2=…", .data = "bank"}};
+///     auto const balance = bank.call("ann", deposit{"ann", 100});
+template <class Machine>
+class sharded_service : private adapters::running_host, public sharded<Machine> {
+ public:
+  /// Runs in its own thread. Every shard starts as a copy of `initial`, which must be the same on
+  /// all nodes. Throws `service_error`.
+  explicit sharded_service(sharded_options const& options, Machine initial = {})
+      : running_host(starter(options, initial)), sharded<Machine>(node_in(host()).router()) {}
+
+  /// Runs in `loop`, which has one thread. Construct, stop and destroy the service in that thread,
+  /// or while the loop is not running.
+  sharded_service(boost::asio::io_context& loop, sharded_options const& options, Machine initial = {})
+      : running_host(loop, starter(options, initial)), sharded<Machine>(node_in(host()).router()) {}
+
+  ~sharded_service() { stop(); }
+
+  /// Ends the calls in flight, syncs the log and releases the directory. Later calls end as
+  /// `not_running`.
+  void stop(std::source_location by = std::source_location::current()) { running_host::stop(by); }
+
+  /// Why the node has stopped by itself; empty if it has not.
+  std::string failure() const { return host().failure(); }
+
+  /// From any thread, also after `stop`. If the loop does not respond within two seconds, it
+  /// returns the previous values.
+  sharded_metrics metrics() const { return node_in(host()).metrics(); }
+  /// Likewise, the contents of `/metrics`.
+  std::string metrics_text() const { return node_in(host()).metrics_text(); }
+
+ private:
+  static adapters::detail::sharded_node_base& node_in(adapters::call_host& running) {
+    return static_cast<adapters::detail::sharded_node_base&>(running);
+  }
+
+  static auto starter(sharded_options const& options, Machine& initial) {
+    return [&](boost::asio::io_context& loop) {
+      return adapters::detail::start_sharded_node<adapters::detail::sharded_node_host>(
+          loop, options, detail::sharding::machine_signature<Machine>(),
+          detail::sharding::shard_factory(std::move(initial), options.transactions));
+    };
+  }
+};
+
+}  // namespace synod::inline SYNOD_ABI
+
+#endif
