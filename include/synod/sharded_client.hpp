@@ -13,6 +13,7 @@
 #include "synod/adapters/asio/detail/sharded_host.hpp"
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/shard/detail/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
@@ -34,7 +35,8 @@ class sharded_client : private adapters::running_host, public sharded<Machine> {
       : running_host(starter(options)), sharded<Machine>(router_of(host())) {}
   // A template, since g++ 12 would also try to make a string of `{.servers = ...}`.
   template <std::convertible_to<std::string> Text>
-  explicit sharded_client(Text servers) : sharded_client(client_options{.servers = std::move(servers)}) {}
+  explicit sharded_client(Text servers)
+      : sharded_client(client_options{.servers = std::move(servers)}) {}
 
   /// Runs in `loop`, under the same rules as `sharded_service`.
   sharded_client(boost::asio::io_context& loop, client_options const& options)

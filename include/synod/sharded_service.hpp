@@ -13,6 +13,7 @@
 #include "synod/adapters/asio/detail/sharded_host.hpp"
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/shard/detail/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
@@ -35,7 +36,8 @@ class sharded_service : private adapters::running_host, public sharded<Machine> 
 
   /// Runs in `loop`, which has one thread. Construct, stop and destroy the service in that thread,
   /// or while the loop is not running.
-  sharded_service(boost::asio::io_context& loop, sharded_options const& options, Machine initial = {})
+  sharded_service(boost::asio::io_context& loop, sharded_options const& options,
+                  Machine initial = {})
       : running_host(loop, starter(options, initial)), sharded<Machine>(node_in(host()).router()) {}
 
   ~sharded_service() { stop(); }

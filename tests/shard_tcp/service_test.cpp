@@ -48,7 +48,8 @@ TEST_CASE("sharded tcp: calls and transactions survive a restart of all nodes") 
   bank.start_all();
   bank_client client{bank.client_of(2)};
   open_accounts(bank[1]);
-  CHECK(client.transact(on("1", debit{"1", 3}), on("2", credit{"2", 3})).status() == call_status::done);
+  CHECK(client.transact(on("1", debit{"1", 3}), on("2", credit{"2", 3})).status() ==
+        call_status::done);
   for (std::uint64_t id = 1; id <= 3; ++id) bank[id].stop();
   CHECK(bank[1].call("2", balance_of{"2"}).status() == call_status::not_running);
   CHECK(bank[1].metrics().replicas.size() == 8);
@@ -93,7 +94,8 @@ TEST_CASE("sharded tcp: a node with a wiped directory stops") {
   tcp_bank bank;
   bank.start_all();
   open_accounts(bank[3]);
-  REQUIRE(eventually([&] { return bank[1].metrics().connected + bank[2].metrics().connected == 4; }));
+  REQUIRE(
+      eventually([&] { return bank[1].metrics().connected + bank[2].metrics().connected == 4; }));
   bank[3].stop();
   std::filesystem::remove_all(bank.options(3).data);
   bank.start(3);
@@ -148,7 +150,8 @@ TEST_CASE("sharded tcp: in the caller's loop, a callback may throw or destroy th
   boost::asio::io_context loop;
   auto node = std::make_unique<bank_node>(loop, bank.options(1));
   call_status last = call_status::done;
-  node->call("a", deposit{"a", 1}, [](reply<std::int64_t> const&) { throw std::domain_error("callback"); });
+  node->call("a", deposit{"a", 1},
+             [](reply<std::int64_t> const&) { throw std::domain_error("callback"); });
   node->call("a", deposit{"a", 1}, [&](reply<std::int64_t> const& balance) {
     CHECK(balance.value() == 2);
     CHECK(node->metrics().replicas.size() == 8);

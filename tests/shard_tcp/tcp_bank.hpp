@@ -38,18 +38,24 @@ class tcp_bank {
 
   /// Nodes beyond the initial ones join.
   sharded_options& options(std::uint64_t id) {
-    sharded_options const defaults{
-        .id = id, .peers = id > count_ ? entry(1) + "," + entry(id) : peers_,
-        .data = directory_ / std::to_string(id), .shards = 8,
-        .replicas = static_cast<std::uint32_t>(count_), .joins = id > count_,
-        .clients = free_address(), .call_timeout = seconds(30), .events = recorder()};
+    sharded_options const defaults{.id = id,
+                                   .peers = id > count_ ? entry(1) + "," + entry(id) : peers_,
+                                   .data = directory_ / std::to_string(id),
+                                   .shards = 8,
+                                   .replicas = static_cast<std::uint32_t>(count_),
+                                   .joins = id > count_,
+                                   .clients = free_address(),
+                                   .call_timeout = seconds(30),
+                                   .events = recorder()};
     return options_.try_emplace(id, defaults).first->second;
   }
   client_options client_of(std::uint64_t id) {
     return {.servers = options(id).clients, .call_timeout = seconds(30), .events = recorder()};
   }
 
-  bank_node& start(std::uint64_t id) { return *(nodes_[id] = std::make_unique<bank_node>(options(id))); }
+  bank_node& start(std::uint64_t id) {
+    return *(nodes_[id] = std::make_unique<bank_node>(options(id)));
+  }
   void start_all() {
     for (std::uint64_t id = 1; id <= count_; ++id) start(id);
   }

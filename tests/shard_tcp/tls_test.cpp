@@ -11,14 +11,16 @@ TEST_CASE("sharded tcp: with TLS, only clients with a certificate are served") {
   test::scratch const files;
   test::authority const authority{files, "ca"};
   tcp_bank bank;
-  for (std::uint64_t id = 1; id <= 3; ++id) bank.options(id).tls = authority.sign(std::to_string(id));
+  for (std::uint64_t id = 1; id <= 3; ++id)
+    bank.options(id).tls = authority.sign(std::to_string(id));
   bank.start_all();
   client_options options = bank.client_of(1);
   bank_client plain{options};
   options.tls = authority.sign("client", {.use = test::client_use});
   bank_client trusted{options};
   CHECK(trusted.call("a", deposit{"a", 1}).value() == 1);
-  CHECK(plain.call("a", deposit{"a", 1}, {.timeout = milliseconds(200)}).status() == call_status::timed_out);
+  CHECK(plain.call("a", deposit{"a", 1}, {.timeout = milliseconds(200)}).status() ==
+        call_status::timed_out);
   CHECK(bank.reports("TLS"));
   CHECK(bank[1].metrics().certificate_expires_at != 0);
 }

@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -30,27 +29,5 @@ struct sharded_metrics {
   std::uint64_t certificate_expires_at = 0;
   std::vector<shard_replica_metrics> replicas = {};  ///< of data shards, on this node
 };
-
-namespace detail::sharding {
-
-/// Omits `replicas`, which the groups report in more detail.
-inline std::string prometheus_text(sharded_metrics const& all) {
-  std::string text;
-  auto const add = [&](std::string const& name, std::uint64_t value) {
-    text += "# TYPE synod_" + name + (name.ends_with("_total") ? " counter\n" : " gauge\n");
-    text += "synod_" + name + " " + std::to_string(value) + "\n";
-  };
-  add("map_version", all.map_version);
-  add("connected_nodes", all.connected);
-  add("waiting_calls", all.calls);
-  add("requests", all.requests);
-  add("relayed_total", all.relayed);
-  add("clients", all.clients);
-  add("client_rejections_total", all.client_rejections);
-  if (all.certificate_expires_at != 0) add("certificate_expiry_timestamp_seconds", all.certificate_expires_at);
-  return text;
-}
-
-}  // namespace detail::sharding
 
 }  // namespace synod::inline SYNOD_ABI

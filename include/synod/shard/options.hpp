@@ -10,6 +10,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/service/service_options.hpp"
+#include "synod/shard/transaction.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -41,7 +42,7 @@ struct sharded_options {
   bootstrap_policy bootstrap = bootstrap_policy::majority;
   std::string peer_listen = {};
   std::uint32_t max_clients = 10'000;
-  /// For each shard, and the same on all nodes.
+  /// For each shard. Fixed like `shards`.
   std::uint32_t max_sessions = 32'768;
   /// A shard without requests stops its heartbeats after this time.
   clamped_duration sleep_after = seconds(2);
@@ -55,6 +56,8 @@ struct sharded_options {
   std::uint64_t snapshot_in_place_bytes = std::uint64_t{1} << 20;
   /// The nodes finish a transaction whose client has been silent for this long.
   clamped_duration abandon_after = seconds(3);
+  /// Fixed like `shards`.
+  transaction_limits transactions = {};
 };
 
 }  // namespace synod::inline SYNOD_ABI

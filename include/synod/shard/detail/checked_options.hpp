@@ -26,18 +26,26 @@ struct node_addresses {
 };
 
 inline void check_ranges(sharded_options const& o) {
-  auto const within = [](char const* option, std::uint64_t value, std::uint64_t most) {
-    if (value == 0 || value > most)
-      adapters::detail::refuse(option, "not from 1 to " + std::to_string(most));
+  auto const within = [](char const* option, std::uint64_t value, std::uint64_t most = UINT64_MAX) {
+    if (value == 0) adapters::detail::refuse(option, "must not be zero");
+    if (value > most) adapters::detail::refuse(option, "is more than " + std::to_string(most));
   };
   within("id", o.id, UINT32_MAX);
   within("shards", o.shards, max_shards);
   within("replicas", o.replicas, max_replicas);
-  within("max_clients", o.max_clients, UINT32_MAX);
+  within("max_clients", o.max_clients);
   within("max_sessions", o.max_sessions, 1'000'000);
   within("max_moves", o.max_moves, max_map_moves);
   within("max_snapshot_transfers", o.max_snapshot_transfers, 1024);
-  if (o.snapshot_entries == 0) adapters::detail::refuse("snapshot_entries", "is zero");
+  within("snapshot_entries", o.snapshot_entries);
+  within("max_log_bytes", o.max_log_bytes);
+  within("abandon_after", duration{o.abandon_after}.ns);
+  within("transactions.max_transactions", o.transactions.max_transactions);
+  within("transactions.max_operations", o.transactions.max_operations);
+  within("transactions.max_images", o.transactions.max_images);
+  within("transactions.max_image_bytes", o.transactions.max_image_bytes);
+  within("transactions.max_result_bytes", o.transactions.max_result_bytes, 1U << 20);
+  within("transactions.image_ttl", o.transactions.image_ttl.ns);
   adapters::detail::check_calls(o.cluster, o.call_timeout, o.max_calls);
   if (o.election_timeout < milliseconds(10) || o.election_timeout > minutes(1))
     adapters::detail::refuse("election_timeout", "not from 10 ms to a minute");

@@ -61,8 +61,9 @@ class node_identity {
   /// Loads or creates the records, and makes this boot durable.
   std::optional<service_error> open(std::vector<map_node> const& peers, std::uint64_t machine,
                                     std::uint64_t process) {
-    cluster_settings const wanted{machine, options_.shards, options_.replicas,
-                                  hash_of(mesh_bytes(options_.max_sessions, options_.transactions))};
+    cluster_settings const wanted{
+        machine, options_.shards, options_.replicas,
+        hash_of(mesh_bytes(options_.max_sessions, options_.transactions))};
     bool const is_new = storage_.record("identity").empty();
     if (auto failed = is_new ? create(wanted, peers) : load(wanted)) return failed;
     stored_.ledger.add_boot(

@@ -101,7 +101,8 @@ class node_network final : private mesh_events, private router_links, private se
   /// Why this node accepts no requests; empty if it does.
   std::string unready() const {
     if (is_closed_) return "stopped";
-    if (may_serve()) return peers_.empty() && options_.replicas > 1 ? "connected to no other node" : "";
+    if (may_serve())
+      return peers_.empty() && options_.replicas > 1 ? "connected to no other node" : "";
     std::string const why = map() ? "waiting for more of the initial nodes" : "waiting to be added";
     return mesh_.last_rejection().empty() ? why : why + "; " + mesh_.last_rejection();
   }
@@ -208,7 +209,7 @@ class node_network final : private mesh_events, private router_links, private se
   void on_up(node_id id, std::string const& client_address) override {
     peers_[id] = {};
     clients_.set_address(id, client_address);
-clients_.announce();  // without delay: a client may know no other node
+    clients_.announce();  // without delay: a client may know no other node
     flush_records();
     tick_later();
     router_->on_new_routes();

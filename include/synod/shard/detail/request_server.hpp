@@ -101,9 +101,7 @@ class request_server {
     }
     if (gone > last_node_origin) return;
     // A node keeps its ID when it restarts, and must not get the responses for its predecessor.
-    std::erase_if(requests_, [&](auto const& each) {
-      return SYNOD_MUTANT(responses_outlive_connection, each.second.from == gone, false);
-    });
+    std::erase_if(requests_, [&](auto const& each) { return each.second.from == gone; });
     for (auto at = requests_.begin(); at != requests_.end();) {
       auto const current = at++;
       if (current->second.node == gone) on_answer(current->first, answer{});

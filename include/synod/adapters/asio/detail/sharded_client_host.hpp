@@ -14,7 +14,8 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 
 class sharded_client_host final : public sharded_host {
  public:
-  sharded_client_host(boost::asio::io_context& loop, client_options const& options, std::uint64_t machine)
+  sharded_client_host(boost::asio::io_context& loop, client_options const& options,
+                      std::uint64_t machine)
       : sharded_host(loop, options.events),
         tls_(detail::open(options.tls, false, event_sink())),
         runner_(std::make_shared<node_runner>(loop)),
@@ -39,7 +40,8 @@ class sharded_client_host final : public sharded_host {
 
 template <class Host>
 std::shared_ptr<call_host> start_sharded_client(boost::asio::io_context& loop,
-                                                client_options const& options, std::uint64_t machine) {
+                                                client_options const& options,
+                                                std::uint64_t machine) {
   return std::make_shared<Host>(loop, options, machine);
 }
 

@@ -59,7 +59,8 @@ class sharded_client_host;
 /// Both throw `service_error`. They are templates so that one translation unit can compile them.
 template <class Host>
 std::shared_ptr<call_host> start_sharded_node(boost::asio::io_context&, sharded_options const&,
-                                              std::uint64_t machine, sharding::state_factory const&);
+                                              std::uint64_t machine,
+                                              sharding::state_factory const&);
 template <class Host>
 std::shared_ptr<call_host> start_sharded_client(boost::asio::io_context&, client_options const&,
                                                 std::uint64_t machine);

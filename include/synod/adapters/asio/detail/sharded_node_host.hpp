@@ -2,13 +2,15 @@
 // Runs a `shard_node` on an Asio loop, with files, TLS and the status pages.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <sys/resource.h>
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <boost/asio/thread_pool.hpp>
-#include <condition_variable>
 #include <chrono>
+#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -43,8 +45,10 @@ class client_port_encryption final : public encryption {
 class sharded_node_host final : public sharded_node_base {
  public:
   sharded_node_host(boost::asio::io_context& loop, sharded_options const& options)
-      : sharded_node_base(loop, options.events), options_(options),
-        tls_(detail::open(options.tls, true, event_sink())), client_tls_(tls_.get()),
+      : sharded_node_base(loop, options.events),
+        options_(options),
+        tls_(detail::open(options.tls, true, event_sink())),
+        client_tls_(tls_.get()),
         runner_(std::make_shared<node_runner>(loop)),
         certificate_check_(runner_->node(), [this] { check_certificates(); }) {
     options_.events = event_sink();
@@ -53,15 +57,20 @@ class sharded_node_host final : public sharded_node_base {
   void start(std::uint64_t machine, sharding::state_factory const& make_state) {
     sharding::node_addresses const at = sharding::check_options(options_);
     // A wrong `id` usually shows here, before the directory records it.
-    if (auto const why = peer_acceptor{loop_}.listen(at.listen)) refuse(at.listen_option, *why, failure_kind::address);
+    if (auto const why = peer_acceptor{loop_}.listen(at.listen))
+      refuse(at.listen_option, *why, failure_kind::address);
     if (!options_.status.empty()) listen_for_status();
     if (at.clients) reserve_descriptors();
     open_storage();
     node_ = sharding::make_shard_node<sharding::running_node>(
-        {.node = runner_->node(), .clock = *timers(), .storage = *storage_, .machine = machine,
+        {.node = runner_->node(),
+         .clock = *timers(),
+         .storage = *storage_,
+         .machine = machine,
          .make_state = make_state,
          .on_failure = [this](service_error const& why) { fail(why.what(), why.kind); },
-         .background = [this](task work, task then) { run_in_background(std::move(work), std::move(then)); },
+         .background = [this](task work,
+                              task then) { run_in_background(std::move(work), std::move(then)); },
          .tls = {tls_.get(), &client_tls_}},
         options_);
     if (auto const failed = node_->start()) throw service_error(*failed);
@@ -71,8 +80,12 @@ class sharded_node_host final : public sharded_node_base {
   }
 
   sharding::shard_calls& router() const override { return *router_; }
-  sharded_metrics metrics() override { return read_in_loop(&sharded_node_host::current_metrics, last_metrics_); }
-  std::string metrics_text() override { return read_in_loop(&sharded_node_host::current_text, last_text_); }
+  sharded_metrics metrics() override {
+    return read_in_loop(&sharded_node_host::current_metrics, last_metrics_);
+  }
+  std::string metrics_text() override {
+    return read_in_loop(&sharded_node_host::current_text, last_text_);
+  }
 
  private:
   using task = std::function<void()>;
@@ -89,7 +102,9 @@ class sharded_node_host final : public sharded_node_base {
       storage_ = std::make_unique<sharding::memory_storage>(random_bits());
       return;
     }
-    auto const on_progress = [this] { post_while_running([this] { node_->on_storage_progress(); }); };
+    auto const on_progress = [this] {
+      post_while_running([this] { node_->on_storage_progress(); });
+    };
     std::string why;
     auto opened = open_shared_log(options_.data, {options_.cluster, {options_.id}},
                                   {.entropy = random_bits(), .on_progress = on_progress}, why);
@@ -115,7 +130,8 @@ class sharded_node_host final : public sharded_node_base {
     ::rlim_t const available = limit.rlim_cur - std::min<::rlim_t>(limit.rlim_cur / 2, 2048);
     if (available >= options_.max_clients) return;
     options_.max_clients = static_cast<std::uint32_t>(available);
-    say("max_clients is lowered to " + std::to_string(available) + " by the limit of open files (ulimit -n)");
+    say("max_clients is lowered to " + std::to_string(available) +
+        " by the limit of open files (ulimit -n)");
   }
 
   void listen_for_status() {
@@ -143,12 +159,26 @@ class sharded_node_host final : public sharded_node_base {
     auto const& hosted = node_->groups();
     for (sharding::group_id const id : hosted.groups()) {
       if (id == sharding::metadata_group) continue;
-      all.replicas.push_back({id, hosted.leads(id), hosted.is_asleep(id), hosted.applied(id).value});
+      all.replicas.push_back(
+          {id, hosted.leads(id), hosted.is_asleep(id), hosted.applied(id).value});
     }
     return all;
   }
 
-  std::string current_text() const { return sharding::prometheus_text(network_metrics()) + node_->metrics(); }
+  std::string current_text() const {
+    sharded_metrics const all = network_metrics();
+    sharding::metrics_text out;
+    out.add("map_version", all.map_version);
+    out.add("connected_nodes", all.connected);
+    out.add("waiting_calls", all.calls);
+    out.add("requests", all.requests);
+    out.add("relayed_total", all.relayed);
+    out.add("clients", all.clients);
+    out.add("client_rejections_total", all.client_rejections);
+    if (all.certificate_expires_at != 0)
+      out.add("certificate_expiry_timestamp_seconds", all.certificate_expires_at);
+    return out.take() + node_->metrics();
+  }
 
   /// Metrics are computed on demand, because their cost grows with the number of shards.
   template <class T>
@@ -182,12 +212,14 @@ class sharded_node_host final : public sharded_node_base {
 
   void close() noexcept override {
     // A failed node ends its calls before it reports, so it may be below a callback on the stack.
-if (node_->failure() && failure().empty()) return post_to(loop_, [this, self = shared_from_this()] { release(); });
-release();
-}
+    if (node_->failure() && failure().empty())
+      return post_to(loop_, [this, self = shared_from_this()] { release(); });
+    release();
+  }
 
-void release() noexcept {
-worker_.reset(); node_.reset();
+  void release() noexcept {
+    worker_.reset();
+    node_.reset();
     storage_.reset();
   }
 
@@ -210,11 +242,14 @@ worker_.reset(); node_.reset();
 };
 
 template <class Host>
-std::shared_ptr<call_host> start_sharded_node(boost::asio::io_context& loop, sharded_options const& options,
-                                              std::uint64_t machine, sharding::state_factory const& make_state) {
+std::shared_ptr<call_host> start_sharded_node(boost::asio::io_context& loop,
+                                              sharded_options const& options, std::uint64_t machine,
+                                              sharding::state_factory const& make_state) {
   auto host = std::make_shared<Host>(loop, options);
   host->start(machine, make_state);
   return host;
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"
