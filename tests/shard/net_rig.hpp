@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: BSL-1.0
+// Simulated sharded nodes whose options and disks a test may change.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "synod/shard/detail/node_network.hpp"
+#include "synod/shard/detail/typed_shard.hpp"
+#include "synod/shard/log/memory_storage.hpp"
+#include "synod/shard/sharded.hpp"
+#include "synod/sim/detail/shard_process.hpp"
+#include "tests/support/catch.hpp"
+#include "tests/support/flag_board.hpp"
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/shard/detail/running_node.hpp"
+#endif
+
+namespace net_test {
+
+using namespace synod;
+using namespace synod::detail::sharding;
+using test::await_flag;
+using test::flag_board;
+using test::raise_flag;
+
+struct board final : sharded<flag_board> {
+  explicit board(shard_calls& to) : sharded(to) {}
+};
+
+class net_rig {
+ public:
+  static constexpr std::size_t client_host = 9;
+  static constexpr std::uint32_t shards = 4;
+
+  struct host {
+    sharded_options options;
+    std::uint64_t machine = 1;
+    std::unique_ptr<memory_storage> disk;
+    shard_process* process = nullptr;
+    std::string failure;
+  };
+
+  explicit net_rig(std::uint32_t replicas = 3) {
+    for (std::size_t id = 1; id <= 4; ++id) {
+      hosts[id].options = {.id = id,
+                           .peers = id == 4 ? "1=h:11,4=h:14" : "1=h:11,2=h:12,3=h:13",
+                           .shards = shards,
+                           .replicas = replicas,
+                           .joins = id == 4,
+                           .clients = "h:2" + std::to_string(id),
+                           .events = recorder()};
+      wipe(id);
+    }
+  }
+  ~net_rig() {
+    for (shard_process& each : processes_) each.kill(false);
+    CHECK(world.outcome().violation == "");
+  }
+
+  void start(std::initializer_list<std::size_t> ids) {
+    for (std::size_t const id : ids) {
+      kill(id);
+      host& one = hosts[id];
+      shard_process& process = processes_.emplace_back(world, net, id);
+      one.process = &process;
+      process.node = make_shard_node(
+          {process.alarms(), process, *one.disk, one.machine, shard_factory<flag_board>(),
+           [&one](service_error const& why) { one.failure = why.what(); }},
+          one.options);
+      auto const failed = process.node->start();
+      one.failure = failed ? failed->what() : "";
+    }
+    world.pass(seconds(3));
+  }
+  void kill(std::size_t id) {
+    if (hosts[id].process == nullptr) return;
+    std::exchange(hosts[id].process, nullptr)->kill(true);
+    hosts[id].disk->crash(1);
+  }
+  void wipe(std::size_t id) {
+    kill(id);
+    hosts[id].disk = std::make_unique<memory_storage>(world.bits());
+  }
+  void cut(std::size_t a, std::size_t b) {
+    net.between(a, b).cut_until = {UINT64_MAX};
+    net.between(b, a).cut_until = {UINT64_MAX};
+  }
+
+  board& client(client_options options = {.servers = "h:21"}, std::uint64_t machine = 1) {
+    options.events = recorder();
+    shard_process& process = processes_.emplace_back(world, net, client_host);
+    process.client = std::make_unique<remote_client>(process.alarms(), process, options, machine);
+    REQUIRE(!process.client->start());
+    return clients_.emplace_back(process.calls());
+  }
+  void kill_newest() { processes_.back().kill(true); }
+
+  node_network& network(std::size_t id) { return hosts[id].process->node->network(); }
+  bool has_reported(std::string const& part) const { return events.find(part) != events.npos; }
+  bool has_failed(std::size_t id, std::string const& part = " ") {
+    return hosts[id].failure.find(part) != std::string::npos;
+  }
+
+  std::string key_led_by(std::size_t id) {
+    for (int i = 0;; ++i) {
+      REQUIRE(i < 100);
+      std::string key = std::to_string(i);
+      if (hosts[id].process->node->groups().leads(shard_of(key, shards))) return key;
+    }
+  }
+
+  blocking_world world{1, nullptr};
+  detail::node_sim::network net{world, milliseconds(1), 10};
+  std::string events;
+  std::map<std::size_t, host> hosts;
+
+ private:
+  std::function<void(std::string_view)> recorder() {
+    return [this](std::string_view event) { events.append(event).push_back('\n'); };
+  }
+
+  std::deque<shard_process> processes_;
+  std::deque<board> clients_;
+};
+
+inline call_status write_to(board& to, std::string const& key = "k") {
+  return to.call(key, raise_flag{key}).status();
+}
+
+}  // namespace net_test
