@@ -144,6 +144,35 @@ TEST_CASE_METHOD(backed_up, "sharded restore: all or nothing after a crash, and 
   }
 }
 
+struct count_up {};
+struct count_twice {};
+struct first_counter {
+  using calls = synod::calls<count_up>;
+  int count = 0;
+
+  int apply(count_up const&) { return ++count; }
+};
+struct later_counter {
+  using calls = synod::calls<count_up, count_twice>;
+  int count = 0;
+  int step = 10;
+
+  int apply(count_up const&) { return count += step; }
+  int apply(count_twice const&) { return count += 2 * step; }
+};
+
+TEST_CASE_METHOD(backed_up, "sharded restore: upgrades a state machine, but does not downgrade") {
+  shard_test::fake_sharded<first_counter> first{2}, first_again{2};
+  shard_test::fake_sharded<later_counter> later{2};
+  first.call("a", count_up{}).value();
+  synod::backup(first, file);
+  synod::restore(later, file);
+  CHECK(*later.call("a", count_twice{}) == 21);
+  fs::remove(file);
+  synod::backup(later, file);
+  CHECK(restore_error(first_again).ends_with("a newer version of it"));
+}
+
 TEST_CASE("sharded restore: reads format 1") {
   synod::test::stored_fixture const stored{"sharded-backup-1"};
   fake_store target;
