@@ -32,6 +32,10 @@ nav:
       - locks.md
       - store.md
       - queues.md
+  - Sharding:
+      - sharding.md
+      - sharded-transactions.md
+      - sharding-operations.md
   - Algorithms:
       - rings.md
       - placements.md
@@ -115,6 +119,7 @@ nav:
           - decisions/0023-three-protocols-share-phase-two.md
           - decisions/0024-the-layers-and-who-hosts-a-core.md
           - decisions/0025-disks-identify-a-new-cluster.md
+          - decisions/0026-a-participant-decides-a-transaction.md
 
 theme:
   name: material

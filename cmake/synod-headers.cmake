@@ -518,6 +518,91 @@ set(SYNOD_HEADERS
   synod/service/detail/parked_queries.hpp
   synod/service/pages.hpp
   synod/sim/detail/wake_oracle.hpp
+  synod/adapters/files/sharded_backup.hpp
+  synod/adapters/files/shared_log.hpp
+  synod/shard/cluster_status.hpp
+  synod/shard/detail/admin_requests.hpp
+  synod/shard/detail/background_snapshot.hpp
+  synod/shard/detail/backup_records.hpp
+  synod/shard/detail/checked_options.hpp
+  synod/shard/detail/client_port.hpp
+  synod/shard/detail/commit_protocol.hpp
+  synod/shard/detail/control_plane.hpp
+  synod/shard/detail/control_task.hpp
+  synod/shard/detail/disk_ledger.hpp
+  synod/shard/detail/gather.hpp
+  synod/shard/detail/group_compactor.hpp
+  synod/shard/detail/group_core.hpp
+  synod/shard/detail/group_host.hpp
+  synod/shard/detail/group_machine.hpp
+  synod/shard/detail/group_messages.hpp
+  synod/shard/detail/group_reports.hpp
+  synod/shard/detail/group_state.hpp
+  synod/shard/detail/group_storage.hpp
+  synod/shard/detail/hosted_group.hpp
+  synod/shard/detail/ids.hpp
+  synod/shard/detail/image_transfer.hpp
+  synod/shard/detail/leader_balancer.hpp
+  synod/shard/detail/lock_index.hpp
+  synod/shard/detail/map_editor.hpp
+  synod/shard/detail/map_follower.hpp
+  synod/shard/detail/mesh_frames.hpp
+  synod/shard/detail/mesh_link.hpp
+  synod/shard/detail/metadata_calls.hpp
+  synod/shard/detail/metadata_state.hpp
+  synod/shard/detail/network_ports.hpp
+  synod/shard/detail/node_identity.hpp
+  synod/shard/detail/node_list.hpp
+  synod/shard/detail/node_mesh.hpp
+  synod/shard/detail/node_network.hpp
+  synod/shard/detail/node_views.hpp
+  synod/shard/detail/placement.hpp
+  synod/shard/detail/rebalancer.hpp
+  synod/shard/detail/remote_client.hpp
+  synod/shard/detail/replica_mover.hpp
+  synod/shard/detail/request_server.hpp
+  synod/shard/detail/resolver.hpp
+  synod/shard/detail/running_node.hpp
+  synod/shard/detail/running_transaction.hpp
+  synod/shard/detail/shard_calls.hpp
+  synod/shard/detail/shard_key.hpp
+  synod/shard/detail/shard_machine.hpp
+  synod/shard/detail/shard_map.hpp
+  synod/shard/detail/shard_node.hpp
+  synod/shard/detail/shard_route.hpp
+  synod/shard/detail/shard_router.hpp
+  synod/shard/detail/shard_state.hpp
+  synod/shard/detail/shard_store.hpp
+  synod/shard/detail/shard_target.hpp
+  synod/shard/detail/snapshot_transfers.hpp
+  synod/shard/detail/store_link.hpp
+  synod/shard/detail/store_locks.hpp
+  synod/shard/detail/store_scan.hpp
+  synod/shard/detail/store_transaction.hpp
+  synod/shard/detail/transaction_hooks.hpp
+  synod/shard/detail/transaction_messages.hpp
+  synod/shard/detail/transaction_runner.hpp
+  synod/shard/detail/typed_participants.hpp
+  synod/shard/detail/typed_shard.hpp
+  synod/shard/log/file_device.hpp
+  synod/shard/log/group_contents.hpp
+  synod/shard/log/group_log.hpp
+  synod/shard/log/log_device.hpp
+  synod/shard/log/log_format.hpp
+  synod/shard/log/log_replay.hpp
+  synod/shard/log/log_stream.hpp
+  synod/shard/log/memory_storage.hpp
+  synod/shard/log/shared_storage.hpp
+  synod/shard/metrics.hpp
+  synod/shard/options.hpp
+  synod/shard/shard_admin.hpp
+  synod/shard/sharded.hpp
+  synod/shard/store.hpp
+  synod/shard/transaction.hpp
+  synod/sharded_cluster.hpp
+  synod/sim/detail/shard_hosts.hpp
+  synod/sim/detail/shard_process.hpp
+  synod/sim/detail/simulated_driver.hpp
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp
@@ -720,6 +805,12 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/loop_bridge.hpp
   synod/adapters/asio/detail/loop_scheduler.hpp
   synod/adapters/asio/detail/background_worker.hpp
+  synod/adapters/asio/detail/sharded_client_host.hpp
+  synod/adapters/asio/detail/sharded_host.hpp
+  synod/adapters/asio/detail/sharded_node_host.hpp
+  synod/sharded_client.hpp
+  synod/sharded_implementation.hpp
+  synod/sharded_service.hpp
   synod/adapters/asio/encryption.hpp
   synod/adapters/asio/large_machine.hpp
   synod/adapters/asio/node_list.hpp

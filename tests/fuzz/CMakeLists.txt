@@ -32,11 +32,7 @@ target_sources(synod-fuzz-resp_request PRIVATE
   "${PROJECT_SOURCE_DIR}/apps/server/commands.cpp"
   "${PROJECT_SOURCE_DIR}/apps/server/database.cpp"
   "${PROJECT_SOURCE_DIR}/apps/server/resp_reader.cpp")
-target_sources(synod-fuzz-users_file PRIVATE
-  "${PROJECT_SOURCE_DIR}/apps/server/users_file.cpp"
-  "${PROJECT_SOURCE_DIR}/apps/text/escape.cpp"
-  "${PROJECT_SOURCE_DIR}/apps/text/lines.cpp"
-  "${PROJECT_SOURCE_DIR}/apps/text/utf8.cpp")
+synod_fuzz_reader(users_file server/users_file.cpp)
 target_link_libraries(synod-fuzz-users_file PRIVATE crypt)
 
 if(TARGET synod-fuzz-redis_batch)
