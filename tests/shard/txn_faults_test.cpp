@@ -108,6 +108,19 @@ TEST_CASE("txn: hot keys cause no deadlock, starvation or wrong total", "[txn_ig
   }
 }
 
+TEST_CASE("txn: a transfer yields to query_all instead of deadlocking with it") {
+  fake_bank bank{shard_count};
+  fund(bank);
+  auto const held = hold(bank.world, bank.link, {key_lock(ann)});
+  status_slot const paid;
+  bank.transact(transfer(ann, bob), paid);
+  bank.world.pass(milliseconds(10));
+  bank.world.after(milliseconds(10), [&] { held.release(); });
+  CHECK(bank.query_all(total{}).value().front() == 200);
+  bank.world.pass(milliseconds(50));
+  CHECK(paid.is(call_status::done));
+}
+
 TEST_CASE("txn: a shard without quorum leaves the other shards' keys usable") {
   for (sh::group_id victim = 0; victim < 2; ++victim) {
     fake_bank bank{shard_count};

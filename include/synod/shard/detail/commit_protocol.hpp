@@ -29,6 +29,7 @@ enum class lock_strategy : std::uint8_t {
   try_all,      ///< in parallel; fails on any conflict
   enqueue_all,  ///< in parallel; may deadlock, so the host must limit the wait
   in_order,     ///< one shard after another; cannot deadlock or starve
+  yielding,     ///< in order, but fails where it might deadlock with an `enqueue_all`
 };
 
 /// The host calls `run`, or `lock` and later `commit`. It sends what `take_requests` returns, each
@@ -111,7 +112,9 @@ class commit_protocol {
 
   void on_response(group_id shard, purpose why, step_response response) {
     if (stage_ != stage_of(why) || why == purpose::release) return;
-    if (response.verdict == step_verdict::queued) {
+    bool const yields = strategy_ == lock_strategy::yielding && shard != members_.begin()->first;
+    if (response.verdict == step_verdict::queued ||
+        (response.verdict == step_verdict::queued_behind_shard && !yields)) {
       members_[shard].is_admitted = true;
       ++queued_;
       return requests_.push_back({shard, purpose::wait, await_locks{id_}});
@@ -164,6 +167,7 @@ class commit_protocol {
       default: return stage::locking;
     }
   }
+  bool is_sequential() const noexcept { return strategy_ >= lock_strategy::in_order; }
   bool can_abort() const noexcept { return stage_ < stage::executing; }
 
   void assign(std::vector<participant> const& work) {
@@ -198,8 +202,7 @@ class commit_protocol {
   /// Every request of the stage has succeeded; `last` responded last.
   void advance(group_id last) {
     switch (stage_) {
-      case stage::locking:
-        return strategy_ == lock_strategy::in_order ? lock_from(last + 1) : on_locked();
+      case stage::locking: return is_sequential() ? lock_from(last + 1) : on_locked();
       case stage::preparing: return decider_ ? decide(*decider_) : validate();
       case stage::deciding: return finish();
       case stage::finishing: stage_ = stage::acknowledged; return;
@@ -210,7 +213,7 @@ class commit_protocol {
     bool const waits = strategy_ != lock_strategy::try_all;
     for (auto at = members_.lower_bound(first); at != members_.end(); ++at) {
       send_step(at->first, purpose::lock, waits ? step_kind::enqueue : step_kind::try_lock);
-      if (strategy_ == lock_strategy::in_order) break;
+      if (is_sequential()) break;
     }
     if (awaited_ == 0) on_locked();
   }

@@ -46,6 +46,10 @@ class lock_index {
     }
     return latest;
   }
+  bool has_whole_shard_before(std::uint64_t ticket) const {
+    return predecessor({scope::whole_shard, false, 0, ticket}) != 0 ||
+           predecessor({scope::whole_shard, true, 0, ticket}) != 0;
+  }
   bool has_any_before(std::uint64_t ticket) const {
     return blocker(std::array{lock_request{{}, true}}, ticket) != 0;
   }

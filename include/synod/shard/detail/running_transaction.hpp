@@ -80,11 +80,16 @@ class running_transaction : public std::enable_shared_from_this<running_transact
 
   // These affect only liveness.
   static constexpr duration tick_interval = milliseconds(750);
-  static constexpr duration deadlock_timeout = milliseconds(50);
+  static constexpr int max_yields = 8;
   static constexpr duration max_patience = seconds(8);
 
   shard_calls& calls() const { return *client_->calls; }
   duration time_left() const { return deadline_ - calls().clock().now(); }
+  /// A multiple of the time that it took to join the queue.
+  duration deadlock_timeout() const {
+    duration const round_trip = calls().clock().now() - attempt_start_;
+    return std::clamp(duration{32 * round_trip.ns}, milliseconds(100), seconds(2));
+  }
   bool is_holding() const { return attempt_ && attempt_->is_holding(); }
   bool is_cancelled() const { return cancel_ && cancel_->is_cancelled(); }
 
@@ -156,6 +161,7 @@ class running_transaction : public std::enable_shared_from_this<running_transact
     for (participant const& one : work_) {
       if (client_->shards[one.shard].is_silent) return probe(one.shard);
     }
+    attempt_start_ = calls().clock().now();
     transaction const id{calls().random_bits(), calls().random_bits()};
     attempt_ = std::make_shared<commit_protocol>(id, calls().shards(), work_);
     if (mode_ == mode::lock) {
@@ -200,7 +206,11 @@ class running_transaction : public std::enable_shared_from_this<running_transact
     bool const is_contended = cause == obstacle::contention;
     if (time_left() == duration{})
       return complete({is_contended ? call_status::timed_out : call_status::shard_unavailable});
-    if (is_contended) strategy_ = lock_strategy::in_order;
+    if (is_contended) {
+      // Repeating a transaction on keys costs less than locking every shard in turn.
+      conflicts_ += strategy_ == lock_strategy::enqueue_all ? max_yields : 1;
+      strategy_ = conflicts_ < max_yields ? lock_strategy::yielding : lock_strategy::in_order;
+    }
     if (cause == obstacle::silent_shard)
       patience_ = std::min(duration{2 * patience_.ns}, max_patience);
     is_paused_ = cause == obstacle::in_doubt;
@@ -227,7 +237,7 @@ class running_transaction : public std::enable_shared_from_this<running_transact
   call_options options_for(purpose why) const {
     switch (why) {
       case purpose::wait:
-        return {strategy_ == lock_strategy::in_order ? time_left() : deadlock_timeout};
+        return {strategy_ == lock_strategy::enqueue_all ? deadlock_timeout() : time_left()};
       case purpose::execute: return {time_left(), cancel_};
       case purpose::decide: return {std::max(time_left(), patience_)};
       case purpose::finish:
@@ -252,6 +262,8 @@ class running_transaction : public std::enable_shared_from_this<running_transact
   mode mode_ = mode::run;
   std::weak_ptr<void> owner_;
   attempt attempt_;
+  instant attempt_start_;
+  int conflicts_ = 0;
   /// How long locks are held while another shard does not respond.
   duration patience_ = seconds(1);
   bool is_paused_ = false;  ///< until the next tick

@@ -305,7 +305,9 @@ class shard_state : public group_state {
     std::sort(step.locks.begin(), step.locks.end());
     locks_.add(step.locks, number);
     table_.open[step.id] = {number, number, std::move(step.locks)};
-    return must_wait ? step_verdict::queued : step_verdict::ok;
+    if (!must_wait) return step_verdict::ok;
+    return locks_.has_whole_shard_before(number) ? step_verdict::queued_behind_shard
+                                                 : step_verdict::queued;
   }
   /// Returns whether the transaction was open.
   bool close(context const& in, transaction id, bool is_committed) {

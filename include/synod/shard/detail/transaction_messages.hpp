@@ -146,6 +146,8 @@ using data_request =
 enum class step_verdict : std::uint8_t {
   ok,
   queued,
+  queued_behind_shard,  ///< an earlier request locks the whole shard
+
   busy,         ///< a lock is taken, or the epoch is stale
   in_doubt,     ///< a lock is held by a transaction whose decider is unreachable
   lost,         ///< the transaction was aborted
