@@ -136,6 +136,51 @@ TEST_CASE("groups: the logs of a node are bounded, and so are its snapshot trans
   CHECK(w.falls_silent());
 }
 
+TEST_CASE("groups: a stuck receiver does not keep all snapshot slots") {
+  snapshot_transfers transfers{2};
+  auto const chunk = [](group_id group, node_id to) {
+    return group_message{group, {1}, to, {}, {}, {}};
+  };
+  for (group_id group = 0; group < 10; ++group) transfers.admit(chunk(group, {2}));
+  CHECK(transfers.start_next()->group == 0);
+  CHECK(transfers.start_next()->group == 1);
+  transfers.admit(chunk(20, {3}));
+  CHECK_FALSE(transfers.start_next());
+  CHECK_FALSE(transfers.admit(chunk(0, {2})));
+  CHECK(transfers.start_next()->group == 20);
+}
+
+TEST_CASE("groups: after random faults, any quorum has a leader and sleeps") {
+  splitmix64 random{GENERATE(range<std::uint64_t>(0, 20))};
+  sharded_options options;
+  options.snapshot_entries = 4;
+  options.sleep_after = milliseconds(random.below(300));
+  world w{2, options};
+  auto const any_node = [&] { return 1 + random.below(3); };
+  for (int step = 0; step < 40; ++step) {
+    std::uint64_t const node = any_node();
+    std::uint64_t const other = any_node();
+    if (!w.at(node).host) w.start(node);
+    switch (random.below(5)) {
+      case 0: w.kill(node); break;
+      case 1: w.link(node, other, !w.at(node).is_up({other})); break;
+      case 2: w[node].transfer_leadership(0, {other}); break;
+      default: w.write(node, 0, std::to_string(step));
+    }
+    w.pass(microseconds(std::uint64_t{1} << (8 + random.below(14))));
+  }
+  std::uint64_t const a = any_node();
+  std::uint64_t const b = a % 3 + 1;
+  w.kill(b % 3 + 1);
+  for (std::uint64_t const node : {a, b}) {
+    if (!w.at(node).host) w.start(node);
+  }
+  if (!w.at(a).is_up({b})) w.link(a, b, true);
+  CHECK(w.falls_silent());
+  CHECK(w.metric(a, "groups_led") + w.metric(b, "groups_led") == 2);
+  CHECK(w.state(a).text() == w.state(b).text());
+}
+
 TEST_CASE("groups: a large state is saved and restored in the background") {
   sharded_options options;
   options.max_log_bytes = options.snapshot_in_place_bytes = 1000;

@@ -4,14 +4,13 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/shard/detail/bootstrap_replicas.hpp"
 #include "synod/shard/detail/control_plane.hpp"
 #include "synod/shard/detail/group_host.hpp"
 #include "synod/shard/detail/metadata_state.hpp"
@@ -20,24 +19,6 @@
 #include "synod/shard/detail/shard_node.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
-
-/// Creates the initial replicas of `self`. It runs on every start, before any replica does, so a
-/// crash in the middle leaves nothing half done. A deleted replica is not created again.
-inline error bootstrap_replicas(group_storage& storage, shard_map const& first, node_id self) {
-  std::vector<group_id> stored = storage.groups();
-  std::sort(stored.begin(), stored.end());
-  for (group_id const group : first.groups_on(self)) {
-    node_id const last = storage.replica_of(group);
-    bool const is_stored = last == self && std::binary_search(stored.begin(), stored.end(), group);
-    if (last != node_id{} && !is_stored) continue;
-    group_log& log = storage.open(group, self);
-    if (log.last() != log_index{}) continue;
-    auto const voters = membership::make(first.replicas_of(group));
-    if (!voters) return voters.error();
-    if (auto const done = log.bootstrap(*voters); !done) return done.error();
-  }
-  return {};
-}
 
 class running_node final : public shard_node, network_host, host_port {
  public:
@@ -49,11 +30,7 @@ class running_node final : public shard_node, network_host, host_port {
         resolver_(host_, network_.calls(), options_.abandon_after) {}
 
   std::optional<service_error> start() override {
-    if (char const* const option = zero_option()) {
-      failure_.emplace(std::string{option} + ": must not be zero");
-    } else {
-      failure_ = network_.start();
-    }
+    failure_ = network_.start();
     if (!failure_ && network_.map() != nullptr) on_map(*network_.map());
     if (failure_) stop();
     return failure_;
@@ -79,13 +56,6 @@ class running_node final : public shard_node, network_host, host_port {
 
  private:
   node_id self() const noexcept { return {options_.id}; }
-  char const* zero_option() const noexcept {
-    if (options_.snapshot_entries == 0) return "snapshot_entries";
-    if (options_.max_snapshot_transfers == 0) return "max_snapshot_transfers";
-    if (options_.max_log_bytes == 0) return "max_log_bytes";
-    if (duration{options_.abandon_after} == duration{}) return "abandon_after";
-    return nullptr;
-  }
 
   void on_map(shard_map const& map) override {
     if (failure_) return;

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "synod/shard/detail/bootstrap_replicas.hpp"
+#include "synod/shard/detail/node_list.hpp"
+#include "synod/shard/detail/placement.hpp"
+#include "tests/shard/groups_fixture.hpp"
+#include "tests/support/catch.hpp"
+
+namespace groups_test {
+
+TEST_CASE("node: an interrupted bootstrap is completed, but restores no deleted replica") {
+  std::string why;
+  shard_map const first = *initial_map(*parse_nodes("1=a:1,2=b:1,3=c:1", why), 4, 3, why);
+  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+    memory_storage disk;
+    REQUIRE(bootstrap_replicas(disk, first, {2}).code == errc::ok);
+    disk.crash(seed);
+    REQUIRE(bootstrap_replicas(disk, first, {2}).code == errc::ok);
+    CHECK(disk.groups().size() == 5);
+    for (group_id const group : disk.groups()) CHECK(disk.open(group, {2}).last() == log_index{1});
+
+    disk.erase(0);
+    disk.open(1, replica_id({2}, 1));
+    REQUIRE(bootstrap_replicas(disk, first, {2}).code == errc::ok);
+    CHECK(disk.groups().size() == 4);
+    CHECK(disk.replica_of(1) == replica_id({2}, 1));
+  }
+}
+
+}  // namespace groups_test
