@@ -27,9 +27,9 @@ class group_machine {
   static constexpr std::size_t buffer_bytes = std::size_t{max_group_response_bytes} + 64;
 
   group_machine() = default;
-  /// All groups of a node share `responses`, which has `buffer_bytes`.
-  group_machine(std::unique_ptr<group_state> initial, std::span<std::byte> responses) noexcept
-      : state_(std::move(initial)), responses_(responses) {}
+  /// All groups of a node share `buffer`, which has `buffer_bytes`.
+  group_machine(std::unique_ptr<group_state> initial, std::span<std::byte> buffer) noexcept
+      : state_(std::move(initial)), responses_(buffer) {}
   group_machine(group_machine const& other)
       : state_(other.state_->copy()), responses_(other.responses_) {}
   group_machine(group_machine&&) noexcept = default;
