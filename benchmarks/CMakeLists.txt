@@ -47,6 +47,11 @@ if(TARGET synod::asio) # slow to compile, so only ./dev bench coordination build
   target_link_libraries(synod-bench-coordination PRIVATE synod-service-node)
   target_include_directories(synod-bench-coordination PRIVATE "${PROJECT_SOURCE_DIR}")
 endif()
+if(TARGET synod::asio) # likewise, ./dev bench sharding
+  add_executable(synod-bench-sharding EXCLUDE_FROM_ALL sharding/main.cpp)
+  target_link_libraries(synod-bench-sharding PRIVATE synod-sharded-node synod-service-node)
+  target_include_directories(synod-bench-sharding PRIVATE "${PROJECT_SOURCE_DIR}")
+endif()
 if(TARGET synod::asio) # how long a snapshot stalls the loop
   add_executable(synod-bench-snapshot snapshot.cpp)
   target_link_libraries(synod-bench-snapshot PRIVATE synod-service-node benchmark::benchmark_main)

@@ -15,7 +15,7 @@ cmd_bench() {
     bench_protocols
     return
   fi
-  if [[ ${names[0]} == cluster || ${names[0]} == coordination ]]; then
+  if [[ ${names[0]} == cluster || ${names[0]} == coordination || ${names[0]} == sharding ]]; then
     "bench_${names[0]}" "$@"
     return
   fi
@@ -69,6 +69,14 @@ bench_coordination() { # benchmarks/coordination/README.md
   python3 -B benchmarks/coordination/targets.py --synod build/release/benchmarks/synod-bench-coordination \
     --rivals build/bench/coordination-rivals --etcd "$etcd" --nats "$(type -P nats-server)" \
     --json build/bench/coordination.json "$@"
+}
+
+bench_sharding() { # benchmarks/sharding/README.md
+  need python
+  go_program benchmarks/sharding/dragonboat build/bench/dragonboat || return
+  build release synod-bench-sharding
+  python3 -B benchmarks/sharding/targets.py --synod build/release/benchmarks/synod-bench-sharding \
+    --dragonboat build/bench/dragonboat --json build/bench/sharding.json "$@"
 }
 
 bench_peers() { # beside rivals, each where its toolchain and its packages are to be had

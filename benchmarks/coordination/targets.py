@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: BSL-1.0
 """Measures locks, the store and the queue against their targets. See README.md for the method."""
 
-import json
 import random
-import shutil
 import subprocess
 import sys
 import time
@@ -11,26 +9,17 @@ from argparse import ArgumentParser, Namespace
 from collections.abc import Iterator
 from pathlib import Path
 from statistics import median
-from tempfile import mkdtemp
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "benchmarks" / "cluster"), str(ROOT / "tests" / "cluster")]
 
-import table  # type: ignore[import-not-found]  # noqa: E402
-from harness.outcome import Failure  # type: ignore[import-not-found]  # noqa: E402
 from harness.processes import cpu_seconds  # type: ignore[import-not-found]  # noqa: E402
-from run import machine, sync_ms  # type: ignore[import-not-found]  # noqa: E402
+from sections import parse_options, run_sections, verdict  # type: ignore[import-not-found]  # noqa: E402
 from systems import Load, System, etcd, nats, synod  # noqa: E402
 
 Row = dict[str, object]
 SYNC = ("synod and etcd sync before they acknowledge; JetStream has its default setting, "
         "a background sync (version 2.9: streams every 2 minutes, Raft logs every 5)")
-
-
-def verdict(result: float, relation: str, target: float) -> Row:
-    result = round(result, 2)
-    is_met = result >= target if relation == ">=" else result <= target
-    return {"result": result, "target": f"{relation} {target}", "met": "yes" if is_met else "NO"}
 
 
 def throughput(options: Namespace, systems: dict[str, System], workload: str, target: float,
@@ -111,51 +100,17 @@ def memory(options: Namespace) -> Iterator[Row]:
 SECTIONS = {section.__name__: section for section in (transactions, messages, waiters, commands, memory)}
 
 
-def parse_options() -> Namespace:
-    parser = ArgumentParser(prog="./dev bench coordination", description=__doc__)
-    parser.add_argument("sections", nargs="*", metavar="SECTION", help=f"{', '.join(SECTIONS)}; default: all")
-    for program in ("synod", "rivals", "etcd", "nats"):
-        parser.add_argument(f"--{program}", type=Path, required=True, help="path of the program; set by ./dev")
-    parser.add_argument("--json", type=Path, help="file for the results")
-    parser.add_argument("--work", type=Path, default=Path("build/bench"), help="directory on the disk to measure")
-    sizes = {"rounds": 3, "seconds": 1.0, "clients": 50, "waiters": 10_000, "keys": 1_000_000}
-    for name, default in sizes.items():
-        parser.add_argument(f"--{name}", type=type(default), default=default, help="default: %(default)s")
-    options = parser.parse_args()
-    for name in sizes:
-        if not getattr(options, name) > 0:
-            parser.error(f"--{name} must be positive")
-    for name in set(options.sections) - set(SECTIONS):
-        parser.error(f"unknown section '{name}'; choose from {', '.join(SECTIONS)}")
-    return options
-
-
 def version_of(program: Path) -> str:
     return subprocess.check_output([program, "--version"], text=True).splitlines()[0]
 
 
-def main() -> int:
-    options = parse_options()
-    disk = options.work.resolve()
-    disk.mkdir(parents=True, exist_ok=True)
-    results = {"machine": machine() | {"fdatasync_ms": round(sync_ms(disk), 3)},
-               "rivals": {"etcd": version_of(options.etcd), "nats": version_of(options.nats), "sync": SYNC}}
-    print(json.dumps(results, indent=1), flush=True)
-    status = 0
-    for name in options.sections or SECTIONS:
-        options.work = Path(mkdtemp(prefix=f"{name}-", dir=disk))
-        try:
-            results[name] = list(SECTIONS[name](options))
-        except Failure as failure:
-            print(f"FAIL {name}: {failure} (logs in {options.work})", file=sys.stderr)
-            status = 1
-        else:
-            shutil.rmtree(options.work)
-            table.show(name, results[name])
-    if options.json:
-        options.json.write_text(json.dumps(results, indent=1) + "\n")
-    return status
+def main() -> None:
+    sizes = {"rounds": 3, "seconds": 1.0, "clients": 50, "waiters": 10_000, "keys": 1_000_000}
+    options = parse_options(ArgumentParser(prog="./dev bench coordination", description=__doc__), SECTIONS,
+                            ("synod", "rivals", "etcd", "nats"), sizes)
+    rivals = {"etcd": version_of(options.etcd), "nats": version_of(options.nats), "sync": SYNC}
+    sys.exit(run_sections(options, SECTIONS, rivals))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()
