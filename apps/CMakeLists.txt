@@ -46,6 +46,15 @@ if(CLI11_FOUND AND TARGET synod::asio)
   target_link_libraries(synod-proxy PRIVATE synod::asio synod-tool-parts)
 endif()
 
+# The demo of sharding is a separate program, so that the other does not wait for its node to compile.
+if(CLI11_FOUND AND TARGET synod::asio)
+  file(GLOB sharded_demo CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/demo/sharded/*.cpp")
+  set(demo_parts demo/page.cpp demo/process.cpp demo/resp.cpp demo/screen.cpp)
+  set_source_files_properties(${demo_parts} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  add_executable(synod-sharded-demo EXCLUDE_FROM_ALL ${sharded_demo} ${demo_parts})
+  target_link_libraries(synod-sharded-demo PRIVATE synod-sharded-node synod-tool-parts)
+endif()
+
 # The server: apps/server/, where its parts are there.
 if(NOT SYNOD_MISSING_server)
   add_library(synod-server-libraries INTERFACE)

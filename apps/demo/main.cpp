@@ -12,6 +12,7 @@
 #include <system_error>
 
 #include "apps/demo/agree.hpp"
+#include "apps/demo/page.hpp"
 #include "apps/demo/place.hpp"
 #include "apps/demo/process.hpp"
 #include "apps/demo/report.hpp"

@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace demo {
 
@@ -35,5 +36,17 @@ class drawing {
 
 /// A number as SVG takes it, to a tenth.
 std::string coordinate(double at);
+
+// These take text and escape it.
+std::string element(std::string_view tag, std::string_view content);
+std::string figure(std::string_view number, std::string_view what, std::string_view look = {});
+std::string row(std::vector<std::string> const& cells, std::string_view cell = "td");
+
+// Their `content` is HTML.
+std::string card(std::string_view title, std::string const& content);
+std::string page(std::string_view title, std::string const& content);
+
+/// Creates missing directories. Throws `tool::bad_input`.
+void write_page(std::string const& file, std::string const& page);
 
 }  // namespace demo

@@ -14,7 +14,4 @@ namespace demo {
 std::string page_of(place_result const& placed, agree_result const& agreed);
 std::string page_of(place_result const& placed, serve_result const& served);
 
-/// Creates missing directories. Throws `tool::bad_input`.
-void write_page(std::string const& file, std::string const& page);
-
 }  // namespace demo
