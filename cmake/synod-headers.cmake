@@ -603,6 +603,7 @@ set(SYNOD_HEADERS
   synod/sim/detail/shard_hosts.hpp
   synod/sim/detail/shard_process.hpp
   synod/sim/detail/simulated_driver.hpp
+  synod/shard/detail/bootstrap_replicas.hpp
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp

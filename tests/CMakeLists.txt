@@ -306,6 +306,20 @@ if(SYNOD_TESTS_MUTANTS)
       lua_keeps_state redis_batch_ignores_quota redis_expiry_keeps_watch redis_limit_keeps_writes
       redis_watch_revives redis_write_keeps_watch)
   endif()
+  if(TEST shard)
+    synod_mutants(NAME shard MUTANTS
+      follower_deletes_unknown_replica lost_request_counts_as_refused mesh_admits_reverted_disk
+      mesh_admits_wiped_disk move_promotes_before_catch_up move_reuses_generation move_trusts_stale_map
+      move_undone_without_commit sharded_compares_lock_nothing sharded_ranges_lock_nothing
+      sharded_store_ignores_cut sharded_store_never_locks sharded_store_skips_recheck shared_log_completes_early
+      shared_log_completes_old_life shared_log_discards_before_copy_ends shared_log_discards_needed_batch
+      shared_log_forgets_tombstones shared_log_keeps_stale_copy shared_log_pins_segments
+      sleep_stops_replicated_time sleeper_ignores_lost_leader store_prepare_ignores_compares
+      stuck_shard_takes_all_calls tombstone_is_ignored txn_collects_unacknowledged txn_commits_without_record
+      txn_expiry_ignores_locks txn_forgets_outcome_early txn_ignores_locks txn_prepared_times_out
+      txn_query_ignores_locks txn_resolve_does_not_fence txn_skips_read_validation txn_snapshot_drops_locks
+      txn_unknown_is_aborted)
+  endif()
   synod_mutants(NAME store MUTANTS R24)
   synod_mutants(NAME file_log MUTANTS
     file_log_cuts_what_is_damaged file_log_follows_a_torn_switch file_log_needs_only_itself
