@@ -2,6 +2,7 @@
 // Injects faults: at random times, and aimed at steps of the commit protocol.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <set>
@@ -25,6 +26,7 @@ class fault_injector {
     pause_ = milliseconds(500 + world_.below(4000));
     delays_ = world_.one_in(2);
     for (auto const& [id, node] : hosts_.nodes()) node.disk->set_sync_delay(sync_delay_);
+    if (world_.one_in(3)) stall_links(milliseconds(20 + world_.below(200)));
     aim();
     schedule();
   }
@@ -86,7 +88,7 @@ class fault_injector {
     if (is_active_) world_.after(world_.up_to(seconds(5)), [this] { aim(); });
   }
   bool hits(target where, std::string_view step) {
-    if (!is_active_ || where != target_ || step != step_ || world_.one_in(2)) return false;
+    if (!is_active_ || where != target_ || step != step_ || world_.one_in(3)) return false;
     target_ = target::none;
     return true;
   }
@@ -112,7 +114,7 @@ class fault_injector {
   void schedule() {
     world_.after(world_.up_to(pause_), [this] {
       if (!is_active_) return;
-      std::size_t const kind = world_.below(9);
+      std::size_t const kind = world_.below(8);
       std::size_t const id = 1 + world_.below(hosts_.nodes().size());
       if ((enabled_ >> (2 * kind) & 3) != 0 && hosts_.at(id).runs()) inject(kind, id);
       schedule();
@@ -125,7 +127,6 @@ class fault_injector {
       case 2: return hang_disk(id);
       case 3: return skew_clock(id);
       case 4: return reset_links(id);
-      case 5: return stall_link(id);
       default: return partition(id);
     }
   }
@@ -176,12 +177,15 @@ class fault_injector {
       if (world_.one_in(2)) hosts_.at(id).process->reset_links_to(other);
     }
   }
-  /// Often too short to be noticed, so that old messages arrive late.
-  void stall_link(std::size_t id) {
-    report("fault: stalled link", id);
+  /// Mostly too briefly to be noticed, so that maps are stale and old messages arrive late.
+  void stall_links(duration pause) {
+    if (!is_active_) return;
     std::size_t const from = 1 + world_.below(hosts_.nodes().size());
-    instant const until = world_.now() + world_.up_to(seconds(1));
-    hosts_.net().between(from, id).cut_until = until;
+    std::size_t const to = 1 + world_.below(hosts_.nodes().size());
+    instant& until = hosts_.net().between(from, to).cut_until;
+    until = std::max(until, world_.now() + world_.up_to(milliseconds(600)));
+    world_.count("fault: stalled link");
+    world_.after(world_.up_to(pause), [this, pause] { stall_links(pause); });
   }
   void partition(std::size_t id) {
     bool const is_partial = world_.one_in(2);

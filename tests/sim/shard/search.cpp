@@ -4,6 +4,7 @@
 #define SYNOD_MUTANTS 1
 #endif
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <iostream>

@@ -58,9 +58,12 @@ class seeded_run final : private state_observer {
     world_.trace(std::to_string(shape.nodes) + " nodes, " + std::to_string(shape.shards) +
                  " shards, " + std::to_string(setup.options.replicas) + " replicas");
     setup.latency = world_.up_to(milliseconds(15));
-    setup.make_state = [observer = static_cast<state_observer*>(this), plain = setup.make_state](
-                           group_id shard, std::uint32_t shards) {
-      return std::make_unique<tapped_state>(*plain(shard, shards), shard, *observer);
+    setup.make_state = [this, plain = setup.make_state](group_id shard, std::uint32_t shards) {
+      // Before and after, since a replica that should not exist is soon deleted again.
+      if (is_sampling_) oracle_.sample();
+      world_.after({}, [this] { oracle_.sample(); });
+      return std::make_unique<tapped_state>(*plain(shard, shards), shard,
+                                            static_cast<state_observer&>(*this));
     };
     return setup;
   }
@@ -112,6 +115,7 @@ class seeded_run final : private state_observer {
                   [&one](reply<void> const&) { --one.in_flight; });
   }
   void sample() {
+    is_sampling_ = true;
     oracle_.map();
     oracle_.sample();
     world_.after(milliseconds(50), [this] { sample(); });
@@ -162,6 +166,7 @@ class seeded_run final : private state_observer {
     if (state.outcome_records() != 0) world_.count("seen: outcomes restored from a snapshot");
   }
 
+  bool is_sampling_ = false;
   blocking_world world_;
   shard_hosts hosts_{world_, random_setup()};
   workload work_{world_, hosts_.shards(), static_cast<std::uint32_t>(1 + world_.below(3))};

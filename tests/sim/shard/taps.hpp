@@ -23,7 +23,7 @@ using namespace synod::detail::sharding;
 inline constexpr std::array<std::string_view, 11> step_names{
     "call",  "lock",  "prepare", "execute", "decide", "commit",
     "abort", "renew", "forget",  "resolve", "abandon"};
-inline constexpr std::size_t client_steps = 9;
+inline constexpr std::size_t client_steps = 8;
 
 /// One of `step_names`, or empty.
 inline std::string_view step_of(byte_view bytes) {

@@ -43,7 +43,12 @@ class simulated_driver : public adapters::detail::node_driver {
     sim_.at(*clock_.when(*due), [this, timer = ++timers_] {
       if (timer != timers_) return;
       armed_.reset();
-      node_.poll();
+      try {
+        node_.poll();
+      } catch (...) {  // from a user's callback; the other alarms are still due
+        set_timer(now());
+        throw;
+      }
     });
   }
 
