@@ -61,5 +61,16 @@ TEST_CASE_METHOD(store_on_nodes, "sharded store: a transaction larger than an en
   CHECK(values_of(db.scan(co::prefix(""))).empty());
 }
 
+TEST_CASE_METHOD(store_on_nodes, "sharded store: shards do not grant the same lease ID") {
+  std::set<std::uint64_t> ids;
+  for (std::uint32_t shard = 0; shard < fake_store::shards; ++shard) {
+    cluster.at(fake_store::key(shard))
+        .submit(synod::grant_lease{synod::seconds(30)},
+                [&](synod::reply<synod::lease_id> const& id) { ids.insert(id->value); });
+  }
+  cluster.pass(synod::seconds(11));
+  CHECK(ids.size() == fake_store::shards);
+}
+
 }  // namespace
 }  // namespace kv_test

@@ -98,8 +98,10 @@ template <class Machine>
 state_factory shard_factory(Machine initial = {}, transaction_limits const& limits = {}) {
   return [user = any_typed_machine{typed_machine<Machine>{std::move(initial)}}, limits](
              group_id shard, std::uint32_t shards) -> std::unique_ptr<group_state> {
+    // Lease IDs derive from index and time, which shards with the same leader may have in common.
+    shard_machine_data const skewed{.image_time = {shard}};
     return std::make_unique<shard_state>(
-        shard_machine{{shard, shards, limits, &hook_dispatch<Machine>::run}, user});
+        shard_machine{{shard, shards, limits, &hook_dispatch<Machine>::run}, user, skewed});
   };
 }
 
