@@ -53,13 +53,13 @@ TEST_CASE("router: a stale route is followed to a node that the client has never
 }
 
 TEST_CASE("router: a shard without a quorum holds up no other", "[stuck_shard_takes_all_calls]") {
+  std::map<call_status, int> ended;
   net_rig rig{1};
   rig.start({1, 2, 3});
   board& client = rig.client({.servers = "h:21", .max_calls = 8});
   std::string const lost = rig.key_led_by(2);
   rig.kill(2);
   rig.world.pass(seconds(1));
-  std::map<call_status, int> ended;
   for (int i = 0; i < 10; ++i)
     client.call(lost, raise_flag{lost}, [&](reply<void> const& r) { ++ended[r.status()]; });
   CHECK(write_to(client, rig.key_led_by(3)) == call_status::done);
