@@ -122,9 +122,9 @@ class cluster_oracle {
       world_.count("seen: a cancelled move");
     auto const members = leader.committed_members(group);
     group_member const* const target = members ? members->find(moving->to) : nullptr;
-    if (target != nullptr && target->votes() &&
+    if (target != nullptr && (target->votes() || target->joining) &&
         host_of(moving->to).disk->replica_of(group) < moving->to)
-      world_.fail(group_label(group) + ": a replica votes before it has received anything");
+      world_.fail(group_label(group) + ": a replica is promoted before it has received anything");
   }
   shard_hosts::slot const& host_of(node_id replica) const {
     return hosts_.at(static_cast<std::size_t>(node_of(replica).value));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Scripted runs with default options: the loss of a zone, and of the metadata group.
+// Scripted runs: large failures, and sequences that random faults rarely produce.
 #pragma once
 
 #include <cstddef>
@@ -70,7 +70,65 @@ class scripted_run {
     return finish();
   }
 
+  /// No request wakes the followers.
+  run_result lose_sleeping_leader() {
+    if (!fund()) return world_.outcome();
+    hosts_.kill(hosts_.leader(0), false);
+    oracle_.await_rest(seconds(30));
+    return finish();
+  }
+
+  /// A participant is down from the decision until long after the decider has tried to tell it.
+  run_result lose_participant() {
+    if (!fund()) return world_.outcome();
+    std::vector<std::size_t> const deciders = hosts_.nodes_of(0);
+    std::vector<std::size_t> lost = deciders;
+    std::uint32_t shard = 0;
+    while (std::ranges::find_first_of(lost, deciders) != lost.end())
+      lost = hosts_.nodes_of(++shard);
+    tap_.emplace(hosts_.start_client().calls(), [](group_id, std::string_view step) {
+      return step == "commit" ? hours(1) : duration{};
+    });
+    transfer_among({0, shard}, newcomer_.emplace(*tap_));
+    for (std::size_t const id : lost) hosts_.kill(id, true);
+    world_.pass(seconds(15));
+    for (std::size_t const id : lost) hosts_.start(id);
+    oracle_.await_rest(seconds(60));
+    return finish();
+  }
+
+  /// A node is added while it is down. Later it loses replicas again, and learns that from the map
+  /// before their leaders' last messages arrive. Needs an election timeout of ten seconds.
+  run_result delay_moves() {
+    if (!fund()) return world_.outcome();
+    std::size_t const added = add_node();
+    hosts_.kill(added, true);
+    watch(seconds(1));
+    hosts_.start(added);
+    oracle_.await_rest(seconds(120));
+    for (std::size_t slow = 1; slow <= 3; ++slow) {
+      hosts_.net().between(slow, added).cut_until = world_.now() + seconds(4);
+      add_node();
+      world_.pass(milliseconds(3990));
+      watch(milliseconds(400));
+      oracle_.await_rest(seconds(120));
+    }
+    return finish();
+  }
+
  private:
+  std::size_t add_node() {
+    std::size_t const id = hosts_.nodes().size() + 1;
+    bank_.add_node(hosts_.start_joining(id, ""), [this](reply<void> const& response) {
+      if (!response) world_.fail(std::string{"add_node: "} + response.what());
+    });
+    return id;
+  }
+  void watch(duration span) {
+    for (instant const end = world_.now() + span; world_.now() < end;
+         world_.pass(duration{500'000}))
+      oracle_.sample();
+  }
   bool fund() {
     oracle_.expect_deposits("before the faults", work_, bank_);
     oracle_.await_rest(seconds(60));
@@ -103,6 +161,7 @@ class scripted_run {
   workload work_{world_, hosts_.shards(), 1};
   cluster_oracle oracle_{world_, hosts_};
   bank_client bank_{hosts_.start_client().calls()};
+  std::optional<tapped_calls> tap_;
   std::optional<bank_client> newcomer_;
 };
 

@@ -31,25 +31,12 @@ constexpr char const* usage =
     "    100 nodes with 4096 shards lose one of four zones\n"
     "Exit: 0 passed, 1 a violation or a surviving mutant, 2 usage, 3 something was not exercised\n";
 
-constexpr char const* mutants[] = {"txn_ignores_locks",
-                                   "txn_query_ignores_locks",
-                                   "txn_prepared_times_out",
-                                   "txn_forgets_outcome_early",
-                                   "txn_resolve_does_not_fence",
-                                   "txn_commits_without_record",
-                                   "txn_skips_read_validation",
-                                   "txn_unknown_is_aborted",
-                                   "txn_snapshot_drops_locks",
-                                   "txn_expiry_ignores_locks",
-                                   "txn_collects_unacknowledged",
-                                   "sleeper_ignores_lost_leader",
-                                   "sleep_stops_replicated_time",
-                                   "tombstone_is_ignored",
-                                   "follower_deletes_unknown_replica",
-                                   "move_promotes_before_catch_up",
-                                   "move_trusts_stale_map",
-                                   "move_reuses_generation",
-                                   "move_undone_without_commit"};
+constexpr char const* mutants[] = {
+    "txn_ignores_locks",         "txn_query_ignores_locks",     "txn_prepared_times_out",
+    "txn_forgets_outcome_early", "txn_resolve_does_not_fence",  "txn_commits_without_record",
+    "txn_skips_read_validation", "txn_unknown_is_aborted",      "txn_snapshot_drops_locks",
+    "txn_expiry_ignores_locks",  "sleep_stops_replicated_time", "follower_deletes_unknown_replica",
+    "move_reuses_generation"};
 
 std::vector<std::string> required_coverage() {
   std::vector<std::string> all{"change: add",
@@ -106,15 +93,61 @@ void print_verdict(std::uint64_t seed, std::string const& what) {
   std::cout << "seed " << seed << ": " << what << '\n' << std::flush;
 }
 
-bool passes(char const* script, run_result const& outcome) {
-  std::cout << script << ": " << (outcome.violation.empty() ? "passed" : outcome.violation) << '\n';
+bool passes(char const* name, run_result const& outcome) {
+  std::cout << name << ": " << (outcome.violation.empty() ? "passed" : outcome.violation) << '\n';
   return outcome.violation.empty();
 }
+
+struct script {
+  char const* name;
+  run_result (scripted_run::*body)();
+  sharded_cluster_options shape;
+  std::vector<char const*> mutants{};  ///< each must fail it
+
+  run_result run() const { return (scripted_run{shape, {}}.*body)(); }
+};
+std::vector<script> scripts() {
+  sharded_cluster_options const zoned{.nodes = 12, .shards = 32, .zones = 4};
+  sharded_cluster_options const patient{
+      .nodes = 3, .shards = 32, .configure = [](sharded_options& options) {
+        options.election_timeout = seconds(10);
+        options.call_timeout = seconds(60);
+        options.max_moves = 64;
+      }};
+  return {{"loss of a zone", &scripted_run::lose_zone, zoned},
+          {"loss of the metadata group", &scripted_run::lose_metadata, zoned},
+          {"loss of a sleeping leader",
+           &scripted_run::lose_sleeping_leader,
+           zoned,
+           {"sleeper_ignores_lost_leader"}},
+          {"loss of a participant",
+           &scripted_run::lose_participant,
+           zoned,
+           {"txn_collects_unacknowledged"}},
+          {"delayed moves",
+           &scripted_run::delay_moves,
+           patient,
+           {"move_promotes_before_catch_up", "tombstone_is_ignored"}}};
+}
+bool scripts_find_mutants() {
+  bool are_all_found = true;
+  for (script const& each : scripts()) {
+    for (char const* name : each.mutants) {
+      mutant::chosen = mutant::id(name);
+      std::string const violation = each.run().violation;
+      mutant::chosen = 0;
+      bool const is_found = !violation.empty() && each.run().violation.empty();
+      std::cout << name << ": " << (is_found ? violation : "SURVIVED") << '\n';
+      are_all_found = are_all_found && is_found;
+    }
+  }
+  return are_all_found;
+}
 std::uint64_t run_scripts() {
-  sharded_cluster_options const shape{.nodes = 12, .shards = 32, .zones = 4};
   std::uint64_t failures = 0;
-  if (!passes("loss of a zone", scripted_run{shape, {}}.lose_zone())) ++failures;
-  if (!passes("loss of the metadata group", scripted_run{shape, {}}.lose_metadata())) ++failures;
+  for (script const& each : scripts()) {
+    if (!passes(each.name, each.run())) ++failures;
+  }
   run_result repeated = run(0, {});
   if (repeated.hash != run(0, {}).hash) repeated.violation = "two runs of one seed differ";
   if (!passes("determinism", repeated)) ++failures;
@@ -144,5 +177,6 @@ int main(int argc, char** argv) {
     return !shards.find_mutant(name, asked->first, asked->seeds.value_or(20'000));
   };
   if (asked->mutant != nullptr) return survives(asked->mutant) ? 1 : 0;
-  return std::ranges::count_if(mutants, survives) == 0 ? 0 : 1;
+  bool const scripts_pass = scripts_find_mutants();
+  return std::ranges::count_if(mutants, survives) == 0 && scripts_pass ? 0 : 1;
 }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <queue>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,7 +17,6 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/random.hpp"
 #include "synod/base/time.hpp"
-#include "synod/sim/event_queue.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
@@ -48,7 +48,7 @@ class world {
       actions_.emplace_back();
     }
     actions_[free_.back()] = std::move(action);
-    queue_.push(due > now_ ? due : now_ + duration{1000}, 0, 0, free_.back());
+    queue_.push({due > now_ ? due : now_ + duration{1000}, scheduled_++, free_.back()});
     free_.pop_back();
   }
   void after(duration delay, std::function<void()> action) { at(now_ + delay, std::move(action)); }
@@ -62,10 +62,11 @@ class world {
   /// Runs the next event, if one is due by `end`.
   bool step(instant end) {
     if (is_over_ || queue_.empty() || end < queue_.top().at) return false;
-    sim_event const due = queue_.pop();
+    event const due = queue_.top();
+    queue_.pop();
     now_ = due.at;
     result_.hash = mix64(result_.hash + now_.ns);
-    free_.push_back(static_cast<std::size_t>(due.what));
+    free_.push_back(due.action);
     std::exchange(actions_[free_.back()], nullptr)();
     if (++events_ == max_events_) fail("busy loop: too many events");
     return true;
@@ -88,11 +89,22 @@ class world {
   run_result const& outcome() const noexcept { return result_; }
 
  private:
+  struct event {
+    instant at;
+    std::uint64_t sequence;
+    std::size_t action;
+
+    bool operator>(event const& other) const noexcept {
+      return at.ns != other.at.ns ? at.ns > other.at.ns : sequence > other.sequence;
+    }
+  };
+
   std::uint64_t max_events_;
   splitmix64 random_;
   trace_sink trace_;
   instant now_ = instant{} + seconds(1);
-  event_queue queue_;
+  std::priority_queue<event, std::vector<event>, std::greater<>> queue_;
+  std::uint64_t scheduled_ = 0;
   std::vector<std::function<void()>> actions_;
   std::vector<std::size_t> free_;
   std::uint64_t events_ = 0;
