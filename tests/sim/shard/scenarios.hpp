@@ -97,14 +97,14 @@ class scripted_run {
     return finish();
   }
 
-  /// A node is added while it is down. Later it loses replicas again, and learns that from the map
-  /// before their leaders' last messages arrive. Needs an election timeout of ten seconds.
+  /// A node joins out of one peer's reach. Later it loses replicas again, and learns that from the
+  /// map before their leaders' last messages arrive. Needs an election timeout of ten seconds.
   run_result delay_moves() {
     if (!fund()) return world_.outcome();
     std::size_t const added = add_node();
-    hosts_.kill(added, true);
-    watch(seconds(1));
-    hosts_.start(added);
+    std::size_t const distant = hosts_.leader(metadata_group) % 3 + 1;
+    hosts_.net().between(distant, added).cut_until = world_.now() + seconds(3);
+    watch(seconds(3));
     oracle_.await_rest(seconds(120));
     for (std::size_t slow = 1; slow <= 3; ++slow) {
       hosts_.net().between(slow, added).cut_until = world_.now() + seconds(4);
