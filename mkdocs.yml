@@ -36,6 +36,7 @@ nav:
       - sharding.md
       - sharded-transactions.md
       - sharding-operations.md
+      - sharded-network.md
   - Algorithms:
       - rings.md
       - placements.md

@@ -22,7 +22,10 @@ list(FILTER plain_headers INCLUDE REGEX "\\.hpp$")
 set(need_exceptions
   resilient_caller adapters/detail/backup_file adapters/files/restore node/checked_options
   node/detail/cluster_member node/detail/replica_group node/detail/state_check node/detail/state_hasher
-  sim/detail/node_group sim/detail/node_operator sim/detail/node_service_host sim/detail/node_simulation)
+  sim/detail/node_group sim/detail/node_operator sim/detail/node_service_host sim/detail/node_simulation
+  adapters/files/sharded_backup sharded_cluster sim/detail/shard_hosts sim/detail/shard_process
+  shard/detail/checked_options shard/detail/node_network shard/detail/remote_client shard/detail/running_node
+  shard/detail/shard_node)
 list(TRANSFORM need_exceptions REPLACE ".+" "include/synod/\\0.hpp")
 list(REMOVE_ITEM plain_headers ${need_exceptions})
 foreach(header IN LISTS plain_headers)

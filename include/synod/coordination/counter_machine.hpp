@@ -7,6 +7,7 @@
 #include <string>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/name_rule.hpp"
 #include "synod/machine/cow_map.hpp"
@@ -59,7 +60,7 @@ struct counter_machine {
                      call.expected_version.value_or(old->version) != old->version, false))
       return call_status::conflict;
     std::int64_t sum = 0;
-    bool const overflows = __builtin_add_overflow(old->value, call.amount, &sum);
+    bool const overflows = SYNOD_ADD_OVERFLOW(old->value, call.amount, &sum);
     if (SYNOD_MUTANT(named_counter_wraps, overflows, false)) return call_status::overflow;
     if (old->version == 0 && counters.size() >= max_names) return call_status::too_many_names;
     counters[call.name] = {sum, ++last_version};

@@ -17,6 +17,7 @@
 #include "synod/machine/detail/frozen_copy.hpp"
 #include "synod/machine/fallible.hpp"
 #include "synod/machine/part.hpp"
+#include "synod/reflect/time_types.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -37,7 +37,7 @@ class node_disk : public crashable<memory_log> {
     crashable::write(batch, entries, id);
     if (on_entries && (batch.entries || batch.chunk)) on_entries(entries);
   }
-  std::optional<completion> poll(instant now) noexcept {
+  std::optional<synod::completion> poll(instant now) noexcept {
     if (failure_) return std::nullopt;
     auto const done = crashable::poll(now);
     if (done) settle_notes(done->id().sequence);
