@@ -3,6 +3,7 @@
 A file is new unless it is in the baseline commit or was moved from a file that is. Called by ./dev lint.
 """
 
+import hashlib
 import json
 import os
 import re
@@ -12,12 +13,13 @@ import sys
 import tempfile
 from collections import defaultdict
 from collections.abc import Sequence
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
 BASELINE = "4904d4de0d9a7f30f86d7fab33fa0a9b6e510f0d"
 WORK = Path("build/lint")
 FILES_PER_UNIT = 50
+PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "synod/clang-tidy")
 FLAGS = ["-std=c++20", f"-I{Path.cwd()}/include", f"-I{Path.cwd()}", *shlex.split(os.environ.get("CXXFLAGS", "")),
          "-isystem/usr/include/lua5.1",
          *(f"-isystem{prefix}/include" for prefix in os.environ.get("CMAKE_PREFIX_PATH", "").split(os.pathsep)
@@ -64,14 +66,18 @@ def self_contained(file: Path) -> bool:
 def batches(files: Sequence[Path]) -> list[list[Path]]:
     """Files share translation units, since most of the time goes into the headers they all include."""
     groups: dict[Path | None, list[Path]] = defaultdict(list)
+    library = []
     for file in files:
-        if file.suffix == ".hpp":
+        if file.parts[0] == "include":
+            library.append(file)
+        elif file.suffix == ".hpp":
             groups[None].append(file)
         elif re.search(r'^(namespace synod|#define|#if __has_include|extern "C")', file.read_text(), re.MULTILINE):
             groups[file].append(file)
         else:
             groups[None if self_contained(file) else file.parent].append(file)
-    return [group[at:at + FILES_PER_UNIT] for group in groups.values() for at in range(0, len(group), FILES_PER_UNIT)]
+    rest = [group[at:at + FILES_PER_UNIT] for group in groups.values() for at in range(0, len(group), FILES_PER_UNIT)]
+    return [library, *rest] if library else rest
 
 
 def unit_text(files: Sequence[Path]) -> str:
@@ -100,8 +106,29 @@ def tidy(files: Sequence[Path]) -> str:
     return findings
 
 
+def digest(unit: Path, options: Sequence[str]) -> str | None:
+    """Covers the linter, its configuration, and every file that the unit includes."""
+    rule = subprocess.run(["clang++-19", "-M", "-DSYNOD_VALID", *FLAGS, unit], capture_output=True, text=True, check=False)
+    inputs = [Path(name) for name in rule.stdout.replace("\\\n", " ").split()[1:]]
+    if rule.returncode or not all(file.is_file() for file in inputs):
+        return None
+    total = hashlib.sha256(subprocess.check_output(["clang-tidy-19", "--version"]))
+    total.update(repr([FLAGS, options]).replace(str(Path.cwd()), "").encode())
+    for file in [*map(Path, git("ls-files", "*.clang-tidy")), *inputs]:
+        total.update(hashlib.sha256(file.read_bytes()).digest())
+    return total.hexdigest()
+
+
 def clang_tidy(unit: Path, *options: str) -> str:
-    return run(["clang-tidy-19", "--quiet", "-p", str(WORK), *options], [unit])
+    """Skips a unit that has passed with the same inputs."""
+    key = digest(unit, options)
+    if key and (PASSED / key).exists():
+        return ""
+    findings = run(["clang-tidy-19", "--quiet", "-p", str(WORK), *options], [unit])
+    if key and not findings and key == digest(unit, options):
+        PASSED.mkdir(parents=True, exist_ok=True)
+        (PASSED / key).touch()
+    return findings
 
 
 def entry_points(old: set[str]) -> list[Path]:
@@ -139,9 +166,9 @@ def main(named: list[str]) -> int:
         jobs.append(pool.submit(run, ["shellcheck", "--external-sources", "--format=gcc"], shell))
         for folder in {file.parent for file in typed}:  # scripts in different folders may share a name
             jobs.append(pool.submit(run, mypy, [file for file in typed if file.parent == folder]))
-        findings = "".join(job.result() for job in jobs)
-    print(findings, end="")
-    return 1 if findings else 0
+        for job in as_completed(jobs):
+            print(job.result(), end="", flush=True)
+    return 1 if any(job.result() for job in jobs) else 0
 
 
 if __name__ == "__main__":

@@ -74,7 +74,8 @@ struct disk_ledger {
       return each.boot == seen.boot && each.process == seen.process;
     });
     if (at == boots.end()) return "has run on another copy of its directory";
-    bool const is_behind = ++at != boots.end() && at->first_mark < seen.mark;
+    ++at;
+    bool const is_behind = at != boots.end() && at->first_mark < seen.mark;
     if (SYNOD_MUTANT(mesh_admits_reverted_disk, !is_behind, true)) return nullptr;
     return "has less on its disk than it acknowledged: state was lost";
   }

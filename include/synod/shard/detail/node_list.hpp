@@ -25,9 +25,10 @@ inline std::optional<std::string> parse_node_attribute(std::string_view name,
     return "a zone has 1 to " + std::to_string(max_zone_bytes) + " characters";
   }
   if (name != "weight=") return "only /zone=NAME and /weight=NUMBER may follow the address";
-  char const* const end = value.data() + value.size();
+  char const* const first = value.data();
+  char const* const end = first + value.size();
   node.weight = 0;
-  bool const is_number = std::from_chars(value.data(), end, node.weight).ptr == end;
+  bool const is_number = std::from_chars(first, end, node.weight).ptr == end;
   if (is_number && node.weight != 0 && node.weight <= max_node_weight) return std::nullopt;
   return "a weight is an integer from 1 to " + std::to_string(max_node_weight);
 }
