@@ -3,6 +3,7 @@
 #include "tests/shard/control_fakes.hpp"
 
 namespace control_test {
+using namespace ::control_test;  // a unity build nests this file in another namespace
 
 inline std::string hex_of(byte_view bytes) {
   std::string text;

@@ -2,6 +2,7 @@
 #include "tests/shard/control_fakes.hpp"
 
 namespace control_test {
+using namespace ::control_test;  // a unity build nests this file in another namespace
 
 TEST_CASE("control: adding and draining move only that node's replicas",
           "[move_promotes_before_catch_up][move_reuses_generation]") {

@@ -6,6 +6,7 @@
 #include "tests/support/catch.hpp"
 
 namespace groups_test {
+using namespace ::groups_test;  // a unity build nests this file in another namespace
 
 TEST_CASE("node: an interrupted bootstrap is completed, but restores no deleted replica") {
   std::string why;

@@ -3,6 +3,7 @@
 #include "tests/support/catch.hpp"
 
 namespace groups_test {
+using namespace ::groups_test;  // a unity build nests this file in another namespace
 
 TEST_CASE("groups: preferred leaders are elected at once, in batches, and then sleep") {
   world w{100};

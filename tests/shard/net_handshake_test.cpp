@@ -3,6 +3,7 @@
 #include "tests/shard/net_rig.hpp"
 
 namespace net_test {
+using namespace ::net_test;  // a unity build nests this file in another namespace
 namespace {
 
 /// The node-wide records of a disk in its first boot, reopened.

@@ -3,6 +3,7 @@
 #include "tests/shard/net_rig.hpp"
 
 namespace net_test {
+using namespace ::net_test;  // a unity build nests this file in another namespace
 namespace {
 
 using later_status = std::shared_ptr<std::optional<call_status>>;

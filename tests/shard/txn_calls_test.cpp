@@ -5,6 +5,7 @@
 #include "tests/shard/txn_support.hpp"
 
 namespace txn_test {
+using namespace ::txn_test;  // a unity build nests this file in another namespace
 
 TEST_CASE("txn: the documented transfer") {
   fake_bank bank{8};

@@ -3,6 +3,7 @@
 #include "tests/shard/txn_support.hpp"
 
 namespace txn_test {
+using namespace ::txn_test;  // a unity build nests this file in another namespace
 
 TEST_CASE("txn: a client may crash at every step",
           "[txn_forgets_outcome_early]"

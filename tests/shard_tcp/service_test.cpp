@@ -10,6 +10,7 @@
 #include "tests/shard_tcp/tcp_bank.hpp"
 
 namespace shard_tcp {
+using namespace ::shard_tcp;  // a unity build nests this file in another namespace
 namespace {
 
 std::int64_t bank_total(sharded<sharded_accounts>& bank) {

@@ -6,6 +6,7 @@
 #include "tests/tls/authority.hpp"
 
 namespace shard_tcp {
+using namespace ::shard_tcp;  // a unity build nests this file in another namespace
 
 TEST_CASE("sharded tcp: with TLS, only clients with a certificate are served") {
   test::scratch const files;

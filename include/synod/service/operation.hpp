@@ -69,7 +69,7 @@ reply<T> run_blocking(scheduler& clock, Start&& start, std::source_location by) 
 
 /// Calls `start(options, completion<T>)`. `start` must own its arguments: a token may defer it.
 template <class T, class Start, class Token, class ForToken = operation_for_token<T>>
-auto run_operation(scheduler& clock, call_options const& options, Token&& token, Start start) {
+auto run_operation(scheduler& clock, call_options const& options, Token&& token, Start&& start) {
   using handler = std::decay_t<Token>;
   if constexpr (std::same_as<handler, use_blocking>) {
     return detail::run_blocking<T>(
@@ -82,7 +82,7 @@ auto run_operation(scheduler& clock, call_options const& options, Token&& token,
     static_assert(is_complete<ForToken>,
                   "the last argument cannot be called with the reply. For a completion token of "
                   "Boost.Asio, include synod/service/asio.hpp");
-    return ForToken::start(options, std::forward<Token>(token), std::move(start));
+    return ForToken::start(options, std::forward<Token>(token), std::forward<Start>(start));
   }
 }
 

@@ -36,10 +36,7 @@ class queue_client : public std::enable_shared_from_this<queue_client> {
         [self = shared_from_this(), request = std::move(call), convert](call_options const& chosen,
                                                                         completion<T> then) {
           self->send(request, chosen, [self, convert, done = std::move(then)](auto response) {
-            if constexpr (!std::is_void_v<T>) {
-              if (response) return done(convert(*std::move(response)));
-            }
-            done(response.status());
+            done(queue_client::converted<T>(std::move(response), convert));
           });
         });
   }
@@ -52,6 +49,15 @@ class queue_client : public std::enable_shared_from_this<queue_client> {
     completion<batch> then;
   };
   using receiving_ptr = std::shared_ptr<receiving>;
+
+  template <class T, class Response, class Convert>
+  static reply<T> converted(Response&& response, [[maybe_unused]] Convert const& convert) {
+    call_status const status = response.status();
+    if constexpr (!std::is_void_v<T>) {
+      if (response) return convert(*std::forward<Response>(response));
+    }
+    return status;
+  }
 
   template <class Call, class Then>
   void send(Call const& call, call_options const& options, Then then) {

@@ -43,12 +43,16 @@ class simulated_driver : public adapters::detail::node_driver {
     sim_.at(*clock_.when(*due), [this, timer = ++timers_] {
       if (timer != timers_) return;
       armed_.reset();
+#if defined(__cpp_exceptions)
       try {
         node_.poll();
       } catch (...) {  // from a user's callback; the other alarms are still due
         set_timer(now());
         throw;
       }
+#else
+      node_.poll();
+#endif
     });
   }
 
