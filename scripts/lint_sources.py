@@ -59,7 +59,7 @@ def run(command: Sequence[str], files: Sequence[Path]) -> str:
 
 def self_contained(file: Path) -> bool:
     """A test or a one-file program: no other file refers to its names."""
-    has_main = re.search(r"^int main\(", file.read_text(), re.MULTILINE) is not None
+    has_main = re.search(r'^(int main|extern "C" int LLVMFuzzerTestOneInput)\(', file.read_text(), re.MULTILINE) is not None
     return file.name.endswith("_test.cpp") or (has_main and file.name != "main.cpp")
 
 
@@ -70,12 +70,12 @@ def batches(files: Sequence[Path]) -> list[list[Path]]:
     for file in files:
         if file.parts[0] == "include":
             library.append(file)
-        elif file.suffix == ".hpp":
+        elif file.suffix == ".hpp" and "#define SYNOD_MUTANTS" not in file.read_text():
             groups[None].append(file)
-        elif re.search(r'^(namespace synod|#define|#if __has_include|extern "C")', file.read_text(), re.MULTILINE):
+        elif re.search(r"^(namespace synod\b|#define|#if __has_include)", file.read_text(), re.MULTILINE):
             groups[file].append(file)
         else:
-            groups[None if self_contained(file) else file.parent].append(file)
+            groups[None if self_contained(file) and file.parent.name != "fuzz" else file.parent].append(file)
     rest = [group[at:at + FILES_PER_UNIT] for group in groups.values() for at in range(0, len(group), FILES_PER_UNIT)]
     return [library, *rest] if library else rest
 
@@ -86,6 +86,7 @@ def unit_text(files: Sequence[Path]) -> str:
         if len(files) > 1 and self_contained(file):
             for name in re.findall(r'^#include [<"](.+?)[>"]', file.read_text(), re.MULTILINE):
                 includes.append(f'#include "{file.parent / name if (file.parent / name).is_file() else name}"')
+            bodies.append(f"#undef LLVMFuzzerTestOneInput\n#define LLVMFuzzerTestOneInput fuzz_target{number}")
             bodies.append(f'namespace file{number} {{\n#include "{file}"\n}}')
         else:
             includes.append(f'#include "{file}"')

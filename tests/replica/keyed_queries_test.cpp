@@ -27,7 +27,7 @@ struct sleepy_book : diary {
   friend bool operator==(sleepy_book const&, sleepy_book const&) = default;
 };
 
-struct reader : stage<sleepy_book, client, forwarding_transport> {
+struct reader : stage<sleepy_book, test::client, forwarding_transport> {
   explicit reader(replica_options const& chosen = {}) : stage(3, {}, chosen) {
     node->set_follower_reads(true);
     follow();

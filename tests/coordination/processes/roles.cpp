@@ -93,6 +93,14 @@ void threads(connection& cluster) {
   co::store const data{cluster};
   data.put("total", "").value();
   auto const increment = [&] { data.put("total", data.get("total")->value().value + "x").value(); };
+  auto const blocking = [&] {
+    for (int i = 0; i < 10; ++i) {
+      (void)shared.lock({.timeout = 1ms});
+      if (auto const guard = shared.lock()) increment();
+    }
+  };
+  std::thread others[] = {std::thread{blocking}, std::thread{blocking}, std::thread{blocking}};
+#if defined(BOOST_ASIO_HAS_CO_AWAIT)  // not with clang and Boost 1.74
   auto const awaiting = [&]() -> boost::asio::awaitable<void> {
     synod::call_options const defaults;
     for (int i = 0; i < 10; ++i) {
@@ -101,18 +109,14 @@ void threads(connection& cluster) {
       (co_await guard->unlock(defaults, boost::asio::use_awaitable)).value();
     }
   };
-  auto const blocking = [&] {
-    for (int i = 0; i < 10; ++i) {
-      (void)shared.lock({.timeout = 1ms});
-      if (auto const guard = shared.lock()) increment();
-    }
-  };
-  std::thread others[] = {std::thread{blocking}, std::thread{blocking}, std::thread{blocking}};
   boost::asio::io_context loop;
   boost::asio::co_spawn(loop, awaiting(), [](std::exception_ptr const& failure) {
     if (failure) std::rethrow_exception(failure);
   });
   loop.run();
+#else
+  blocking();
+#endif
   for (std::thread& each : others) each.join();
 }
 
