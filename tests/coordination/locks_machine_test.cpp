@@ -266,7 +266,7 @@ any_call random_call(synod::splitmix64& random) {
     case 8: return co::registry_calls::add{call.lease, call.request, "s", {call.name}};
     case 9: return co::registry_calls::remove{call.lease, call.request};
     case 10: return co::registry_calls::list{"s"};
-    default: return call;
+    default: return lock_calls::acquire{call};
   }
 }
 

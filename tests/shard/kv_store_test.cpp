@@ -89,7 +89,7 @@ TEST_CASE("sharded store: writers do not starve a long transaction",
   CHECK(co::sharded_store{kv.service, {.max_attempts = 10}}.transact([&](auto& tx) {
     std::string const hot = tx.get("hot").value_or("");
     kv.service.world.pass(synod::milliseconds(30));
-    for (int i = 0; i < 12; ++i) tx.get(hot + "/" + std::to_string(i));  // other keys in each run
+    for (int i = 0; i < 12; ++i) tx.get(hot + "/" + std::to_string(i));  // NOLINT(*-inc-dec-*)
     if (writes) tx.put("copy", hot);
   }));
   int const before = written;
@@ -112,7 +112,7 @@ TEST_CASE_METHOD(fake_store, "sharded store: many reads continue in a cut") {
   int runs = 0;
   CHECK(db.transact([&](auto& tx) {
     ++runs;
-    for (char c = 'a'; c < 'k'; ++c) tx.get(std::string(10'000, c));
+    for (char c = 'a'; c < 'k'; ++c) tx.get(std::string(10'000, c));  // NOLINT(*-inc-dec-*)
     tx.put("done", "");
   }));
   CHECK(runs == 2);
