@@ -33,7 +33,7 @@ class shared_array {
   shared_array(shared_array&& other) noexcept
       : first_(std::exchange(other.first_, nullptr)), size_(std::exchange(other.size_, 0)) {}
   // Two, not one by value: clang 16 never destroys a parameter made from `= {}` in a template.
-  shared_array& operator=(shared_array const& other) noexcept {
+  shared_array& operator=(shared_array const& other) noexcept {  // NOLINT(*-self-assignment)
     return *this = shared_array{other};
   }
   shared_array& operator=(shared_array&& other) noexcept {
