@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: BSL-1.0
+// The boundary between the transports (gRPC, JSON) and the methods. Everything runs on the loop.
+#pragma once
+
+#include <google/protobuf/message.h>
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace synod_etcd {
+
+using message = google::protobuf::Message;
+
+/// gRPC's status codes.
+enum class status_code : std::uint8_t {
+  ok = 0,
+  cancelled = 1,
+  unknown = 2,
+  invalid_argument = 3,
+  deadline_exceeded = 4,
+  not_found = 5,
+  resource_exhausted = 8,
+  failed_precondition = 9,
+  out_of_range = 11,
+  unimplemented = 12,
+  internal = 13,
+  unavailable = 14,
+};
+
+struct rpc_status {
+  status_code code = status_code::ok;
+  std::string text{};
+};
+
+/// The responding side of one call. May outlive its connection; once closed, it ignores everything.
+/// No member invokes the call's handler before it returns.
+class rpc {
+ public:
+  virtual ~rpc() = default;
+
+  /// Serializes the response immediately, and sends it at the end of the loop's turn.
+  virtual void write(message const& response) = 0;
+  /// Closes the call after what has been written.
+  virtual void finish(rpc_status status) = 0;
+  virtual bool is_open() const = 0;
+  /// False while the client is behind. Its requests are then held back until `on_writable`.
+  virtual bool is_writable() const = 0;
+  /// While paused, no request is delivered, and flow control holds the client back.
+  virtual void pause_requests(bool paused) = 0;
+  /// The transport closes the call at this time.
+  virtual std::optional<std::chrono::steady_clock::time_point> deadline() const = 0;
+  /// Whether the client sent the metadata `hasleader: true`.
+  virtual bool requires_leader() const = 0;
+
+  void respond(message const& response) {
+    write(response);
+    finish({});
+  }
+};
+using rpc_ptr = std::shared_ptr<rpc>;
+
+/// Receives the requests of a streaming call. Released after the call has closed.
+class stream_handler {
+ public:
+  virtual ~stream_handler() = default;
+  virtual void on_request(message& request) = 0;
+  virtual void on_requests_end() {}
+  virtual void on_writable() {}
+};
+
+struct method {
+  std::string path;                     ///< such as /etcdserverpb.KV/Put
+  std::vector<std::string> json_paths;  ///< below the version prefix, such as /kv/put
+  message const* request_type = nullptr;
+  /// Exactly one of these is set. A handler may move from the request.
+  std::function<void(message& request, rpc_ptr const&)> unary{};
+  std::function<std::shared_ptr<stream_handler>(rpc_ptr const&)> open_stream{};
+};
+
+struct page_response {
+  unsigned status = 200;
+  std::string content_type;
+  std::string body;
+};
+/// A plain GET, such as /version.
+struct page {
+  std::string path;
+  std::function<void(std::string const& query, std::function<void(page_response)>)> get;
+};
+
+struct routes {
+  std::vector<method> methods;
+  std::vector<page> pages;
+
+  template <class Request, class Handler>
+  void add_unary(std::string path, std::vector<std::string> json_paths, Handler handler) {
+    methods.push_back({std::move(path), std::move(json_paths), &Request::default_instance(),
+                       [handler](message& request, rpc_ptr const& call) {
+                         handler(static_cast<Request&>(request), call);
+                       }});
+  }
+};
+
+}  // namespace synod_etcd
