@@ -51,6 +51,9 @@ class rpc {
   virtual bool is_open() const = 0;
   /// False while the client is behind. Its requests are then held back until `on_writable`.
   virtual bool is_writable() const = 0;
+  /// For a unary call that has changed nothing and is not writable: instead of building a response
+  /// now, the handler receives the request again when the client has caught up.
+  virtual void retry_when_writable() = 0;
   /// While paused, no request is delivered, and flow control holds the client back.
   virtual void pause_requests(bool paused) = 0;
   /// The transport closes the call at this time.

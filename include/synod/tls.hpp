@@ -46,6 +46,10 @@ class tls_encryption final : public encryption {
     reload_if_due();
     return std::make_unique<tls_stream>(context_.get(), side);
   }
+  std::unique_ptr<encrypted_stream> accept_client(accept_options const& options) override {
+    reload_if_due();
+    return std::make_unique<tls_stream>(context_.get(), options);
+  }
   /// Checks the files once a minute, and warns daily of an approaching expiry.
   void look() override {
     std::time_t const now = std::time(nullptr);

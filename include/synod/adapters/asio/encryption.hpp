@@ -9,6 +9,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "synod/base/abi.hpp"
 #include "synod/wire/byte_buffer.hpp"
@@ -42,6 +43,16 @@ enum class link_side : std::uint8_t {
   from_client,  ///< a client dialled this node
 };
 
+/// How a server accepts the clients of a public protocol such as HTTP.
+struct accept_options {
+  /// For ALPN, in order of preference, each preceded by its length. Must outlive the stream.
+  std::string_view protocols{};
+  /// A certificate that a client presents is verified either way.
+  bool requires_certificate = true;
+  /// Only with forward secrecy and authenticated encryption.
+  bool allows_tls_1_2 = false;
+};
+
 /// Begins encrypted connections, in one thread. Its streams may outlive it.
 class encryption {
  public:
@@ -54,6 +65,10 @@ class encryption {
   /// Reloads the settings now, changed or not, and reports the result. On failure it returns false
   /// and the previous settings stay in use.
   virtual bool reload_certificates() { return true; }
+  /// Like `begin(link_side::from_client)`. An implementation may ignore the options.
+  virtual std::unique_ptr<encrypted_stream> accept_client(accept_options const&) {
+    return begin(link_side::from_client);
+  }
 };
 
 /// A stream for a new connection; none where there is no encryption.

@@ -16,6 +16,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "synod/adapters/asio/encryption.hpp"
@@ -43,6 +44,19 @@ class tls_stream final : public encrypted_stream {
       SSL_do_handshake(ssl_.get());  // says hello
     } else {
       SSL_set_accept_state(ssl_.get());
+    }
+  }
+  /// The server's side. Installs an ALPN callback in the context.
+  tls_stream(SSL_CTX* context, accept_options const& options)
+      : tls_stream(context, link_side::from_client) {
+    protocols_ = options.protocols;
+    SSL_CTX_set_alpn_select_cb(context, &select_protocol, nullptr);
+    SSL_set_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS);
+    if (!options.requires_certificate) SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, &judge);
+    if (options.allows_tls_1_2 &&
+        SSL_set_cipher_list(ssl_.get(), "ECDHE+AESGCM:ECDHE+CHACHA20") == 1) {
+      SSL_set_options(ssl_.get(), SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
+      SSL_set_min_proto_version(ssl_.get(), TLS1_2_VERSION);
     }
   }
 
@@ -77,6 +91,18 @@ class tls_stream final : public encrypted_stream {
   void end() override { SSL_shutdown(ssl_.get()); }
 
  private:
+  static int select_protocol(SSL* ssl, unsigned char const** selected, unsigned char* size,
+                             unsigned char const* offered, unsigned offered_size, void*) {
+    auto const* const self = static_cast<tls_stream const*>(SSL_get_app_data(ssl));
+    if (self == nullptr || self->protocols_.empty()) return SSL_TLSEXT_ERR_NOACK;
+    unsigned char* match = nullptr;
+    int const result = SSL_select_next_proto(
+        &match, size, reinterpret_cast<unsigned char const*>(self->protocols_.data()),
+        static_cast<unsigned>(self->protocols_.size()), offered, offered_size);
+    *selected = match;
+    return result == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_ALERT_FATAL;
+  }
+
   // --- the socket, as OpenSSL sees it ---
 
   static BIO_METHOD* in_memory() {
@@ -183,6 +209,7 @@ class tls_stream final : public encrypted_stream {
   detail::openssl_ptr<SSL, &SSL_free> ssl_;
   std::span<std::byte const> arrived_;  // not taken yet, of what `receive` was given
   std::string refused_;                 // the other side's certificate, and why
+  std::string_view protocols_;
   bool wants_node_;
   bool has_heard_ = false;
   bool is_open_ = false;
