@@ -33,14 +33,15 @@ struct model {
   std::int64_t compacted = 0;
   call_status failure = call_status::done;
 
-  std::int64_t revision() const { return std::ssize(past) - (now == past.back() ? 1 : 0); }
+  std::int64_t revision() const { return std::ssize(past) - (has_changed() ? 0 : 1); }
+  bool has_changed() const {
+    return !events.empty() && events.back().item.mod_revision == std::ssize(past);
+  }
   void commit() {
-    if (now != past.back()) past.push_back(now);
+    if (has_changed()) past.push_back(now);
   }
   synod::reply<co::store_result> execute(op::operation const& request) {
-    for (auto const& path : paths(request)) {
-      if (writes_twice(path)) return call_status::duplicate_key;
-    }
+    if (writes_twice(request)) return call_status::duplicate_key;
     std::size_t const before = events.size();
     failure = call_status::done;
     auto result = std::visit(*this, request);
@@ -110,7 +111,8 @@ struct model {
     auto const old = select(now, e.keys);
     for (auto const& item : old) {
       now.erase(item.key);
-      events.push_back({{item.key, "", 0, std::ssize(past)}, item});
+      events.push_back({{item.key, "", 0, std::ssize(past)}});
+      if (past.back().contains(item.key)) events.back().previous = past.back().at(item.key);
     }
     return {revision(), true, e.prev_kv ? old : std::vector<co::key_value>{}, std::ssize(old)};
   }
@@ -136,31 +138,40 @@ struct model {
     });
   }
 
-  /// Every sequence of operations that a request could run.
   using sequence = std::vector<op::operation const*>;
-  static std::vector<sequence> paths(op::operation const& request,
-                                     std::vector<sequence> before = std::vector<sequence>(1)) {
+  static sequence leaves(op::operation const& request, sequence found = {}) {
     auto const* t = std::get_if<op::txn>(&request);
-    if (t == nullptr) {
-      for (auto& each : before) each.push_back(&request);
-      return before;
-    }
-    auto other = before;
-    for (auto const& each : t->then) before = paths(each, before);
-    for (auto const& each : t->otherwise) other = paths(each, other);
-    before.insert(before.end(), other.begin(), other.end());
-    return before;
+    if (t == nullptr) return found.push_back(&request), found;
+    for (auto const& each : t->then) found = leaves(each, found);
+    for (auto const& each : t->otherwise) found = leaves(each, found);
+    return found;
   }
-  static bool writes_twice(sequence const& path) {
-    for (auto const* a : path) {
-      for (auto const* b : path) {
+  /// Of two operations in one branch.
+  static bool collide(op::operation const& putter, op::operation const& other) {
+    bool const may_erase = &putter < &other && std::holds_alternative<op::txn>(putter) &&
+                           std::holds_alternative<op::txn>(other);
+    for (auto const* a : leaves(putter)) {
+      for (auto const* b : leaves(other)) {
         auto const* put = std::get_if<op::put>(a);
-        if (put == nullptr || a == b) continue;
+        if (put == nullptr || &putter == &other) continue;
         if (auto const* p = std::get_if<op::put>(b); p && p->key == put->key) return true;
-        if (auto const* e = std::get_if<op::erase>(b); e && selects(e->keys, put->key)) return true;
+        auto const* e = std::get_if<op::erase>(b);
+        if (e && !may_erase && !e->keys.is_unbounded() && selects(e->keys, put->key)) return true;
       }
     }
     return false;
+  }
+  static bool writes_twice(op::operation const& request) {
+    auto const* t = std::get_if<op::txn>(&request);
+    if (t == nullptr) return false;
+    bool found = false;
+    for (auto const* branch : {&t->then, &t->otherwise}) {
+      for (auto const& a : *branch) {
+        found |= writes_twice(a);
+        for (auto const& b : *branch) found |= collide(a, b);
+      }
+    }
+    return found;
   }
 };
 

@@ -50,9 +50,29 @@ struct store_machine {
 
   synod::detail::mvcc::versions data{};
   synod::detail::mvcc::compaction compacted{};
+  /// The revision at which `data` was copied from another store. Its events are unknown.
+  std::int64_t imported_revision = 0;
+  /// While that copy is incomplete, reads, writes and watches are rejected as `busy`.
+  bool is_importing = false;
+
+  /// The lowest revision at which a watch can start.
+  std::int64_t oldest_watchable() const noexcept {
+    return std::max(compacted.revision, imported_revision + 1);
+  }
+  /// Like `query`, with a page size of the caller's choice.
+  fallible<store_result> read(store_calls::range const& request, std::uint64_t max_bytes) const {
+    return execute(data, {}, request, max_bytes);
+  }
+  fallible<store_result> read(store_calls::read_txn const& call, std::uint64_t max_bytes) const {
+    using synod::detail::mvcc::has_leaf;
+    if (has_leaf<store_calls::put>(call.request) || has_leaf<store_calls::erase>(call.request))
+      return call_status::invalid_argument;
+    return execute(data, {}, call.request, max_bytes);
+  }
 
   /// Whether the compares hold. If this does not reject the txn, `apply` does not.
   fallible<bool> validate(context const& in, store_calls::txn const& request) const {
+    if (is_importing) return call_status::busy;
     auto checked = plan(in, request);
     if (!checked.is_valid()) return checked.status();
     return checked.next_branch();
@@ -73,6 +93,7 @@ struct store_machine {
     return write(in, call.request);
   }
   fallible<store_status> apply(context const& in, store_calls::compact const& request) {
+    if (is_importing) return call_status::busy;
     if (request.revision <= compacted.revision) return call_status::compacted;
     if (request.revision > data.revision()) return call_status::future_revision;
     compact(in, request.revision);
@@ -123,15 +144,13 @@ struct store_machine {
                });
   }
   fallible<store_result> query(store_calls::range const& request) const {
-    return execute(data, {}, request);
+    return read(request, max_result_bytes);
   }
   fallible<store_result> query(store_calls::read_txn const& call) const {
-    using synod::detail::mvcc::has_leaf;
-    if (has_leaf<store_calls::put>(call.request) || has_leaf<store_calls::erase>(call.request))
-      return call_status::invalid_argument;
-    return execute(data, {}, call.request);
+    return read(call, max_result_bytes);
   }
   fallible<store_result> query(store_calls::next_page const& call) const {
+    if (is_importing) return call_status::busy;
     if (call.rest > data.next) return call_status::future_revision;
     if (call.rest.revision <= compacted.retained) return call_status::compacted;
     if (!call.after.empty() &&
@@ -162,13 +181,15 @@ struct store_machine {
     return found;
   }
   blocking<fallible<store_calls::watch_page>> query(store_calls::watch const& request) const {
+    if (is_importing) return call_status::busy;
     bool const is_new = request.mode == store_calls::watch_mode::start;
     if (request.from.revision < (is_new ? 0 : 1) || !request.keys.contains(request.keys.key))
       return call_status::invalid_argument;
     store_position const from = request.from.revision == 0 ? data.next : request.from;
     std::int64_t const oldest = is_new ? compacted.revision : compacted.retained;
-    if (SYNOD_MUTANT(store_watch_skips_compacted, from.revision < oldest, false))
-      return store_calls::watch_page{{}, from, data.revision(), compacted.revision};
+    if (SYNOD_MUTANT(store_watch_skips_compacted, from.revision < oldest, false) ||
+        from.revision <= imported_revision)
+      return store_calls::watch_page{{}, from, data.revision(), oldest_watchable()};
     synod::detail::mvcc::event_reader reader{data, request, oldest, page_budget{max_result_bytes}};
     reader.read(from);
     bool const must_advance =
@@ -178,6 +199,16 @@ struct store_machine {
         !reader.found.events.empty())
       return std::move(reader.found);
     return wait_for_change(request.keys);
+  }
+
+  /// Serves `data` as the state at `revision`, with all earlier history compacted.
+  void finish_import(context const& in, std::int64_t revision) {
+    is_importing = false;
+    if (revision == 1) return;  // the source was never written
+    data.next = {revision + 1};
+    compacted = {.revision = revision, .retained = revision, .checkpoint = revision};
+    imported_revision = revision;
+    in.wake(compaction_space, "");
   }
 
   void lease_ended(context const& in, lease_id ended) {
@@ -205,15 +236,17 @@ struct store_machine {
             request};
   }
   template <class Versions, class Request>
-  fallible<store_result> execute(Versions& on, context const& in, Request const& request) const {
+  fallible<store_result> execute(Versions& on, context const& in, Request const& request,
+                                 std::uint64_t max_bytes) const {
+    if (is_importing) return call_status::busy;
     auto checked = plan(in, request);
     if (!checked.is_valid()) return checked.status();
     return synod::detail::mvcc::txn_executor<Versions>{on, checked,
-                                                       page_budget{max_result_bytes}}(request);
+                                                       page_budget{max_bytes}}(request);
   }
   template <class Request>
   fallible<store_result> write(context const& in, Request const& request) {
-    auto response = execute(data, in, request);
+    auto response = execute(data, in, request, max_result_bytes);
     close_revision(in);
     return response;
   }

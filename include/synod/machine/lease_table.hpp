@@ -16,6 +16,7 @@
 #include "synod/machine/detail/execution.hpp"
 #include "synod/machine/detail/frozen_copy.hpp"
 #include "synod/machine/fallible.hpp"
+#include "synod/machine/page.hpp"
 #include "synod/machine/part.hpp"
 #include "synod/reflect/time_types.hpp"
 
@@ -39,6 +40,15 @@ struct revoke_lease {
 struct describe_lease {
   lease_id id;
 };
+/// Pages of IDs with their `lease_info`.
+struct list_leases {
+  std::optional<lease_id> cursor{};
+};
+/// The time until the lease expires. A command, because queries do not know the time.
+struct remaining_ttl {
+  static constexpr bool allowed_when_full = true;
+  lease_id id;
+};
 struct lease_info {
   duration ttl;
   instant deadline;  ///< in replicated time
@@ -51,7 +61,8 @@ struct lease_info {
 /// lease.
 struct lease_table {
   using lease_table_tag = void;
-  using calls = synod::calls<grant_lease, renew_lease, revoke_lease, describe_lease>;
+  using calls = synod::calls<grant_lease, renew_lease, revoke_lease, describe_lease, list_leases,
+                             remaining_ttl>;
   static constexpr bool snapshot_by_copy = true;
 
   std::uint64_t max_leases = 1'000'000;
@@ -89,6 +100,14 @@ struct lease_table {
     auto const found = live.find(request.id);
     if (found == live.end()) return call_status::lease_expired;
     return found->second;
+  }
+  page<std::pair<lease_id, lease_info>, lease_id> query(list_leases const& request) const {
+    return page_of(live, request.cursor);
+  }
+  fallible<duration> apply(context const& in, remaining_ttl const& request) {
+    auto const found = query(describe_lease{request.id});
+    if (!found.done()) return found.status();
+    return duration{found->deadline > in.now ? found->deadline.ns - in.now.ns : 0};
   }
 
   std::optional<instant> next_deadline() const {

@@ -59,7 +59,10 @@ struct compaction {
         data.undo.erase({oldest->second.key, oldest->first});
         data.log.erase(oldest);
       } else if (auto const kept = data.log.find({retained, stripped++}); kept != data.log.end()) {
-        data.undo[{kept->second.key, kept->first}] = {};
+        record& replaced = data.undo[{kept->second.key, kept->first}];
+        // If it was written in the same revision, it is an event itself.
+        if (SYNOD_MUTANT(store_strips_boundary_event, replaced.mod_revision < retained, true))
+          replaced = {};
       } else {
         next_step.reset();
       }

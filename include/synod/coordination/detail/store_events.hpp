@@ -64,12 +64,7 @@ struct event_reader {
     std::string_view const key = change.key.view();
     if (!request.keys.contains(key) || (change.growth < 0 ? request.no_delete : request.no_put))
       return true;
-    record const* const written = data.find(key, {at.revision + 1});
-    coordination::watch_event event{
-        to_item(key, written != nullptr ? *written : record{.mod_revision = at.revision})};
-    if (request.prev_kv && at.revision > found.previous_after) {
-      if (record const* old = data.find(key, at)) event.previous = to_item(key, *old);
-    }
+    auto event = data.event_at(at, change, request.prev_kv && at.revision > found.previous_after);
     if (!budget.take(encoded_size(event))) return end_at(at);
     found.events.push_back(std::move(event));
     return true;

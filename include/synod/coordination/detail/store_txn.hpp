@@ -39,31 +39,33 @@ bool has_leaf(api::txn const& request) {
   return found;
 }
 
-/// Whether one operation may put a key that another puts or deletes.
+/// Whether one operation may put a key that another puts or deletes. As in etcd, an unbounded range
+/// may be deleted regardless, and a nested txn may delete what an earlier nested txn puts.
 inline bool writes_overlap(std::vector<api::operation> const& branch) {
   if (branch.size() < 2) return false;
-  using owned_key = std::pair<std::string_view, std::size_t>;
-  std::vector<owned_key> written;
-  for (std::size_t i = 0; i < branch.size(); ++i)
-    for_each_leaf<api::put>(branch[i],
-                            [&](api::put const& put) { written.emplace_back(put.key, i); });
-  std::sort(written.begin(), written.end());
-  std::vector<owned_key> run_starts;  // where the owner changes
-  for (std::size_t i = 1; i < written.size(); ++i) {
-    if (written[i].second == written[i - 1].second) continue;
-    if (written[i].first == written[i - 1].first) return true;
-    run_starts.push_back(written[i]);
-  }
+  // Collects the direct puts, and then those of the nested txns from last to first.
+  std::map<std::string_view, api::operation const*> owners;
   bool overlaps = false;
-  for (std::size_t i = 0; i < branch.size(); ++i) {
-    for_each_leaf<api::erase>(branch[i], [&](api::erase const& erase) {
-      auto const first =
-          std::lower_bound(written.begin(), written.end(), owned_key{erase.keys.key, 0});
-      if (first == written.end() || !erase.keys.contains(first->first)) return;
-      auto const other = std::upper_bound(run_starts.begin(), run_starts.end(), *first);
-      overlaps |=
-          first->second != i || (other != run_starts.end() && erase.keys.contains(other->first));
+  auto const add_puts = [&](api::operation const& owner) {
+    for_each_leaf<api::put>(owner, [&](api::put const& put) {
+      overlaps |= owners.emplace(put.key, &owner).first->second != &owner;
     });
+  };
+  auto const check = [&](api::erase const& erase) {
+    auto const put = owners.lower_bound(erase.keys.key);
+    overlaps |=
+        put != owners.end() && !erase.keys.is_unbounded() && erase.keys.contains(put->first);
+  };
+  for (auto const& each : branch) {
+    if (std::holds_alternative<api::put>(each)) add_puts(each);
+  }
+  for (auto each = branch.rbegin(); each != branch.rend(); ++each) {
+    if (!std::holds_alternative<api::txn>(*each)) continue;
+    for_each_leaf<api::erase>(*each, check);
+    add_puts(*each);
+  }
+  for (auto const& each : branch) {
+    if (auto const* erase = std::get_if<api::erase>(&each)) check(*erase);
   }
   return overlaps;
 }
@@ -99,6 +101,7 @@ class txn_plan {
            Request const& request)
       : data_(data), compacted_(compacted), limits_(limits), in_(in) {
     check_form(request);
+    require(!has_duplicates_, call_status::duplicate_key);
     if (is_valid()) check_state(request);
   }
 
@@ -149,8 +152,7 @@ class txn_plan {
     }
     limits_ = outer;
     if (SYNOD_MUTANT(store_allows_duplicates, is_valid(), false))
-      require(!writes_overlap(request.then) && !writes_overlap(request.otherwise),
-              call_status::duplicate_key);
+      has_duplicates_ |= writes_overlap(request.then) || writes_overlap(request.otherwise);
   }
 
   // Checks of the operations that will run.
@@ -169,12 +171,19 @@ class txn_plan {
                 : keys / counted_per_step);
     }
   }
-  void check_state(api::erase const& request) { touch(count_in(data_.live, request.keys)); }
+  void check_state(api::erase const& request) {
+    touch(count_in(data_.live, request.keys));
+    if (request.keys.is_unbounded() && !is_erased(request.keys.key)) erased_ = &request.keys;
+  }
+  bool is_erased(std::string_view key) const noexcept {
+    return erased_ != nullptr && erased_->contains(key);
+  }
   void check_state(api::put const& request) {
     lease_id const lease = request.lease.value_or(lease_id{});
     if (lease != lease_id{}) check_attachment(request.key, lease);
     if (request.ignore_value || request.ignore_lease)
-      require(data_.find(request.key) != nullptr, call_status::not_found);
+      require(data_.find(request.key) != nullptr && !is_erased(request.key),
+              call_status::not_found);
   }
   void check_state(api::txn const& request) {
     bool const succeeds = std::all_of(request.compares.begin(), request.compares.end(),
@@ -215,6 +224,8 @@ class txn_plan {
   context in_;
   std::uint64_t max_operations_ = limits_.operations;
   call_status status_ = call_status::done;
+  bool has_duplicates_ = false;
+  key_range const* erased_ = nullptr;  // the widest unbounded deletion so far
   std::uint64_t total_ = 0;
   std::uint64_t touched_ = 0;
   std::map<lease_id, std::uint64_t> attached_;

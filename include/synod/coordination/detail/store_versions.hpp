@@ -97,6 +97,21 @@ struct versions {
     });
   }
 
+  /// The event for an entry of `log`. `previous` is from the revision before, even if the key
+  /// changed twice in this one.
+  coordination::watch_event event_at(store_position at, logged_change const& change,
+                                     bool with_previous) const {
+    std::string_view const key = change.key.view();
+    record const* const written = find(
+        key, {at.revision, SYNOD_MUTANT(store_event_shows_last_write, at.index + 1, UINT32_MAX)});
+    coordination::watch_event event{
+        to_item(key, written != nullptr ? *written : record{.mod_revision = at.revision})};
+    if (with_previous && change.growth <= 0) {
+      if (record const* old = find(key, {at.revision})) event.previous = to_item(key, *old);
+    }
+    return event;
+  }
+
   /// Calls `visit(key, record)` in key order until it returns false.
   template <class Visit>
   void scan(key_range const& keys, store_position at, bool descending, Visit const& visit) const {
@@ -149,6 +164,13 @@ struct versions {
       at = live.erase(at);
     }
     return erased;
+  }
+  /// Adds a missing key from another store, without history.
+  void adopt(key_value const& item) {
+    shared_text const key{item.key};
+    live[key] = {shared_text{item.value}, item.create_revision, item.mod_revision, item.version,
+                 item.lease};
+    move_lease(key, {}, item.lease);
   }
 
  private:
