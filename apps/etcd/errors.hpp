@@ -78,6 +78,7 @@ inline rpc_status status_of(synod::call_status status) {
     case from::duplicate_key: return errors::duplicate_key;
     case from::compacted: return errors::compacted;
     case from::future_revision: return errors::future_revision;
+    case from::busy: return {status_code::unavailable, "synod-etcd: an import is incomplete"};
     case from::invalid_argument: return described(status_code::invalid_argument);
     case from::too_many_leases:
     case from::too_many_keys:
