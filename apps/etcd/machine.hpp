@@ -29,12 +29,9 @@ struct publish_member {
   std::vector<std::uint64_t> former{};
 };
 
-/// A query whose response shows that this node has applied all earlier writes.
-struct read_barrier {};
-
 struct machine {
   using calls =
-      synod::calls_with_parts<publish_member, read_barrier, lease_calls::grant, lease_calls::renew,
+      synod::calls_with_parts<publish_member, lease_calls::grant, lease_calls::renew,
                               lease_calls::revoke, lease_calls::inspect, import_calls::begin,
                               import_calls::add, import_calls::read, import_calls::finish>;
   using context = synod::context;
@@ -50,7 +47,6 @@ struct machine {
     for (std::uint64_t const id : command.former) client_urls.erase(id);
     client_urls[command.id] = command.client_url;
   }
-  bool query(read_barrier const&) const { return true; }
 
   lease_outcome apply(context const& in, lease_calls::grant const& call);
   lease_outcome apply(context const& in, lease_calls::renew const& call);
