@@ -1,12 +1,12 @@
 # Finds what synod stands on. Included by CMakeLists.txt and by the installed package alike, so that
 # both resolve the same way, and who includes it decides what a missing part means.
 #
-# In:  SYNOD_FIND_COMPONENTS      those of ranges, rocksdb, asio, tls whose parts are to be found too
+# In:  SYNOD_FIND_COMPONENTS      those of ranges, rocksdb, asio, tls, etcd, redis whose parts are to be found too
 # Out: SYNOD_MISSING              a list of the parts not found; empty when all are there
 #      SYNOD_MISSING_<component>  the same, of one component
 
 set(SYNOD_MISSING "")
-foreach(component ranges rocksdb asio tls)
+foreach(component ranges rocksdb asio tls etcd redis)
   set(SYNOD_MISSING_${component} "")
 endforeach()
 
@@ -55,7 +55,7 @@ if("ranges" IN_LIST SYNOD_FIND_COMPONENTS AND NOT TARGET range-v3::range-v3)
 endif()
 
 # Threads, for RocksDB and Boost.Asio.
-if(SYNOD_FIND_COMPONENTS MATCHES "rocksdb|asio|tls" AND NOT TARGET Threads::Threads)
+if(SYNOD_FIND_COMPONENTS MATCHES "rocksdb|asio|tls|etcd|redis" AND NOT TARGET Threads::Threads)
   find_package(Threads QUIET)
   if(NOT TARGET Threads::Threads)
     set(SYNOD_MISSING_rocksdb "threads")
@@ -80,8 +80,8 @@ if("rocksdb" IN_LIST SYNOD_FIND_COMPONENTS AND NOT TARGET synod-found::rocksdb)
   endif()
 endif()
 
-# Boost.Asio, only for synod::asio and synod::tls. Boost's headers may be there without it.
-if(SYNOD_FIND_COMPONENTS MATCHES "asio|tls" AND TARGET Boost::headers)
+# Boost.Asio, for the components that use the network. Boost's headers may be there without it.
+if(SYNOD_FIND_COMPONENTS MATCHES "asio|tls|etcd|redis" AND TARGET Boost::headers)
   get_target_property(SYNOD_BOOST_DIRS Boost::headers INTERFACE_INCLUDE_DIRECTORIES)
   find_path(SYNOD_ASIO_INCLUDE_DIR boost/asio/ip/tcp.hpp HINTS ${SYNOD_BOOST_DIRS})
   mark_as_advanced(SYNOD_ASIO_INCLUDE_DIR)
@@ -96,5 +96,51 @@ if("tls" IN_LIST SYNOD_FIND_COMPONENTS AND NOT TARGET OpenSSL::SSL)
   find_package(OpenSSL 1.1.1 QUIET)
   if(NOT TARGET OpenSSL::SSL)
     list(APPEND SYNOD_MISSING_tls "OpenSSL (1.1.1 or newer)")
+  endif()
+endif()
+
+list(APPEND SYNOD_MISSING_etcd ${SYNOD_MISSING_asio})
+list(APPEND SYNOD_MISSING_redis ${SYNOD_MISSING_asio})
+
+# grpc++, only for synod::etcd. Debian's CMake package for it is a fatal error without the code
+# generators, which synod does not need; pkg-config works then.
+if("etcd" IN_LIST SYNOD_FIND_COMPONENTS AND NOT TARGET synod-found::grpc)
+  find_program(SYNOD_GRPC_PLUGIN grpc_cpp_plugin)
+  mark_as_advanced(SYNOD_GRPC_PLUGIN)
+  if(NOT TARGET gRPC::grpc++ AND NOT SYNOD_GRPC_PLUGIN AND NOT gRPC_DIR)
+    find_package(PkgConfig QUIET)
+    if(PKG_CONFIG_FOUND)
+      pkg_check_modules(synod_grpc QUIET IMPORTED_TARGET GLOBAL grpc++ protobuf)
+    endif()
+  endif()
+  set(synod_grpc_target PkgConfig::synod_grpc)
+  if(NOT TARGET ${synod_grpc_target})
+    set(synod_grpc_target gRPC::grpc++)
+  endif()
+  if(NOT TARGET ${synod_grpc_target})
+    find_package(gRPC CONFIG QUIET)
+  endif()
+  if(TARGET ${synod_grpc_target})
+    add_library(synod-found::grpc INTERFACE IMPORTED)
+    target_link_libraries(synod-found::grpc INTERFACE ${synod_grpc_target})
+  else()
+    list(APPEND SYNOD_MISSING_etcd "grpc++ (1.51 or newer)")
+  endif()
+endif()
+
+# hiredis, only for synod::redis. Its CMake package has no target before 1.0.
+if("redis" IN_LIST SYNOD_FIND_COMPONENTS AND NOT TARGET synod-found::hiredis)
+  find_path(SYNOD_HIREDIS_INCLUDE_DIR hiredis/hiredis.h)
+  find_library(SYNOD_HIREDIS_LIBRARY NAMES hiredis hiredisd)
+  mark_as_advanced(SYNOD_HIREDIS_INCLUDE_DIR SYNOD_HIREDIS_LIBRARY)
+  if(TARGET hiredis::hiredis)
+    add_library(synod-found::hiredis INTERFACE IMPORTED)
+    target_link_libraries(synod-found::hiredis INTERFACE hiredis::hiredis)
+  elseif(SYNOD_HIREDIS_INCLUDE_DIR AND SYNOD_HIREDIS_LIBRARY)
+    add_library(synod-found::hiredis INTERFACE IMPORTED)
+    target_include_directories(synod-found::hiredis INTERFACE "${SYNOD_HIREDIS_INCLUDE_DIR}")
+    target_link_libraries(synod-found::hiredis INTERFACE "${SYNOD_HIREDIS_LIBRARY}")
+  else()
+    list(APPEND SYNOD_MISSING_redis "hiredis (0.14 or newer)")
   endif()
 endif()

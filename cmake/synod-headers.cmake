@@ -812,6 +812,7 @@ set(SYNOD_ASIO_HEADERS
   synod/sharded_client.hpp
   synod/sharded_implementation.hpp
   synod/sharded_service.hpp
+  synod/adapters/asio/detail/client_loop.hpp
   synod/adapters/asio/encryption.hpp
   synod/adapters/asio/large_machine.hpp
   synod/adapters/asio/node_list.hpp
@@ -844,4 +845,12 @@ set(SYNOD_TLS_HEADERS
   synod/adapters/openssl/detail/pem_blocks.hpp
   synod/adapters/openssl/detail/pem_file.hpp
   synod/adapters/openssl/tls_stream.hpp
+)
+
+# synod::etcd: what needs grpc++
+set(SYNOD_ETCD_HEADERS
+)
+
+# synod::redis: what needs hiredis
+set(SYNOD_REDIS_HEADERS
 )

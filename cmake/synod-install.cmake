@@ -11,9 +11,10 @@ install(TARGETS synod EXPORT synod
   INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
 install(EXPORT synod NAMESPACE synod:: FILE synod-targets.cmake DESTINATION "${synod_config_dir}")
 
-foreach(component ranges rocksdb asio tls)
-  if(TARGET synod-${component})
-    install(TARGETS synod-${component} EXPORT synod-${component}
+foreach(part ranges rocksdb asio tls etcd-client redis-client)
+  if(TARGET synod-${part})
+    get_target_property(component synod-${part} EXPORT_NAME)
+    install(TARGETS synod-${part} EXPORT synod-${component}
       FILE_SET HEADERS DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}"
       INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
     install(EXPORT synod-${component} NAMESPACE synod:: FILE synod-${component}-targets.cmake

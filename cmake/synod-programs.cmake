@@ -52,6 +52,8 @@ endforeach()
 list(TRANSFORM SYNOD_MISSING_server REPLACE "^lua$" "Lua 5.1")
 list(JOIN SYNOD_MISSING_server ", " SYNOD_MISSING_server)
 
+include("${CMAKE_CURRENT_LIST_DIR}/synod-etcd-server.cmake")
+
 # A target that builds a program and links to it under a second name.
 function(synod_program_alias name program)
   add_custom_target(${name} COMMAND "${CMAKE_COMMAND}" -E create_symlink $<TARGET_FILE:${program}> ${name} VERBATIM)

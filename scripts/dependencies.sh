@@ -2,7 +2,7 @@
 # `need PART...` makes sure that tools and libraries are present: it installs the missing ones with
 # apt-get or pip, or lists them and exits.
 
-# part | Debian package | command, function or file that shows it is present | for a library, its CMake target
+# part | Debian package | command, function or file that shows it is present | for a library, its name in scripts/probe
 system_parts='
 cmake         | cmake                 | cmake
 ninja         | ninja-build           | ninja
@@ -21,6 +21,12 @@ rocksdb       | librocksdb-dev        | /usr/include/rocksdb/db.h           | sy
 openssl       | libssl-dev            | /usr/include/openssl/ssl.h          | OpenSSL::SSL
 crypt         | libcrypt-dev          | /usr/include/crypt.h                | synod-found::crypt
 lua           | liblua5.1-0-dev       | /usr/include/lua5.1/lua.h           | synod-found::lua
+nghttp2       | libnghttp2-dev        | /usr/include/nghttp2/nghttp2.h      | synod-found::nghttp2
+protobuf      | libprotobuf-dev       | /usr/include/google/protobuf/any.h  | protobuf::libprotobuf
+protoc        | protobuf-compiler     | protoc                              | protobuf::protoc
+grpc          | libgrpc++-dev         | /usr/include/grpcpp/grpcpp.h        | SYNOD_GRPC_HEADER
+grpc-plugin   | protobuf-compiler-grpc | grpc_cpp_plugin                    | SYNOD_GRPC_PLUGIN
+hiredis       | libhiredis-dev        | /usr/include/hiredis/hiredis.h      | synod-found::hiredis
 benchmark     | libbenchmark-dev      | /usr/include/benchmark/benchmark.h  | benchmark::benchmark
 libmemcached  | libmemcached-dev      | /usr/include/libmemcached/memcached.h
 openssl-tool  | openssl               | openssl
@@ -57,6 +63,8 @@ expand_groups() {
     case $part in
       library) expand_groups cmake ninja compiler boost xxhash ;;
       server) expand_groups library openssl cli11 crypt lua ;;
+      synod-etcd) expand_groups library openssl cli11 nghttp2 protobuf protoc ;;
+      backends) expand_groups library openssl grpc grpc-plugin protobuf protoc hiredis ;;
       tests) expand_groups server rocksdb range-v3 catch2 ;;
       conan | mypy | ruff | redis-py) printf '%s ' python venv "$part" ;;
       system) # except the cross compilers, which are large

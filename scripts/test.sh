@@ -11,7 +11,7 @@ cmd_test() {
   if [[ ${1-} == --all ]]; then
     shift
     preset=dev-all jobs=2
-    need python openssl-tool redis-server
+    need python openssl-tool redis redis-server backends synod-etcd etcd etcdctl
   fi
   need tests
   build $preset
@@ -82,7 +82,7 @@ cmd_mutants() {
 }
 
 cmd_fuzz() {
-  need library clang lua openssl
+  need library clang lua openssl backends synod-etcd
   build fuzz
   local seconds=${1:-60} name targets=()
   for name in tests/fuzz/*.cpp; do

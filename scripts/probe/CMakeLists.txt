@@ -2,7 +2,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(synod_probe LANGUAGES CXX)
 
-set(SYNOD_FIND_COMPONENTS ranges rocksdb asio tls)
+set(SYNOD_FIND_COMPONENTS ranges rocksdb asio tls redis)
 include(../../cmake/synod-dependencies.cmake)
 include(../../cmake/synod-programs.cmake)
 find_package(Catch2 CONFIG QUIET)
@@ -11,4 +11,13 @@ find_package(benchmark CONFIG QUIET)
 get_directory_property(targets IMPORTED_TARGETS)
 foreach(target IN LISTS targets)
   message(STATUS "found ${target}")
+endforeach()
+
+# Not by gRPC's package, which is fatal if it is incomplete.
+find_file(SYNOD_GRPC_HEADER grpcpp/grpcpp.h)
+find_program(SYNOD_GRPC_PLUGIN grpc_cpp_plugin)
+foreach(file SYNOD_GRPC_HEADER SYNOD_GRPC_PLUGIN)
+  if(${file})
+    message(STATUS "found ${file}")
+  endif()
 endforeach()
