@@ -18,7 +18,7 @@ struct transport_limits {
   std::size_t max_message_bytes = std::size_t{2} << 20;
   /// --max-client-memory: the requests and responses of all connections.
   std::size_t max_memory_bytes = std::size_t{1} << 30;
-  /// --client-timeout: for a handshake, and for progress in an incomplete request or in reading.
+  /// --client-timeout: for a handshake, a request header, and a pause within a request.
   std::chrono::milliseconds client_timeout{30'000};
 };
 

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/etcd/framing.hpp"
+
+#include <google/protobuf/util/json_util.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstdint>
+#include <cstring>
+#include <limits>
+
+namespace synod_etcd {
+
+void append_text(byte_buffer& to, std::string_view text) {
+  if (text.empty()) return;
+  std::memcpy(to.room(text.size()).data(), text.data(), text.size());
+  to.append(text.size());
+}
+
+rpc_status message_too_large(std::size_t size, std::size_t limit) {
+  return {status_code::resource_exhausted, "grpc: received message larger than max (" +
+                                               std::to_string(size) + " vs. " +
+                                               std::to_string(limit) + ")"};
+}
+
+frame find_grpc_frame(std::string_view bytes, std::size_t limit) {
+  if (bytes.size() < grpc_prefix_bytes) return {};
+  std::size_t size = 0;
+  for (char const c : bytes.substr(1, 4)) size = size << 8 | static_cast<unsigned char>(c);
+  limit = std::min<std::size_t>(limit, std::numeric_limits<int>::max());
+  if (size > limit) return {0, message_too_large(size, limit)};
+  if (bytes[0] == 1) {
+    return {0,
+            {status_code::internal, "grpc: compressed flag set with identity or empty encoding"}};
+  }
+  if (bytes[0] != 0) {
+    return {0,
+            {status_code::internal, "grpc: received unexpected payload format " +
+                                        std::to_string(static_cast<unsigned char>(bytes[0]))}};
+  }
+  return {bytes.size() - grpc_prefix_bytes < size ? 0 : grpc_prefix_bytes + size};
+}
+
+rpc_status parse_grpc_frame(std::string_view bytes, message& into) {
+  bytes.remove_prefix(grpc_prefix_bytes);
+  if (into.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return {};
+  return {status_code::internal,
+          "grpc: error unmarshalling request: invalid wire format, or nested too deeply"};
+}
+
+void append_grpc_frame(byte_buffer& to, message const& from, std::size_t size) {
+  auto* out = reinterpret_cast<std::uint8_t*>(to.room(grpc_prefix_bytes + size).data());
+  *out++ = 0;
+  for (int shift = 24; shift >= 0; shift -= 8) *out++ = static_cast<std::uint8_t>(size >> shift);
+  [[maybe_unused]] auto const* const end = from.SerializeWithCachedSizesToArray(out);
+  to.append(grpc_prefix_bytes + size);
+}
+
+std::optional<std::chrono::nanoseconds> parse_grpc_timeout(std::string_view text) {
+  using namespace std::chrono_literals;
+  constexpr std::array<std::chrono::nanoseconds, 6> units{1h, 1min, 1s, 1ms, 1us, 1ns};
+  constexpr auto longest = 1'000'000h;  // still fits into a time point
+  if (text.size() < 2 || text.size() > 9) return std::nullopt;
+  std::size_t const unit = std::string_view{"HMSmun"}.find(text.back());
+  std::uint32_t count = 0;
+  if (unit == text.npos ||
+      std::from_chars(&text.front(), &text.back(), count).ptr != &text.back()) {
+    return std::nullopt;
+  }
+  return units[unit] * std::min<std::int64_t>(count, longest / units[unit]);
+}
+
+std::string percent_encoded(std::string_view text) {
+  constexpr std::string_view digits = "0123456789ABCDEF";
+  std::string out;
+  for (char const& c : text) {
+    auto const byte = static_cast<unsigned char>(c);
+    bool const is_inner_blank = c == ' ' && &c != &text.front() && &c != &text.back();
+    if (is_inner_blank || (byte > ' ' && byte <= '~' && c != '%')) {
+      out += c;
+    } else {
+      out += {'%', digits[byte / 16U], digits[byte % 16U]};
+    }
+  }
+  return out;
+}
+
+frame json_splitter::find(std::string_view bytes, std::size_t limit) {
+  constexpr unsigned max_depth = 200;
+  while (!has_started_ || depth_ != 0) {
+    if (scanned_ == bytes.size()) return {};
+    if (scanned_ == limit) return {0, message_too_large(bytes.size(), limit)};
+    if (depth_ > max_depth)
+      return {0, {status_code::invalid_argument, "JSON is nested too deeply"}};
+    char const c = bytes[scanned_];
+    // Protobuf accepts strings in single quotes, which could hide the depth.
+    if ((!in_string_ && c == '\'') ||
+        (!has_started_ && std::string_view{"{ \t\r\n"}.find(c) == bytes.npos)) {
+      return {0, {status_code::invalid_argument, "the request is not a JSON object"}};
+    }
+    step(c);
+  }
+  return {scanned_};
+}
+
+void json_splitter::step(char c) {
+  ++scanned_;
+  if (in_string_) {
+    in_string_ = is_escaped_ || c != '"';
+    is_escaped_ = !is_escaped_ && c == '\\';
+  } else if (c == '"') {
+    in_string_ = true;
+  } else if (c == '{' || c == '[') {
+    has_started_ = true;
+    ++depth_;
+  } else if (c == '}' || c == ']') {
+    --depth_;
+  }
+}
+
+rpc_status parse_json(std::string_view text, message& into) {
+  google::protobuf::util::JsonParseOptions options;
+  options.ignore_unknown_fields = true;
+  into.Clear();
+  if (text.empty()) return {};
+  auto const result =
+      google::protobuf::util::JsonStringToMessage({text.data(), text.size()}, &into, options);
+  if (result.ok()) return {};
+  return {status_code::invalid_argument, std::string(result.message())};
+}
+
+std::optional<std::string> to_json(message const& from) {
+  google::protobuf::util::JsonPrintOptions options;
+  options.preserve_proto_field_names = true;
+  std::string text;
+  if (!google::protobuf::util::MessageToJsonString(from, &text, options).ok()) return std::nullopt;
+  return text;
+}
+
+// Not through protobuf: the text may quote a request, which need not be UTF-8.
+std::string to_json(rpc_status const& status) {
+  std::string out =
+      "{\"code\":" + std::to_string(static_cast<int>(status.code)) + ",\"message\":\"";
+  for (char const c : status.text) {
+    if (c == '"' || c == '\\') out += '\\';
+    out += c >= ' ' && c <= '~' ? c : ' ';
+  }
+  return out + "\"}";
+}
+
+unsigned http_status_of(status_code code) {
+  switch (code) {
+    case status_code::ok: return 200;
+    case status_code::invalid_argument:
+    case status_code::failed_precondition:
+    case status_code::out_of_range: return 400;
+    case status_code::not_found: return 404;
+    case status_code::resource_exhausted: return 429;
+    case status_code::cancelled: return 499;
+    case status_code::unimplemented: return 501;
+    case status_code::unavailable: return 503;
+    case status_code::deadline_exceeded: return 504;
+    default: return 500;
+  }
+}
+
+}  // namespace synod_etcd

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: BSL-1.0
+// Decides what a request's header asks for.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "apps/etcd/rpc.hpp"
+
+namespace synod_etcd {
+
+/// The header fields that matter, of either HTTP version.
+struct request_head {
+  std::string verb;
+  std::string target;
+  std::string timeout;
+  std::string compression;
+  bool is_grpc = false;
+  bool requires_leader = false;
+  bool uses_chunks = false;  ///< for a streamed response
+
+  /// `name` is in lower case.
+  void add_field(std::string_view name, std::string_view value);
+  void clear();
+};
+
+enum class call_format : std::uint8_t { grpc, json, page };
+
+struct routed_method {
+  method const* served = nullptr;
+  std::unique_ptr<message> reused_request;
+};
+
+/// Has a method, a page or an error.
+struct route {
+  call_format format = call_format::grpc;
+  routed_method const* to_method = nullptr;
+  page const* to_page = nullptr;
+  rpc_status error{};
+  std::string query{};
+  std::optional<std::chrono::nanoseconds> timeout{};
+};
+
+class router {
+ public:
+  explicit router(routes served);
+  route find(request_head const& head) const;
+
+ private:
+  route find_grpc(request_head const& head) const;
+  route find_http(request_head const& head) const;
+  route find_json(std::string_view verb, std::string_view path) const;
+
+  routes served_;
+  std::vector<routed_method> methods_;
+  std::unordered_map<std::string_view, routed_method const*> by_grpc_path_;
+  std::unordered_map<std::string_view, routed_method const*> by_json_path_;
+};
+
+}  // namespace synod_etcd
