@@ -188,7 +188,7 @@ void client_connection::sweep() {
   transport_time const since =
       session_ ? session_->incomplete_since().value_or(context_.now) : phase_start_;
   if (context_.now - since <= context_.limits.client_timeout) return;
-  is_closing_ ? close() : evict("no complete request within --client-timeout");
+  is_closing_ ? close() : evict("no complete request within --client-timeout-ms");
 }
 
 void client_connection::count_memory() {

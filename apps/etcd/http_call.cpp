@@ -63,7 +63,7 @@ void http_call::receive(std::string_view bytes) {
   if (session_->request_bytes_ >
       std::max(session_->context_.limits.max_memory_bytes / 4, max_body_bytes())) {
     return close({status_code::resource_exhausted,
-                  "this connection's requests exceed a quarter of --max-client-memory"});
+                  "this connection's requests exceed a quarter of --client-memory-mib"});
   }
   append_text(input_, bytes);
   update_usage();
@@ -230,7 +230,7 @@ bool http_call::reserve(std::size_t size) {
   // Clients resume a stream after Unavailable.
   return accept(
       {is_stream() ? status_code::unavailable : status_code::resource_exhausted,
-       "no room for a response of " + std::to_string(size) + " bytes (--max-client-memory)"});
+       "no room for a response of " + std::to_string(size) + " bytes (--client-memory-mib)"});
 }
 
 // One chunk per message: some clients parse each chunk separately.
@@ -334,7 +334,7 @@ void http_call::expire() {
   if (is_deadline && !output_.empty()) abort();  // a status cannot overtake the backlog
   close(is_deadline ? deadline_status()
                     : rpc_status{status_code::deadline_exceeded,
-                                 "the request is incomplete after --client-timeout"});
+                                 "the request is incomplete after --client-timeout-ms"});
   update_timeout();
   schedule();
 }

@@ -193,7 +193,7 @@ class listener::state final : public connection_owner, public std::enable_shared
     }
     if (victim == nullptr) return false;
     victim->evict("it holds " + std::to_string(worst.second) +
-                  " bytes, and --max-client-memory is used up");
+                  " bytes, and --client-memory-mib is used up");
     return true;
   }
 
@@ -215,9 +215,6 @@ listener::listener(boost::asio::io_context& loop,
                    listener_options options)
     : state_(std::make_shared<state>(loop, std::move(acceptors), std::move(served),
                                      std::move(options))) {
-#if defined(GOOGLE_PROTOBUF_VERSION) && GOOGLE_PROTOBUF_VERSION < 4'022'000
-  google::protobuf::SetLogHandler(nullptr);  // it would log every invalid string in a request
-#endif
   state_->start();
 }
 

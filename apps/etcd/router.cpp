@@ -50,6 +50,9 @@ void request_head::clear() {
 }
 
 router::router(routes served) : served_(std::move(served)) {
+#if defined(GOOGLE_PROTOBUF_VERSION) && GOOGLE_PROTOBUF_VERSION < 4'022'000
+  google::protobuf::SetLogHandler(nullptr);  // it would log every invalid string in a request
+#endif
   methods_.reserve(served_.methods.size());
   for (method const& each : served_.methods) {
     methods_.push_back({&each, std::unique_ptr<message>{each.request_type->New()}});

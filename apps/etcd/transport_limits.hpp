@@ -16,9 +16,9 @@ struct transport_limits {
   std::uint32_t max_streams = 10'000;
   /// --max-request-bytes plus 512 KiB, as in etcd. Twice as much for JSON.
   std::size_t max_message_bytes = std::size_t{2} << 20;
-  /// --max-client-memory: the requests and responses of all connections.
+  /// --client-memory-mib: the requests and responses of all connections.
   std::size_t max_memory_bytes = std::size_t{1} << 30;
-  /// --client-timeout: for a handshake, a request header, and a pause within a request.
+  /// --client-timeout-ms: for a handshake, a request header, and a pause within a request.
   std::chrono::milliseconds client_timeout{30'000};
 };
 
