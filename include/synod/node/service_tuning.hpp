@@ -36,6 +36,8 @@ struct service_tuning {
   adapters::reporter reports = {};       ///< instead of `events`, which knows no levels
   std::function<std::string()> more_metrics = {};  ///< lines at the end of `/metrics`
   std::uint64_t catch_up_bytes = 0;                ///< as of `replica_options`
+  /// See `replica_options`. Only for a cluster whose nodes all know protocol 8.
+  bool broadcasts_commits = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -66,6 +66,9 @@ struct replica_options {
   /// queries, before it sends a separate message. No delay applies if that follower has recently
   /// answered a held query.
   duration commit_notice_delay = milliseconds(2);
+  /// Whether a leader sends every new commit index to all members immediately, so that they apply
+  /// it without delay. All nodes, and the transport, must know `forwarded_type::commit_index`.
+  bool broadcasts_commits = false;
 
   friend constexpr bool operator==(replica_options const&, replica_options const&) = default;
 };

@@ -795,10 +795,22 @@ class replica {
   void serve_follower_reads(instant now) noexcept
     requires supports_follower_reads
   {
+    if (settings_.broadcasts_commits && leads_) broadcast_commit();
     notices_.serve(core().commit(), now, [&](node_id to) { send_commit(to, 0, true); });
     std::optional<node_id> const leader = remote_leader();
     follower_round_.serve(queries_, applied(), leader);
     if (std::exchange(subscribed_to_, leader) != leader && leader) queries_.probe();
+  }
+  void broadcast_commit() noexcept
+    requires supports_follower_reads
+  {
+    if constexpr (reconfigurable<Core>) {
+      if (!notices_.broadcast(core().commit())) return;
+      membership const who = core().members().who;
+      for (group_member const& one : who.members) {
+        if (one.node != core().leadership().leader) send_commit(one.node, 0, true);
+      }
+    }
   }
   /// In reply to a read round, the commit index is at least the read index and its time entry.
   void send_commit(node_id to, std::uint64_t number, bool is_granted) noexcept

@@ -200,6 +200,7 @@ class replica_group {
     chosen.replica.answer_timeout = tuning_.answer_timeout;
     chosen.replica.keep_entries = tuning_.keep_entries;
     chosen.replica.catch_up_bytes = tuning_.catch_up_bytes;
+    chosen.replica.broadcasts_commits = tuning_.broadcasts_commits;
     chosen.replica.max_keyed_bytes = options_.max_keyed_bytes;
     chosen.replica.snapshot_entries = options_.snapshot_entries;
     chosen.replica.batching = !options_.data.empty() || options_.open_log;  // memory needs no time
