@@ -55,16 +55,25 @@ if(CLI11_FOUND AND TARGET synod::asio)
   target_link_libraries(synod-sharded-demo PRIVATE synod-sharded-node synod-tool-parts)
 endif()
 
+# What synod-server and synod-etcd share: apps/daemon/.
+if(CLI11_FOUND AND TARGET synod::asio AND TARGET synod::tls)
+  add_library(synod-daemon-libraries INTERFACE)
+  target_link_libraries(synod-daemon-libraries INTERFACE
+    synod::asio synod::tls $<TARGET_NAME_IF_EXISTS:synod::rocksdb> synod-tool-parts)
+  target_compile_definitions(synod-daemon-libraries INTERFACE ${without_rocksdb})
+  file(GLOB daemon CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/daemon/*.cpp")
+  add_library(synod-daemon STATIC EXCLUDE_FROM_ALL ${daemon})
+  target_link_libraries(synod-daemon PUBLIC synod-daemon-libraries)
+endif()
+
 # The server: apps/server/, where its parts are there.
 if(NOT SYNOD_MISSING_server)
   add_library(synod-server-libraries INTERFACE)
-  target_link_libraries(synod-server-libraries INTERFACE
-    synod::asio synod::tls $<TARGET_NAME_IF_EXISTS:synod::rocksdb> synod-tool-parts synod-found::crypt synod-found::lua)
-  target_compile_definitions(synod-server-libraries INTERFACE ${without_rocksdb})
+  target_link_libraries(synod-server-libraries INTERFACE synod-daemon-libraries synod-found::crypt synod-found::lua)
   file(GLOB server CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/server/*.cpp")
   list(FILTER server EXCLUDE REGEX "/make_service.cpp$") # the fault tests have another
   add_library(synod-server-main OBJECT ${server})
-  target_link_libraries(synod-server-main PUBLIC synod-server-libraries)
+  target_link_libraries(synod-server-main PUBLIC synod-daemon synod-server-libraries)
   add_custom_target(synod-server-parts) # its earlier name
   add_dependencies(synod-server-parts synod-server-main)
   add_executable(synod-server server/make_service.cpp)

@@ -145,7 +145,8 @@ foreach(module IN LISTS modules)
     if(NOT SYNOD_MISSING_server)
       synod_test(NAME server SOURCES ${sources} LIBS synod::asio synod::tls CLI11::CLI11 synod-found::crypt
         synod-found::lua)
-      synod_test_example(${program_of_server} server WITHOUT main make_service data_directory)
+      synod_test_example(${program_of_server} server WITHOUT main make_service)
+      synod_test_example(${program_of_server} daemon WITHOUT data_directory node_process)
       if(NOT SYNOD_TESTS_IN_GROUPS) # otherwise plot adds it
         synod_test_example(${program_of_server} text)
       endif()

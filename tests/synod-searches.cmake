@@ -26,7 +26,7 @@ target_link_libraries(synod-judge PRIVATE synod::synod)
 # The server under known wrong rules, one at a time, which those tests must find out:
 # ./dev test --cluster --mutants. Built on demand.
 if(SYNOD_BUILD_EXAMPLES AND SYNOD_BUILD_PROGRAMS AND NOT SYNOD_MISSING_server)
-  file(GLOB server CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/apps/server/*.cpp")
+  file(GLOB server CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/apps/server/*.cpp" "${PROJECT_SOURCE_DIR}/apps/daemon/*.cpp")
   add_executable(synod-server-mutants EXCLUDE_FROM_ALL ${server} cluster/mutant.cpp)
   target_compile_definitions(synod-server-mutants PRIVATE SYNOD_MUTANTS=1)
   target_link_libraries(synod-server-mutants PRIVATE synod-server-libraries)

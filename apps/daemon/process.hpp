@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Process setup that the server and the proxy share.
+// Process setup that the servers and the proxy share.
 #pragma once
 
 #include <fcntl.h>

@@ -16,8 +16,8 @@
 #include <utility>
 #include <vector>
 
+#include "apps/daemon/listening.hpp"
 #include "apps/server/connection.hpp"
-#include "apps/server/listening.hpp"
 #include "apps/server/log.hpp"
 #include "apps/server/node.hpp"
 #include "apps/server/users.hpp"
@@ -25,6 +25,8 @@
 #include "synod/wire/byte_buffer.hpp"
 
 namespace synod_server {
+
+using synod_daemon::acceptor_list;
 
 /// What has happened since the start, for INFO.
 struct client_counts {

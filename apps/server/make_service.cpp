@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "apps/server/failure.hpp"
+#include "apps/daemon/failure.hpp"
 #include "synod/paxos.hpp"
 #include "synod/raft.hpp"
 #include "synod/sim/raft_trace.hpp"
@@ -29,7 +29,8 @@ struct trace_file {
   static bool is_open() noexcept { return loop != nullptr; }
   static void open(std::string const& path, boost::asio::io_context& in) {
     out = std::fopen(path.c_str(), "ae");  // close-on-exec
-    if (out == nullptr) throw failure{exit_command_line, "--trace: " + path + " cannot be written"};
+    if (out == nullptr)
+      throw synod_daemon::failure{exit_command_line, "--trace: " + path + " cannot be written"};
     loop = &in;
   }
   static void line(std::string const& text) {

@@ -6,11 +6,13 @@
 #include <functional>
 #include <string>
 
-#include "apps/server/log_figures.hpp"
+#include "apps/daemon/log_figures.hpp"
 #include "apps/server/redis_machine.hpp"
 #include "synod/adapters/asio/service_node.hpp"
 
 namespace synod_server {
+
+using synod_daemon::log_figures;
 
 /// The service, by `->`, and what INFO and SYNOD STATUS tell beside it.
 struct node {

@@ -5,25 +5,16 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <vector>
 
+#include "apps/daemon/node_options.hpp"
 #include "apps/server/batch.hpp"
 #include "apps/server/log.hpp"
-#include "synod/service/service_options.hpp"
-#include "synod/wire/peer_address.hpp"
 
 namespace synod_server {
 
-/// Why the program ended; each has a last line that says more.
-enum exit_code : int {
-  exit_clean = 0,
-  exit_internal = 1,      ///< a defect of the program, or the machine is out of memory
-  exit_command_line = 2,  ///< an option is wrong, or does not fit what is in the data directory
-  exit_data = 3,          ///< the data directory: damaged, another node's, in use, unwritable
-  exit_address = 4,       ///< an address cannot be listened on
-  exit_disk = 5,          ///< a write failed while the node ran
-  exit_removed = 6,       ///< the node belongs to its cluster no more
-};
+using synod_daemon::exit_code;
+using synod_daemon::store_kind;
+using enum synod_daemon::exit_code;
 
 /// By which the nodes agree.
 enum class protocol : std::uint8_t { raft, paxos, zab };
@@ -31,50 +22,13 @@ constexpr char const* name_of(protocol which) noexcept {
   return which == protocol::raft ? "raft" : which == protocol::paxos ? "paxos" : "zab";
 }
 
-/// What a new log is kept on.
-enum class store_kind : std::uint8_t { files, rocksdb };
-
-struct server_options {
-  std::uint64_t id = 0;
-  synod::adapters::peer_address listen;
-  std::vector<synod::adapters::peer_location> peers;
-  std::optional<synod::adapters::peer_address> status;
-  std::string data;
-  store_kind store = store_kind::files;
+struct server_options : synod_daemon::node_options {
   std::string trace;  ///< a file
-  /// Of TLS, for clients and nodes: all three, or none.
-  std::string certificate;
-  std::string key;
-  std::string authorities;
   std::string users;  ///< a file
-  std::string backup_dir;
-  std::optional<synod::adapters::peer_address> peer_listen;
-  synod::bootstrap_policy bootstrap = synod::bootstrap_policy::majority;
-  std::uint32_t state_check_percent = 2;
-  bool joins = false;
-  std::uint64_t replaces = 0;
-  bool alone = false;
-  std::string cluster = "synod";
   protocol by = protocol::raft;
-  log_level least = log_level::info;
-  std::uint32_t election_timeout_ms = 1000;
-  std::uint32_t heartbeat_ms = 100;
-  /// Longer than an election; shorter than the 3 s or 5 s after which go-redis sends a command
-  /// again.
-  std::uint32_t request_timeout_ms = 2500;
-  std::uint32_t max_clients = 10'000;
-  std::uint32_t client_memory_mib = 128;
   std::uint32_t max_value_bytes = 1 << 20;
   std::uint32_t max_arguments = 65'536;
-  std::uint32_t snapshot_entries = 100'000;
-  std::uint32_t keep_entries = 10'000;
-  std::uint32_t sync_delay_ms = 0;
-  std::uint32_t quota_mib = 0;
-  std::uint32_t disk_reserve_mib = 32;
   batch_limits batch = {};
-
-  /// Where this node listens for the others.
-  synod::adapters::peer_address const& own_address() const;
 };
 
 /// What the command line says, or the exit code where there is nothing to do: after --help and

@@ -5,6 +5,7 @@
 #include <iostream>
 #include <system_error>
 
+#include "apps/etcd/cluster_name.hpp"
 #include "apps/text/escape.hpp"
 #include "synod/adapters/files/restore.hpp"
 
@@ -21,6 +22,7 @@ backup_commands::backup_commands(CLI::App& command_line)
   restore_.add_option("NODE", node_, "the new node's --peers: ID=HOST:PORT")->required();
   restore_.add_option("--cluster", cluster_, "the new cluster's name")->capture_default_str();
   restore_.add_flag("--service", is_service_, "DIRECTORY is for a service, not for synod-server");
+  restore_.add_flag("--etcd", is_etcd_, "DIRECTORY is for synod-etcd")->excludes("--service");
 }
 
 bool backup_commands::run() const {
@@ -47,11 +49,11 @@ void backup_commands::restore() const {
     if (!is_service_ && name != "log" && name != "lost+found")
       throw tool::bad_input{directory_ + ": the directory is not empty"};
   }
-  synod::backup_info const info =
-      synod::restore_backup(file_, {.id = nodes.front().node.value,
-                                    .peers = node_,
-                                    .data = is_service_ ? directory_ : directory_ + "/log",
-                                    .cluster = cluster_});
+  synod::backup_info const info = synod::restore_backup(
+      file_, {.id = nodes.front().node.value,
+              .peers = node_,
+              .data = is_service_ ? directory_ : directory_ + "/log",
+              .cluster = cluster_ + std::string{is_etcd_ ? synod_etcd::cluster_suffix : ""}});
   std::cout << "restored up to index " << info.index.value
             << " as a new cluster. Start it with peers " << ::text::escaped(node_)
             << " and protocol " << info.protocol << ", then let other nodes join.\n";

@@ -25,6 +25,7 @@ class backup_commands {
   std::string node_;
   std::string cluster_ = "synod";
   bool is_service_ = false;
+  bool is_etcd_ = false;
 };
 
 }  // namespace synod_log

@@ -5,10 +5,10 @@
 #include <string>
 #include <string_view>
 
-#include "apps/server/options.hpp"
+#include "apps/daemon/node_options.hpp"
 #include "synod/service/service_options.hpp"
 
-namespace synod_server {
+namespace synod_daemon {
 
 /// The last line of the log, and the exit code.
 struct failure {
@@ -16,10 +16,10 @@ struct failure {
   std::string text;
 };
 
-/// What the service says, in the words of the command line. `data`: the directory.
-failure failure_of(synod::service_error const& why, std::string const& data);
+/// What the service says, in the words of the command line.
+failure failure_of(synod::service_error const& why, node_options const& options);
 
 /// Replaces the names of service options in a message by the server's flags.
-std::string with_flag_names(std::string_view message);
+std::string with_flag_names(std::string_view message, node_options const& options);
 
-}  // namespace synod_server
+}  // namespace synod_daemon

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "apps/server/data_directory.hpp"
+#include "apps/daemon/data_directory.hpp"
 
 #include <filesystem>
 #include <memory>
 #include <string>
 #include <utility>
 
-#include "apps/server/failure.hpp"
+#include "apps/daemon/failure.hpp"
 #include "synod/adapters/detail/private_directory.hpp"
 #include "synod/adapters/files/file_log.hpp"
 #include "synod/adapters/random_bits.hpp"
@@ -19,7 +19,7 @@
 #include "synod/adapters/rocksdb/rocksdb_log.hpp"
 #endif
 
-namespace synod_server {
+namespace synod_daemon {
 
 namespace {
 
@@ -63,7 +63,7 @@ store_kind kind_of(fs::path const& log, store_kind if_empty) {
 }
 
 template <class Store, class Options>
-opened_log open(server_options const& options, std::function<void()> on_progress) {
+opened_log open(node_options const& options, std::function<void()> on_progress) {
   Options chosen;
   chosen.entropy = adapters::random_bits();
   chosen.sync_delay = synod::milliseconds(options.sync_delay_ms);
@@ -90,8 +90,7 @@ void add_notes_missing_from_format_1(synod::any_log& log, std::string const& dat
   if (log.note(synod::protocol_note) || adapters::is_unused(log)) return;
   if (!log.note(synod::founders_note))
     log.put_note(synod::founders_note, adapters::members_in(log));
-  if (adapters::write_note(log, synod::protocol_note, name_of(protocol::raft)).code !=
-      synod::errc::ok) {
+  if (adapters::write_note(log, synod::protocol_note, "raft").code != synod::errc::ok) {
     throw failure{exit_data, data + ": " + log.last_error()};
   }
 }
@@ -99,7 +98,7 @@ void add_notes_missing_from_format_1(synod::any_log& log, std::string const& dat
 
 }  // namespace
 
-opened_log open_data_directory(server_options const& options, std::function<void()> on_progress) {
+opened_log open_data_directory(node_options const& options, std::function<void()> on_progress) {
   check_directory(options.data);
   if (kind_of(options.data + "/log", options.store) == store_kind::rocksdb) {
 #ifdef SYNOD_SERVER_WITHOUT_ROCKSDB
@@ -116,7 +115,7 @@ opened_log open_data_directory(server_options const& options, std::function<void
   return open<adapters::file_log, adapters::file_log_options>(options, std::move(on_progress));
 }
 
-void leave_alone(server_options const& options, event_log& out) {
+void leave_alone(node_options const& options, event_log& out) {
   if (std::error_code unknown; !fs::exists(options.data + "/log", unknown)) {
     throw failure{exit_data, options.data + ": holds no log of a node"};
   }
@@ -131,4 +130,4 @@ void leave_alone(server_options const& options, event_log& out) {
                    ". Start it without --alone, and never start the others again"));
 }
 
-}  // namespace synod_server
+}  // namespace synod_daemon

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-namespace synod_server {
+namespace synod_daemon {
 
 struct log_figures {
   std::uint64_t last_index = 0;
@@ -12,4 +12,4 @@ struct log_figures {
   std::uint64_t rocksdb_memory = 0;
 };
 
-}  // namespace synod_server
+}  // namespace synod_daemon

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "apps/server/listening.hpp"
+#include "apps/daemon/listening.hpp"
 
-#include "apps/server/failure.hpp"
+#include "apps/daemon/failure.hpp"
 #include "synod/adapters/asio/detail/name_lookup.hpp"
 #include "synod/adapters/asio/detail/sockets.hpp"
 
-namespace synod_server {
+namespace synod_daemon {
 
 acceptor_list listen_for_clients(boost::asio::io_context& loop,
                                  synod::adapters::peer_address const& where) {
@@ -26,4 +26,4 @@ std::string text_of_listener(acceptor_list const& acceptors,
       synod::adapters::peer_address{where.host, acceptors.front().local_endpoint(ignored).port()});
 }
 
-}  // namespace synod_server
+}  // namespace synod_daemon

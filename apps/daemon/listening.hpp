@@ -9,7 +9,7 @@
 
 #include "synod/wire/peer_address.hpp"
 
-namespace synod_server {
+namespace synod_daemon {
 
 /// One for each address of a host name, all on the same port.
 using acceptor_list = std::vector<boost::asio::ip::tcp::acceptor>;
@@ -21,4 +21,4 @@ acceptor_list listen_for_clients(boost::asio::io_context& loop,
 std::string text_of_listener(acceptor_list const& acceptors,
                              synod::adapters::peer_address const& where);
 
-}  // namespace synod_server
+}  // namespace synod_daemon

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "apps/server/failure.hpp"
+#include "apps/daemon/failure.hpp"
 
 #include <string_view>
 #include <utility>
 
-namespace synod_server {
+namespace synod_daemon {
 
 namespace {
 
@@ -21,15 +21,15 @@ exit_code code_of(synod::failure_kind kind) noexcept {
 
 }  // namespace
 
-std::string with_flag_names(std::string_view message) {
-  constexpr std::pair<std::string_view, std::string_view> words[] = {
+std::string with_flag_names(std::string_view message, node_options const& options) {
+  std::pair<std::string_view, std::string_view> const words[] = {
       {"`bootstrap`", "--bootstrap"},
       {"peer_listen:", "peer-listen:"},
       {"`quota_bytes`", "--quota-mib"},
       {"`disk_reserve_bytes`", "--disk-reserve-mib"},
       {"`joins`", "--join"},
       {"`replaces`", "--replace"},
-      {"call `change_nodes`", "say SYNOD NODES"}};
+      {"call `change_nodes`", options.change_nodes_advice}};
   std::string text{message};
   for (auto const& [of_service, of_server] : words) {
     std::size_t const at = text.find(of_service);
@@ -38,12 +38,12 @@ std::string with_flag_names(std::string_view message) {
   return text;
 }
 
-failure failure_of(synod::service_error const& why, std::string const& data) {
-  failure said{code_of(why.kind), with_flag_names(why.what())};
+failure failure_of(synod::service_error const& why, node_options const& options) {
+  failure said{code_of(why.kind), with_flag_names(why.what(), options)};
   // These begin with the name of an option.
-  if (said.code == exit_data) said.text.replace(0, said.text.find(':'), data);
+  if (said.code == exit_data) said.text.replace(0, said.text.find(':'), options.data);
   if (said.code == exit_command_line || said.code == exit_address) said.text.insert(0, "--");
   return said;
 }
 
-}  // namespace synod_server
+}  // namespace synod_daemon

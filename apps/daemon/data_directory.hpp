@@ -4,11 +4,11 @@
 
 #include <functional>
 
-#include "apps/server/log_figures.hpp"
-#include "apps/server/options.hpp"
+#include "apps/daemon/log_figures.hpp"
+#include "apps/daemon/node_options.hpp"
 #include "synod/service/any_log.hpp"
 
-namespace synod_server {
+namespace synod_daemon {
 
 struct opened_log {
   synod::any_log log;
@@ -16,10 +16,10 @@ struct opened_log {
 };
 
 /// Opens the log of whichever kind is there, or founds one as `--store` says. Throws `failure`.
-opened_log open_data_directory(server_options const& options, std::function<void()> on_progress);
+opened_log open_data_directory(node_options const& options, std::function<void()> on_progress);
 
 /// Changes the log in the data directory: from now on the cluster is this node alone. Throws
 /// `failure`.
-void leave_alone(server_options const& options, event_log& out);
+void leave_alone(node_options const& options, event_log& out);
 
-}  // namespace synod_server
+}  // namespace synod_daemon

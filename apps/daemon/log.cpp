@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "apps/server/log.hpp"
+#include "apps/daemon/log.hpp"
 
 #include <poll.h>
 #include <unistd.h>
@@ -9,7 +9,7 @@
 
 #include "apps/text/escape.hpp"
 
-namespace synod_server {
+namespace synod_daemon {
 
 namespace {
 
@@ -73,4 +73,4 @@ void event_log::write(log_level level, repeated_event& place, std::string_view t
   place.unsaid = 0;
 }
 
-}  // namespace synod_server
+}  // namespace synod_daemon

@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/daemon/node_flags.hpp"
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <iostream>
+#include <utility>
+#include "apps/tool/command_line.hpp"
+#include "apps/tool/decimal_options.hpp"
+#include "synod/version.hpp"
+
+namespace synod_daemon {
+
+namespace {
+
+constexpr char exit_codes[] =
+    "Exit: 0 clean stop, 1 internal error, 2 invalid options or security files,\n"
+    "3 unusable data directory, 4 cannot listen, 5 disk failure, 6 removed from the cluster.";
+
+// The checks that see more than one option.
+void check_together(node_options const& o) {
+  auto const refuse = [](std::string const& text) { throw CLI::ValidationError(text); };
+  if (std::none_of(o.peers.begin(), o.peers.end(),
+                   [&](auto const& each) { return each.node.value == o.id; })) {
+    refuse("--peers: node " + std::to_string(o.id) + " (--id) is not among them");
+  }
+#ifdef SYNOD_SERVER_WITHOUT_ROCKSDB
+  if (o.store == store_kind::rocksdb) {
+    refuse("--store rocksdb: this server was built without RocksDB");
+  }
+#endif
+  if (o.data.empty()) refuse("--data: the directory name is empty");
+  if (o.replaces == o.id) refuse("--replace: a node that replaces another one needs a new --id");
+  if (o.joins && !o.alone && o.peers.size() == 1)
+    refuse("--peers: a node that joins must know one of the others");
+  if (o.election_timeout_ms < 2 * o.heartbeat_ms) {
+    refuse("--election-timeout-ms: less than twice --heartbeat-ms");
+  }
+  if (o.certificate.empty() != o.key.empty() || o.key.empty() != o.authorities.empty()) {
+    refuse("--tls-certificate, --tls-key and --tls-authorities: all three are needed, or none");
+  }
+  if (o.listen == o.own_address()) {
+    refuse("--listen: " + to_text(o.listen) + " is also this node's address in --peers");
+  }
+}
+
+// Options whose text is read by ours: `read` gives what is wrong, in words.
+template <class Read>
+CLI::Option* add_text(CLI::App& line, std::string const& name, std::string const& help,
+                      std::string const& type, Read read) {
+  return line
+      .add_option_function<std::string>(
+          name,
+          [name, read](std::string const& text) {
+            if (std::optional<std::string> const wrong = read(text)) {
+              throw CLI::ValidationError(name + ": " + *wrong);
+            }
+          },
+          help)
+      ->type_name(type);
+}
+template <class Address>
+auto reads_address(Address& into) {
+  return [&into](std::string const& text) -> std::optional<std::string> {
+    auto const read = synod::adapters::parse_peer_address(text);
+    if (!read) return "'" + text + "': " + read.error().what;
+    into = *read;
+    return std::nullopt;
+  };
+}
+
+void describe_locations(CLI::App& line, node_options& o) {
+  line.add_option("--id", o.id, "this node's ID in --peers")
+      ->required()
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{65535}));
+  add_text(line, "--listen", "address for clients; port 0 picks a free port", "HOST:PORT",
+           reads_address(o.listen))
+      ->required();
+  add_text(line, "--peers",
+           "peer addresses of all nodes, including this one; identical on all initial members. A "
+           "joining node lists itself and at least one member. "
+           "An address may be followed by /learner or /priority=N",
+           "ID=HOST:PORT,...",
+           [&o](std::string const& text) { return synod::adapters::parse_peers(text, o.peers); })
+      ->required();
+  add_text(line, "--peer-listen", "address to bind for peers, if not the one in --peers",
+           "HOST:PORT", reads_address(o.peer_listen));
+  tool::add_choice(line, "--bootstrap", o.bootstrap,
+                   "which of --peers must meet before empty directories form a new cluster",
+                   {{"majority", synod::bootstrap_policy::majority},
+                    {"all", synod::bootstrap_policy::all},
+                    {"never", synod::bootstrap_policy::never}});
+  add_text(line, "--status", "HTTP address for /metrics (Prometheus), /livez, /readyz", "HOST:PORT",
+           reads_address(o.status));
+  line.add_option("--data", o.data, "data directory; an empty one is bootstrapped")
+      ->required()
+      ->type_name("DIR");
+}
+
+void describe_operation(CLI::App& line, node_options& o) {
+  line.add_option("--state-check-percent", o.state_check_percent,
+                  "share of one core for comparing state hashes; 0 turns the comparison off")
+      ->check(CLI::Range(0, 100))
+      ->capture_default_str();
+  line.add_flag("--join", o.joins, "join a running cluster through the nodes in --peers");
+  line.add_option("--replace", o.replaces, "join, and remove that node once this one has caught up")
+      ->type_name("ID")
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{65535}));
+  tool::add_choice(line, "--store", o.store, "storage engine for a new log",
+                   {{"files", store_kind::files}, {"rocksdb", store_kind::rocksdb}});
+  line.add_flag("--alone", o.alone,
+                "force a single-node cluster and exit; may lose acknowledged writes");
+  line.add_option("--cluster", o.cluster, "cluster name; peers with another name are rejected")
+      ->check([](std::string const& name) {
+        bool const fits =
+            !name.empty() && name.size() <= 64 &&
+            std::all_of(name.begin(), name.end(), [](char c) { return c >= '!' && c <= '~'; });
+        return fits ? std::string{} : std::string{"1 to 64 printable characters without blanks"};
+      })
+      ->type_name("NAME")
+      ->capture_default_str();
+  tool::add_choice(line, "--log-level", o.least, "minimum log level",
+                   {{"info", log_level::info},
+                    {"debug", log_level::debug},
+                    {"warn", log_level::warn},
+                    {"error", log_level::error}});
+}
+
+void describe_limits(node_flags& flags, node_options& o) {
+  flags.number("--election-timeout-ms", o.election_timeout_ms, 20, 60'000,
+               "a follower starts an election after one to two times this long without a leader");
+  flags.number("--heartbeat-ms", o.heartbeat_ms, 5, 10'000,
+               "maximum interval between a leader's messages");
+  flags.number("--request-timeout-ms", o.request_timeout_ms, 100, 600'000,
+               "deadline for a command; keep it below the clients' read timeout");
+  flags.number("--max-clients", o.max_clients, 1, 1'000'000, "maximum client connections");
+  flags.number("--client-memory-mib", o.client_memory_mib, 8, 65'536,
+               "limit for all client buffers; above it, the largest client is disconnected");
+  flags.number(
+      "--disk-reserve-mib", o.disk_reserve_mib, 0, 1U << 30,
+      "reject writes that add data unless this much disk is free beyond what snapshots need; 0: "
+      "no check");
+  flags.number("--snapshot-entries", o.snapshot_entries, 1, 100'000'000,
+               "log entries between snapshots; the bytes applied also affect when one is taken");
+  flags.number("--keep-entries", o.keep_entries, 0, 100'000'000,
+               "log entries kept after a snapshot, for lagging nodes");
+  flags.number("--sync-delay-ms", o.sync_delay_ms, 0, 10'000,
+               "delay added to each disk sync, for benchmarks");
+}
+
+}  // namespace
+
+synod::adapters::peer_address const& node_options::own_address() const {
+  return std::find_if(peers.begin(), peers.end(),
+                      [this](auto const& each) { return each.node.value == id; })
+      ->at;
+}
+
+struct node_flags::parser : CLI::App {
+  using CLI::App::App;
+};
+
+node_flags::node_flags(std::string const& program, std::string const& description,
+                       std::string const& reloaded, node_options& into)
+    : parser_(std::make_unique<parser>(description, program)), options_(into) {
+  describe_locations(*parser_, into);
+  security_file("--tls-certificate", into.certificate,
+                "this node's certificate chain; enables TLS for clients and peers");
+  security_file("--tls-key", into.key, "private key of the certificate");
+  security_file("--tls-authorities", into.authorities,
+                "CA certificates for verifying clients and peers");
+  describe_operation(*parser_, into);
+  describe_limits(*this, into);
+  parser_->set_version_flag("--version", program + " " + synod::version_string);
+  parser_->footer("Signals: SIGTERM and SIGINT stop the node; SIGHUP reloads " + reloaded + ".\n" +
+                  exit_codes);
+}
+
+node_flags::~node_flags() = default;
+
+void node_flags::number(std::string const& name, std::uint32_t& value, std::uint32_t least,
+                        std::uint32_t most, std::string const& help) {
+  parser_->add_option(name, value, help)->check(CLI::Range(least, most))->capture_default_str();
+}
+
+void node_flags::path(std::string const& name, std::string& value, std::string const& type,
+                      std::string const& help) {
+  parser_->add_option(name, value, help)->type_name(type);
+}
+
+void node_flags::security_file(std::string const& name, std::string& value,
+                               std::string const& help) {
+  auto const check = [](std::string const& file) -> std::string {
+    return file.empty() ? "the file name is empty; give one, or omit the option" : "";
+  };
+  parser_->add_option(name, value, help)->type_name("FILE")->check(check);
+}
+
+void node_flags::choice(std::string const& name, std::string& value,
+                        std::vector<std::string> const& words, std::string const& help) {
+  value = words.front();
+  parser_->add_option(name, value, help)->check(CLI::IsMember(words))->capture_default_str();
+}
+
+void node_flags::text(std::string const& name, std::string const& type, std::string const& help,
+                      reader read) {
+  add_text(*parser_, name, help, type, std::move(read));
+}
+
+std::optional<exit_code> node_flags::parse(int count, char const* const* words,
+                                           std::function<std::string()> const& check) {
+  CLI::App& line = *parser_;
+  tool::require_decimal_numbers(line);
+  try {
+    line.parse(count, words);
+    options_.joins = options_.joins || options_.replaces != 0;
+    check_together(options_);
+    if (std::string const wrong = check ? check() : ""; !wrong.empty())
+      throw CLI::ValidationError(wrong);
+    return std::nullopt;
+  } catch (CLI::RequiredError const& wrong) {
+    // Perhaps it is there, and misspelt.
+    auto const unknown = line.remaining();
+    unknown.empty() ? line.exit(wrong, std::cout, std::cerr)
+                    : line.exit(CLI::ExtrasError{unknown}, std::cout, std::cerr);
+    return exit_command_line;
+  } catch (CLI::ParseError const& wrong) {
+    return line.exit(wrong, std::cout, std::cerr) == 0 ? exit_clean : exit_command_line;
+  }
+}
+
+}  // namespace synod_daemon

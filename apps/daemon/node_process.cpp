@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/daemon/node_process.hpp"
+#include <csignal>
+#include <cstdlib>
+#include <string_view>
+#include "apps/daemon/data_directory.hpp"
+#include "apps/daemon/failure.hpp"
+#include "apps/daemon/process.hpp"
+#include "synod/base/contract.hpp"
+#include "synod/text.hpp"
+#include "synod/tls.hpp"
+
+namespace synod_daemon {
+
+namespace {
+
+constexpr std::uint64_t reserved_descriptors = 256;  // for the log, the peers and --status
+
+// Clients must never take the descriptors that the log needs.
+std::uint32_t fit_clients_into(std::uint64_t descriptors, std::uint32_t wanted, event_log& out) {
+  if (descriptors >= wanted + reserved_descriptors) return wanted;
+  std::uint64_t const left =
+      descriptors > reserved_descriptors ? descriptors - reserved_descriptors : 1;
+  out.warn(text_of("--max-clients ", wanted, " lowered to ", left,
+                   ": the system allows this process ", descriptors, " open files (ulimit -n)"));
+  return static_cast<std::uint32_t>(left);
+}
+
+std::shared_ptr<synod::adapters::encryption> open_tls(node_options const& options, event_log& out) {
+  if (options.certificate.empty()) return nullptr;
+  std::string wrong;
+  synod::tls const files{options.certificate, options.key, options.authorities};
+  auto opened = files({true, [&out](std::string_view event) { out.warn(event); }}, wrong);
+  if (!opened) throw failure{exit_command_line, "--tls-" + wrong};
+  return opened;
+}
+
+synod::service_options service_options_of(node_options const& options) {
+  return {.id = options.id,
+          .peers = synod::adapters::text_of_peers(options.peers),
+          .joins = options.joins,
+          .replaces = options.replaces,
+          .status = options.status ? to_text(*options.status) : "",
+          .cluster = options.cluster,
+          .call_timeout = synod::milliseconds(options.request_timeout_ms),
+          .election_timeout = synod::milliseconds(options.election_timeout_ms),
+          .max_calls = std::size_t{1} << 20,
+          .snapshot_entries = options.snapshot_entries,
+          .events = {},
+          .bootstrap = options.bootstrap,
+          .peer_listen = options.peer_listen ? to_text(*options.peer_listen) : "",
+          .state_check_percent = options.state_check_percent,
+          .quota_bytes = std::uint64_t{options.quota_mib} << 20,
+          .disk_reserve_bytes = std::uint64_t{options.disk_reserve_mib} << 20};
+}
+
+event_log* log_of_violations = nullptr;
+
+}  // namespace
+
+node_process::node_process(node_options const& options, event_log& out)
+    : options_(options),
+      out_(out),
+      descriptors_(raise_descriptor_limit()),
+      max_clients_(fit_clients_into(descriptors_, options.max_clients, out)),
+      tls_(open_tls(options, out)),
+      stop_signals_(loop_, SIGTERM, SIGINT),
+      reload_signal_(loop_, SIGHUP) {}
+
+node_process::~node_process() { block_reload_signal(true); }
+
+synod::service_options node_process::service_options() {
+  auto chosen = service_options_of(options_);
+  if (tls_) chosen.tls = [this](synod::encryption_opening const&, std::string&) { return tls_; };
+  chosen.open_log = [this](synod::log_opening const& by, std::string&) {
+    opened_log opened = open_data_directory(options_, by.on_progress);
+    figures_ = std::move(opened.figures);
+    return std::move(opened.log);
+  };
+  return chosen;
+}
+
+synod::service_tuning node_process::tuning() const {
+  return {.max_waiting_bytes = std::size_t{options_.client_memory_mib} << 20,
+          .heartbeat = synod::milliseconds(options_.heartbeat_ms),
+          .answer_timeout = synod::milliseconds(options_.request_timeout_ms),
+          .keep_entries = options_.keep_entries,
+          .reports = [this](synod::adapters::report_level level, std::string_view what) {
+            level == synod::adapters::report_level::info
+                ? out_.info(what)
+                : out_.warn(with_flag_names(what, options_));
+          }};
+}
+
+void node_process::wait_for_reload() {
+  reload_signal_.async_wait([this](boost::system::error_code stopped, int) {
+    if (stopped) return;
+    if (reload_) reload_();
+    if (tls_) tls_->reload_certificates();
+    wait_for_reload();
+  });
+}
+
+void node_process::run(std::string const& clients_at, std::function<void()> const& drain) {
+  wait_for_reload();
+  block_reload_signal(false);  // threads that started earlier, such as RocksDB's, keep it blocked
+  stop_signals_.async_wait([&](boost::system::error_code stopped, int) {
+    if (stopped) return;
+    out_.info("asked to stop: takes no more requests, answers those under way");
+    drain();
+  });
+  out_.info(text_of("ready: clients ", clients_at, ", nodes ", to_text(options_.own_address()),
+                    tls_ ? ", TLS" : "", ", data ", options_.data, ", at most ", max_clients_,
+                    " clients and ", descriptors_, " open files"));
+  loop_.run();
+  if (failed_) throw *failed_;
+  out_.info("stopped");
+}
+
+void node_process::end(synod::service_error const* failed) {
+  if (failed != nullptr) failed_ = *failed;
+  loop_.stop();
+}
+
+exit_code run_node(node_options const& options, std::function<void(node_process&)> const& serve) {
+  event_log out{options.least, options.id};
+  log_of_violations = &out;
+  synod::set_contract_handler([](synod::contract_violation const& what) {
+    log_of_violations->error("a defect of the program: " + to_text(what));
+    std::_Exit(exit_internal);
+  });
+  try {
+    if (options.alone) return leave_alone(options, out), exit_clean;
+    node_process process{options, out};
+    serve(process);
+    return exit_clean;
+  } catch (failure const& why) {
+    out.error(why.text);
+    return why.code;
+  } catch (synod::service_error const& wrong) {
+    failure const why = failure_of(wrong, options);
+    out.error(why.text);
+    return why.code;
+  } catch (std::bad_alloc const&) {
+    out.error("the machine is out of memory");
+    return exit_internal;
+  } catch (std::exception const& wrong) {
+    out.error(text_of("a defect of the program: ", wrong.what()));
+    return exit_internal;
+  }
+}
+
+}  // namespace synod_daemon

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: BSL-1.0
+// Checks an operator's requests: membership changes and backup names.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "synod/node/node_list.hpp"
+
+namespace synod_daemon {
+
+struct cluster_view {
+  synod::adapters::node_list nodes;
+  std::span<std::byte const> logged_list;
+  std::function<bool(synod::node_id)> reaches;
+};
+/// Of a `service_node`; valid until its next turn.
+cluster_view view_of(auto const& node, std::uint64_t self) {
+  return {node.nodes(), node.state().nodes(), [&node, self](synod::node_id other) {
+            return other.value == self || node.is_connected(other);
+          }};
+}
+
+struct node_change {
+  std::string error{};
+  std::vector<std::byte> entry{};  ///< for `delivery::entry_at_most_once`, if there is no error
+};
+node_change plan_nodes(cluster_view const& now, std::string_view list);
+node_change plan_removal(cluster_view const& now, synod::node_id which);
+
+/// A letter or digit, then up to 127 letters, digits, '.', '_' or '-'.
+bool is_backup_name(std::string_view name);
+
+}  // namespace synod_daemon
