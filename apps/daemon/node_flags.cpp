@@ -182,7 +182,7 @@ void node_flags::number(std::string const& name, std::uint32_t& value, std::uint
   parser_->add_option(name, value, help)->check(CLI::Range(least, most))->capture_default_str();
 }
 
-void node_flags::path(std::string const& name, std::string& value, std::string const& type,
+void node_flags::text(std::string const& name, std::string& value, std::string const& type,
                       std::string const& help) {
   parser_->add_option(name, value, help)->type_name(type);
 }
@@ -201,10 +201,7 @@ void node_flags::choice(std::string const& name, std::string& value,
   parser_->add_option(name, value, help)->check(CLI::IsMember(words))->capture_default_str();
 }
 
-void node_flags::text(std::string const& name, std::string const& type, std::string const& help,
-                      reader read) {
-  add_text(*parser_, name, help, type, std::move(read));
-}
+bool node_flags::is_given(std::string const& name) const { return parser_->count(name) != 0; }
 
 std::optional<exit_code> node_flags::parse(int count, char const* const* words,
                                            std::function<std::string()> const& check) {

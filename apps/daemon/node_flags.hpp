@@ -15,9 +15,6 @@ namespace synod_daemon {
 /// Keeps CLI11, which is slow to compile, in one unit. The variables outlive `parse`.
 class node_flags {
  public:
-  /// Returns what is wrong with the text, if anything.
-  using reader = std::function<std::optional<std::string>(std::string const&)>;
-
   /// The values in `into` are the defaults. `reloaded`: what SIGHUP reloads.
   node_flags(std::string const& program, std::string const& description,
              std::string const& reloaded, node_options& into);
@@ -25,19 +22,19 @@ class node_flags {
 
   void number(std::string const& name, std::uint32_t& value, std::uint32_t least,
               std::uint32_t most, std::string const& help);
-  void path(std::string const& name, std::string& value, std::string const& type,
+  void text(std::string const& name, std::string& value, std::string const& type,
             std::string const& help);
   /// Rejects an empty name, as from an unset shell variable, which would switch the protection off.
   void security_file(std::string const& name, std::string& value, std::string const& help);
   /// The first word is the default.
   void choice(std::string const& name, std::string& value, std::vector<std::string> const& words,
               std::string const& help);
-  void text(std::string const& name, std::string const& type, std::string const& help, reader read);
 
   /// Returns an exit code after printing the help, the version or an error. `check` runs last, and
   /// returns an error or an empty string.
   std::optional<exit_code> parse(int count, char const* const* words,
                                  std::function<std::string()> const& check = {});
+  bool is_given(std::string const& name) const;
 
  private:
   struct parser;

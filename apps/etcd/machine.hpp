@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,9 +30,16 @@ struct publish_member {
   std::vector<std::uint64_t> former{};
 };
 
+/// Raises or clears a NOSPACE alarm by hand. Responds whether that member had one.
+struct set_alarm {
+  static constexpr bool allowed_when_full = true;
+  std::uint64_t member = 0;
+  bool is_raised = false;
+};
+
 struct machine {
   using calls =
-      synod::calls_with_parts<publish_member, lease_calls::grant, lease_calls::renew,
+      synod::calls_with_parts<publish_member, set_alarm, lease_calls::grant, lease_calls::renew,
                               lease_calls::revoke, lease_calls::inspect, import_calls::begin,
                               import_calls::add, import_calls::read, import_calls::finish>;
   using context = synod::context;
@@ -42,10 +50,15 @@ struct machine {
   synod::part<synod::coordination::store_machine> store{};
   std::map<std::uint64_t, std::string> client_urls{};
   pending_import incoming{};
+  std::set<std::uint64_t> alarms{};
 
   void apply(publish_member const& command) {
     for (std::uint64_t const id : command.former) client_urls.erase(id);
     client_urls[command.id] = command.client_url;
+  }
+  bool apply(set_alarm const& command) {
+    return command.is_raised ? !alarms.insert(command.member).second
+                             : alarms.erase(command.member) != 0;
   }
 
   lease_outcome apply(context const& in, lease_calls::grant const& call);

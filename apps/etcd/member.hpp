@@ -2,7 +2,6 @@
 // What the methods need from the node. Everything runs on the loop.
 #pragma once
 
-#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -20,10 +19,31 @@ struct member_settings {
   std::uint32_t request_timeout_ms = 7000;
   std::uint32_t max_request_bytes = 1536 * 1024;
   std::uint32_t max_txn_ops = 128;
-  std::uint32_t max_response_mib = 256;
-  std::uint32_t max_watches = 100'000;  ///< on this member
+  std::uint32_t max_response_mib = 1024;
+  std::uint32_t max_watches = 1'000'000;  ///< on this member
   std::uint32_t watch_progress_ms = 600'000;
+  std::uint32_t max_pending_reads = 100'000;
 };
+
+/// How far a store has come.
+struct store_progress {
+  std::int64_t revision = 0;
+  std::int64_t compact_revision = 0;
+};
+
+template <class Response>
+store_progress progress_in([[maybe_unused]] synod::reply<Response> const& reply) {
+  store_progress seen;
+  if constexpr (requires { &Response::revision; }) {
+    if (reply.done()) seen.revision = reply->revision;
+  }
+  if constexpr (requires { &Response::compact_revision; }) {
+    if (reply.done()) seen.compact_revision = reply->compact_revision;
+  }
+  return seen;
+}
+
+using completion = std::function<void(synod::call_status)>;
 
 /// Callbacks run later, and may call any member. Only once the node has stopped does a failed
 /// call's callback run immediately.
@@ -35,23 +55,33 @@ class member {
 
   /// Executes commands exactly once, across leader changes, within the request timeout.
   virtual synod::replicated<machine>& calls() = 0;
-  /// `calls().submit` within the deadline of `from`. When `then` receives a response, the local
-  /// state includes the command, and possibly later ones.
+  /// `calls().submit` on behalf of a client. If the response has a `revision` or
+  /// `compact_revision`, the local store has reached it when `then` runs.
   template <class Call, class Then>
-  void submit(rpc const& from, Call const& call, Then&& then) {
-    clock::duration left = std::chrono::milliseconds{settings().request_timeout_ms};
-    if (auto const until = from.deadline()) left = std::min(left, *until - clock::now());
-    calls().within(left).submit(call, std::forward<Then>(then));
+  void submit(rpc const& from, Call const& call, Then then) {
+    using reply = synod::reply<synod::answer_of<machine, Call>>;
+    if constexpr (!synod::question_of<Call, machine> && !requires { Call::allowed_when_full; }) {
+      if (!state().alarms.empty())
+        return after({}, [then]() mutable { then(reply{synod::call_status::over_quota}); });
+    }
+    calls().within(time_for(from)).submit(call, [this, done = std::move(then)](reply got) mutable {
+      store_progress const needed = progress_in(got);
+      if (has_reached(needed)) return done(std::move(got));
+      when_reached(needed, [late = std::move(done),
+                            kept = std::move(got)](synod::call_status status) mutable {
+        late(status == synod::call_status::done ? std::move(kept)
+                                                : reply{synod::call_status::unknown});
+      });
+    });
   }
-  /// Calls `then(done)` once the local state includes every write acknowledged before this call,
-  /// or `then` with the failure. Concurrent callers share one round trip.
-  virtual void linearize(std::function<void(synod::call_status)> then) = 0;
+  /// Calls `then(done)` once the local store includes every write acknowledged before this call,
+  /// or `then` with the failure. Concurrent callers share one round trip. Does not cover leases.
+  virtual void linearize(completion then) = 0;
 
   /// The local state. Do not keep references: installing a snapshot replaces it.
-  virtual synod::coordination::store_machine const& store() const = 0;
-  virtual synod::lease_table const& leases() const = 0;
-  /// The replicated clock that lease deadlines refer to, as of the last applied entry.
-  virtual synod::instant log_time() const = 0;
+  virtual machine const& state() const = 0;
+  synod::coordination::store_machine const& store() const { return state().store.state; }
+  synod::lease_table const& leases() const { return state().leases.state; }
   /// Adds a permanent listener, called after each batch of applied entries or installed snapshot.
   virtual void on_applied(std::function<void()> listener) = 0;
 
@@ -80,6 +110,11 @@ class member {
 
  protected:
   ~member() = default;
+
+ private:
+  virtual clock::duration time_for(rpc const& from) const = 0;
+  virtual bool has_reached(store_progress needed) const = 0;
+  virtual void when_reached(store_progress needed, completion then) = 0;
 };
 
 void add_kv(routes& to, member& node);

@@ -27,6 +27,7 @@
 namespace synod_server {
 
 using synod_daemon::acceptor_list;
+using synod_daemon::listen_for_clients;
 
 /// What has happened since the start, for INFO.
 struct client_counts {

@@ -63,7 +63,7 @@ void serve(server_options const& options, node_process& process) {
   client_limits limits = limits_of(options);
   limits.max_clients = process.max_clients();
   auto const who = open_users(options, out);
-  auto acceptors = synod_daemon::listen_for_clients(loop, options.listen);
+  auto acceptors = listen_for_clients(loop, options.listen);
   process.on_reload([&] {
     out.info(who || process.tls() ? "SIGHUP: reloading"
                                   : "SIGHUP: no users or TLS files to reload");

@@ -12,10 +12,10 @@ constexpr char description[] =
     "Acknowledged writes are on the disks of a majority, and reads are linearizable.";
 
 void describe(synod_daemon::node_flags& flags, server_options& o) {
-  flags.path("--backup-dir", o.backup_dir, "DIR",
+  flags.text("--backup-dir", o.backup_dir, "DIR",
              "directory for SYNOD BACKUP, which is disabled without it");
   flags.security_file("--users", o.users, "require AUTH; one NAME:HASH per line");
-  flags.path("--trace", o.trace, "FILE",
+  flags.text("--trace", o.trace, "FILE",
              "append the consensus protocol's inputs and outputs, for debugging");
   flags.number(
       "--quota-mib", o.quota_mib, 0, 1024,

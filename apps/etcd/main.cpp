@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: BSL-1.0
+// synod-etcd: one node of a replicated key-value store behind etcd's v3 API.
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include "apps/daemon/listening.hpp"
+#include "apps/daemon/node_process.hpp"
+#include "apps/daemon/process.hpp"
+#include "apps/etcd/import.hpp"
+#include "apps/etcd/listener.hpp"
+#include "apps/etcd/maintenance.hpp"
+#include "apps/etcd/monitoring.hpp"
+
+namespace synod_etcd {
+
+namespace {
+
+std::string advertised_url(etcd_options const& options,
+                           boost::asio::ip::tcp::endpoint const& bound) {
+  if (!options.advertised_url.empty()) return options.advertised_url;
+  auto const& named = bound.address().is_unspecified() ? options.own_address() : options.listen;
+  return options.url_of({named.host, bound.port()});
+}
+
+listener_options listener_options_of(etcd_options const& options,
+                                     synod_daemon::node_process& process) {
+  listener_options chosen{options.transport, process.tls(), options.requires_client_certificate};
+  chosen.limits.max_clients = process.max_clients();
+  chosen.warn = [&process, topics = std::map<std::string_view, synod_daemon::repeated_event>{}](
+                    std::string_view topic, std::string_view text) mutable {
+    process.out().write(synod_daemon::log_level::warn, topics[topic], text);
+  };
+  return chosen;
+}
+
+void drain_and_stop(local_member& self, listener& clients) {
+  clients.drain();
+  self.hand_over(0);
+  self.poll([&, until = member::clock::now() + synod_daemon::time_to_drain] {
+    bool const is_busy = !clients.is_drained() || self.node().hands_over();
+    if (is_busy && member::clock::now() < until) return false;
+    clients.stop();
+    self.node().stop();
+    return true;
+  });
+}
+
+void serve_clients(etcd_options const& options, synod_daemon::node_process& process) {
+  auto acceptors = synod_daemon::listen_for_clients(process.loop(), options.listen);
+  std::string const address = synod_daemon::text_of_listener(acceptors, options.listen);
+  std::function<std::string()> metrics;
+  local_member self{process, options, advertised_url(options, acceptors.front().local_endpoint()),
+                    std::ref(metrics)};
+  routes served;
+  add_kv(served, self);
+  add_watch(served, self);
+  add_lease(served, self);
+  add_import(served, self);
+  add_cluster(served, self);
+  add_maintenance(served, self);
+  add_monitoring(served, self, std::ref(metrics));
+  start_auto_compaction(self, options.history);
+
+  listener clients{process.loop(), std::move(acceptors), std::move(served),
+                   listener_options_of(options, process)};
+  metrics = [&] { return program_metrics(self, clients.counters()); };
+  self.on_leader_presence([&](bool has_leader) { clients.set_has_leader(has_leader); });
+  process.on_reload([&] {
+    process.out().info(process.tls() ? "SIGHUP: reloading" : "SIGHUP: no TLS files to reload");
+  });
+  process.run(address, [&] { drain_and_stop(self, clients); });
+}
+
+}  // namespace
+
+}  // namespace synod_etcd
+
+int main(int count, char** words) {
+  if (!synod_daemon::prepare_process()) return synod_daemon::exit_internal;
+  synod_daemon::block_reload_signal(true);
+  synod_etcd::etcd_options options;
+  if (auto const code = parse_options(count, words, options)) return *code;
+  return run_node(options, [&](synod_daemon::node_process& process) {
+    synod_etcd::serve_clients(options, process);
+  });
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/etcd/options.hpp"
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <string_view>
+#include <utility>
+#include "apps/daemon/node_flags.hpp"
+#include "apps/etcd/cluster_name.hpp"
+#include "synod/wire/peer_hello.hpp"
+
+namespace synod_etcd {
+
+namespace {
+
+constexpr char program_description[] =
+    "One node of a replicated key-value store that etcd's v3 clients can use.\n"
+    "Acknowledged writes are on the disks of a majority, and reads are linearizable.";
+
+std::optional<std::uint32_t> take_number(std::string_view& text) {
+  std::uint32_t number = 0;
+  auto const [end, wrong] = std::from_chars(text.data(), text.data() + text.size(), number);
+  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+  return wrong == std::errc{} ? std::optional{number} : std::nullopt;
+}
+
+// Such as 1h30m. As in etcd, a plain number counts hours.
+std::optional<std::chrono::milliseconds> read_period(std::string text) {
+  using namespace std::chrono_literals;
+  constexpr std::pair<std::string_view, std::chrono::milliseconds> units[] = {
+      {"ms", 1ms}, {"s", 1s}, {"m", 1min}, {"h", 1h}};
+  if (text.find_first_not_of("0123456789") == std::string::npos) text += 'h';
+  std::chrono::milliseconds sum{};
+  for (std::string_view rest = text; !rest.empty();) {
+    auto const number = take_number(rest);
+    auto const* const unit =
+        std::find_if(std::begin(units), std::end(units),
+                     [&](auto const& each) { return rest.starts_with(each.first); });
+    if (!number || unit == std::end(units)) return std::nullopt;
+    rest.remove_prefix(unit->first.size());
+    sum += *number * unit->second;
+    if (sum > 100'000h) return std::nullopt;
+  }
+  return sum;
+}
+
+std::string read_retention(std::string const& mode, std::string_view text, retention& into) {
+  if (mode == "revision") {
+    auto const number = take_number(text);
+    if (!number || !text.empty())
+      return "--auto-compaction-retention: expected a number of revisions";
+    into.revisions = *number;
+  } else {
+    auto const period = read_period(std::string{text});
+    if (!period)
+      return "--auto-compaction-retention: expected a period such as 1h30m, up to 100000h";
+    into.period = *period;
+  }
+  return {};
+}
+
+bool is_client_url(std::string_view url) {
+  return (url.starts_with("http://") || url.starts_with("https://")) &&
+         synod::adapters::parse_peer_address(url.substr(url.find("//") + 2));
+}
+
+void describe_limits(synod_daemon::node_flags& flags, etcd_options& o) {
+  member_settings& s = o.settings;
+  flags.number("--quota-mib", o.quota_mib, 1, 2048,
+               "raise the NOSPACE alarm once keys, history and leases have this size");
+  flags.number("--max-request-bytes", s.max_request_bytes, 1, max_item_bytes,
+               "maximum size of a request");
+  flags.number("--max-txn-ops", s.max_txn_ops, 1, max_txn_operations,
+               "maximum operations per transaction");
+  flags.number("--max-response-mib", s.max_response_mib, 1, 2047, "maximum size of a response");
+  flags.number("--max-watches", s.max_watches, 1, 100'000'000, "maximum watches on this node");
+  flags.number("--max-pending-reads", s.max_pending_reads, 1, 100'000'000,
+               "maximum reads that wait for the leader");
+  flags.number("--watch-progress-ms", s.watch_progress_ms, 10, 86'400'000,
+               "interval of progress notifications on idle watches");
+  flags.number("--max-concurrent-streams", o.transport.max_streams, 1, 1'000'000,
+               "maximum calls per connection");
+}
+
+}  // namespace
+
+std::optional<synod_daemon::exit_code> parse_options(int count, char const* const* words,
+                                                     etcd_options& into) {
+  into.request_timeout_ms = into.settings.request_timeout_ms;
+  into.client_memory_mib = static_cast<std::uint32_t>(into.transport.max_memory_bytes >> 20);
+  into.quota_mib = 2048;
+  into.change_nodes_advice = "use /v3/synod/nodes";
+  auto client_timeout_ms = static_cast<std::uint32_t>(into.transport.client_timeout.count());
+  std::string certificates;
+  std::string mode;
+  std::string kept = "0";
+
+  synod_daemon::node_flags flags{"synod-etcd", program_description, "the TLS files", into};
+  flags.text("--advertise-client-url", into.advertised_url, "URL",
+             "this node's URL in the member list; by default from --listen, with a wildcard "
+             "replaced by the host in --peers");
+  flags.choice("--client-cert-auth", certificates, {"true", "false"},
+               "whether TLS clients need a certificate");
+  flags.text("--backup-dir", into.backup_dir, "DIR",
+             "directory for /v3/synod/backup, which is disabled without it");
+  flags.choice("--auto-compaction-mode", mode, {"periodic", "revision"}, "unit of the retention");
+  flags.text("--auto-compaction-retention", kept, "AMOUNT",
+             "history to keep: a period such as 30m, or a number of revisions; by default all");
+  describe_limits(flags, into);
+  flags.number("--client-timeout-ms", client_timeout_ms, 10, 86'400'000,
+               "disconnect a client that stalls in a handshake, request or response");
+  auto const code = flags.parse(count, words, [&]() -> std::string {
+    constexpr std::size_t longest = synod::adapters::max_peer_text - cluster_suffix.size();
+    if (into.cluster.size() > longest)
+      return synod_daemon::text_of("--cluster: more than ", longest, " characters");
+    if (!into.advertised_url.empty() && !is_client_url(into.advertised_url))
+      return "--advertise-client-url: expected http://HOST:PORT or https://HOST:PORT";
+    if (flags.is_given("--client-cert-auth") && certificates == "true" && into.certificate.empty())
+      return "--client-cert-auth: needs --tls-certificate";
+    return read_retention(mode, kept, into.history);
+  });
+
+  into.cluster += cluster_suffix;
+  into.requires_client_certificate = certificates == "true";
+  into.settings.request_timeout_ms = into.request_timeout_ms;
+  into.transport.max_message_bytes = std::size_t{into.settings.max_request_bytes} + (512u << 10);
+  into.transport.max_memory_bytes = std::size_t{into.client_memory_mib} << 20;
+  into.transport.client_timeout = std::chrono::milliseconds{client_timeout_ms};
+  return code;
+}
+
+}  // namespace synod_etcd

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: BSL-1.0
+// The command line of synod-etcd.
+#pragma once
+
+#include <optional>
+#include <string>
+#include "apps/daemon/node_options.hpp"
+#include "apps/etcd/auto_compaction.hpp"
+#include "apps/etcd/member.hpp"
+#include "apps/etcd/transport_limits.hpp"
+
+namespace synod_etcd {
+
+struct etcd_options : synod_daemon::node_options {
+  member_settings settings;
+  transport_limits transport;
+  retention history;
+  std::string advertised_url;
+  bool requires_client_certificate = true;
+
+  std::string url_of(synod::adapters::peer_address const& at) const {
+    return (certificate.empty() ? "http://" : "https://") + to_text(at);
+  }
+};
+
+/// Returns an exit code after printing the help, the version or an error.
+std::optional<synod_daemon::exit_code> parse_options(int count, char const* const* words,
+                                                     etcd_options& into);
+
+}  // namespace synod_etcd
