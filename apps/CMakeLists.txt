@@ -1,4 +1,4 @@
-# The server, the proxy, the command-line tools and the demo.
+# The servers, the proxy, the command-line tools and the demo.
 if(NOT CMAKE_RUNTIME_OUTPUT_DIRECTORY)
   set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/examples") # a released path
 endif()
@@ -82,9 +82,34 @@ else()
   message(STATUS "synod: leaving out synod-server; missing: ${SYNOD_MISSING_server}")
 endif()
 
+# The server for etcd's clients: apps/etcd/.
+if(NOT SYNOD_MISSING_etcd_server)
+  set(generated "${CMAKE_CURRENT_BINARY_DIR}/generated")
+  file(MAKE_DIRECTORY "${generated}")
+  add_custom_command(OUTPUT "${generated}/etcd.pb.cc" "${generated}/etcd.pb.h"
+    COMMAND protobuf::protoc "--cpp_out=${generated}" etcd.proto
+    WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/etcd" DEPENDS etcd/etcd.proto protobuf::protoc VERBATIM)
+  add_library(synod-etcd-messages STATIC "${generated}/etcd.pb.cc")
+  set_target_properties(synod-etcd-messages PROPERTIES UNITY_BUILD OFF EXPORT_COMPILE_COMMANDS OFF)
+  target_compile_features(synod-etcd-messages PUBLIC cxx_std_20)
+  target_compile_options(synod-etcd-messages PRIVATE -w)
+  target_include_directories(synod-etcd-messages SYSTEM PUBLIC "${generated}")
+  target_link_libraries(synod-etcd-messages PUBLIC protobuf::libprotobuf)
+
+  file(GLOB etcd CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/etcd/*.cpp")
+  add_executable(synod-etcd ${etcd})
+  target_link_libraries(synod-etcd PRIVATE synod-daemon synod-service-node synod-etcd-messages synod-found::nghttp2)
+  configure_file(etcd/synod-etcd-import "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/synod-etcd-import" COPYONLY)
+  if(SYNOD_INSTALL)
+    install(PROGRAMS etcd/synod-etcd-import TYPE BIN COMPONENT programs)
+  endif()
+else()
+  message(STATUS "synod: leaving out synod-etcd; missing: ${SYNOD_MISSING_etcd_server}")
+endif()
+
 # The component `programs`. OPTIONAL, so that the library can be installed without a build.
 add_custom_target(synod-programs)
-foreach(program synod-server synod-proxy synod-ring synod-quorum synod-log)
+foreach(program synod-server synod-etcd synod-proxy synod-ring synod-quorum synod-log)
   if(NOT TARGET ${program})
     continue()
   endif()

@@ -51,7 +51,7 @@ void serve_clients(etcd_options const& options, synod_daemon::node_process& proc
   std::string const address = synod_daemon::text_of_listener(acceptors, options.listen);
   std::function<std::string()> metrics;
   local_member self{process, options, advertised_url(options, acceptors.front().local_endpoint()),
-                    std::ref(metrics)};
+                    [&] { return metrics(); }};
   routes served;
   add_kv(served, self);
   add_watch(served, self);
@@ -59,7 +59,7 @@ void serve_clients(etcd_options const& options, synod_daemon::node_process& proc
   add_import(served, self);
   add_cluster(served, self);
   add_maintenance(served, self);
-  add_monitoring(served, self, std::ref(metrics));
+  add_monitoring(served, self, [&] { return metrics(); });
   start_auto_compaction(self, options.history);
 
   listener clients{process.loop(), std::move(acceptors), std::move(served),
