@@ -120,14 +120,7 @@ struct registry_machine {
       apply(in, registry_calls::remove{ended, next->first.second});
     }
   }
-
- private:
-  static constexpr wake_key observers{"synod.registry"};
-
-  /// At least the encoded size.
-  static std::uint64_t size_of(instance const& one) {
-    return std::uint64_t{48} + one.address.size() + one.zone.size() + one.metadata.size();
-  }
+  /// Checks the arguments against the limits, regardless of the state.
   fallible<> validate(registry_calls::add const& call) const {
     instance const& one = call.details;
     if (auto const valid = detail::accept_name(call.service, max_name_bytes); !valid) return valid;
@@ -138,6 +131,14 @@ struct registry_machine {
     if (!(one.weight >= min_weight && one.weight <= max_weight))
       return call_status::invalid_argument;
     return {};
+  }
+
+ private:
+  static constexpr wake_key observers{"synod.registry"};
+
+  /// At least the encoded size.
+  static std::uint64_t size_of(instance const& one) {
+    return std::uint64_t{48} + one.address.size() + one.zone.size() + one.metadata.size();
   }
   detail::service_summary summary_of(std::string const& service) const {
     auto const found = services.find(service);

@@ -22,7 +22,7 @@ class lock_backend : public leasing_backend {
   using leasing_backend::leasing_backend;
 
   /// Yields the token's value. Requests exclude each other even under one lease. A failure is never
-  /// `unknown`: the backend withdraws the request. Unsupported settings are `invalid_argument`.
+  /// `unknown`: the backend withdraws the request. Unsupported settings are `not_supported`.
   virtual void acquire(lease const&, lock_calls::acquire const&, call_options const&,
                        completion<std::uint64_t>) const = 0;
   /// Must be safe to repeat.

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: BSL-1.0
+// Creates the key of a lock request or registration, and withdraws it after a failure.
+#pragma once
+
+#include <array>
+#include <charconv>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/coordination/detail/store_steps.hpp"
+#include "synod/service/lease.hpp"
+
+namespace synod::inline SYNOD_ABI::coordination::detail {
+
+inline std::string lease_in_hex(lease_id id) {
+  std::array<char, 16> digits{};
+  return {digits.data(),
+          std::to_chars(digits.data(), digits.data() + digits.size(), id.value, 16).ptr};
+}
+/// The end of a claim's key. No key is used twice, so a delayed delete is harmless.
+inline std::string claim_suffix(lease_id id, std::uint64_t request) {
+  std::string suffix = lease_in_hex(id);
+  if (SYNOD_MUTANT(claims_share_a_key, request != 1, false))
+    suffix.append("-").append(std::to_string(request));
+  return suffix;
+}
+
+/// A put without a response may still arrive after its claim has ended, and would then block others
+/// for as long as the lease is renewed. So each put is conditional on the revision of a barrier
+/// key, which is written after a lost response. There is at most one per name and lease.
+class store_claim : public std::enable_shared_from_this<store_claim> {
+ public:
+  /// `then` receives the key's create revision. A failure is never `unknown`.
+  store_claim(mvcc::backend_ptr store, lease const& owner, std::string const& name,
+              store_calls::put claim, call_options const& options, completion<std::uint64_t> then)
+      : limits_(std::move(store), {options.timeout, cancellation{}}),
+        owner_(owner),
+        put_(std::move(claim)),
+        barrier_{reserved_key(name, "barriers/" + lease_in_hex(owner.id()))},
+        then_(std::move(then)) {
+    auto const interrupt = [stop = *limits_.cancel] { stop.cancel(); };
+    on_loss_ = owner.on_lost(interrupt);
+    if (options.cancel) on_cancel_ = options.cancel->subscribe(interrupt);
+  }
+
+  std::string const& key() const noexcept { return put_.key; }
+  std::int64_t revision() const noexcept { return revision_; }
+  /// Their failure withdraws the claim.
+  store_steps steps() {
+    return limits_.or_else([self = shared_from_this()](call_status why) { self->withdraw(why); });
+  }
+
+  /// Calls `next` once the key exists.
+  void create(std::function<void()> const& next) {
+    auto const self = shared_from_this();
+    store_calls::txn request{
+        {store_calls::is_unchanged(barrier_)}, {put_}, {store_calls::range{{barrier_.key}}}};
+    if (SYNOD_MUTANT(late_claim_is_accepted, false, true)) request.compares.clear();
+    steps().send_once(
+        request,
+        [self, next](store_result const& outcome) {
+          if (outcome.succeeded) return self->created(outcome.revision, next);
+          auto const& found = outcome.results.front().items;
+          self->barrier_.mod_revision = found.empty() ? 0 : found.front().mod_revision;
+          self->create(next);
+        },
+        [self, next] { self->resolve(next); });
+  }
+  void grant() { finish(static_cast<std::uint64_t>(revision_)); }
+  void withdraw(call_status why) {
+    if ((revision_ == 0 && !is_in_doubt_) || why == call_status::lease_expired ||
+        !owner_->is_held())
+      return finish(why);
+    store_calls::txn request{.then = {store_calls::erase{{key()}}}};
+    if (is_in_doubt_) request.then.emplace_back(raise_barrier());
+    settle(limits_.store, *owner_, request,
+           [self = shared_from_this(), why] { self->finish(why); });
+  }
+
+ private:
+  store_calls::put raise_barrier() const { return {barrier_.key, {}, put_.lease}; }
+  void created(std::int64_t at, std::function<void()> const& next) {
+    revision_ = at;
+    next();
+  }
+  void resolve(std::function<void()> const& next) {
+    is_in_doubt_ = true;
+    steps().resend(store_calls::txn{.then = {raise_barrier(), store_calls::range{{key()}}}},
+                   [self = shared_from_this(), next](store_result const& outcome) {
+                     self->is_in_doubt_ = false;
+                     self->barrier_.mod_revision = outcome.revision;
+                     auto const& found = outcome.results.back().items;
+                     found.empty() ? self->create(next)
+                                   : self->created(found.front().create_revision, next);
+                   });
+  }
+  /// Repeats the request while the lease is held. `then` follows the first attempt.
+  static void settle(mvcc::backend_ptr const& store, lease const& owner,
+                     store_calls::txn const& request, std::function<void()> const& then) {
+    store->send(request, {seconds(1)}, [=](reply<store_result> const& response) {
+      if (!response.done() && owner.is_held()) {
+        store->clock().start_timer(store->clock().now() + milliseconds(100), [=](bool is_due) {
+          if (is_due) settle(store, owner, request, [] {});
+        });
+      }
+      then();
+    });
+  }
+  void finish(reply<std::uint64_t> outcome) {
+    on_loss_.reset();
+    on_cancel_.reset();
+    if (outcome.status() == call_status::lease_expired) owner_->abandon();
+    if (!owner_->is_held() && outcome.status() != call_status::not_running)
+      outcome = call_status::lease_expired;
+    owner_.reset();
+    std::exchange(then_, nullptr)(outcome);
+  }
+
+  store_steps limits_;
+  std::optional<lease> owner_;
+  store_calls::put put_;
+  key_value barrier_;
+  completion<std::uint64_t> then_;
+  subscription on_loss_;
+  subscription on_cancel_;
+  std::int64_t revision_ = 0;
+  bool is_in_doubt_ = false;
+};
+
+}  // namespace synod::inline SYNOD_ABI::coordination::detail

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: BSL-1.0
+// The service registry on a store. Each registration is a leased key, whose value is a format
+// version and the encoded instance.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/random.hpp"
+#include "synod/coordination/detail/registry_backend.hpp"
+#include "synod/coordination/detail/store_claim.hpp"
+#include "synod/reflect/decode.hpp"
+#include "synod/reflect/encode.hpp"
+
+namespace synod::inline SYNOD_ABI::coordination::detail {
+
+struct stored_instance {
+  std::uint8_t format = 1;
+  instance details{};
+};
+
+inline std::string format_instance(instance const& details) {
+  stored_instance const stored{.details = details};
+  std::string value(synod::encoded_size(stored), '\0');
+  (void)synod::encode(stored, std::as_writable_bytes(std::span{value}));
+  return value;
+}
+/// Nothing for a value that `registry::add` could not have written.
+inline std::optional<instance> parse_instance(std::string const& service,
+                                              std::string const& value) {
+  auto const stored = synod::decode<stored_instance>(std::as_bytes(std::span{value}));
+  if (!stored || stored->format != 1 ||
+      !registry_machine{}.validate({.service = service, .details = stored->details}))
+    return std::nullopt;
+  return stored->details;
+}
+
+class store_registry final : public registry_backend {
+ public:
+  store_registry(mvcc::backend_ptr store, std::shared_ptr<lease_backend const> table)
+      : registry_backend(std::move(table)), store_(std::move(store)) {}
+
+  void add(lease const& owner, registry_calls::add const& call, call_options const& options,
+           completion<void> then) const override {
+    if (!store_steps{store_, options, then}.accepts(limits_.validate(call))) return;
+    auto const claim = std::make_shared<store_claim>(
+        store_, owner, call.service,
+        store_calls::put{key_of(call), format_instance(call.details), call.lease}, options,
+        [then](reply<std::uint64_t> const& created) { then(created.status()); });
+    claim->create([claim] { claim->grant(); });
+  }
+  void remove(registry_calls::add const& added, call_options const& options,
+              completion<void> then) const override {
+    store_steps const steps{store_, options, std::move(then)};
+    steps.write(store_calls::erase{{key_of(added)}}, steps.succeed());
+  }
+  void list(registry_calls::list const& call, call_options const& options,
+            completion<instance_list> then) const override {
+    store_steps const steps{store_, options, then};
+    if (steps.accepts(accept_name(call.service, limits_.max_name_bytes))) read(steps, call, then);
+  }
+
+ private:
+  static key_range keys_of(std::string const& service) {
+    return prefix(reserved_key(service, "instances/"));
+  }
+  static std::string key_of(registry_calls::add const& call) {
+    return keys_of(call.service).key + claim_suffix(call.lease, call.request);
+  }
+
+  static void read(store_steps const& steps, registry_calls::list const& call,
+                   completion<instance_list> const& then) {
+    steps.send(store_calls::range{keys_of(call.service)}, [=](store_result const& found) {
+      instance_list all = list_of(call.service, found);
+      if (call.known_version != all.version) return then(std::move(all));
+      steps.await_event(keys_of(call.service), found.revision,
+                        [=](watch_event const*) { read(steps, call, then); });
+    });
+  }
+  /// The version is a hash of the registrations' revisions.
+  static instance_list list_of(std::string const& service, store_result const& found) {
+    instance_list all;
+    std::size_t const suffix = keys_of(service).key.size();
+    std::map<std::string, std::pair<std::int64_t, instance>> newest;
+    for (key_value const& each : found.items) {
+      auto const details = parse_instance(service, each.value);
+      if (!details || each.key.find('/', suffix) != std::string::npos) continue;
+      all.version += mix64(static_cast<std::uint64_t>(each.mod_revision));
+      auto& listed = newest[details->address];
+      if (each.mod_revision > listed.first) listed = {each.mod_revision, *details};
+    }
+    for (auto& each : newest) all.instances.push_back(std::move(each.second.second));
+    return all;
+  }
+
+  mvcc::backend_ptr store_;
+  registry_machine limits_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::coordination::detail
