@@ -853,4 +853,12 @@ set(SYNOD_ETCD_HEADERS
 
 # synod::redis: what needs hiredis
 set(SYNOD_REDIS_HEADERS
+  synod/adapters/redis/detail/backends.hpp
+  synod/adapters/redis/detail/claims.hpp
+  synod/adapters/redis/detail/connection.hpp
+  synod/adapters/redis/detail/script.hpp
+  synod/adapters/redis/detail/session.hpp
+  synod/adapters/redis/detail/statuses.hpp
+  synod/adapters/redis/redis_options.hpp
+  synod/redis.hpp
 )

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: BSL-1.0
+// What the responses and errors of Redis mean for a call.
+#pragma once
+
+#include <algorithm>
+#include <initializer_list>
+#include <string>
+#include <string_view>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/reply.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// Before Redis 7, a script's error has its position in front of the code.
+inline bool has_redis_code(std::string const& error, std::initializer_list<char const*> codes) {
+  return std::any_of(codes.begin(), codes.end(), [&](std::string const& code) {
+    return error.starts_with(code + " ") || error.find(" -" + code + " ") != std::string::npos;
+  });
+}
+
+/// Whether the request was not executed, and may succeed on a later connection.
+inline bool is_transient_redis_error(std::string const& error) {
+  return has_redis_code(error, {"NOSESSION", "NOSCRIPT", "LOADING", "BUSY", "READONLY",
+                                "MASTERDOWN", "NOREPLICAS", "MISCONF", "ERR max number"});
+}
+
+/// Of any other error. `not_understood` leaves open whether the script had an effect.
+inline call_status redis_error_status(std::string const& error) {
+  if (has_redis_code(error, {"OOM"})) return call_status::over_quota;
+  if (has_redis_code(error, {"NOAUTH", "WRONGPASS", "NOPERM", "ERR AUTH", "ERR invalid"}))
+    return call_status::invalid_argument;
+  if (has_redis_code(error, {"ERR DB"})) return call_status::invalid_argument;
+  if (has_redis_code(error, {"UNSUITABLE", "CROSSSLOT", "MOVED", "CLUSTERDOWN"}))
+    return call_status::not_supported;
+  return call_status::not_understood;
+}
+
+inline call_status redis_script_status(std::string_view name) noexcept {
+  if (name == "done") return call_status::done;
+  if (name == "busy") return call_status::busy;
+  if (name == "conflict") return call_status::conflict;
+  if (name == "overflow") return call_status::overflow;
+  if (name == "lease_expired") return call_status::lease_expired;
+  return call_status::not_understood;
+}
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail

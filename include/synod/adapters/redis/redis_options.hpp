@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: BSL-1.0
+// The settings of a `redis_client`.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/any_duration.hpp"
+#include "synod/service/service_options.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+struct redis_options {
+  std::string endpoint{};  ///< HOST:PORT of the primary; resolved again for each connection
+  std::string user{};      ///< empty: the default user
+  std::string password{};
+  std::uint32_t database = 0;
+  /// Clients with the same prefix share their locks and counters, which occupy four keys.
+  std::string key_prefix = "synod:";
+  /// The default for operations that do not wait for other clients.
+  clamped_duration call_timeout = seconds(10);
+  /// A connection is replaced if connecting or the next response takes longer.
+  clamped_duration response_timeout = seconds(2);
+  /// After Redis may have lost data, and on first use of a prefix, no lock is granted for this
+  /// long, so that holders can reclaim theirs. Set it to the longest TTL, in all clients, to also
+  /// protect a holder that cannot reach Redis.
+  clamped_duration recovery_delay = seconds(1);
+  /// Limits unfinished calls, and separately leases and held or awaited locks.
+  std::size_t max_calls = 100'000;
+  /// Receives errors and recoveries in the client's thread. Must not block.
+  std::function<void(std::string_view)> events = print_event;
+};
+
+}  // namespace synod::inline SYNOD_ABI
