@@ -15,7 +15,7 @@ cmd_bench() {
     bench_protocols
     return
   fi
-  if [[ ${names[0]} == cluster || ${names[0]} == coordination || ${names[0]} == sharding ]]; then
+  if [[ ${names[0]} == cluster || ${names[0]} == coordination || ${names[0]} == etcd || ${names[0]} == sharding ]]; then
     "bench_${names[0]}" "$@"
     return
   fi
@@ -56,10 +56,6 @@ bench_cluster() { # three servers, beside etcd where its package and Go are to b
     --json build/bench/cluster.json "$@"
 }
 
-pinned_etcd() { # prints the path of etcd 3.7, built once into Go's per-user cache
-  GOTOOLCHAIN=local GOFLAGS="-mod=readonly -buildvcs=false" go -C benchmarks/etcd tool -n go.etcd.io/etcd/server/v3
-}
-
 bench_coordination() { # benchmarks/coordination/README.md
   local etcd PATH=$PATH:/usr/sbin # where Debian installs nats-server
   need python nats
@@ -83,7 +79,7 @@ bench_peers() { # beside rivals, each where its toolchain and its packages are t
   need python
   (need libmemcached) || echo "SKIPPED: libmemcached: not to be had here"
   build release synod-bench-peers
-  benchmarks/peers/build-peers build/peers
+  with_go_proxy benchmarks/peers/build-peers build/peers
   mkdir -p build/peers/input
   local peers
   mapfile -t peers <build/peers/commands
