@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: BSL-1.0
+"""TLS on synod-etcd's client port."""
+
+import contextlib
+import shutil
+import socket
+import ssl
+import subprocess
+import unittest
+
+import etcd_http2 as h2
+from etcd_fixture import EtcdTest
+from server_support import PATIENCE, eventually
+
+
+@unittest.skipUnless(shutil.which("openssl"), "needs openssl")
+class Tls(EtcdTest):
+    def issue(self, name: str, *, is_root: bool = False) -> None:
+        command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+        command += f" -subj /CN={name} -keyout {name}.key -out {name}.pem"
+        if not is_root:
+            command += " -CA ca.pem -CAkey ca.key -addext subjectAltName=IP:127.0.0.1"
+            command += " -addext extendedKeyUsage=clientAuth"
+            command += ",serverAuth" if name == "node" else ""
+        subprocess.run(
+            command.split(), cwd=self.folder, check=True, capture_output=True
+        )
+
+    def serve(self, *options: object) -> None:
+        for name in ("ca", "stranger", "node", "client"):
+            self.issue(name, is_root=name in ("ca", "stranger"))
+        files = {"certificate": "node.pem", "key": "node.key", "authorities": "ca.pem"}
+        self.node = self.member(*options)
+        self.node.start(
+            *(f"--tls-{kind}={self.folder / name}" for kind, name in files.items())
+        )
+        eventually(lambda: b" 200 " in self.get(self.dial(), "/readyz"))
+
+    def dial(
+        self,
+        name: str = "client",
+        protocols: str = "",
+        version: ssl.TLSVersion = ssl.TLSVersion.TLSv1_3,
+    ) -> ssl.SSLSocket:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.maximum_version = version
+        context.load_verify_locations(self.folder / "ca.pem")
+        if protocols:
+            context.set_alpn_protocols(protocols.split())
+        if name:
+            context.load_cert_chain(
+                self.folder / f"{name}.pem", self.folder / f"{name}.key"
+            )
+        plain = socket.create_connection(("127.0.0.1", self.node.port), PATIENCE)
+        secure = context.wrap_socket(plain, server_hostname="127.0.0.1")
+        self.addCleanup(secure.close)
+        return secure
+
+    def get(self, connected: socket.socket, path: str = "/version") -> bytes:
+        connected.sendall(f"GET {path} HTTP/1.0\r\n\r\n".encode())
+        with connected.makefile("rb") as reader:
+            return reader.read()
+
+    def test_both_protocols_on_both_versions(self) -> None:
+        self.serve()
+        value = bytes(range(256)) * 4096
+        for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+            self.assertIn(
+                b"etcdserver", self.get(self.dial("client", "http/1.1", version))
+            )
+            secure = self.dial("client", "http/1.1 h2", version)
+            self.assertEqual(secure.selected_alpn_protocol(), "h2")
+            with contextlib.closing(h2.Client(secure)) as client:
+                self.assertEqual(
+                    client.call(h2.PUT, h2.message(b"k", value)).status[0], 0
+                )
+                for stream in [
+                    client.start(h2.RANGE, h2.message(b"k")) for _ in range(12)
+                ]:
+                    self.assertTrue(value in client.result(stream).body)
+        self.assertRaises(ssl.SSLError, self.dial, protocols="smtp")
+
+    def test_clients_need_a_trusted_certificate(self) -> None:
+        self.serve()
+        for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+            for name in ("", "stranger"):
+                with self.assertRaises(ssl.SSLError):
+                    self.get(self.dial(name, version=version))
+        self.node.wait_for("no certificate")
+        with socket.create_connection(("127.0.0.1", self.node.port), PATIENCE) as plain:
+            self.assertEqual(self.get(plain)[:1], b"\x15")  # an alert
+
+    def test_certificates_can_be_optional(self) -> None:
+        self.serve("--client-cert-auth", "false")
+        self.assertIn(b"etcdserver", self.get(self.dial("")))
+        with self.assertRaises(ssl.SSLError):
+            self.get(self.dial("stranger"))
+
+    def test_renewal_keeps_open_connections(self) -> None:
+        self.serve()
+        before = self.dial()
+        self.issue("node")
+        after = self.dial(protocols="h2")
+        self.assertNotEqual(before.getpeercert(), after.getpeercert())
+        self.assertEqual(after.selected_alpn_protocol(), "h2")
+        self.assertIn(b"etcdserver", self.get(before))
+
+    def test_etcdctl(self) -> None:
+        self.serve()
+        self.node.endpoint = "https://" + self.node.endpoint
+        files = {"cacert": "ca.pem", "cert": "client.pem", "key": "client.key"}
+        flags = [f"--{kind}={self.folder / name}" for kind, name in files.items()]
+        self.assertEqual(self.node.etcdctl(*flags, "put", "k", "v").stdout, "OK\n")
