@@ -2,6 +2,7 @@
 #include "apps/etcd/import.hpp"
 
 #include "apps/etcd/errors.hpp"
+#include "apps/etcd/key_values.hpp"
 #include "apps/etcd/lease.hpp"
 #include "etcd.pb.h"
 
@@ -34,16 +35,8 @@ import_calls::add import_batch(pb::ImportRequest const& request) {
 }
 
 void fill_import_response(pb::ImportResponse& to, std::uint64_t token) { to.set_token(token); }
-void fill_import_response(pb::ImportResponse& to, synod::coordination::store_result const& found) {
-  for (auto const& each : found.items) {
-    pb::KeyValue& item = *to.add_kvs();
-    item.set_key(each.key);
-    item.set_value(each.value);
-    item.set_create_revision(each.create_revision);
-    item.set_mod_revision(each.mod_revision);
-    item.set_version(each.version);
-    item.set_lease(static_cast<std::int64_t>(each.lease.value));
-  }
+void fill_import_response(pb::ImportResponse& to, mvcc::store_result found) {
+  for (auto& each : found.items) move_item(each, *to.add_kvs());
 }
 
 void serve_import(member& node, pb::ImportRequest const& request, rpc_ptr const& call) {

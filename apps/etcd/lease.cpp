@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "apps/etcd/errors.hpp"
+#include "apps/etcd/key_values.hpp"
 #include "apps/etcd/lease.hpp"
 #include "apps/etcd/member.hpp"
 #include "etcd.pb.h"
@@ -53,7 +54,7 @@ void serve_revoke(member& node, pb::LeaseRevokeRequest const& request, rpc_ptr c
 
 /// Returns false if the keys exceed the limit of a response.
 bool add_attached_keys(member const& node, synod::lease_id id, pb::LeaseTimeToLiveResponse& to) {
-  synod::page_budget budget{std::uint64_t{node.settings().max_response_mib} << 20};
+  synod::page_budget budget{response_limit(node)};
   auto const& all = node.store().data.leased;
   for (auto at = all.lower_bound({id, {}}); at != all.end() && at->first.first == id; ++at) {
     auto const& key = at->first.second;

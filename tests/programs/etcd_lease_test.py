@@ -96,6 +96,15 @@ class StoreLimitsTest(EtcdTest):
             eventually(each.is_ready)
             self.assertTrue(each.get("k", revision=2) == old)
 
+    def test_periodic_compaction(self) -> None:
+        node = self.start("--auto-compaction-retention", "1s")
+        node.put("k", "old")
+        began = time.monotonic()
+        node.put("k", "new")
+        eventually(lambda: "code" in node.call("/kv/range", key=b64("k"), revision=2))
+        self.assertGreater(time.monotonic() - began, 0.9)
+        self.assertEqual(node.get("k", revision=3), "new")
+
     def test_deleting_and_compacting_frees_the_quota(self) -> None:
         node = self.start("--quota-mib", 1)
         node.call("/lease/grant", ID=1, TTL=600)
