@@ -34,6 +34,14 @@ class store_backend {
                     completion<coordination::store_status>) const = 0;
   virtual void send(api::lease_keys const&, call_options const&, completion<key_page>) const = 0;
   virtual void send(api::watch const&, call_options const&, completion<api::watch_page>) const = 0;
+
+  /// Whether `compare_target::count` is supported.
+  virtual bool compares_counts() const { return true; }
+  /// Runs a txn of compares and plain writes. Only `succeeded` is needed of the result.
+  virtual void commit(api::txn request, call_options const& options,
+                      completion<store_result> then) const {
+    send(std::move(request), options, std::move(then));
+  }
 };
 using backend_ptr = std::shared_ptr<store_backend const>;
 

@@ -31,6 +31,18 @@ inline void append_page(store_result& into, store_result fetched) {
   into.rest = fetched.rest;
 }
 
+/// Applies the order, `limit` and `keys_only` to items that are in key order.
+inline void sort_and_trim(api::range const& request, store_result& found) {
+  std::stable_sort(found.items.begin(), found.items.end(),
+                   [&](key_value const& a, key_value const& b) {
+                     return std::is_lt(sort_order(request, a, b));
+                   });
+  found.more = request.limit > 0 && std::ssize(found.items) > request.limit;
+  if (found.more) found.items.resize(static_cast<std::size_t>(request.limit));
+  if (!request.keys_only) return;
+  for (key_value& each : found.items) each.value.clear();
+}
+
 /// Executes an operation, and completes every result in its response.
 class result_collector : public std::enable_shared_from_this<result_collector> {
  public:
@@ -88,16 +100,6 @@ class result_collector : public std::enable_shared_from_this<result_collector> {
     found.items.clear();
     return {&found, std::move(by_key), &request};
   }
-  static void sort(api::range const& request, store_result& found) {
-    std::stable_sort(found.items.begin(), found.items.end(),
-                     [&](key_value const& a, key_value const& b) {
-                       return std::is_lt(sort_order(request, a, b));
-                     });
-    found.more = request.limit > 0 && std::ssize(found.items) > request.limit;
-    if (found.more) found.items.resize(static_cast<std::size_t>(request.limit));
-    if (!request.keys_only) return;
-    for (key_value& each : found.items) each.value.clear();
-  }
 
   void fetch() {
     if (gaps_.empty()) return then_(std::move(result_));
@@ -115,7 +117,7 @@ class result_collector : public std::enable_shared_from_this<result_collector> {
     store_result& into = *gaps_.back().into;
     append_page(into, std::move(fetched));
     if (into.rest) return;
-    if (gaps_.back().sort_as != nullptr) sort(*gaps_.back().sort_as, into);
+    if (gaps_.back().sort_as != nullptr) sort_and_trim(*gaps_.back().sort_as, into);
     gaps_.pop_back();
   }
 

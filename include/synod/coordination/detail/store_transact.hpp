@@ -36,11 +36,11 @@ struct read_set {
     auto const found = cache.find({keys.key, keys.end, limit});
     return found != cache.end() ? &found->second : nullptr;
   }
-  void add(key_range const& keys, std::int64_t limit, store_result found) {
-    guard(keys, found);
+  void add(key_range const& keys, std::int64_t limit, store_result found, bool by_count = true) {
+    guard(keys, found, by_count);
     cache[{keys.key, keys.end, limit}] = std::move(found);
   }
-  void guard(key_range const& keys, store_result const& found) {
+  void guard(key_range const& keys, store_result const& found, bool by_count = true) {
     if (revision == 0) revision = found.revision;
     if (keys.end.empty()) {
       guards.push_back(found.items.empty() ? api::is_missing(keys.key)
@@ -51,9 +51,13 @@ struct read_set {
       if (SYNOD_MUTANT(transact_misses_puts, true, false))
         guards.push_back(
             {covered, api::compare_target::mod_revision, api::relation::less, revision + 1});
-      if (SYNOD_MUTANT(transact_misses_deletes, true, false))
+      if (SYNOD_MUTANT(transact_misses_deletes, false, true)) return;
+      if (by_count) {
         guards.push_back(
             {covered, api::compare_target::count, api::relation::equal, std::ssize(found.items)});
+      } else {
+        for (key_value const& each : found.items) guards.push_back(api::is_unchanged(each));
+      }
     }
   }
 };
@@ -143,14 +147,14 @@ class transaction_runner : public std::enable_shared_from_this<transaction_runne
               if (!response)
                 return finish(response.done() ? call_status::result_too_large : response.status(),
                               then);
-              reads_.add(keys, limit, *std::move(response));
+              reads_.add(keys, limit, *std::move(response), backend_->compares_counts());
               then();
             });
   }
   virtual void commit(std::vector<api::operation> writes, resume const& then) {
     // Without writes, the transaction takes effect at its first read.
     if (writes.empty()) return finish(call_status::done, then);
-    backend_->send(
+    backend_->commit(
         api::txn{std::move(reads_.guards), std::move(writes)}, deadline_.remaining(),
         [this, then](reply<store_result> const& response) {
           if (response ? !response->succeeded

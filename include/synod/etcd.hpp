@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: BSL-1.0
+// The coordination handles on an existing etcd cluster. Link with `synod::etcd`.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "synod/adapters/asio/detail/blocked_signals.hpp"
+#include "synod/adapters/etcd/leases.hpp"
+#include "synod/adapters/etcd/options.hpp"
+#include "synod/adapters/etcd/store.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/coordination/counter.hpp"
+#include "synod/coordination/detail/store_counters.hpp"
+#include "synod/coordination/detail/store_locks.hpp"
+#include "synod/coordination/detail/store_registry.hpp"
+#include "synod/coordination/election.hpp"
+#include "synod/coordination/mutex.hpp"
+#include "synod/coordination/registry.hpp"
+#include "synod/coordination/store.hpp"
+#include "synod/service/lease.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+/// A connection to etcd 3.4 or later, with a thread in which callbacks run. Thread-safe.
+///
+///     synod::etcd_client at{{.endpoints = "a:2379,b:2379"}};
+///     synod::coordination::mutex backup{at, "backup"};
+///
+/// Reads, and writes that etcd cannot have executed, are retried until their timeout. A write whose
+/// response is lost is `unknown`. Handles may outlive the client; their calls are `not_running`.
+class etcd_client {
+ public:
+  /// Connects on first use. Throws `service_error` for an invalid option.
+  explicit etcd_client(etcd_options options) {
+    adapters::detail::blocked_signals const inherited;
+    connection_ = std::make_shared<adapters::detail::etcd::connection>(std::move(options));
+    store_ = std::make_shared<adapters::detail::etcd::remote_store>(connection_);
+    leases_ = std::make_shared<adapters::detail::etcd::remote_leases>(connection_);
+    locks_ = std::make_shared<coordination::detail::store_locks>(store_, leases_);
+    counters_ = std::make_shared<coordination::detail::store_counters>(store_, leases_);
+    registry_ = std::make_shared<coordination::detail::store_registry>(store_, leases_);
+    thread_ = std::thread([shared = connection_] { shared->run(); });
+  }
+  etcd_client(etcd_client const&) = delete;
+  etcd_client& operator=(etcd_client const&) = delete;
+  ~etcd_client() {
+    stop();
+    if (thread_.joinable()) thread_.detach();  // destroyed by one of its callbacks
+  }
+
+  /// Gives pending writes up to `failover_timeout`, then ends all calls as `not_running` or
+  /// `unknown`. Waits for that, unless it is called from a callback.
+  void stop() {
+    connection_->request_stop();
+    if (!connection_->loop().can_block()) return;
+    std::lock_guard const lock(joining_);
+    if (thread_.joinable()) thread_.join();
+  }
+
+  /// Yields a `synod::lease`. etcd rounds the TTL up to whole seconds, by default to at least two.
+  template <class Token = use_blocking>
+  auto lease(clamped_duration ttl, Token&& token = {}) const {
+    return detail::run_operation<synod::lease>(
+        leases_->clock(), {}, std::forward<Token>(token),
+        [table = leases_, ttl](call_options const& options, auto const& then) {
+          detail::start_lease(table, ttl, options, then);
+        });
+  }
+
+  /// The latest error of a connection, login or limit, with etcd's or gRPC's text. Empty if there
+  /// has been none; a later success does not clear it.
+  std::string last_error() const { return connection_->last_error(); }
+
+  /// @cond
+  operator detail::mvcc::backend_ptr() const { return store_; }
+  operator std::shared_ptr<detail::lease_backend const>() const { return leases_; }
+  operator std::shared_ptr<coordination::detail::lock_backend const>() const { return locks_; }
+  operator std::shared_ptr<coordination::detail::election_backend const>() const { return locks_; }
+  operator std::shared_ptr<coordination::detail::counter_backend const>() const {
+    return counters_;
+  }
+  operator std::shared_ptr<coordination::detail::registry_backend const>() const {
+    return registry_;
+  }
+  /// @endcond
+
+ private:
+  adapters::detail::etcd::connection_ptr connection_;
+  detail::mvcc::backend_ptr store_;
+  std::shared_ptr<detail::lease_backend const> leases_;
+  std::shared_ptr<coordination::detail::election_backend const> locks_;
+  std::shared_ptr<coordination::detail::counter_backend const> counters_;
+  std::shared_ptr<coordination::detail::registry_backend const> registry_;
+  std::mutex joining_;
+  std::thread thread_;
+};
+
+}  // namespace synod::inline SYNOD_ABI
