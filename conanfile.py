@@ -21,8 +21,17 @@ class SynodConan(ConanFile):
         "with_rocksdb": [True, False],
         "with_asio": [True, False],
         "with_tls": [True, False],
+        "with_etcd": [True, False],
+        "with_redis": [True, False],
     }
-    default_options = {"with_ranges": True, "with_rocksdb": False, "with_asio": True, "with_tls": False}
+    default_options = {
+        "with_ranges": True,
+        "with_rocksdb": False,
+        "with_asio": True,
+        "with_tls": False,
+        "with_etcd": False,
+        "with_redis": False,
+    }
     exports_sources = "include/*", "LICENSE"
     no_copy_source = True
 
@@ -43,6 +52,10 @@ class SynodConan(ConanFile):
             self.requires("rocksdb/[>=7.8 <11.9]")
         if self.options.with_tls:
             self.requires("openssl/[>=3.0 <4.1]")
+        if self.options.with_etcd:  # brings the protobuf that it was built with
+            self.requires("grpc/[>=1.51 <2]")
+        if self.options.with_redis:
+            self.requires("hiredis/[>=0.14 <2]")
 
     def validate(self):
         check_min_cppstd(self, 20)
@@ -83,3 +96,7 @@ class SynodConan(ConanFile):
             component("asio", [], threads)
         if self.options.with_tls:
             component("tls", ["openssl::ssl"], threads)
+        if self.options.with_etcd:
+            component("etcd", ["grpc::grpc++"], threads)
+        if self.options.with_redis:
+            component("redis", ["hiredis::hiredis"], threads)

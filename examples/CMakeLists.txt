@@ -40,6 +40,14 @@ if(TARGET synod::asio)
     PASS_REGULAR_EXPRESSION "done, left 100\ndone, left 70")
 endif()
 
+if(TARGET synod::asio AND TARGET gRPC::grpc_cpp_plugin AND TARGET protobuf::protoc) # SYNOD_WITH_ETCD finds them
+  add_subdirectory(grpc)
+  target_compile_options(synod-example-grpc PRIVATE $<$<CONFIG:>:-O0>)
+  add_test(NAME examples.synod-example-grpc COMMAND sh -c
+    "rm -rf grpc/data && '$<TARGET_FILE:synod-example-grpc>' grpc/data")
+  set_tests_properties(examples.synod-example-grpc PROPERTIES TIMEOUT 120)
+endif()
+
 find_package(Python3 QUIET COMPONENTS Interpreter)
 if(TARGET synod::asio AND Python3_FOUND AND SYNOD_BUILD_TESTS AND "heavy" IN_LIST SYNOD_TESTS)
   set(folder "${PROJECT_SOURCE_DIR}/tests/coordination/processes")

@@ -8,6 +8,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -21,7 +22,7 @@ WORK = Path("build/lint")
 FILES_PER_UNIT = 50
 PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "synod/clang-tidy")
 FLAGS = ["-std=c++20", f"-I{Path.cwd()}/include", f"-I{Path.cwd()}", *shlex.split(os.environ.get("CXXFLAGS", "")),
-         "-isystem/usr/include/lua5.1",
+         "-isystem/usr/include/lua5.1", f"-isystem{Path.cwd() / WORK}",
          *(f"-isystem{prefix}/include" for prefix in os.environ.get("CMAKE_PREFIX_PATH", "").split(os.pathsep)
            if prefix not in ("", "/usr"))]
 
@@ -140,6 +141,13 @@ def entry_points(old: set[str]) -> list[Path]:
     return [unit, *(file for file in programs if str(file) in old)]
 
 
+def generate_messages() -> None:
+    """Writes the headers of the .proto files into WORK."""
+    for file in map(Path, git("ls-files", "--cached", "--others", "--exclude-standard", "apps/*.proto", "examples/*.proto")):
+        subprocess.run(["protoc", f"-I{file.parent}", f"--cpp_out={WORK}", f"--grpc_out={WORK}",
+                        f"--plugin=protoc-gen-grpc={shutil.which('grpc_cpp_plugin')}", file], check=True)
+
+
 def main(named: list[str]) -> int:
     try:
         old = old_files()
@@ -158,6 +166,7 @@ def main(named: list[str]) -> int:
 
     WORK.mkdir(parents=True, exist_ok=True)
     (WORK / "compile_flags.txt").write_text("\n".join(FLAGS))
+    generate_messages()
     mypy = ["build/venv/bin/mypy", "--strict", "--follow-imports=silent", "--scripts-are-modules",
             f"--cache-dir={WORK}/mypy"]
     with ThreadPoolExecutor(int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or 2)) as pool:

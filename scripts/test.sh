@@ -82,7 +82,7 @@ cmd_mutants() {
 }
 
 cmd_fuzz() {
-  need library clang lua openssl backends synod-etcd
+  need library clang lua openssl nghttp2 protobuf
   build fuzz
   local seconds=${1:-60} name targets=()
   for name in tests/fuzz/*.cpp; do

@@ -16,7 +16,8 @@ class SynodTestConan(ConanFile):
 
     def _components(self):
         options = self.dependencies["synod"].options
-        return [name for name in ("ranges", "rocksdb", "asio", "tls") if options.get_safe(f"with_{name}")]
+        names = ("ranges", "rocksdb", "asio", "tls", "etcd", "redis")
+        return [name for name in names if options.get_safe(f"with_{name}")]
 
     def generate(self):
         CMakeDeps(self).generate()

@@ -41,10 +41,10 @@ def run(*command: str | Path, **environment: str) -> None:
 
 
 def headers(with_io: bool) -> list[str]:
-    """Every header but RocksDB's; without I/O, every header that reaches no adapter of the system."""
+    """Every header but those on RocksDB, grpc++ and hiredis; without I/O, those that reach no adapter of the system."""
     found = sorted(str(path.relative_to(INCLUDE)) for path in INCLUDE.rglob("*.hpp"))
     left_out = "rocksdb" if with_io else r"supported_system|adapters/\w+/|^synod/(client|service|service_implementation|service/asio|tls)\."
-    return [name for name in found if not re.search(left_out, name)]
+    return [name for name in found if not re.search(rf"/(etcd|redis)[./]|{left_out}", name)]
 
 
 def extensions_are_confined() -> None:

@@ -1,4 +1,4 @@
-"""An installed library as a Conan package: boost, range-v3, rocksdb, openssl or xxhash, from
+"""An installed library as a Conan package: boost, range-v3, rocksdb, openssl, grpc, hiredis or xxhash, from
 CMAKE_PREFIX_PATH or the system.
 
 For machines without a Conan remote. ([platform_requires] in a profile does not do: with it Conan
@@ -8,6 +8,7 @@ knows no component `boost::headers`, and CMakeDeps stops.) Exported once for eac
 """
 
 import os
+import subprocess
 
 from conan import ConanFile
 
@@ -26,8 +27,12 @@ class InstalledConan(ConanFile):
         elif self.name == "xxhash":
             self.cpp_info.set_property("cmake_file_name", "xxHash")
             self.cpp_info.set_property("cmake_target_name", "xxHash::xxhash")
-        elif self.name == "rocksdb":
-            self.cpp_info.system_libs = ["rocksdb"]
+        elif self.name in ("rocksdb", "hiredis"):
+            self.cpp_info.system_libs = [self.name]
+        elif self.name == "grpc":
+            target = self.cpp_info.components["grpc++"]
+            flags = subprocess.check_output(["pkg-config", "--libs-only-l", "grpc++", "protobuf"], text=True)
+            target.system_libs = [flag[2:] for flag in flags.split()]
         elif self.name == "openssl":
             self.cpp_info.set_property("cmake_file_name", "OpenSSL")
             target = self.cpp_info.components["ssl"]
