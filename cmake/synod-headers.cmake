@@ -604,6 +604,12 @@ set(SYNOD_HEADERS
   synod/sim/detail/shard_process.hpp
   synod/sim/detail/simulated_driver.hpp
   synod/shard/detail/bootstrap_replicas.hpp
+  synod/coordination/detail/name_turns.hpp
+  synod/coordination/detail/store_claim.hpp
+  synod/coordination/detail/store_counters.hpp
+  synod/coordination/detail/store_locks.hpp
+  synod/coordination/detail/store_registry.hpp
+  synod/coordination/detail/store_steps.hpp
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp
