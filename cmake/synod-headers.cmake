@@ -855,6 +855,24 @@ set(SYNOD_TLS_HEADERS
 
 # synod::etcd: what needs grpc++
 set(SYNOD_ETCD_HEADERS
+  synod/adapters/etcd/call_table.hpp
+  synod/adapters/etcd/connection.hpp
+  synod/adapters/etcd/dialer.hpp
+  synod/adapters/etcd/error_log.hpp
+  synod/adapters/etcd/failures.hpp
+  synod/adapters/etcd/fields.hpp
+  synod/adapters/etcd/grpc_loop.hpp
+  synod/adapters/etcd/grpc_stream.hpp
+  synod/adapters/etcd/leases.hpp
+  synod/adapters/etcd/member_selector.hpp
+  synod/adapters/etcd/messages.hpp
+  synod/adapters/etcd/options.hpp
+  synod/adapters/etcd/range_reader.hpp
+  synod/adapters/etcd/store.hpp
+  synod/adapters/etcd/txn_limits.hpp
+  synod/adapters/etcd/watch_feed.hpp
+  synod/adapters/etcd/watch_table.hpp
+  synod/etcd.hpp
 )
 
 # synod::redis: what needs hiredis
