@@ -32,6 +32,7 @@ nav:
       - locks.md
       - store.md
       - queues.md
+      - backends.md
   - Sharding:
       - sharding.md
       - sharded-transactions.md
@@ -62,6 +63,9 @@ nav:
       - server.md
       - server-transactions.md
       - everyday-lock.md
+      - etcd-server.md
+      - etcd-migration.md
+      - server-process.md
       - compared-with-redis-and-etcd.md
       - proxy.md
       - tools.md
