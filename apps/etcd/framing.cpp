@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/etcd/framing.hpp"
 
+#include <google/protobuf/io/gzip_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/util/json_util.h>
 
 #include <algorithm>
@@ -11,6 +13,30 @@
 #include <limits>
 
 namespace synod_etcd {
+
+namespace {
+
+// GzipInputStream does not report truncated input, but the trailer ends with the size.
+bool has_gzip_trailer(std::string_view bytes, std::size_t size) {
+  std::string trailer;
+  for (int shift = 0; shift < 32; shift += 8) trailer += static_cast<char>(size >> shift);
+  return bytes.ends_with(trailer);
+}
+
+rpc_status decompress(std::string_view bytes, std::size_t limit, std::string& into) {
+  namespace io = google::protobuf::io;
+  io::ArrayInputStream source{bytes.data(), static_cast<int>(bytes.size())};
+  io::GzipInputStream stream{&source, io::GzipInputStream::GZIP};
+  void const* data = nullptr;
+  for (int size = 0; stream.Next(&data, &size);) {
+    if (size > 0) into.append(static_cast<char const*>(data), static_cast<std::size_t>(size));
+    if (into.size() > limit) return message_too_large(into.size(), limit);
+  }
+  if (stream.ZlibErrorCode() >= 0 && has_gzip_trailer(bytes, into.size())) return {};
+  return {status_code::internal, "grpc: failed to decompress the received message"};
+}
+
+}  // namespace
 
 void append_text(byte_buffer& to, std::string_view text) {
   if (text.empty()) return;
@@ -24,17 +50,17 @@ rpc_status message_too_large(std::size_t size, std::size_t limit) {
                                                std::to_string(limit) + ")"};
 }
 
-frame find_grpc_frame(std::string_view bytes, std::size_t limit) {
+frame find_grpc_frame(std::string_view bytes, std::size_t limit, bool uses_gzip) {
   if (bytes.size() < grpc_prefix_bytes) return {};
   std::size_t size = 0;
   for (char const c : bytes.substr(1, 4)) size = size << 8 | static_cast<unsigned char>(c);
   limit = std::min<std::size_t>(limit, std::numeric_limits<int>::max());
   if (size > limit) return {0, message_too_large(size, limit)};
-  if (bytes[0] == 1) {
+  if (bytes[0] == 1 && !uses_gzip) {
     return {0,
             {status_code::internal, "grpc: compressed flag set with identity or empty encoding"}};
   }
-  if (bytes[0] != 0) {
+  if (bytes[0] != 0 && bytes[0] != 1) {
     return {0,
             {status_code::internal, "grpc: received unexpected payload format " +
                                         std::to_string(static_cast<unsigned char>(bytes[0]))}};
@@ -42,8 +68,15 @@ frame find_grpc_frame(std::string_view bytes, std::size_t limit) {
   return {bytes.size() - grpc_prefix_bytes < size ? 0 : grpc_prefix_bytes + size};
 }
 
-rpc_status parse_grpc_frame(std::string_view bytes, message& into) {
+rpc_status parse_grpc_frame(std::string_view bytes, std::size_t limit, message& into) {
+  bool const is_compressed = bytes[0] == 1;
   bytes.remove_prefix(grpc_prefix_bytes);
+  std::string plain;
+  if (is_compressed) {
+    rpc_status status = decompress(bytes, limit, plain);
+    if (status.code != status_code::ok) return status;
+    bytes = plain;
+  }
   if (into.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return {};
   return {status_code::internal,
           "grpc: error unmarshalling request: invalid wire format, or nested too deeply"};

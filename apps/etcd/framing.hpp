@@ -29,8 +29,8 @@ struct frame {
 rpc_status message_too_large(std::size_t size, std::size_t limit);
 
 inline constexpr std::size_t grpc_prefix_bytes = 5;
-frame find_grpc_frame(std::string_view bytes, std::size_t limit);
-rpc_status parse_grpc_frame(std::string_view bytes, message& into);
+frame find_grpc_frame(std::string_view bytes, std::size_t limit, bool uses_gzip);
+rpc_status parse_grpc_frame(std::string_view bytes, std::size_t limit, message& into);
 /// `size` is what `ByteSizeLong` has just returned.
 void append_grpc_frame(byte_buffer& to, message const& from, std::size_t size);
 std::optional<std::chrono::nanoseconds> parse_grpc_timeout(std::string_view text);

@@ -249,7 +249,9 @@ class http2_session final : public http_session {
     if (call.is_stream() && call.wants_input() && which.unacknowledged != 0) {
       check(nghttp2_session_consume_stream(h2_.get(), call.stream_id,
                                            std::exchange(which.unacknowledged, 0)));
-    } else if (call.may_upload() && !std::exchange(which.has_large_window, true)) {
+    } else if (call.may_upload() &&
+               nghttp2_session_get_stream_remote_close(h2_.get(), call.stream_id) == 0 &&
+               !std::exchange(which.has_large_window, true)) {
       // Twice the body: padding is acknowledged only when it fills half the window.
       std::size_t const body =
           std::min<std::size_t>(call.max_body_bytes(), NGHTTP2_MAX_WINDOW_SIZE / 2);

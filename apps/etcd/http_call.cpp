@@ -108,7 +108,8 @@ void http_call::run_page() {
 void http_call::run_unary() {
   frame const next = next_frame();
   if (!accept(next.error)) return;
-  if (is_grpc() && (next.size == 0 ? has_input_ended_ : next.size != input_.size())) {
+  if (is_grpc() && next.size == 0 && has_input_ended_) return close({status_code::unknown, "EOF"});
+  if (is_grpc() && next.size != 0 && next.size != input_.size()) {
     return close({status_code::internal, "cardinality violation: expected exactly one request"});
   }
   if (input_.size() > max_body_bytes()) {
@@ -118,6 +119,7 @@ void http_call::run_unary() {
     if (input_.size() >= large_message_bytes) acquire(gate_kind::upload);
     return;
   }
+  if (route_.uses_gzip && !may_upload()) return enqueue(gate_kind::upload);  // it may be large
   if (!check_preconditions() || !acquire(is_retry_ ? gate_kind::retry : gate_kind::execution))
     return;
   deliver(next.size);
@@ -133,7 +135,7 @@ void http_call::run_stream() {
     owes_writable_ = false;
     handler_->on_writable();
   }
-  int left = stream_requests_per_turn;
+  int left = route_.uses_gzip ? 1 : stream_requests_per_turn;
   while (left != 0 && is_open_ && deliver_next()) --left;
   if (!is_open_) return;
   if (input_.empty()) input_.release();
@@ -159,12 +161,13 @@ bool http_call::deliver_next() {
 
 void http_call::deliver(std::size_t size) {
   method const& served = *route_.to_method->served;
-  std::unique_ptr<message> const large{size > reused_request_bytes ? served.request_type->New()
-                                                                   : nullptr};
+  std::size_t const limit = session_->context_.limits.max_message_bytes;
+  bool const may_be_large = size > reused_request_bytes || route_.uses_gzip;
+  std::unique_ptr<message> const large{may_be_large ? served.request_type->New() : nullptr};
   message& request = large ? *large : *route_.to_method->reused_request;
   std::string_view const bytes = buffered_text(input_).substr(0, size);
-  if (!accept(is_grpc() ? parse_grpc_frame(bytes, request) : parse_json(bytes, request))) return;
-  std::size_t const limit = session_->context_.limits.max_message_bytes;
+  if (!accept(is_grpc() ? parse_grpc_frame(bytes, limit, request) : parse_json(bytes, request)))
+    return;
   if (!is_grpc() && request.ByteSizeLong() > limit) {
     return close(message_too_large(request.ByteSizeLong(), limit));
   }
@@ -175,12 +178,13 @@ void http_call::deliver(std::size_t size) {
 
 frame http_call::next_frame() {
   std::string_view const bytes = buffered_text(input_);
-  frame next = is_grpc() ? find_grpc_frame(bytes, session_->context_.limits.max_message_bytes)
+  frame next = is_grpc() ? find_grpc_frame(bytes, session_->context_.limits.max_message_bytes,
+                                           route_.uses_gzip)
                          : splitter_.find(bytes, max_body_bytes());
   if (next.size == 0 && next.error.code == status_code::ok && has_input_ended_ &&
       has_partial_request()) {
-    next.error = {is_grpc() ? status_code::internal : status_code::invalid_argument,
-                  "unexpected EOF"};
+    auto const grpc_code = is_stream() ? status_code::internal : status_code::unknown;
+    next.error = {is_grpc() ? grpc_code : status_code::invalid_argument, "unexpected EOF"};
   }
   return next;
 }

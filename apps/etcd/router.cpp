@@ -20,10 +20,14 @@ page error_page(unsigned status, char const* text) {
           }};
 }
 
-std::string unknown_method_text(std::string const& path) {
+std::string unknown_method_text(std::vector<method> const& known, std::string const& path) {
   std::size_t const slash = path.rfind('/');
   if (slash == 0 || slash == path.npos) return "malformed method name: \"" + path + "\"";
-  return "unknown method " + path.substr(slash + 1) + " for service " + path.substr(1, slash - 1);
+  std::string const service = "service " + path.substr(1, slash - 1);
+  std::string const prefix = path.substr(0, slash + 1);
+  auto const is_sibling = [&](method const& each) { return each.path.starts_with(prefix); };
+  if (std::none_of(known.begin(), known.end(), is_sibling)) return "unknown " + service;
+  return "unknown method " + path.substr(slash + 1) + " for " + service;
 }
 
 }  // namespace
@@ -76,9 +80,12 @@ route router::find_grpc(request_head const& head) const {
   if (head.verb != "POST") return rejected_route(format, status_code::internal, "gRPC needs POST");
   auto const found = by_grpc_path_.find(head.target);
   if (found == by_grpc_path_.end()) {
-    return rejected_route(format, status_code::unimplemented, unknown_method_text(head.target));
+    return rejected_route(format, status_code::unimplemented,
+                          unknown_method_text(served_.methods, head.target));
   }
-  if (head.compression.empty()) return {.format = format, .to_method = found->second};
+  if (head.compression.empty() || head.compression == "gzip") {
+    return {.format = format, .to_method = found->second, .uses_gzip = !head.compression.empty()};
+  }
   return rejected_route(
       format, status_code::unimplemented,
       "grpc: Decompressor is not installed for grpc-encoding \"" + head.compression + "\"");

@@ -45,6 +45,7 @@ struct route {
   rpc_status error{};
   std::string query{};
   std::optional<std::chrono::nanoseconds> timeout{};
+  bool uses_gzip = false;  ///< for requests
 };
 
 class router {

@@ -2,6 +2,7 @@
 """synod-etcd's gRPC and JSON transports, with clients that misbehave."""
 
 import contextlib
+import gzip
 import json
 import os
 import re
@@ -17,6 +18,7 @@ from etcd_http2 import PUT, RANGE, TXN, field, framed, message
 from server_support import PATIENCE, eventually
 
 OK = (0, "")
+GZIP = {"grpc-encoding": "gzip"}
 MIB = 1 << 20
 SMALL_MEMORY = ("--client-memory-mib", 16)
 
@@ -25,6 +27,10 @@ def post(path: str, body: str) -> bytes:
     return (
         f"POST /v3{path} HTTP/1.1\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
     )
+
+
+def compressed(plain: bytes, end: int | None = None) -> bytes:
+    return b"\1" + framed(gzip.compress(plain[5:])[:end])[1:]
 
 
 def read_to_end(connected: socket.socket) -> bytes:
@@ -78,14 +84,18 @@ class Grpc(TransportTest):
                 "larger than max (4294967295 vs. 2097152)",
             ),
             (PUT, message(b"never", bytes(3 * MIB)), {}, 8, "larger than max"),
-            (PUT, good[:-1], {}, 13, "unexpected EOF"),
+            (PUT, good[:-1], {}, 2, "unexpected EOF"),
             (h2.WATCH, good[:3], {}, 13, "unexpected EOF"),
-            (PUT, b"", {}, 13, "exactly one"),
+            (PUT, b"", {}, 2, "EOF"),
             (PUT, good * 2, {}, 13, "exactly one"),
             (PUT, framed(b"\xff"), {}, 13, "unmarshalling"),
             (TXN, framed(nested), {}, 13, "nested"),
             (PUT, b"\1" + good[1:], {}, 13, "compressed"),
-            (PUT, good, {"grpc-encoding": "gzip"}, 12, "gzip"),
+            (PUT, good, {"grpc-encoding": "snappy"}, 12, "snappy"),
+            (PUT, compressed(message(bytes(3 * MIB))), GZIP, 8, "larger than max"),
+            (PUT, compressed(good, -6), GZIP, 13, "decompress"),
+            (PUT, b"\1" + good[1:], GZIP, 13, "decompress"),
+            ("/a/b", good, {}, 12, "unknown service a"),
             (PUT, good, {"grpc-timeout": "-1S"}, 13, "grpc-timeout"),
             (PUT, good, {"grpc-timeout": "0n"}, 4, "deadline"),
         ]:
@@ -97,6 +107,15 @@ class Grpc(TransportTest):
         self.assertEqual(
             client.call(PUT, good, {"grpc-timeout": "99999999H"}).status, OK
         )
+
+    def test_compressed_requests(self) -> None:
+        client = self.serve()
+        watch = client.start(h2.WATCH, compressed(message(field(1, b"k"))), GZIP)
+        client.await_header(watch)
+        for value in (b"short", b"v" * (65536 - 7), b"w" * 200_000):
+            put = client.call(PUT, compressed(message(b"k", value)), GZIP)
+            self.assertEqual(put.status, OK)
+            client.expect(watch, value)
 
     def test_deadlines_end_idle_and_blocked_streams(self) -> None:
         client, timeout = self.serve(), {"grpc-timeout": "100m"}
