@@ -126,6 +126,8 @@ class http2_session final : public http_session {
     if (nghttp2_option_new(&made) != 0) throw std::bad_alloc{};
     nghttp2_option_set_no_auto_window_update(made, 1);
     nghttp2_option_set_no_closed_streams(made, 1);
+    // Older etcd clients send a whole URL as :authority. The router checks the fields in use.
+    nghttp2_option_set_no_http_messaging(made, 1);
     nghttp2_option_set_max_outbound_ack(made, max_control_frames);
     allow_stream_resets(made);
     return {made, &nghttp2_option_del};

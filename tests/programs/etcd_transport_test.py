@@ -96,6 +96,7 @@ class Grpc(TransportTest):
             (PUT, compressed(good, -6), GZIP, 13, "decompress"),
             (PUT, b"\1" + good[1:], GZIP, 13, "decompress"),
             ("/a/b", good, {}, 12, "unknown service a"),
+            ("", good, {}, 12, "malformed"),
             (PUT, good, {"grpc-timeout": "-1S"}, 13, "grpc-timeout"),
             (PUT, good, {"grpc-timeout": "0n"}, 4, "deadline"),
         ]:
@@ -107,6 +108,10 @@ class Grpc(TransportTest):
         self.assertEqual(
             client.call(PUT, good, {"grpc-timeout": "99999999H"}).status, OK
         )
+
+    def test_any_authority_is_accepted(self) -> None:
+        extra = {":authority": "http://a:1/#b"}
+        self.assertEqual(self.serve().call(RANGE, message(b"k"), extra).status, OK)
 
     def test_compressed_requests(self) -> None:
         client = self.serve()
