@@ -2,6 +2,9 @@
 // The coordination handles on an existing etcd cluster. Link with `synod::etcd`.
 #pragma once
 
+#include "synod/base/detail/supported_system.hpp"
+#if SYNOD_SUPPORTED_SYSTEM
+
 #include <memory>
 #include <mutex>
 #include <string>
@@ -100,3 +103,5 @@ class etcd_client {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#endif
