@@ -139,6 +139,7 @@ class http2_session final : public http_session {
     nghttp2_session_callbacks_set_on_header_callback(made, &on_header);
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(made, &on_data);
     nghttp2_session_callbacks_set_on_frame_recv_callback(made, &on_frame_received);
+    nghttp2_session_callbacks_set_on_invalid_frame_recv_callback(made, &on_invalid_frame);
     nghttp2_session_callbacks_set_on_frame_send_callback(made, &on_frame_sent);
     nghttp2_session_callbacks_set_on_stream_close_callback(made, &on_stream_closed);
     return {made, &nghttp2_session_callbacks_del};
@@ -175,6 +176,11 @@ class http2_session final : public http_session {
     }
     if (!ends_stream(*received)) return 0;
     if (stream* const ended = of(self).find(received->hd.stream_id)) ended->call->end_input();
+    return 0;
+  }
+  // Go's client closes with a GOAWAY that has an invalid stream ID. That deserves no warning.
+  static int on_invalid_frame(nghttp2_session*, nghttp2_frame const* invalid, int, void* self) {
+    if (invalid->hd.type == NGHTTP2_GOAWAY) of(self).has_ended_ = true;
     return 0;
   }
   static int on_frame_sent(nghttp2_session* h2, nghttp2_frame const* sent, void* self) {

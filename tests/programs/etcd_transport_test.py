@@ -40,7 +40,9 @@ def read_to_end(connected: socket.socket) -> bytes:
 
 class TransportTest(EtcdTest):
     def serve(self, *options: object) -> h2.Client:
-        self.node = self.start(*options)
+        self.node = self.start(
+            "--election-timeout-ms=100", "--heartbeat-ms=20", *options
+        )
         return self.client()
 
     def dial(self, data: bytes = b"") -> socket.socket:
@@ -112,6 +114,15 @@ class Grpc(TransportTest):
     def test_any_authority_is_accepted(self) -> None:
         extra = {":authority": "http://a:1/#b"}
         self.assertEqual(self.serve().call(RANGE, message(b"k"), extra).status, OK)
+
+    def test_the_goaway_of_a_go_client_is_no_error(self) -> None:
+        client = self.serve()
+        self.assert_serves(client)
+        client.socket.sendall(
+            h2.frame(h2.GOAWAY, 0, 0, struct.pack(">II", client.last, 0))
+        )
+        client.reader.read()
+        self.assertEqual(self.metric("protocol_errors"), 0)
 
     def test_compressed_requests(self) -> None:
         client = self.serve()
