@@ -108,7 +108,7 @@ std::optional<synod_daemon::exit_code> parse_options(int count, char const* cons
              "history to keep: a period such as 30m, or a number of revisions; by default all");
   describe_limits(flags, into);
   flags.number("--client-timeout-ms", client_timeout_ms, 10, 86'400'000,
-               "disconnect a client that stalls in a handshake, request or response");
+               "disconnect a client that stalls in a handshake or request");
   auto const code = flags.parse(count, words, [&]() -> std::string {
     constexpr std::size_t longest = synod::adapters::max_peer_text - cluster_suffix.size();
     if (into.cluster.size() > longest)
