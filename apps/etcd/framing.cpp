@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/etcd/framing.hpp"
 
+#include <google/protobuf/descriptor.h>
 #include <google/protobuf/io/gzip_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/util/json_util.h>
@@ -11,6 +12,7 @@
 #include <cstdint>
 #include <cstring>
 #include <limits>
+#include <vector>
 
 namespace synod_etcd {
 
@@ -34,6 +36,25 @@ rpc_status decompress(std::string_view bytes, std::size_t limit, std::string& in
   }
   if (stream.ZlibErrorCode() >= 0 && has_gzip_trailer(bytes, into.size())) return {};
   return {status_code::internal, "grpc: failed to decompress the received message"};
+}
+
+rpc_status json_too_deep() { return {status_code::invalid_argument, "JSON is nested too deeply"}; }
+
+bool is_deeper_than(message const& outer, unsigned levels) {
+  if (levels == 0) return true;
+  auto const& reflection = *outer.GetReflection();
+  std::vector<google::protobuf::FieldDescriptor const*> fields;
+  reflection.ListFields(outer, &fields);
+  for (auto const* const field : fields) {
+    if (field->message_type() == nullptr) continue;
+    int const count = field->is_repeated() ? reflection.FieldSize(outer, field) : 1;
+    for (int i = 0; i < count; ++i) {
+      message const& inner = field->is_repeated() ? reflection.GetRepeatedMessage(outer, field, i)
+                                                  : reflection.GetMessage(outer, field);
+      if (is_deeper_than(inner, levels - 1)) return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -124,8 +145,7 @@ frame json_splitter::find(std::string_view bytes, std::size_t limit) {
   while (!has_started_ || depth_ != 0) {
     if (scanned_ == bytes.size()) return {};
     if (scanned_ == limit) return {0, message_too_large(bytes.size(), limit)};
-    if (depth_ > max_depth)
-      return {0, {status_code::invalid_argument, "JSON is nested too deeply"}};
+    if (depth_ > max_depth) return {0, json_too_deep()};
     char const c = bytes[scanned_];
     // Protobuf accepts strings in single quotes, which could hide the depth.
     if ((!in_string_ && c == '\'') ||
@@ -159,8 +179,10 @@ rpc_status parse_json(std::string_view text, message& into) {
   if (text.empty()) return {};
   auto const result =
       google::protobuf::util::JsonStringToMessage({text.data(), text.size()}, &into, options);
-  if (result.ok()) return {};
-  return {status_code::invalid_argument, std::string(result.message())};
+  if (!result.ok()) return {status_code::invalid_argument, std::string(result.message())};
+  // Protobuf prints 64 levels, and a transaction's response is one deeper than its request.
+  constexpr unsigned max_levels = 63;
+  return is_deeper_than(into, max_levels) ? json_too_deep() : rpc_status{};
 }
 
 std::optional<std::string> to_json(message const& from) {

@@ -329,6 +329,18 @@ class Gateway(TransportTest):
         self.assertEqual(revisions, list(range(2, 32)))
         self.assertTrue(text.endswith(b"\r\n\r\n"))
 
+    def test_a_nested_transaction_gets_its_response_or_does_not_run(self) -> None:
+        self.serve()
+        for depth, code in [(31, None), (32, 3), (40, 3)]:
+            put = {"key": b64("k"), "value": b64(str(depth))}
+            operation: dict[str, object] = {"request_put": put}
+            for _ in range(depth - 1):
+                operation = {"request_txn": {"success": [operation]}}
+            self.assertEqual(
+                self.node.call("/kv/txn", success=[operation]).get("code"), code
+            )
+            self.assertEqual(self.node.get("k"), "31")
+
     def test_streams(self) -> None:
         self.serve()
         self.node.call("/lease/grant", ID=7, TTL=600)
