@@ -11,5 +11,5 @@ int main() try {
   return 1;
 } catch (synod::service_error const& error) {
   std::puts(error.what());
-  return std::string_view{error.what()}.starts_with("endpoints") ? 0 : 1;
+  return std::string_view{error.what()}.find("endpoints") != std::string_view::npos ? 0 : 1;
 }
