@@ -61,7 +61,7 @@ class store_claim : public std::enable_shared_from_this<store_claim> {
     store_calls::txn request{
         {store_calls::is_unchanged(barrier_)}, {put_}, {store_calls::range{{barrier_.key}}}};
     if (SYNOD_MUTANT(late_claim_is_accepted, false, true)) request.compares.clear();
-    steps().send_once(
+    steps().send_or_resolve(
         request,
         [self, next](store_result const& outcome) {
           if (outcome.succeeded) return self->created(outcome.revision, next);

@@ -83,7 +83,7 @@ class store_addition : public std::enable_shared_from_this<store_addition> {
     store_calls::txn const request{
         {store_calls::is_unchanged(seen)}, {store_calls::put{key_, new_value()}}, {lookup()}};
     sent_ = steps_.store->clock().now();
-    steps_.send_once(
+    steps_.send_or_resolve(
         request,
         [self](store_result const& outcome) {
           outcome.succeeded ? self->finish(outcome.revision) : self->retry(outcome);

@@ -75,8 +75,8 @@ struct store_steps {
   }
   /// Calls `in_doubt` if the request may have been executed, or may still be.
   void send_once(store_calls::operation const& request, continuation const& next,
-                 std::function<void()> const& in_doubt) const {
-    mvcc::collect(store, request, limited_to(call_timeout()),
+                 std::function<void()> const& in_doubt, duration longest = no_timeout) const {
+    mvcc::collect(store, request, limited_to(std::min(longest, call_timeout())),
                   [=, steps = *this](reply<store_result> const& response) {
                     if (response) return next(*response);
                     bool const is_read = std::holds_alternative<store_calls::range>(request);
@@ -88,16 +88,26 @@ struct store_steps {
                     steps.after(retry_pause, [=] { steps.send_once(request, next, in_doubt); });
                   });
   }
+  /// For a write whose outcome `resolve` can determine. It does not wait for etcd's own timeout (7
+  /// s), which is how a request that was forwarded to a dead leader ends.
+  void send_or_resolve(store_calls::operation const& request, continuation const& next,
+                       std::function<void()> const& resolve) const {
+    send_once(request, next, resolve, seconds(2));
+  }
   /// For a request whose copies do no harm, however late they arrive.
   void send(store_calls::operation const& request, continuation const& next) const {
     send_once(request, next, [=, steps = *this] { steps.resend(request, next); });
   }
   /// Like `send`, but a failure after a lost response is `unknown`.
   void write(store_calls::operation const& request, continuation const& next) const {
-    send_once(request, next, [=, steps = *this] { steps.doubtful().resend(request, next); });
+    send_or_resolve(request, next, [=, steps = *this] { steps.doubtful().resend(request, next); });
   }
-  void resend(store_calls::operation const& request, continuation const& next) const {
-    after(retry_pause, [=, steps = *this] { steps.send(request, next); });
+  void resend(store_calls::operation const& request, continuation const& next,
+              duration pause = retry_pause) const {
+    duration const longer = std::min(duration{pause.ns * 2}, milliseconds(300));
+    after(pause, [=, steps = *this] {
+      steps.send_once(request, next, [=] { steps.resend(request, next, longer); });
+    });
   }
   store_steps doubtful() const {
     return or_else([end = fail](call_status) { end(call_status::unknown); });
