@@ -3,7 +3,7 @@
 # The tag `[tests/<module>]` chooses the cases in the files of one module.
 
 set(SYNOD_TESTS "plain;modules;programs;heavy" CACHE STRING
-  "Which: plain (without Catch2), modules (of the library), programs (of server, proxy and charts), \
+  "Which: plain (without Catch2), modules (of the library), programs (of server, proxy, charts and backends), \
 heavy (the longest cases, and the pages' code), searches (by simulation)")
 option(SYNOD_TESTS_MUTANTS "Tests of some modules once more under known wrong rules" OFF)
 option(SYNOD_TESTS_IN_GROUPS "Modules share programs: much faster for all of them, slower for one" ON)
@@ -85,7 +85,7 @@ synod_group(replicas adapters_rocksdb replica store)
 synod_group(shards shard shard_tcp)
 
 # These take longest, and mostly wait: every other case runs in a second process.
-set(in_two_halves adapters_rocksdb service_tcp)
+set(in_two_halves adapters_rocksdb backends service_tcp)
 
 # synod_test(NAME <module> SOURCES <a_test.cpp> ... [LIBS <target> ...])
 function(synod_test)
@@ -130,10 +130,10 @@ endfunction()
 file(GLOB tests CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */*_test.cpp)
 set(modules ${tests})
 list(TRANSFORM modules REPLACE "/.*" "")
-list(PREPEND modules shard coordination machine adapters_asio raft ring) # their units are the largest, and begin first
+list(PREPEND modules shard backends coordination machine adapters_asio raft ring) # their units are the largest, and begin first
 list(REMOVE_DUPLICATES modules)
 if(NOT "programs" IN_LIST SYNOD_TESTS)
-  list(REMOVE_ITEM modules ${programs})
+  list(REMOVE_ITEM modules backends ${programs})
 endif()
 foreach(module IN LISTS modules)
   if(NOT program_of_${module})
@@ -173,6 +173,20 @@ foreach(module IN LISTS modules)
       synod_test(NAME ${module} SOURCES ${sources} LIBS synod::tls synod::asio)
     else()
       message(STATUS "synod: the tests of ${module} need synod::asio and synod::tls")
+    endif()
+  elseif(module STREQUAL "backends") # starts real servers: see backends/servers.hpp
+    find_program(SYNOD_PATH_OF_ETCD etcd)
+    find_program(SYNOD_PATH_OF_ETCDCTL etcdctl)
+    find_program(SYNOD_PATH_OF_REDIS redis-server)
+    if(TARGET synod::etcd AND TARGET synod::redis AND TARGET synod::tls AND TARGET synod::asio
+        AND SYNOD_PATH_OF_ETCD AND SYNOD_PATH_OF_ETCDCTL AND SYNOD_PATH_OF_REDIS)
+      synod_test(NAME backends SOURCES ${sources} LIBS synod::etcd synod::redis synod::tls synod::asio)
+      set_property(TARGET synod-test-backends APPEND PROPERTY UNIT_EXAMPLES
+        "#include \"tests/backends/engine.cpp\"" "#include \"tests/backends/synod_engine.cpp\"")
+      set_property(TEST backends backends.odd APPEND PROPERTY LABELS extra)
+    else()
+      message(STATUS "synod: leaving out the tests of backends; they need the components etcd, redis, "
+        "tls and asio, and the programs etcd, etcdctl and redis-server")
     endif()
   elseif(module STREQUAL "tls")
     if(TARGET synod::tls)
@@ -302,6 +316,13 @@ if(SYNOD_TESTS_MUTANTS)
     store_reads_compacted store_watch_skips_compacted transact_misses_deletes transact_misses_puts
     transact_reads_latest transact_retries_unknown unknown_claim_is_kept waiter_never_withdraws
     watcher_splits_revisions)
+  if(TEST backends)
+    synod_mutants(NAME backends MUTANTS
+      claims_share_a_key deleted_waiter_gets_lock late_claim_is_accepted lost_addition_is_repeated
+      nested_names_share_a_lock etcd_pages_read_latest etcd_repeats_lost_write etcd_watch_resumes_late
+      redis_never_reclaims redis_resends_as_new redis_resends_without_session redis_waiter_never_withdraws)
+    set_property(TEST backends.mutants APPEND PROPERTY LABELS extra)
+  endif()
   if(TEST server)
     synod_mutants(NAME server MUTANTS
       lua_keeps_state redis_batch_ignores_quota redis_expiry_keeps_watch redis_limit_keeps_writes
@@ -347,7 +368,7 @@ endif()
 
 # What takes longest begins first.
 foreach(long adapters_rocksdb adapters_rocksdb.odd service_tcp service_tcp.odd adapters_asio proxy ring tls
-    file_log.heavy ring.heavy service_tcp.mutants ring.mutants)
+    backends backends.odd backends.mutants file_log.heavy ring.heavy service_tcp.mutants ring.mutants)
   if(TEST ${long})
     set_tests_properties(${long} PROPERTIES COST 20)
   endif()

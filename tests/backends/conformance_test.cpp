@@ -400,10 +400,12 @@ void put_executes_once(setup& at) {
 
 }  // namespace
 
-TEST_CASE("conformance: mutexes and counters",
+TEST_CASE("conformance: exclusion and names",
           "[conformance][claims_share_a_key][nested_names_share_a_lock]") {
-  check_on(all_engines, {mutex_excludes, names_are_independent, waiters_withdraw, counter_counts,
-                         stopping_ends_operations});
+  check_on(all_engines, {mutex_excludes, names_are_independent});
+}
+TEST_CASE("conformance: withdrawal, counting and stopping", "[conformance]") {
+  check_on(all_engines, {waiters_withdraw, counter_counts, stopping_ends_operations});
 }
 TEST_CASE("conformance: mutexes with lost and late messages",
           "[conformance][late_claim_is_accepted]") {
