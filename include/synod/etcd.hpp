@@ -40,11 +40,12 @@ class etcd_client {
   /// Connects on first use. Throws `service_error` for an invalid option.
   explicit etcd_client(etcd_options options) {
     adapters::detail::blocked_signals const inherited;
+    std::size_t const max_calls = options.max_calls;
     connection_ = std::make_shared<adapters::detail::etcd::connection>(std::move(options));
     store_ = std::make_shared<adapters::detail::etcd::remote_store>(connection_);
     leases_ = std::make_shared<adapters::detail::etcd::remote_leases>(connection_);
     locks_ = std::make_shared<coordination::detail::store_locks>(store_, leases_);
-    counters_ = std::make_shared<coordination::detail::store_counters>(store_, leases_);
+    counters_ = std::make_shared<coordination::detail::store_counters>(store_, max_calls);
     registry_ = std::make_shared<coordination::detail::store_registry>(store_, leases_);
     thread_ = std::thread([shared = connection_] { shared->run(); });
   }

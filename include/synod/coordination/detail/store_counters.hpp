@@ -19,7 +19,6 @@
 #include "synod/base/random.hpp"
 #include "synod/coordination/detail/counter_backend.hpp"
 #include "synod/coordination/detail/name_turns.hpp"
-#include "synod/service/lease.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
 
@@ -133,8 +132,7 @@ class store_addition : public std::enable_shared_from_this<store_addition> {
 class store_counters final : public counter_backend {
  public:
   /// Beyond `max_additions` unfinished ones, `add` is `overloaded`.
-  store_counters(mvcc::backend_ptr store, std::shared_ptr<lease_backend const> const& /*unused*/,
-                 std::size_t max_additions = 10'000)
+  store_counters(mvcc::backend_ptr store, std::size_t max_additions)
       : store_(std::move(store)), turns_(std::make_shared<name_turns>(max_additions)) {
     std::random_device entropy;
     last_id_ = std::uniform_int_distribution<std::uint64_t>{}(entropy);
