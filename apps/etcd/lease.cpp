@@ -161,9 +161,32 @@ class keep_alive_stream final : public stream_handler,
   bool has_ended_ = false;
 };
 
+void renew_leases_from(member& node, std::uint64_t term, synod::lease_id first) {
+  if (node.term() != term || node.leader() != node.id()) return;
+  node.calls().submit(lease_calls::renew_from{first},
+                      [&node, term, first](synod::reply<synod::lease_id> const& next) {
+                        if (!next.done()) {
+                          node.after(std::chrono::milliseconds{100}, [&node, term, first] {
+                            renew_leases_from(node, term, first);
+                          });
+                        } else if (*next != synod::lease_id{}) {
+                          renew_leases_from(node, term, *next);
+                        }
+                      });
+}
+
+/// As in etcd, a new leader restarts every TTL, which gives holders time to reconnect.
+void renew_leases_after_elections(member& node) {
+  node.on_applied([&node, last_term = std::uint64_t{0}]() mutable {
+    if (node.leader() == node.id() && std::exchange(last_term, node.term()) != node.term())
+      renew_leases_from(node, last_term, {});
+  });
+}
+
 }  // namespace
 
 void add_lease(routes& to, member& node) {
+  renew_leases_after_elections(node);
   auto const on_node = [&node](auto serve) { return std::bind_front(serve, std::ref(node)); };
   to.add_unary<pb::LeaseGrantRequest>("/etcdserverpb.Lease/LeaseGrant", {"/lease/grant"},
                                       on_node(serve_grant));

@@ -96,6 +96,16 @@ machine::lease_outcome machine::apply(context const& in, lease_calls::inspect co
   return found;
 }
 
+synod::lease_id machine::apply(context const& in, lease_calls::renew_from const& call) {
+  constexpr std::size_t per_command = 1024;
+  std::vector<synod::lease_id> batch;
+  auto at = leases->live.lower_bound(call.first);
+  for (; at != leases->live.end() && batch.size() < per_command; ++at) batch.push_back(at->first);
+  synod::lease_id const next = at == leases->live.end() ? synod::lease_id{} : at->first;
+  for (synod::lease_id const id : batch) (void)leases.apply(in, synod::renew_lease{id});
+  return next;
+}
+
 synod::fallible<std::uint64_t> machine::apply(context const& in, import_calls::begin const& call) {
   if (call.revision < 1 || call.revision > max_imported_revision)
     return call_status::invalid_argument;

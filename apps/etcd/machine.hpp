@@ -41,7 +41,8 @@ struct machine {
   using calls =
       synod::calls_with_parts<publish_member, set_alarm, lease_calls::grant, lease_calls::renew,
                               lease_calls::revoke, lease_calls::inspect, import_calls::begin,
-                              import_calls::add, import_calls::read, import_calls::finish>;
+                              import_calls::add, import_calls::read, import_calls::finish,
+                              lease_calls::renew_from>;
   using context = synod::context;
   using lease_outcome = synod::fallible<lease_calls::outcome>;
   static constexpr bool snapshot_by_copy = true;
@@ -65,6 +66,7 @@ struct machine {
   lease_outcome apply(context const& in, lease_calls::renew const& call);
   lease_outcome apply(context const& in, lease_calls::revoke const& call);
   lease_outcome apply(context const& in, lease_calls::inspect const& call);
+  synod::lease_id apply(context const& in, lease_calls::renew_from const& call);
 
   synod::fallible<std::uint64_t> apply(context const& in, import_calls::begin const& call);
   synod::fallible<> apply(import_calls::add const& call);

@@ -29,6 +29,11 @@ struct inspect {
   static constexpr bool allowed_when_full = true;
   synod::lease_id id{};
 };
+/// Renews a bounded number of leases, from `first` on. Responds with the next ID, or 0 at the end.
+struct renew_from {
+  static constexpr bool allowed_when_full = true;
+  synod::lease_id first{};
+};
 struct outcome {
   std::int64_t revision = 0;
   synod::lease_id id{};

@@ -63,7 +63,7 @@ class Cluster(EtcdTest):
                 self.assertEqual(late.get("key", serializable=True), "new")
             late.kill()
 
-    def test_move_leader(self) -> None:
+    def test_move_leader_and_restart_leases(self) -> None:
         leader, target, other = self.start_cluster()
 
         def move(at: Member, to: int) -> object:
@@ -73,7 +73,10 @@ class Cluster(EtcdTest):
         for stranger in (0, 9):
             self.assertEqual(move(leader, stranger), "etcdserver: bad leader transferee")
         self.assertIsNone(move(leader, leader.id))
+        leader.call("/lease/grant", ID=1, TTL=600)
+        eventually(lambda: int(leader.call("/lease/timetolive", ID=1)["TTL"]) <= 597)
         self.assertIsNone(move(leader, target.id))
+        eventually(lambda: int(target.call("/lease/timetolive", ID=1)["TTL"]) > 597)
         self.assertEqual(target.leader(), target.id)
         for command in ("health", "status"):
             done = other.etcdctl("endpoint", command, "--cluster")
