@@ -315,7 +315,8 @@ if(SYNOD_TESTS_MUTANTS)
     store_pages_read_latest store_progress_skips_events store_put_keeps_lease store_put_recreates
     store_reads_compacted store_watch_skips_compacted transact_misses_deletes transact_misses_puts
     transact_reads_latest transact_retries_unknown unknown_claim_is_kept waiter_never_withdraws
-    watcher_splits_revisions)
+    watcher_splits_revisions
+    store_event_shows_last_write store_strips_boundary_event)
   if(TEST backends)
     synod_mutants(NAME backends MUTANTS
       claims_share_a_key deleted_waiter_gets_lock late_claim_is_accepted lost_addition_is_repeated

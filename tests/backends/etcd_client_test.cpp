@@ -20,7 +20,6 @@ namespace co = synod::coordination;
 namespace op = co::store_calls;
 using synod::call_status;
 using synod::etcd_options;
-using synod::adapters::detail::etcd::denied;
 using synod::test::etcd_cluster;
 using synod::test::eventually;
 
@@ -247,8 +246,8 @@ TEST_CASE("etcd_client logs in, and again when its token is void") {
     servers.etcdctl(words);
   auto const changes = client.db.watch(co::prefix("k"), {.start_revision = 2}).value();
   CHECK(next_key(changes) == "k0");
-  CHECK(client.db.put("other", "").status() == denied);
-  CHECK(client.db.watch({"k", "z"}).status() == denied);
+  CHECK(client.db.put("other", "").status() == call_status::permission_denied);
+  CHECK(client.db.watch({"k", "z"}).status() == call_status::permission_denied);
   CHECK(client.reports("permission denied"));
   CHECK(session{{servers.endpoints(), "ann", "wrong"}}.fails_with("password"));
   CHECK(session{{servers.endpoints()}}.fails_with("user name is empty"));

@@ -100,9 +100,9 @@ TEST_CASE("redis: users, databases and prefixes") {
   options.password = "secret";
   options.database = 3;
   options.key_prefix = "app:";
-  auto const is_rejected = [&](char const* text) {
+  auto const is_rejected = [&](char const* text, call_status as = call_status::permission_denied) {
     redis_client const client{options};
-    return counter{client, "n"}.add().not_done() && reports(client, text);
+    return counter{client, "n"}.add().status() == as && reports(client, text);
   };
   {
     redis_client const client{options};
@@ -118,7 +118,7 @@ TEST_CASE("redis: users, databases and prefixes") {
   CHECK(is_rejected("NOPERM"));
   options.key_prefix = "app:";
   options.database = 99;
-  CHECK(is_rejected("DB index"));
+  CHECK(is_rejected("DB index", call_status::invalid_argument));
   options.password = "wrong";
   CHECK(is_rejected("WRONGPASS"));
   CHECK(server.run({"DBSIZE"}) == "0\n");

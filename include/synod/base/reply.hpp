@@ -66,6 +66,7 @@ enum class call_status : std::uint8_t {
   too_few_nodes,
   too_few_zones,
   not_supported,
+  permission_denied,
 };
 
 constexpr char const* name_of(call_status status) noexcept {
@@ -151,6 +152,8 @@ constexpr char const* name_of(call_status status) noexcept {
       return "not done: too few zones would remain to keep the replicas apart";
     case call_status::not_supported:
       return "not done: this backend or state machine does not support the operation";
+    case call_status::permission_denied:
+      return "not done: wrong user or password, or the user lacks a permission";
   }
   return "?";
 }

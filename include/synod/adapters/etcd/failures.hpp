@@ -14,9 +14,6 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail::etcd {
 
-/// The status for a wrong password or a missing permission.
-inline constexpr call_status denied = call_status::invalid_argument;
-
 struct failure {
   enum class cause : std::uint8_t {
     data,         ///< not executed, and `status` explains why
@@ -52,12 +49,12 @@ inline failure classify(grpc::Status const& error) {
       {"etcdserver: request is too large", {cause::rejected, call_status::too_large}},
       {"grpc: received message larger than max", {cause::rejected, call_status::too_large}},
       {"error unmarshalling request", {cause::rejected, call_status::invalid_argument}},
-      {"etcdserver: permission denied", {cause::rejected, denied}},
-      {"authentication failed", {cause::rejected, denied}},
-      {"invalid auth token", {cause::token, denied}},
-      {"user name is empty", {cause::token, denied}},
-      {"revision of auth store is old", {cause::token, denied}},
-      {"auth: revision in header is old", {cause::token, denied}},
+      {"etcdserver: permission denied", {cause::rejected, call_status::permission_denied}},
+      {"authentication failed", {cause::rejected, call_status::permission_denied}},
+      {"invalid auth token", {cause::token, call_status::permission_denied}},
+      {"user name is empty", {cause::token, call_status::permission_denied}},
+      {"revision of auth store is old", {cause::token, call_status::permission_denied}},
+      {"auth: revision in header is old", {cause::token, call_status::permission_denied}},
       {"etcdserver: no leader", {cause::unreachable}},
       {"etcdserver: not capable", {cause::unreachable}},
       {"etcdserver: rpc not supported for learner", {cause::unreachable}},
@@ -71,8 +68,8 @@ inline failure classify(grpc::Status const& error) {
   switch (error.error_code()) {
     case grpc::INVALID_ARGUMENT: return {cause::rejected, call_status::invalid_argument};
     case grpc::UNIMPLEMENTED: return {cause::rejected, call_status::not_supported};
-    case grpc::PERMISSION_DENIED: return {cause::rejected, denied};
-    case grpc::UNAUTHENTICATED: return {cause::token, denied};
+    case grpc::PERMISSION_DENIED: return {cause::rejected, call_status::permission_denied};
+    case grpc::UNAUTHENTICATED: return {cause::token, call_status::permission_denied};
     default: return {};
   }
 }

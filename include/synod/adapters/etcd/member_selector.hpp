@@ -151,7 +151,8 @@ class member_selector {
     send(*one.link, make_context({}), range_method, encode(revision_query()),
          [this, one, round = round_](grpc::Status const& status, std::string const&) {
            if (round != round_) return;
-           if (!status.ok() && classify(status).status != denied) return probe_again(one, status);
+           if (!status.ok() && classify(status).status != call_status::permission_denied)
+             return probe_again(one, status);
            bool const logs_in = !options_.user.empty() && (needs_login_ || one.link != current_);
            logs_in ? log_in(one) : adopt(one);
          });

@@ -29,7 +29,7 @@ inline bool is_transient_redis_error(std::string const& error) {
 inline call_status redis_error_status(std::string const& error) {
   if (has_redis_code(error, {"OOM"})) return call_status::over_quota;
   if (has_redis_code(error, {"NOAUTH", "WRONGPASS", "NOPERM", "ERR AUTH", "ERR invalid"}))
-    return call_status::invalid_argument;
+    return call_status::permission_denied;
   if (has_redis_code(error, {"ERR DB"})) return call_status::invalid_argument;
   if (has_redis_code(error, {"UNSUITABLE", "CROSSSLOT", "MOVED", "CLUSTERDOWN"}))
     return call_status::not_supported;
