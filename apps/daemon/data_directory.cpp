@@ -31,7 +31,7 @@ void check_directory(std::string const& data) {
   // The store syncs the new directories.
   std::error_code wrong{adapters::detail::make_private_directories(data), std::generic_category()};
   if (wrong) throw failure{exit_data, data + ": cannot be created: " + wrong.message()};
-  if (!fs::is_directory(data, wrong)) throw failure{exit_data, data + ": is no directory"};
+  if (!fs::is_directory(data, wrong)) throw failure{exit_data, data + ": is not a directory"};
   bool log = false;
   std::string other;
   for (auto const& entry : fs::directory_iterator{data, wrong}) {
@@ -41,8 +41,9 @@ void check_directory(std::string const& data) {
   }
   if (wrong) throw failure{exit_data, data + ": cannot be read: " + wrong.message()};
   if (!log && !other.empty()) {
-    throw failure{exit_data, data + ": holds '" + other +
-                                 "' and no log of a node: it is neither empty nor this server's"};
+    throw failure{exit_data,
+                  data + ": contains '" + other +
+                      "' but no log; --data must be empty or this node's data directory"};
   }
 }
 
@@ -117,7 +118,7 @@ opened_log open_data_directory(node_options const& options, std::function<void()
 
 void leave_alone(node_options const& options, event_log& out) {
   if (std::error_code unknown; !fs::exists(options.data + "/log", unknown)) {
-    throw failure{exit_data, options.data + ": holds no log of a node"};
+    throw failure{exit_data, options.data + ": contains no log"};
   }
   synod::any_log log = open_data_directory(options, {}).log;
   std::string const at = to_text(options.own_address());
@@ -126,7 +127,7 @@ void leave_alone(node_options const& options, event_log& out) {
   if (wrong.code != synod::errc::ok) {
     throw failure{exit_data, text_of(options.data, ": ", to_text(wrong), " ", log.last_error())};
   }
-  out.info(text_of("from now on node ", options.id, " is a cluster of its own, at ", at,
+  out.info(text_of("from now on node ", options.id, " is a single-node cluster, at ", at,
                    ". Start it without --alone, and never start the others again"));
 }
 

@@ -14,7 +14,7 @@ acceptor_list listen_for_clients(boost::asio::io_context& loop,
   if (!failed) failed = synod::adapters::detail::open_listeners(loop, endpoints, acceptors);
   if (failed) {
     throw failure{exit_address,
-                  "--listen: " + to_text(where) + " cannot be listened on: " + failed.message()};
+                  "--listen: " + to_text(where) + " cannot be bound: " + failed.message()};
   }
   return acceptors;
 }

@@ -51,7 +51,7 @@ void event_log::write(log_level level, std::string_view text) {
   if (!speaks(level)) return;
   auto const at = std::chrono::system_clock::now();
   if (dropped_ != 0 &&
-      put(log_line(at, log_level::warn, node_, text_of(dropped_, " lines of the log are lost")))) {
+      put(log_line(at, log_level::warn, node_, text_of(dropped_, " log lines were dropped")))) {
     dropped_ = 0;
   }
   if (!put(log_line(at, level, node_, text))) ++dropped_;
@@ -68,7 +68,7 @@ void event_log::write(log_level level, repeated_event& place, std::string_view t
   if (place.unsaid == 0) {
     write(level, text);
   } else {
-    write(level, text_of(text, " (repeats since it was last said: ", place.unsaid, ")"));
+    write(level, text_of(text, " (repeats since last logged: ", place.unsaid, ")"));
   }
   place.unsaid = 0;
 }

@@ -31,9 +31,9 @@ void check_together(node_options const& o) {
   if (o.data.empty()) refuse("--data: the directory name is empty");
   if (o.replaces == o.id) refuse("--replace: a node that replaces another one needs a new --id");
   if (o.joins && !o.alone && o.peers.size() == 1)
-    refuse("--peers: a node that joins must know one of the others");
+    refuse("--peers: a joining node must list at least one existing member");
   if (o.election_timeout_ms < 2 * o.heartbeat_ms) {
-    refuse("--election-timeout-ms: less than twice --heartbeat-ms");
+    refuse("--election-timeout-ms: must be at least twice --heartbeat-ms");
   }
   if (o.certificate.empty() != o.key.empty() || o.key.empty() != o.authorities.empty()) {
     refuse("--tls-certificate, --tls-key and --tls-authorities: all three are needed, or none");

@@ -59,7 +59,7 @@ struct node_options {
   std::uint32_t quota_mib = 0;
   std::uint32_t disk_reserve_mib = 32;
   /// How this program's operators change the list of nodes; for messages.
-  std::string change_nodes_advice = "say SYNOD NODES";
+  std::string change_nodes_advice = "send SYNOD NODES";
 
   /// Where this node listens for the others.
   synod::adapters::peer_address const& own_address() const;

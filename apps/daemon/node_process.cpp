@@ -106,7 +106,7 @@ void node_process::run(std::string const& clients_at, std::function<void()> cons
   block_reload_signal(false);  // threads that started earlier, such as RocksDB's, keep it blocked
   stop_signals_.async_wait([&](boost::system::error_code stopped, int) {
     if (stopped) return;
-    out_.info("asked to stop: takes no more requests, answers those under way");
+    out_.info("shutting down: rejecting new requests, finishing those in flight");
     drain();
   });
   out_.info(text_of("ready: clients ", clients_at, ", nodes ", to_text(options_.own_address()),
@@ -126,7 +126,7 @@ exit_code run_node(node_options const& options, std::function<void(node_process&
   event_log out{options.least, options.id};
   log_of_violations = &out;
   synod::set_contract_handler([](synod::contract_violation const& what) {
-    log_of_violations->error("a defect of the program: " + to_text(what));
+    log_of_violations->error("internal error: " + to_text(what));
     std::_Exit(exit_internal);
   });
   try {
@@ -142,10 +142,10 @@ exit_code run_node(node_options const& options, std::function<void(node_process&
     out.error(why.text);
     return why.code;
   } catch (std::bad_alloc const&) {
-    out.error("the machine is out of memory");
+    out.error("out of memory");
     return exit_internal;
   } catch (std::exception const& wrong) {
-    out.error(text_of("a defect of the program: ", wrong.what()));
+    out.error(text_of("internal error: ", wrong.what()));
     return exit_internal;
   }
 }

@@ -23,7 +23,7 @@ std::string check_quorum(cluster_view const& now, node_list const& next) {
   }
   if (2 * away.size() < voters) return {};
   return text_of("there would be no quorum: of the ", voters,
-                 " voters that would be left, this node does not reach node ", list_of(away));
+                 " remaining voters, this node cannot reach node ", list_of(away));
 }
 
 std::vector<std::byte> entry_of(auto const& command) {

@@ -31,7 +31,7 @@ class run {
  public:
   agree_result go() {
     said_.event("agree: 3 nodes, " + std::to_string(sessions) +
-                " sessions that count, one request out each; a sync takes " +
+                " sessions increment a counter, one request in flight each; a sync takes " +
                 fixed(in_milliseconds(sync_delay), 0) + " ms");
     while (now() < all_ends && !is_over()) {
       kill_or_restart();
@@ -68,7 +68,7 @@ class run {
     answers_[i] += answered;
     if (!kills_.empty() && kills_.back().first_answer_after == synod::instant{}) {
       kills_.back().first_answer_after = at;
-      said_.event(fixed(in_seconds(at), 2) + " s  first answer of a new leader, after " +
+      said_.event(fixed(in_seconds(at), 2) + " s  first response from a new leader, after " +
                   fixed(in_milliseconds(kills_.back().without_leader()), 0) + " ms without one");
     }
     moved_ = true;
@@ -94,7 +94,7 @@ class run {
     k.unsynced_writes = cluster_.kill(node);
     k.in_flight = clients_.lost_connection(cluster::nodes[node]);
     said_.event(fixed(in_seconds(at), 2) + " s  killed node " + std::to_string(k.node) +
-                ", which leads: " + std::to_string(k.in_flight) + " requests in flight, " +
+                ", the leader: " + std::to_string(k.in_flight) + " requests in flight, " +
                 std::to_string(k.unsynced_writes) + " writes not on its disk");
     kills_.push_back(k);
     down_ = node;
@@ -104,7 +104,7 @@ class run {
     cluster_.start(*down_, at);
     kills_.back().restarted = at;
     said_.event(fixed(in_seconds(at), 2) + " s  node " + std::to_string(*down_ + 1) +
-                " starts again, from its disk");
+                " restarts from its disk");
     down_.reset();
   }
 

@@ -90,11 +90,11 @@ void tell(demo::agree_result const& r) {
                 k.in_flight, static_cast<double>(k.without_leader().ns) / 1e6);
   }
   if (r.repeated != 0) {
-    std::printf("  %llu requests stand in the log again, and were not counted again\n",
+    std::printf("  %llu retried requests appear in the log twice and were counted once\n",
                 static_cast<unsigned long long>(r.repeated));
   }
-  if (!r.nodes_agree) std::puts("  FAILED: the nodes do not hold the same");
-  if (r.bad_answers != 0) std::puts("  FAILED: clients got answers that make no sense");
+  if (!r.nodes_agree) std::puts("  FAILED: the nodes' states differ");
+  if (r.bad_answers != 0) std::puts("  FAILED: clients received invalid responses");
   if (r.acknowledged < demo::fewest_acknowledged) std::puts("  FAILED: too few acknowledged");
   if (!r.passed()) std::puts("demo: FAILED");
 }
@@ -105,7 +105,7 @@ void tell(demo::serve_result const& r) {
   std::printf("plain clients: acknowledged %llu, found %llu, unknown %llu\n",
               number(r.plain.acknowledged), number(r.plain_found), number(r.plain.unknown));
   for (auto const& k : r.kills) {
-    std::printf("  node %zu killed: %zu requests in flight, %.0f ms without an answer\n", k.node,
+    std::printf("  node %zu killed: %zu requests in flight, %.0f ms without a response\n", k.node,
                 k.in_flight, static_cast<double>(k.without_leader().ns) / 1e6);
   }
   auto const wrong = [](bool is_so, char const* what) {
@@ -116,12 +116,12 @@ void tell(demo::serve_result const& r) {
     std::puts("demo: FAILED");
     return;
   }
-  wrong(r.found != r.acknowledged, "what sessions were told is not what is found");
-  wrong(r.plain_found < r.plain.acknowledged, "plain clients lost what they were told");
+  wrong(r.found != r.acknowledged, "the counter differs from the writes acknowledged to sessions");
+  wrong(r.plain_found < r.plain.acknowledged, "writes acknowledged to plain clients were lost");
   wrong(r.plain_found > r.plain.acknowledged + r.plain.unknown,
-        "more is found than plain clients can have done");
+        "the counter exceeds the writes that plain clients sent");
   wrong(r.acknowledged < demo::fewest_acknowledged, "too few acknowledged");
-  wrong(!r.nodes_agree, "the nodes do not answer the same");
+  wrong(!r.nodes_agree, "the nodes' responses differ");
   wrong(!r.stopped_clean, "a server did not stop cleanly");
   if (!r.passed()) std::puts("demo: FAILED");
 }
@@ -162,9 +162,7 @@ int run(int count, char** words) {
   }
   if (chosen->serve.server.empty()) chosen->serve.server = server_beside(words[0]);
   if (!chosen->embedded && !is_program(chosen->serve.server)) {
-    std::fprintf(stderr,
-                 "demo: there is no %s: it needs RocksDB and CLI11 when it is built (./dev demo "
-                 "installs them); --embedded does without\n",
+    std::fprintf(stderr, "demo: %s not found; build it with ./dev demo, or use --embedded\n",
                  text::escaped(chosen->serve.server).c_str());
     return 1;
   }

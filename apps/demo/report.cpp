@@ -112,7 +112,7 @@ std::string place_part(place_result const& placed) {
   std::string out = element("h2", "Place") + "\n";
   out += element("p", grouped(placed.keys) + " keys (" + placed.keys_from + ") on " +
                           std::to_string(placed.nodes.size() - 1) +
-                          " weighted nodes of a hash ring; then one more node comes.");
+                          " weighted nodes of a hash ring; then one node is added.");
   out += "<div class=\"figures\">\n";
   out += figure(grouped(placed.keys), "keys placed");
   out += figure(grouped(placed.keys_moved), "keys moved to " + newest + ", " + percent(part));
@@ -197,7 +197,7 @@ class over_time {
   void gap(leader_kill const& k) {
     double const from = x(in_seconds(k.last_answer_before));
     d_.rect(from, top, x(in_seconds(k.first_answer_after)) - from, bottom - top, "gap",
-            "no answer for " + in_milliseconds(k.without_leader()));
+            "no response for " + in_milliseconds(k.without_leader()));
   }
   void marks(leader_kill const& k) {
     double const killed = x(in_seconds(k.at));
@@ -225,7 +225,7 @@ std::string throughput(timeline const& of) {
     rates.push_back(static_cast<double>(n) * 1e9 / static_cast<double>(of.bucket.ns));
     most = std::max(most, rates.back());
   }
-  over_time chart(of, most, "answers a second");
+  over_time chart(of, most, "responses per second");
   chart.curve(rates, true, "curve");
   return chart.svg();
 }
@@ -250,24 +250,24 @@ std::string agree_part(agree_result const& r) {
   auto const zero = [](std::uint64_t n) { return n == 0 ? "good" : "bad"; };
   std::string out = element("h2", "Agree") + "\n";
   out += element("p", std::to_string(r.sessions) +
-                          " clients raise a counter on three nodes, each with one request out. The "
-                          "node that leads loses its power twice: its process ends, what its disk "
-                          "had not synced is gone. A second later it starts again from its disk.");
+                          " clients increment a counter on three nodes, each with one request in "
+                          "flight. The leader loses power twice, and with it all unsynced writes. "
+                          "A second later it restarts from its disk.");
   out += "<div class=\"figures\">\n";
   out += figure(grouped(r.acknowledged), "acknowledged");
   out += figure(grouped(r.found), "found on all nodes", r.found == r.acknowledged ? "good" : "bad");
   out += figure(grouped(r.lost), "lost", zero(r.lost));
   out += figure(grouped(r.duplicated), "duplicated", zero(r.duplicated));
   out += "</div>\n";
-  out += card("Answers a second, every " + in_milliseconds(r.bucket), throughput(r));
+  out += card("Responses per second, every " + in_milliseconds(r.bucket), throughput(r));
   out += card("The kills", kills(r, true));
   out += element(
       "p", "A sync of a disk takes " + in_milliseconds(r.sync_delay) +
                " here. All nodes share one process and one thread: while one is slow, for instance "
                "because its log grows into new memory or it catches up, all are. " +
                grouped(r.repeated) +
-               " requests stand in the log more than once, because their clients could "
-               "not know whether they had been counted. They were counted once.");
+               " requests appear in the log more than once, because their clients retried them. "
+               "They were counted once.");
   return out;
 }
 
@@ -288,7 +288,7 @@ std::string waits(serve_result const& r) {
   // Who waits through an election waits long: the axis ends where most of the time is below it.
   std::sort(all.begin(), all.end());
   double const most = all.empty() ? 1 : std::max(1.0, 2 * all[all.size() * 8 / 10]);
-  over_time chart(r, most, "time to an answer");
+  over_time chart(r, most, "response time");
   chart.curve(slow, false, "curve thin");
   chart.curve(median, false, "curve");
   return chart.svg(" ms");
@@ -296,7 +296,7 @@ std::string waits(serve_result const& r) {
 
 std::string plain_clients(serve_result const& r) {
   std::string out =
-      "<div class=\"scroll\"><table>\n" + row({"program", "rounds", "broken off", "commands",
+      "<div class=\"scroll\"><table>\n" + row({"program", "rounds", "aborted", "commands",
                                                "acknowledged", "unknown", "certainly not executed"},
                                               "th");
   auto const line = [](std::string const& name, plain_counts const& c) {
@@ -313,10 +313,9 @@ std::string serve_part(serve_result const& r) {
                  "Three processes of synod-server on loopback, each with its log on the disk, "
                  "where every write is synced before it counts. " +
                      std::to_string(r.sessions) +
-                     " clients raise a counter through sessions, each with one request out; "
-                     "redis-benchmark and redis-cli raise two more, as they do with any "
-                     "server. SIGKILL ends the process that leads, twice. A second later it "
-                     "starts again from its disk.");
+                     " clients increment a counter through sessions, each with one request in "
+                     "flight; redis-benchmark and redis-cli increment two more. The leader is "
+                     "killed twice with SIGKILL. A second later it restarts from its disk.");
   out += "<div class=\"figures\">\n";
   out += figure(grouped(r.acknowledged), "acknowledged to sessions");
   out += figure(grouped(r.found), "found of them", r.found == r.acknowledged ? "good" : "bad");
@@ -326,11 +325,12 @@ std::string serve_part(serve_result const& r) {
   out += figure(grouped(r.plain_found), "found of them", plain_agrees ? "good" : "bad");
   out += figure(grouped(r.plain.unknown), "may or may not have been executed");
   out += "</div>\n";
-  out += card("Answers a second to sessions, every " + in_milliseconds(r.bucket), throughput(r));
+  out +=
+      card("Responses per second to sessions, every " + in_milliseconds(r.bucket), throughput(r));
   std::string const key =
       "<p class=\"key\"><i class=\"swatch-main\"></i>half of them waited less"
       "<i class=\"swatch-light\"></i>99 of 100 waited less; cut off at the top</p>\n";
-  out += card("Time to an answer, with all attempts", key + waits(r));
+  out += card("Response time, including retries", key + waits(r));
   out += card("The kills", kills(r, false));
   out += card("Plain clients", plain_clients(r));
   out += element("p", "A session client repeats a request until it is answered, " +

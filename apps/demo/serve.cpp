@@ -66,11 +66,11 @@ class run {
       failure_ = "interrupted by signal " + std::to_string(which);
     } else if (auto const dead = nodes_.died()) {
       failure_ =
-          "node " + std::to_string(*dead + 1) + " ended by itself: see " + nodes_.log_of(*dead);
+          "node " + std::to_string(*dead + 1) + " exited unexpectedly: see " + nodes_.log_of(*dead);
     } else if (load_->bad_answers() != 0) {  // its client would get the same for ever
-      failure_ = "a client got an answer that makes no sense: " + load_->bad_answer();
+      failure_ = "a client received an invalid response: " + load_->bad_answer();
     } else if (now() > synod::instant{} + longest) {
-      failure_ = "not over after " + std::to_string(longest.ns / 1'000'000'000) + " s";
+      failure_ = "not finished after " + std::to_string(longest.ns / 1'000'000'000) + " s";
     }
     return failure_.empty();
   }
@@ -143,8 +143,8 @@ class run {
     benchmark_->killed(node, at);
     cli_->killed(node, at);
     said_.event(fixed(in_seconds(at), 2) + " s  SIGKILL to node " + std::to_string(k.node) +
-                ", which leads: " + std::to_string(k.in_flight) +
-                " requests of session clients in flight, redis-benchmark under way");
+                ", the leader: " + std::to_string(k.in_flight) +
+                " requests of session clients in flight, redis-benchmark running");
     kills_.push_back(k);
     down_ = node;
   }
@@ -154,7 +154,7 @@ class run {
     kills_.back().restarted = at;
     next_kill_ = at + before_a_kill;
     said_.event(fixed(in_seconds(at), 2) + " s  node " + std::to_string(*down_ + 1) +
-                " starts again, from its disk");
+                " restarts from its disk");
     down_.reset();
   }
 

@@ -171,10 +171,10 @@ int main(int count, char** words) {
                                               1u, options.attempt_timeout_ms);
     }
     if (options.hedge_after_ms != 0 && (options.tcp || options.attempts == 1)) {
-      throw CLI::ValidationError("--hedge-after-ms: no second copy with --tcp or --attempts 1");
+      throw CLI::ValidationError("--hedge-after-ms cannot be combined with --tcp or --attempts 1");
     }
     if (!is_demo && options.backends.empty()) {
-      throw CLI::ValidationError("--backend: at least one, or --demo");
+      throw CLI::ValidationError("--backend is required unless --demo is given");
     }
   } catch (CLI::ParseError const& wrong) {
     return line.exit(wrong) == 0 ? 0 : 2;

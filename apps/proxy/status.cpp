@@ -91,7 +91,7 @@ std::string metrics(proxy const& about) {
   one("retries_denied_total", "Retries and copies beyond --retry-percent, which were not made.",
       about.policies.budget.denied);
   one("refused_total", "Requests and clients beyond a limit.", told.refused);
-  one("timed_out_total", "Requests without an answer in time.", told.timed_out);
+  one("timed_out_total", "Requests that timed out.", told.timed_out);
   one("failed_total", "Requests that no backend answered.", told.failed);
   begin("responses_total", "counter", "Responses by the class of their status.");
   for (std::size_t i = 1; i < told.responses.size(); ++i) {
@@ -102,7 +102,7 @@ std::string metrics(proxy const& about) {
     out << "synod_proxy_latency_seconds{quantile=\"" << q << "\"} "
         << seconds_of(told.latencies.quantile(std::stod(q))) << '\n';
   }
-  begin("clients", "gauge", "Connections of clients.");
+  begin("clients", "gauge", "Open client connections.");
   out << "synod_proxy_clients " << about.clients << '\n';
 
   // A backend that is listed repeatedly still has one series: Prometheus rejects duplicates.
@@ -129,7 +129,7 @@ std::string metrics(proxy const& about) {
        sum_of(&backend::failures));
   each("backend_ejections_total", "counter", "How often it was ejected.",
        sum_of(&backend::ejections));
-  each("backend_active", "gauge", "Requests that it has now.", sum_of(&backend::active));
+  each("backend_active", "gauge", "Requests in flight.", sum_of(&backend::active));
   each("backend_ejected", "gauge", "1 while it is ejected.", [&](entries const& listed) {
     return std::all_of(listed.begin(), listed.end(),
                        [&](std::uint32_t i) { return about.behind.is_ejected(i); });

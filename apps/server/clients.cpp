@@ -57,7 +57,7 @@ void clients::accept(std::size_t index) {
     if (!wrong) admit(std::move(socket));
     if (!wrong || wrong == asio::error::would_block) return accept(index);
     out_.write(log_level::warn, accept_said_,
-               text_of("a client could not be taken: ", wrong.message()));
+               text_of("cannot accept a client connection: ", wrong.message()));
     paused_.push_back(index);
   });
 }
@@ -184,10 +184,11 @@ bool clients::has_room(connection& asks, std::size_t more) {
     }
     ++counts_.evicted;
     out_.write(log_level::warn, evicted_said_,
-               text_of("client ", largest->from(), " ended: it holds ", largest->charged,
-                       " bytes, the most, and all clients together hold what they may"));
+               text_of("client ", largest->from(), " disconnected: it uses ", largest->charged,
+                       " bytes, more than any other, and --client-memory-mib is exhausted"));
     auto const ended = largest->shared_from_this();
-    ended->end_with("ERR the memory for clients is used up, and this one holds the most of it");
+    ended->end_with(
+        "ERR client memory is exhausted (--client-memory-mib), and this connection uses the most");
     if (ended.get() == &asks) return false;
   }
   return true;
@@ -254,9 +255,9 @@ std::string clients::log_in(connection& which, std::string_view name, std::strin
     which.user = name;
     return {};
   }
-  if (said == users::verdict::busy) return "ERR too many passwords are tried: try again later";
+  if (said == users::verdict::busy) return "ERR too many authentication attempts: try again later";
   out_.write(log_level::warn, password_said_,
-             text_of("client ", which.from(), ": a wrong password, or no user, for '",
+             text_of("client ", which.from(), ": wrong password or unknown user '",
                      name.substr(0, 64), "'"));
   return "WRONGPASS invalid username-password pair or user is disabled.";
 }

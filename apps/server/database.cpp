@@ -91,7 +91,7 @@ class translator {
       case verb::synod: return synod();
       default:
         if (info_.what > verb::synod && info_.what < verb::multi) return as_batch();
-        return refuse("ERR this command is none of the database");
+        return refuse("ERR not a data command");
     }
   }
 
@@ -300,7 +300,7 @@ class translator {
     bool const call = same_word(what, "call");
     bool const keep = same_word(what, "keepalive");
     if (!call && !keep && !same_word(what, "close")) {
-      return refuse("ERR SYNOD SESSION knows OPEN, CALL, KEEPALIVE and CLOSE");
+      return refuse("ERR SYNOD SESSION supports OPEN, CALL, KEEPALIVE and CLOSE");
     }
     if (call ? words_.size() < 7 : !needs(4, "SESSION KEEPALIVE|CLOSE id")) {
       if (call)
@@ -326,14 +326,14 @@ class translator {
     argument_list const inner = words_.subspan(6);
     command_info const* const info = find_command(inner[0]);
     if (info == nullptr || info->group == "connection" || info->group == "server") {
-      return refuse("ERR SYNOD SESSION CALL takes a command of keys");
+      return refuse("ERR SYNOD SESSION CALL requires a data command");
     }
     if (!info->takes(inner.size())) {
       return refuse(arity_error(info->name));
     }
     if (info->what == verb::synod && !same_word(inner[1], "unlock") &&
         !same_word(inner[1], "renew")) {
-      return refuse("ERR SYNOD SESSION CALL takes a command of keys");
+      return refuse("ERR SYNOD SESSION CALL requires a data command");
     }
     translation told;
     translator{*info, inner, told, limits_, resp_}.run();
@@ -380,7 +380,7 @@ void render_value(std::optional<value_view> const& value, reply_writer& reply) {
 void render_list(machine::kv_response const& answer, reply_writer& reply) {
   auto const list =
       synod::decode<std::vector<std::optional<value_view>>>(answer.value.value_or(value_view{}));
-  if (!list) return reply.error("ERR the answer of the machine cannot be read");
+  if (!list) return reply.error("ERR the state machine's response cannot be decoded");
   reply.array(list->size());
   for (auto const& each : *list) render_value(each, reply);
 }
@@ -392,7 +392,7 @@ void render_kv(reply_form form, std::span<std::byte const> bytes, reply_writer& 
   if (form >= reply_form::encoded && !bytes.empty() && bytes[0] > std::byte{' '})
     return reply.raw(text_of_bytes(bytes));
   auto const answer = synod::decode<machine::kv_response>(bytes);
-  if (!answer) return reply.error("ERR the answer of the machine cannot be read");
+  if (!answer) return reply.error("ERR the state machine's response cannot be decoded");
   switch (answer->status) {
     case kv_status::ok:
     case kv_status::absent:
@@ -403,12 +403,13 @@ void render_kv(reply_form form, std::span<std::byte const> bytes, reply_writer& 
     case kv_status::value_too_large:
       return reply.error(form == reply_form::values || form == reply_form::keys ||
                                  form == reply_form::scanned_keys || form == reply_form::page
-                             ? "TOOLARGE the reply would be longer than a value may be"
+                             ? "TOOLARGE the reply would exceed the maximum value size"
                              : "ERR the value is too long");
     case kv_status::full:
-      return reply.error("OOM command not allowed: the keys and values fill what they may take");
+      return reply.error("OOM command not allowed: keys and values have reached their size limit");
     case kv_status::bad_lifetime: return reply.error("ERR invalid expire time");
-    case kv_status::bad_command: return reply.error("ERR the machine knows no such command");
+    case kv_status::bad_command:
+      return reply.error("ERR the state machine does not support this command");
   }
   bool const done = answer->status == kv_status::ok;
   switch (form) {
@@ -435,31 +436,32 @@ void render_kv(reply_form form, std::span<std::byte const> bytes, reply_writer& 
 void render_change(machine::session_status status, reply_writer& reply) {
   if (status == machine::session_status::ok) return reply.simple("OK");
   if (status == machine::session_status::stale)
-    return reply.error("TRYAGAIN the nodes have just changed: not executed");
+    return reply.error("TRYAGAIN the membership has just changed: not executed");
   reply.error(
-      "ERR not all nodes have been seen with a version that knows this: upgrade them, or say SYNOD "
-      "NODES with a list without roles");
+      "ERR not all nodes are known to support this: upgrade them, or send SYNOD NODES with a list "
+      "without roles");
 }
 
 void render_session_error(machine::session_status status, reply_writer& reply) {
   using machine::session_status;
   switch (status) {
     case session_status::ok: return;
-    case session_status::bad_command: return reply.error("ERR the machine knows no such command");
+    case session_status::bad_command:
+      return reply.error("ERR the state machine does not support this command");
     case session_status::no_session:
       return reply.error(
           "NOSESSION the session was never opened, was closed or has expired: "
           "not executed now");
     case session_status::stale:
-      return reply.error("STALE this request counts as answered: not executed now");
+      return reply.error("STALE this request was already acknowledged: not executed now");
     case session_status::too_many_sessions:
-      return reply.error("TRYAGAIN as many sessions are open as may be: not opened");
+      return reply.error("TRYAGAIN too many sessions are open: not opened");
     case session_status::too_many_outstanding:
       return reply.error("TRYAGAIN too far ahead of first_outstanding: not executed");
     case session_status::over_quota:
     case session_status::disk_full: return reply.error("OOM not executed now");
     case session_status::bad_timeout:
-      return reply.error("ERR a session's time-out is from 1 ms to what the server allows");
+      return reply.error("ERR the session timeout must be between 1 ms and the server's maximum");
     case session_status::reply_too_large:
       return reply.error("TOOLARGE executed once, but the reply is longer than sessions keep");
   }
@@ -503,7 +505,7 @@ void render(translation const& asked, std::span<std::byte const> answer, reply_w
   reply_form const form = asked.form;
   if (!synod::is_entry(asked.how)) return render_kv(form, answer, reply);
   auto const told = machine::read_response(answer);
-  if (!told) return reply.error("ERR the answer of the machine cannot be read");
+  if (!told) return reply.error("ERR the state machine's response cannot be decoded");
   if (form == reply_form::nodes_changed) return render_change(told->status, reply);
   if (told->status != machine::session_status::ok) return render_session_error(told->status, reply);
   if (form == reply_form::session_opened) {

@@ -50,15 +50,15 @@ bool translate_change(node const& behind, argument_list words, translation& into
 std::string transfer(node const& behind, argument_list words) {
   synod::node_id const to = words.size() == 3 ? id_in(words[2]) : synod::node_id{};
   if (words.size() != 2 && to == synod::node_id{})
-    return "ERR SYNOD TRANSFER takes the number of one node, or none";
+    return "ERR SYNOD TRANSFER takes at most one node ID";
   auto const leader = behind->current_metrics().who_leads.leader;
   if (!leader) return "TRYAGAIN no leader is known";
   if (*leader == to) return {};
   if (leader->value != behind.id) {
-    return text_of("ERR say it to the leader: node ", leader->value, " at ",
+    return text_of("ERR send this to the leader: node ", leader->value, " at ",
                    behind->about(*leader));
   }
-  if (behind->hands_over()) return "TRYAGAIN a transfer is under way";
+  if (behind->hands_over()) return "TRYAGAIN a leadership transfer is in progress";
   if (to == synod::node_id{} || is_there(behind, to)) behind->hand_over(to);
   return behind->hands_over() ? "" : "ERR only another voter that is connected can take over";
 }

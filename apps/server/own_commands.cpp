@@ -180,7 +180,7 @@ void acl(connection& from, word_list const& words) {
     if (words.size() == 2 && same_word(words[1], "whoami")) {
       r.bulk(from.user.empty() ? "default" : from.user);
     } else {
-      r.error("ERR ACL knows WHOAMI alone: every user may do everything");
+      r.error("ERR only ACL WHOAMI is supported: all users have full access");
     }
   });
 }
@@ -319,8 +319,7 @@ void client(clients& all, connection& from, word_list const& words) {
   if (is("no-touch", 3)) return ok();
   if (is("no-evict", 3)) {
     if (same_word(words[2], "off")) return ok();
-    return wrong(
-        "ERR CLIENT NO-EVICT ON is not supported: every client can be ended for its memory");
+    return wrong("ERR CLIENT NO-EVICT ON is not supported: any client can be evicted");
   }
   wrong(text_of("ERR unknown subcommand or wrong number of arguments for 'client|",
                 sub.substr(0, 64), "'"));
@@ -406,7 +405,7 @@ void command(connection& from, word_list const& words) {
   }
   from.reply([&](reply_writer& r) {
     r.error(text_of("ERR unknown subcommand '", words[1].substr(0, 64),
-                    "'. COMMAND knows COUNT, DOCS, INFO and LIST."));
+                    "'. COMMAND supports COUNT, DOCS, INFO and LIST."));
   });
 }
 
@@ -415,7 +414,7 @@ void command(connection& from, word_list const& words) {
 void config(clients& all, connection& from, word_list const& words) {
   if (!same_word(words[1], "get") || words.size() < 3) {
     return from.reply([](reply_writer& r) {
-      r.error("ERR CONFIG knows GET alone: the options of the command line are the configuration");
+      r.error("ERR only CONFIG GET is supported: configure the server on its command line");
     });
   }
   client_limits const& limits = all.limits();

@@ -74,7 +74,7 @@ bool resp_reader::take_line(std::string_view unread, std::size_t longest, char c
 resp_reader::status resp_reader::read(std::string_view unread) {
   if (stage_ == stage::start) {
     if (unread.empty()) return more(1);
-    if (unread.front() == '\x16') return fail("it speaks TLS, and this server does not");
+    if (unread.front() == '\x16') return fail("the client uses TLS, but this server does not");
     stage_ = unread.front() == '*' ? stage::count : stage::line;
   }
   return stage_ == stage::line ? read_inline(unread) : read_array(unread);
@@ -102,7 +102,8 @@ resp_reader::status resp_reader::read_inline(std::string_view unread) {
       while (i < line.size() && is_blank(line[i])) ++i;
     }
   }
-  if (words_.size() > limits_->max_arguments) return fail("too many words in an inline request");
+  if (words_.size() > limits_->max_arguments)
+    return fail("too many arguments in an inline request");
   for (word const& each : words_) {
     if (each.size > limits_->max_bulk_bytes) return fail("invalid bulk length");
   }

@@ -34,7 +34,7 @@ users::users(std::string file, event_log& out, std::string& wrong)
                  .value()) {
   wrong = load();
   if (RAND_bytes(secret_.data(), static_cast<int>(secret_.size())) != 1) {
-    wrong = "the system gives no random numbers";
+    wrong = "the system's random number source failed";
   }
 }
 

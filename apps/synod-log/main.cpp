@@ -83,7 +83,7 @@ recovered read(std::string const& directory) {
   auto const files = adapters::posix_files::open(directory, why);
   if (!files) throw bad_input{why};
   auto const owner = owner_of(*files);
-  if (!owner) throw bad_input{directory + ": damaged: no segment has a sound header"};
+  if (!owner) throw bad_input{directory + ": damaged: no segment has a valid header"};
   wal::recovery_options how;
   how.chunk_bytes = entry_table::usual_chunk_bytes;
   auto held = wal::recovery<adapters::posix_files>(*files, *owner, how, why).run();
@@ -150,7 +150,7 @@ void list(recovered const& held, wishes const& wanted, std::ostream& out) {
     // Beside the answer, which may be for a program.
     out.flush();
     std::cerr << "synod-log: " << held.log.last().value - at.value + 1
-              << " more; go on with --from " << at.value << ", or see more at once with --most\n";
+              << " more; continue with --from " << at.value << ", or raise --most\n";
   }
 }
 
@@ -167,7 +167,7 @@ void leave_alone(wishes const& wanted) {
       wrong.code != errc::ok) {
     throw bad_input{wanted.directory + ": " + to_text(wrong)};
   }
-  std::cout << ::text::escaped(to_text(owner)) << " goes on alone, at "
+  std::cout << ::text::escaped(to_text(owner)) << " is now a single-node cluster, at "
             << ::text::escaped(wanted.address) << ". Never start the others again.\n";
 }
 
@@ -184,7 +184,7 @@ void play_trace(wishes const& wanted) {
   if (lines.empty()) throw bad_input{reader.name() + ": the trace is empty"};
   if (std::size_t const wrong = wanted.plays(lines); wrong != 0) {
     std::size_t const number = wrong <= numbers.size() ? numbers[wrong - 1] : numbers.back() + 1;
-    throw bad_input{tool::position(reader.name(), number) + ": the core does something else"};
+    throw bad_input{tool::position(reader.name(), number) + ": the replay differs from the trace"};
   }
   std::cout << lines.size() << " lines: the core does the same\n";
 }

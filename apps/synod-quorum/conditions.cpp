@@ -30,11 +30,11 @@ synod::read_share parse_share(std::string const& text) {
   synod::read_share share;
   share.fraction = parse_number(fields[0].text, text, 0, "--reads");
   if (share.fraction < 0 || share.fraction > 1) {
-    throw bad_input{"--reads " + text + ": not within 0 and 1"};
+    throw bad_input{"--reads " + text + ": must be between 0 and 1"};
   }
   if (fields.size() == 2) {
     share.weight = parse_number(fields[1].text, text, fields[1].offset, "--reads");
-    if (share.weight <= 0) throw bad_input{"--reads " + text + ": a weight that is not positive"};
+    if (share.weight <= 0) throw bad_input{"--reads " + text + ": the weight must be positive"};
   }
   return share;
 }
@@ -48,7 +48,7 @@ std::optional<field> name_of(std::string const& text) {
 
 double parse_probability(std::string const& text, std::size_t offset) {
   auto const value = parse_number(text.substr(offset), text, offset, "--failing");
-  if (value < 0 || value > 1) throw bad_input{"--failing " + text + ": not within 0 and 1"};
+  if (value < 0 || value > 1) throw bad_input{"--failing " + text + ": must be between 0 and 1"};
   return value.convert_to<double>();
 }
 
@@ -67,9 +67,9 @@ std::pair<std::string, synod::node_profile> parse_node(std::string const& text) 
   if (values.size() == 1) values.push_back(values[0]);
   if (values.size() == 2) values.push_back(0);
   if (values[0] <= 0 || values[1] <= 0) {
-    throw bad_input{"--node " + text + ": a rate that is not positive"};
+    throw bad_input{"--node " + text + ": the rate must be positive"};
   }
-  if (values[2] < 0) throw bad_input{"--node " + text + ": a negative latency"};
+  if (values[2] < 0) throw bad_input{"--node " + text + ": the latency must not be negative"};
   return {name->text, {values[0], values[1], values[2]}};
 }
 
@@ -82,7 +82,7 @@ conditions parse_conditions(condition_texts const& texts) {
   for (std::string const& text : texts.failing) {
     if (auto const name = name_of(text)) {
       if (!made.failing_of.emplace(name->text, parse_probability(text, name->offset)).second) {
-        throw bad_input{"--failing " + text + ": a second one for this node"};
+        throw bad_input{"--failing " + text + ": specified twice for this node"};
       }
     } else {
       made.failing = parse_probability(text, 0);
@@ -90,7 +90,7 @@ conditions parse_conditions(condition_texts const& texts) {
   }
   for (std::string const& text : texts.nodes) {
     if (!made.profiles.insert(parse_node(text)).second) {
-      throw bad_input{"--node " + text + ": a second one for this node"};
+      throw bad_input{"--node " + text + ": specified twice for this node"};
     }
   }
   return made;

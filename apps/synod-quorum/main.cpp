@@ -46,7 +46,7 @@ std::vector<named_system> systems_of(wishes const& wanted, tool::warning_handler
       systems.push_back(std::move(system));
     }
   }
-  if (systems.empty()) throw bad_input{"there is no system"};
+  if (systems.empty()) throw bad_input{"no quorum system was specified"};
   return systems;
 }
 

@@ -67,7 +67,7 @@ void show_intervals(P const& before, P const& after, table::format how, std::ost
     }
     rows.end();
   } else {
-    throw bad_input{"--intervals: this algorithm owns no intervals; leave it out for sums"};
+    throw bad_input{"--intervals: this algorithm has no intervals; omit the option to get totals"};
   }
 }
 

@@ -23,7 +23,7 @@ namespace synod::inline SYNOD_ABI {
 
 /// A policy, such as an open breaker, refused a call: the operation was not run.
 struct call_refused : std::runtime_error {
-  call_refused() : std::runtime_error("refused by a policy, nothing was sent") {}
+  call_refused() : std::runtime_error("rejected by a policy, nothing was sent") {}
 };
 
 namespace detail {
@@ -140,7 +140,7 @@ class resilient_caller {
     } else {
       static_assert(
           !std::is_constructible_v<bool, returned> && !std::is_enum_v<returned>,
-          "resilient_caller: say which results are failures: call(operation, is_failure)");
+          "resilient_caller: specify which results are failures: call(operation, is_failure)");
       return call(operation, [](auto const&) { return false; }, by);
     }
   }

@@ -109,7 +109,7 @@ class tls_encryption final : public encryption {
     bool const is_repeated = std::exchange(failure_, wrong) == wrong;
     if (!loaded) {
       next_retry_ = clock::now() + retry_interval;
-      if (!is_repeated) say("tls: " + wrong + "; the certificates before stay in use");
+      if (!is_repeated) say("tls: " + wrong + "; the previous certificates stay in use");
       return false;
     }
     context_ = std::move(loaded);

@@ -92,7 +92,7 @@ TEST_CASE("A newer connection of the same node takes the place of a dead one", "
   stranger second = dial(2);
   REQUIRE(until(io, [&] { return heard.count("+1 life 2") == 1; }));
   CHECK(heard.told ==
-        std::vector<std::string>{"+1 life 1", "-1 the node connected anew", "+1 life 2"});
+        std::vector<std::string>{"+1 life 1", "-1 the node reconnected", "+1 life 2"});
   CHECK(until(io, [&] { return first.is_closed(); }));
   CHECK(!second.is_closed());
   stranger late = dial(1);

@@ -25,7 +25,7 @@ void both_tell(peer_identity const& one, peer_identity const& two, std::string c
   pass(io, 200);  // many dials later
   CHECK(told());
   CHECK(first.count("+") + second.count("+") == 0);
-  CHECK(first.count("it refuses this node") + second.count("it refuses this node") == 1);
+  CHECK(first.count("it rejects this node") + second.count("it rejects this node") == 1);
 }
 
 }  // namespace
@@ -36,10 +36,11 @@ TEST_CASE("Another cluster, an own id, a wrong addressee and a stranger are refu
   both_tell(identity(1), two, "another cluster (blue instead of red)");
   two = identity(2);
   two.founders = "1, 2, 3";
-  both_tell(identity(1), two, "only nodes talk here: clients ask at the node's `clients` address");
+  both_tell(identity(1), two,
+            "this port accepts only nodes: connect to the node's `clients` address");
   both_tell(identity(1), identity(3), "meant for node 2, met node 3");
   two = identity(1);
-  both_tell(identity(1), two, "node 1 was met by a node of the same id");
+  both_tell(identity(1), two, "node 1 was contacted by a node with the same ID");
 
   boost::asio::io_context io;
   auto const where = locations(3);
@@ -90,8 +91,9 @@ TEST_CASE("An older life and a copy of the disk are refused, and the connection 
   auto clone = who;
   clone.process = 77;
   node copy(io, clone, elsewhere, ears[2]);
-  CHECK(
-      until(io, [&] { return ears[2].count("a second process of the same node in life 5") == 1; }));
+  CHECK(until(io, [&] {
+    return ears[2].count("a second process of the same node with boot count 5") == 1;
+  }));
   auto old = who;
   old.life = {4};
   ear last;
@@ -128,6 +130,6 @@ TEST_CASE("The node with the higher id does not dial: it is told who does") {
   auto const why = decode<peer_refusal>(scan_frame(s.heard, max_hello_bytes)->body);
   REQUIRE(why);
   CHECK(to_text(*why) ==
-        "it dials node 2 itself, at " + to_text(where[1].at) + ": does that one listen there?");
+        "it dials node 2 itself, at " + to_text(where[1].at) + ": is that node listening there?");
   CHECK(first.count("!") == 0);
 }

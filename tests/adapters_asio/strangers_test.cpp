@@ -39,7 +39,7 @@ TEST_CASE("A refusal before any hello closes that connection, and nothing else")
   stranger guest(s.io, s.port);
   guest.say(frame_kind::refusal, refused_for(hello_refusal::wrong_direction, 2, 1));
   CHECK(until(s.io, [&] { return guest.is_closed(); }));
-  CHECK(s.heard.count("not one that belongs here") == 1);
+  CHECK(s.heard.count("unexpected kind") == 1);
   s.let_in();
 }
 
@@ -48,7 +48,7 @@ TEST_CASE("Garbage closes the connection, and its place is told") {
   stranger guest(s.io, s.port);
   guest.say(bytes_of("GET / HTTP/1.1\r\n\r\n"));
   CHECK(until(s.io, [&] { return guest.is_closed(); }));
-  CHECK(s.heard.count("!said no hello: frame: invalid header, at byte 0") == 1);
+  CHECK(s.heard.count("!handshake not completed: frame: invalid header, at byte 0") == 1);
   for (int i = 0; i < 20; ++i) {  // told once
     stranger again(s.io, s.port);
     again.say(bytes_of("GET / HTTP/1.1\r\n\r\n"));
@@ -100,7 +100,7 @@ TEST_CASE("A wrong checksum and a huge length end the connection at the byte the
     // hello, ready, a message, and the checksum's field
     std::size_t const hello =
         peer_frame_bytes(0, peer_hello{protocol_version, identity(1), {2}}) + peer_frame_bytes(0);
-    CHECK(s.heard.count("-1 frame: the checksum does not agree, at byte " +
+    CHECK(s.heard.count("-1 frame: checksum mismatch, at byte " +
                         std::to_string(hello + bytes.size() + 16)) == 1);
   }
   SECTION("a length") {
@@ -115,13 +115,13 @@ TEST_CASE("A wrong checksum and a huge length end the connection at the byte the
     auto const longer = a_message(1, 1000);
     guest.say(std::span(longer).first(frame_overhead));
     CHECK(until(s.io, [&] { return guest.is_closed(); }));
-    CHECK(s.heard.count("said no hello: frame: a payload beyond the limit") == 1);
+    CHECK(s.heard.count("handshake not completed: frame: a payload beyond the limit") == 1);
   }
   SECTION("a message that is none") {
     stranger guest = s.let_in();
     guest.say(frame_kind::message, std::uint32_t{1}, note{1, 1});
     CHECK(until(s.io, [&] { return guest.is_closed(); }));
-    CHECK(s.heard.count("-1 message: not as many entries as it says") == 1);
+    CHECK(s.heard.count("-1 message: entry count mismatch") == 1);
   }
 }
 

@@ -28,7 +28,7 @@ TEST_CASE(
   CHECK(until(io, [&] { return ears[3].count("unmet: 1 2 3") == 1; }));
   // Two of them run, and refuse it; the third does not run.
   CHECK(until(io, [&] {
-    return ears[3].count("!it refuses this node: node 4 is not among the peers") == 2 &&
+    return ears[3].count("!it rejects this node: node 4 is not among the peers") == 2 &&
            ears[3].count("?3") == 1;
   }));
   CHECK(ears[0].count("!refused: node 4 is not among the peers") == 1);
@@ -59,7 +59,7 @@ TEST_CASE(
   node two(io, identity(2), where, ears[1], impatient());
   CHECK(until(io, [&] {
     return ears[1].count("it dials node 2 itself, at " + to_text(elsewhere[1].at) +
-                         ": does that one listen there?") == 1;
+                         ": is that node listening there?") == 1;
   }));
   CHECK(ears[1].told.front() == "unmet: 1");
   CHECK(ears[1].told.size() == 2);

@@ -58,7 +58,7 @@ TEST_CASE("what is no directory of ours is left alone") {
     db.reset();
     attempt const a = try_open(here.log());
     CHECK(a.what.code == errc::not_empty);
-    CHECK(has(a.why, "none of synod's"));
+    CHECK(has(a.why, "not a synod log"));
   }
 }
 

@@ -55,11 +55,11 @@ TEST_CASE("without a handler a line names the caller's file, its line and what w
     text << __FILE__ << ":" << at << ": " << what << "\n";
     return text.str();
   };
-  result<int> const two{error{errc::duplicate, "ring: two nodes of one name", 1}};
-  char const* const words = "ring: two nodes of one name (1)";
+  result<int> const two{error{errc::duplicate, "ring: duplicate node name", 1}};
+  char const* const words = "ring: duplicate node name (1)";
   CHECK(said([&] { (void)two.value(); }) == here(__LINE__, words));
   CHECK(said([&] { (void)*two; }) == here(__LINE__, words));
-  CHECK(said([&] { (void)(two.operator->()); }) == "synod: ring: two nodes of one name (1)\n");
+  CHECK(said([&] { (void)(two.operator->()); }) == "synod: ring: duplicate node name (1)\n");
   auto const overfill = [] { fixed_vector<int, 0>{}.push_back(1); };
   unsigned const line = __LINE__ - 1;
   CHECK(said(overfill) == here(line, "fixed_vector: push_back beyond the capacity"));

@@ -37,8 +37,8 @@ TEST_CASE("durations print exactly, in their greatest unit", "[print]") {
 }
 
 TEST_CASE("errors print in words, their codes by name", "[print]") {
-  CHECK(to_text(error{errc::duplicate, "ring: two nodes of one name", 1}) ==
-        "ring: two nodes of one name (1)");
+  CHECK(to_text(error{errc::duplicate, "ring: duplicate node name", 1}) ==
+        "ring: duplicate node name (1)");
   CHECK(to_text(errc::ok) == "ok");
   CHECK(to_text(errc::not_empty) == "not_empty");
   CHECK(to_text(errc::misuse) == "misuse");

@@ -81,8 +81,8 @@ void is_answered(std::vector<std::string> const& request) {
   reply_writer writer{reply, 2};
   render(told, std::span{room}.first(size), writer);
   check(reply.size() >= 3 && reply.substr(reply.size() - 2) == "\r\n");
-  check(reply.find("cannot be read") == reply.npos);
-  check(reply.find("no such command") == reply.npos);
+  check(reply.find("cannot be decoded") == reply.npos);
+  check(reply.find("does not support this command") == reply.npos);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// expect: part: a call stands in two lists
+// expect: part: a call appears in two lists
 // SPDX-License-Identifier: BSL-1.0
 // Nobody could tell which of two parts a call is for.
 #include "synod/machine/part.hpp"

@@ -1,4 +1,4 @@
-// expect: choose: a choice of 0 is always won
+// expect: choose: the threshold must be at least 1
 // at most: 15 lines
 // SPDX-License-Identifier: BSL-1.0
 #include "synod/quorum/expression.hpp"

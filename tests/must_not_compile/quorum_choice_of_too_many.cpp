@@ -1,4 +1,4 @@
-// expect: choose: a choice of more than there is
+// expect: choose: the threshold exceeds the list's total weight
 // at most: 15 lines
 // SPDX-License-Identifier: BSL-1.0
 #include "synod/quorum/expression.hpp"

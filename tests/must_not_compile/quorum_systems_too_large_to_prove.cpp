@@ -1,4 +1,4 @@
-// expect: more than 12 members, and neither counts nor shapes prove that they meet
+// expect: more than 12 members, and neither counts nor shapes prove that they intersect
 // at most: 15 lines
 // SPDX-License-Identifier: BSL-1.0
 #include "synod/quorum/must_intersect.hpp"

@@ -1,4 +1,4 @@
-// expect: raft: quorum is no quorum_system
+// expect: raft: quorum satisfies neither quorum_system
 // SPDX-License-Identifier: BSL-1.0
 // A quorum that cannot say which sets decide.
 #include "synod/raft.hpp"

@@ -1,4 +1,4 @@
-// expect: nobody keeps this permit, so it is given back at once: write `if .auto permit = ...\)`
+// expect: a temporary permit is released immediately: write `if .auto permit = ...\)`
 // SPDX-License-Identifier: BSL-1.0
 // A bulkhead that is asked in passing would let any number of calls through.
 #include "synod/resilience.hpp"

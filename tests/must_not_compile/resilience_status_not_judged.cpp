@@ -1,4 +1,4 @@
-// expect: resilient_caller: say which results are failures
+// expect: resilient_caller: specify which results are failures
 // SPDX-License-Identifier: BSL-1.0
 // Whether 0 is a success or a failure, only the program knows.
 #include "synod/resilient_caller.hpp"

@@ -1,4 +1,4 @@
-// expect: static_ring: this text vanishes before the ring, which keeps no copy of it
+// expect: static_ring: a temporary string would dangle, because the ring does not copy it
 // SPDX-License-Identifier: BSL-1.0
 // A static ring refers to its names: one that is about to vanish is none for it.
 #include <string>

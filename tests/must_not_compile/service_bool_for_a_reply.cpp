@@ -1,4 +1,4 @@
-// expect: reply<bool>: is it whether the call was done, or what the machine said
+// expect: reply<bool>: conversion to bool is ambiguous
 // SPDX-License-Identifier: BSL-1.0
 // Where a machine says yes or no, `if (reply)` could mean two things.
 #include "synod/local_cluster.hpp"

@@ -85,7 +85,7 @@ class Users(ServerTest):
             self.write_users(f"bob:{HASH}")
             self.assertEqual(client.call("AUTH", "ann", "secret"), "OK")
         with server.connect() as client:
-            server.wait_for("a client could not be taken: Too many open files")
+            server.wait_for("cannot accept a client connection: Too many open files")
             resource.prlimit(server.pid, resource.RLIMIT_NOFILE, limits)
             server.wait_for("read again")
             self.assertEqual(client.call("AUTH", "bob", "secret"), "OK")

@@ -24,10 +24,10 @@ std::string in_their_words(error const& wrong) {
       {"membership: joint already", "config is already joint"},
       {"membership: a single step in a joint configuration",
        "can't apply simple config change in joint config"},
-      {"membership: nobody would vote", "removed all voters"},
+      {"membership: no voter would remain", "removed all voters"},
       {"membership: more than one voter changes in a single step",
        "more than one voter changed without entering joint config"},
-      {"membership: nobody votes, so there is nothing to leave",
+      {"membership: a configuration without voters cannot become joint",
        "can't make a zero-voter config joint"},
       {"membership: not joint", "can't leave a non-joint config"}};
   auto const found = words.find(wrong.what);

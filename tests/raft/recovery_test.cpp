@@ -140,7 +140,7 @@ TEST_CASE("a recovered state that no core has left is refused, with its place", 
     h.runs[2].last = {top};
     h.runs.push_back({at{0, 3}, {7}, entry_kind::payload});
   });
-  refused("a run of no known kind", 3,
+  refused("a run unknown entry kind", 3,
           [](auto& h) { h.runs[2].kind = static_cast<entry_kind>(3); });
   refused("a voter named twice", 1,
           [](auto& h) { h.configurations[0].who = one_voter_named_twice(); });

@@ -28,7 +28,7 @@ TEST_CASE("an answer says what became of a proposal, and whom to ask", "[print]"
   CHECK(shown(answer{outcome::refused, 0, {}, refusal::full, {}}) ==
         "refused: too much is outstanding");
   CHECK(shown(answer{outcome::superseded, 0, {}, {}, {}}) ==
-        "superseded: another entry stands in its place");
+        "superseded: another entry was committed at its index");
   CHECK(shown(answer{}) == "unknown: applied or not");
   CHECK(shown(outcome::response_too_large) == "response_too_large");
   CHECK(shown(refusal::stopped) == "stopped");

@@ -20,7 +20,7 @@ TEST_CASE("a policy that moves while a call is under way ends the program, and s
   std::vector<circuit_breaker> breakers(1);
   auto call = breakers[0].admit(now);
   REQUIRE(call);
-  CHECK(violation_of([&] { breakers.reserve(100); }).find("while calls were under way") !=
+  CHECK(violation_of([&] { breakers.reserve(100); }).find("with calls in flight") !=
         std::string::npos);
   call.finish(call_outcome::success, now);
   breakers.reserve(100);

@@ -192,6 +192,6 @@ TEST_CASE("a text that is null, as std::getenv gives it, is named", "[ring][name
   using synod::test::violation_of;
   char const* const unset = nullptr;
   auto const ring = synod::hash_ring::make({{"a"}, {"b"}}).value();
-  CHECK(violation_of([&] { (void)ring.owner(unset); }) == "ring: a key that is null");
-  CHECK(violation_of([&] { (void)ring_node{unset}; }) == "ring: a name that is null");
+  CHECK(violation_of([&] { (void)ring.owner(unset); }) == "ring: the key is null");
+  CHECK(violation_of([&] { (void)ring_node{unset}; }) == "ring: the name is null");
 }

@@ -83,14 +83,15 @@ TEMPLATE_TEST_CASE("node i is bucket i, and only the last can go", "[ring][jump]
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == synod::errc::bad_input);
   CHECK(refused.error().place == 1);
-  CHECK(std::string{refused.error().what}.find("only the last node can go") != std::string::npos);
+  CHECK(std::string{refused.error().what}.find("only the last node can be removed") !=
+        std::string::npos);
   CHECK(three.without("m").value() == TestType::make({{"z"}, {"a"}}).value());
 
   auto const heavy = TestType::make({{"a"}, {"b", 2.0}});
   REQUIRE_FALSE(heavy);
   CHECK(heavy.error().code == synod::errc::bad_input);
   CHECK(heavy.error().place == 1);
-  CHECK(std::string{heavy.error().what}.find("a weight other than 1") != std::string::npos);
+  CHECK(std::string{heavy.error().what}.find("weights must be 1") != std::string::npos);
   CHECK(three.with({"b", 0.5}).error().code == synod::errc::bad_input);
 }
 

@@ -317,7 +317,7 @@ TEST_CASE("clients: commands that the server answers by itself", "[server]") {
   CHECK(me.ask("GET\r\n") == "-ERR wrong number of arguments for 'get' command\r\n");
   CHECK(me.ask("CONFIG GET save appendonly\r\n") ==
         "*4\r\n$10\r\nappendonly\r\n$3\r\nyes\r\n$4\r\nsave\r\n$0\r\n\r\n");
-  CHECK(begins(me.ask("CONFIG SET save x\r\n"), "-ERR CONFIG knows GET alone"));
+  CHECK(begins(me.ask("CONFIG SET save x\r\n"), "-ERR only CONFIG GET is supported"));
   CHECK(me.ask("COMMAND COUNT\r\n") == ":" + std::to_string(all_commands().size()) + "\r\n");
   CHECK(begins(me.ask("COMMAND INFO get none\r\n"),
                "*2\r\n*10\r\n$3\r\nget\r\n:2\r\n*2\r\n+readonly\r\n+fast\r\n:1\r\n:1\r\n:1\r\n"));
@@ -371,7 +371,7 @@ TEST_CASE("clients: an order that cannot be followed is refused, and why", "[ser
   CHECK(in.behind.successor == synod::node_id{2});
   in.behind.leader = {2};
   CHECK(me.ask("SYNOD TRANSFER 2\r\n") == "+OK\r\n");
-  CHECK(begins(me.ask("SYNOD TRANSFER 1\r\n"), "-ERR say it to the leader: node 2"));
+  CHECK(begins(me.ask("SYNOD TRANSFER 1\r\n"), "-ERR send this to the leader: node 2"));
   me.send("SYNOD REMOVE 3\r\n");
   CHECK(in.behind.taken == 1);
 }
@@ -415,7 +415,7 @@ TEST_CASE("clients: TLS", "[server]") {
   synod::tls foreign = other.sign("eve", {synod::test::client_use});
   foreign.authorities = ca.file();
   sealed_client eve{in, foreign};
-  CHECK(eve.problem == "it refuses this side by TLS, and says: unknown CA");
+  CHECK(eve.problem == "the peer rejected the TLS handshake: unknown CA");
   CHECK(eve.has_ended());
 
   client plain{in};
@@ -432,7 +432,7 @@ TEST_CASE("clients: TLS", "[server]") {
 
   world open;
   client stranger{open};
-  CHECK(begins(stranger.ask("\x16\x03\x01"), "-ERR Protocol error: it speaks TLS"));
+  CHECK(begins(stranger.ask("\x16\x03\x01"), "-ERR Protocol error: the client uses TLS"));
 }
 
 TEST_CASE("clients: users and passwords", "[server]") {
@@ -482,7 +482,7 @@ TEST_CASE("clients: users and passwords", "[server]") {
   // Whoever guesses is stopped; who was known before is not.
   bool is_busy = false;
   for (std::uint64_t i = 0; i < 20 * users::checks_a_second && !is_busy; ++i) {
-    is_busy = begins(me.ask("AUTH ann guess\r\n"), "-ERR too many passwords are tried");
+    is_busy = begins(me.ask("AUTH ann guess\r\n"), "-ERR too many authentication attempts");
   }
   CHECK(is_busy);
   CHECK(me.ask("AUTH ann secret\r\n") == "+OK\r\n");
@@ -676,13 +676,13 @@ TEST_CASE("clients: refusals that do not pass", "[server]") {
     return "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$" + std::to_string(bytes) + "\r\n" +
            std::string(bytes, 'x') + "\r\n";
   };
-  CHECK(begins(me.ask(set(100'001)), "-ERR the command is longer than the log takes"));
+  CHECK(begins(me.ask(set(100'001)), "-ERR the command exceeds the maximum log entry size"));
   // What clients that have gone left behind is bounded, too.
   for (int i = 0; i < 3; ++i) {
     client gone{in};
     gone.send(set(90'000));
   }
-  CHECK(begins(me.ask("SET a 1\r\n"), "-TRYAGAIN as many commands wait as may"));
+  CHECK(begins(me.ask("SET a 1\r\n"), "-TRYAGAIN too many commands are pending"));
 }
 
 TEST_CASE("clients: nobody waits for ever", "[server]") {
@@ -693,7 +693,7 @@ TEST_CASE("clients: nobody waits for ever", "[server]") {
   in.behind.refuses = synod::refusal::not_leader;
   me.send("SET a 1\r\n");
   in.turn_for(std::chrono::milliseconds{400});
-  CHECK(begins(me.receive(), "-TRYAGAIN no leader answered in time: not executed"));
+  CHECK(begins(me.receive(), "-TRYAGAIN no leader responded in time: not executed"));
 
   in.behind.refuses.reset();
   me.send("SET a 1\r\nGET a\r\n");
@@ -701,7 +701,7 @@ TEST_CASE("clients: nobody waits for ever", "[server]") {
   in.turn_for(std::chrono::milliseconds{400});
   std::string const replies = me.receive();
   CHECK(begins(replies, "-UNKNOWN outcome"));
-  CHECK(replies.find("-TRYAGAIN no leader answered in time") != std::string::npos);
+  CHECK(replies.find("-TRYAGAIN no leader responded in time") != std::string::npos);
   in.answer_ok();  // too late: nobody hears it
   in.answer_ok(0, "1");
   CHECK(me.ask("PING\r\n") == "+PONG\r\n");
@@ -910,7 +910,7 @@ TEST_CASE("clients: who holds most is ended when all hold too much", "[server]")
   client greedy{in};
   greedy.send_what_goes("*4\r\n$1048576\r\n" + std::string(1 << 20, 'x') + "\r\n$1048576\r\n" +
                         std::string(1 << 20, 'x'));
-  CHECK(begins(greedy.receive(), "-ERR the memory for clients is used up"));
+  CHECK(begins(greedy.receive(), "-ERR client memory is exhausted"));
   CHECK(greedy.ended);
   CHECK(in.all.counts().evicted == 1);
   CHECK(in.all.memory() < (1u << 20));
@@ -1095,7 +1095,7 @@ TEST_CASE("clients: what replies a value is a request once all nodes answer long
   }
   std::string const replies = me.receive();
   CHECK(begins(replies, "-TOOLARGE executed"));
-  CHECK(replies.ends_with("\r\n-TRYAGAIN the reply was lost with a leader\r\n"));
+  CHECK(replies.ends_with("\r\n-TRYAGAIN the reply was lost in a leader change\r\n"));
 }
 
 TEST_CASE("clients: a pipeline longer than the window has one deadline", "[server]") {

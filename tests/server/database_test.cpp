@@ -241,7 +241,7 @@ TEST_CASE("database: a request of a session is executed once", "[server]") {
   CHECK(db(call) == ":1");
   CHECK(db({"get", "n"}) == "$1\r\n1");
   CHECK(db({"synod", "session", "call", "1", "2", "2", "incr", "n"}) == ":2");
-  CHECK(db(call) == "-STALE this request counts as answered: not executed now");
+  CHECK(db(call) == "-STALE this request was already acknowledged: not executed now");
   CHECK(db({"synod", "session", "call", "1", "3", "3", "get", "n"}) == "$1\r\n2");
   CHECK(db({"synod", "session", "call", "1", "4", "4", "set", "n", "x", "nx"}) == "$-1");
   CHECK(db({"synod", "session", "call", "1", "5", "5", "synod", "unlock", "n", "2"}) == ":1");
@@ -254,12 +254,12 @@ TEST_CASE("database: a request of a session is executed once", "[server]") {
   CHECK(db({"exists", "n"}) == ":0");
 
   CHECK(db({"synod", "session", "open", "0"}) == not_an_integer);
-  CHECK(db({"synod", "session", "open", "9999999"}).rfind("-ERR a session's time-out", 0) == 0);
+  CHECK(db({"synod", "session", "open", "9999999"}).rfind("-ERR the session timeout", 0) == 0);
   CHECK(db({"synod", "session", "call", "1", "0", "1", "incr", "n"}) == not_an_integer);
   CHECK(db({"synod", "session", "call", "1", "1", "1", "ping"}) ==
-        "-ERR SYNOD SESSION CALL takes a command of keys");
+        "-ERR SYNOD SESSION CALL requires a data command");
   CHECK(db({"synod", "session", "call", "1", "1", "1", "synod", "session", "open", "1"}) ==
-        "-ERR SYNOD SESSION CALL takes a command of keys");
+        "-ERR SYNOD SESSION CALL requires a data command");
   CHECK(db({"synod", "session", "call", "1", "1", "1", "set", "n"}) ==
         "-ERR wrong number of arguments for 'set' command");
   CHECK(db({"synod", "session", "call", "1", "1", "1", "set", "n", "1", "px", "0"}) ==

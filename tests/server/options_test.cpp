@@ -96,7 +96,8 @@ TEST_CASE("options: each error names its option", "[server]") {
   CHECK(names(problem_of({"--id", "x"}), "--id"));
   CHECK(names(problem_of({"--id", "4"}), "--peers: node 4 (--id) is not among them"));
   CHECK(names(problem_of({"--listen", "7000"}), "--listen: '7000': address: no ':PORT'"));
-  CHECK(names(problem_of({"--listen", "h:65536"}), "--listen: 'h:65536': address: a port beyond"));
+  CHECK(
+      names(problem_of({"--listen", "h:65536"}), "--listen: 'h:65536': address: the port exceeds"));
   CHECK(names(problem_of({"--listen", ":1"}), "--listen: ':1': address: no host"));
   CHECK(names(problem_of({"--listen", "::1:1"}), "--listen: '::1:1': address: an IPv6 address"));
   CHECK(names(problem_of({"--listen", "127.0.0.1:7001"}), "--listen: 127.0.0.1:7001 is also"));

@@ -266,17 +266,17 @@ TEST_CASE("a reply prints its value, or what became of the call") {
   CHECK(text_of(one.call(clear{})) == "done");
   one.kill(1);
   auto const lost = one.call(note{1});
-  CHECK(text_of(lost) == "not done: no answer in time");
+  CHECK(text_of(lost) == "not done: timed out");
   CHECK_THROWS_AS(*lost, call_failed);
   try {
     (void)*lost;
   } catch (call_failed const& why) {  // who asked, is not known
-    CHECK(why.what() == std::string{"not done: no answer in time"});
+    CHECK(why.what() == std::string{"not done: timed out"});
   }
   using wanted = reply<std::optional<int>>;
   CHECK(text_of(wanted{std::optional<int>{}}) == "nothing");
   CHECK(text_of(wanted{std::optional{7}}) == "7");
-  CHECK(text_of(wanted{call_status::overloaded}) == "not done: as many calls wait as may");
+  CHECK(text_of(wanted{call_status::overloaded}) == "not done: too many calls are pending");
   CHECK_THROWS_AS(one.call(clear{}).value(), call_failed);
   CHECK(one.call(note{1}, 1).status() == call_status::not_running);
 }
@@ -295,10 +295,10 @@ TEST_CASE("what does not go tells the caller") {
         "local_cluster: more than a century, or a negative time");
   CHECK(test::violation_of([] { local_cluster<notebook>{0}; }) == "local_cluster: 1 to 7 nodes");
   CHECK(test::violation_of([] { local_cluster<notebook>{}.kill(4); }) ==
-        "local_cluster: no node of that number");
+        "local_cluster: unknown node ID");
   CHECK(test::violation_of([] {
           local_cluster<notebook> three;
           three.kill(2);
           three.kill(2);
-        }) == "local_cluster: this node does not run");
+        }) == "local_cluster: this node is not running");
 }

@@ -87,7 +87,7 @@ TEST_CASE("each broken law is named, with the calls that led to it") {
     CHECK(found.broken.starts_with(law));
     CHECK(found.steps.find(step) != std::string::npos);
   };
-  finds(mistake::global_in_answer, "the same calls give different answers", "look{}");
+  finds(mistake::global_in_answer, "the same calls give different responses", "look{}");
   finds(mistake::global_in_state, "the same calls give different states", "paint{1}");
   finds(mistake::hidden_member, "something is missing in the bytes", "paint{1}");
   finds(mistake::takes_any_first,
@@ -95,8 +95,8 @@ TEST_CASE("each broken law is named, with the calls that led to it") {
   finds(mistake::bad_call, "a call cannot be read back", "paint{2}");
   finds(mistake::bad_answer, "an answer cannot be read back", "paint{1}");
   finds(mistake::bad_state, "a snapshot cannot be read back", "paint{1}");
-  finds(mistake::question_writes, "a question changes the state", "look{}");
-  finds(mistake::never_expires, "expire ends nothing", "expire");
+  finds(mistake::question_writes, "a query changes the state", "look{}");
+  finds(mistake::never_expires, "expire removed nothing", "expire");
   finds(mistake::throws, "an exception leaves the machine: paint{1} throws too thick", "paint{1}");
   made = mistake::none;
   CHECK(synod::check_laws<wall>(any));

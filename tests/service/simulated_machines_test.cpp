@@ -161,7 +161,7 @@ TEST_CASE("an `expire` that ends nothing is found, and stands in the schedule") 
   has_mistake = false;
   INFO(found);
   CHECK(found.schedule().find(": expire(") != std::string::npos);
-  CHECK(found.schedule().find("expire ends nothing") != std::string::npos);
+  CHECK(found.schedule().find("expire removed nothing") != std::string::npos);
 }
 
 TEST_CASE("the simulator finds nothing wrong in more seeds", "[heavy]") {

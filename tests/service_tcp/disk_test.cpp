@@ -107,7 +107,7 @@ TEST_CASE("a node on an old copy of its directory stops, and starts only as a se
   for (std::uint64_t i = 0; i < later_starts; ++i) run_and_count();
 
   auto const says_so =
-      Catch::Matchers::StartsWith("data: the others have met this node on another copy");
+      Catch::Matchers::StartsWith("data: stale data directory: peers have seen this node");
   {
     service<counter> const restored{copy};
     REQUIRE(test::eventually([&] { return !restored.failure().empty(); }));

@@ -407,7 +407,7 @@ TEST_CASE("others join and replace while a newcomer is absent, which is reported
   std::atomic<bool> is_reported{false};
   changing_service group;
   group.events = [&](std::string_view line) {
-    if (line.find("newcomer 9=") != line.npos) is_reported = true;
+    if (line.find("joining node 9=") != line.npos) is_reported = true;
   };
   group.found({1, 2, 3});
   group[1].change_nodes(group.list({1, 2, 3, 9}));
@@ -533,7 +533,7 @@ TEST_CASE("roles wait until every node is known to read them", "[service][nodes]
   group.roles[1] = "/priority=1";
   CHECK_THROWS_WITH(
       group[1].change_nodes(group.list({1, 2, 3})),
-      "nodes: not all nodes have been seen with a version that knows learners and priorities");
+      "nodes: not all nodes are known to support learners and priorities; upgrade them first");
 }
 
 TEST_CASE("a backup that is restored twice makes two services", "[service][nodes][OP21]") {

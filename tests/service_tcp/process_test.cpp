@@ -75,7 +75,7 @@ TEST_CASE_METHOD(embedded, "status pages and clients report a shortage as local"
   client<counter> const outside{io, {.servers = options.clients, .events = options.events}};
   CHECK(reports("status pages: cannot accept: local resource shortage"));
   CHECK(reports("cannot dial " + options.clients + ": local resource shortage"));
-  CHECK(events.find("no answer from") == std::string::npos);
+  CHECK(events.find("no response from") == std::string::npos);
 }
 #endif
 

@@ -259,7 +259,7 @@ TEST_CASE("an option that is wrong is named") {
   other.open_log = [&](log_opening const&, std::string&) { return any_log{disk}; };
   CHECK(refusal_of(other) == "it started");
   other.peers = "1=127.0.0.1:1,2=127.0.0.1:2";
-  begins(other, "peers: they name nodes 1, 2; the log of this node is of nodes 1");
+  begins(other, "peers: they name nodes 1, 2; this node's log has nodes 1");
 }
 
 TEST_CASE("what cannot be done says so") {
@@ -327,12 +327,12 @@ TEST_CASE("a callback that would wait for itself ends the program, and says so")
           bank one{alone()};
           one.submit(totals{}, [&](reply<sums> const&) { (void)one.call(totals{}); });
           std::this_thread::sleep_for(std::chrono::seconds(10));
-        }) == "call: waits for the thread that it is called in; use submit there");
+        }) == "call: would deadlock on the event loop's thread; use submit there");
   CHECK(test::violation_of([] {
           auto one = std::make_unique<bank>(alone());
           one->submit(totals{}, [&](reply<sums> const&) { one.reset(); });
           std::this_thread::sleep_for(std::chrono::seconds(10));
-        }) == "service: ended by one of its own callbacks, for which it waits");
+        }) == "service: destroying it from its own callback would deadlock");
 }
 
 TEST_CASE("a service that ends with calls under way tells everybody") {
@@ -439,7 +439,7 @@ TEST_CASE("a client of another machine is refused, one of a later program is not
   client_options other{.servers = o.clients, .call_timeout = milliseconds(500)};
   std::atomic<bool> was_refused{false};
   other.events = [&](std::string_view what) {
-    if (what.find("another machine: call 0 has other types") != what.npos) was_refused = true;
+    if (what.find("another machine: call 0 has different types") != what.npos) was_refused = true;
   };
   client<notes> stranger{other};
   CHECK(stranger.call(note{{'a'}, {'b'}, 1.5}).status() == call_status::timed_out);
@@ -606,7 +606,7 @@ TEST_CASE("new nodes, of which one has a wrong list: the others found the servic
   CHECK(first->call(transfer{"ann", "bob", 1}).done());
   CHECK(first->failure().empty());
   CHECK(test::eventually([&] { return !third.failure().empty(); }));
-  CHECK(third.failure().find("given the nodes 1, 3; the service was founded by 1, 2, 3") !=
+  CHECK(third.failure().find("given the nodes 1, 3; the cluster was bootstrapped with 1, 2, 3") !=
         std::string::npos);
 }
 

@@ -69,7 +69,7 @@ TEST_CASE("a service goes on while its nodes are upgraded", "[service]") {
   CHECK(upgraded[1]->call(sum{}).value() == expected);
   old[0] = std::make_unique<service<first_program>>(net.options(1));
   CHECK(old[0]->call(sum{}).status() != call_status::done);
-  CHECK(old[0]->failure().find("it is an older one") != std::string::npos);
+  CHECK(old[0]->failure().find("that this program lacks") != std::string::npos);
   CHECK(upgraded[2]->call(sum{}).value() == expected);
 }
 
@@ -125,7 +125,7 @@ TEST_CASE("a newcomer with an older program is refused, and joins with the newer
   {
     service<first_program> old{joins};
     test::eventually([&] { return !old.failure().empty(); });
-    REQUIRE(old.failure().starts_with("cannot join: the machine"));
+    REQUIRE(old.failure().starts_with("cannot join: this program"));
   }
   CHECK(founder.call(add{1}).done());
   CHECK(to_text(founder.metrics().members) == (is_listed ? "voters 1, joining 2" : "voters 1"));

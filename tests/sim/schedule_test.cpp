@@ -77,7 +77,7 @@ TEST_CASE("a schedule has the commands that matter, and no others") {
   CHECK(count(text, "push{}") - count(text, " is told") == 4);  // as often as they were asked for
   CHECK(count(text, " asks ") <= 4);
   CHECK(count(text, "pop{}") == 0);
-  CHECK(count(text, "the invariant does not hold of {1000}") == 1);
+  CHECK(count(text, "the invariant does not hold for {1000}") == 1);
 }
 
 TEST_CASE("where a schedule is long, further seeds are tried; one that stays long says so",
@@ -133,7 +133,7 @@ TEST_CASE("a long answer is judged to its last byte") {
 TEST_CASE("what is no part of the machine is named as that") {
   std::string const text = schedule_of(mistake::in_hidden_state);
   INFO(text);
-  CHECK(count(text, "no part of this state") == 1);
+  CHECK(count(text, "outside this state") == 1);
 }
 
 TEST_CASE("an exception that leaves the machine is a finding like others") {

@@ -352,7 +352,7 @@ TEST_CASE("a copy is a disk of its own") {
 }
 
 TEST_CASE("what a host must not do is a violation") {
-  std::string const order = "memory_log: writes come in order, of the life that was handed out";
+  std::string const order = "memory_log: writes must be in order and carry the current boot count";
   auto const writes = [](write_id id) {
     return test::violation_of([id] {
       memory_log log;

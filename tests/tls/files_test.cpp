@@ -140,7 +140,7 @@ TEST_CASE_METHOD(tls_files, "nodes and clients check their whole chain") {
   issue_by({here, "middle", {nullptr, day, 2 * day}, &ca});
   expect_error("issuer '/CN=middle' is not valid yet");
   issue_by({here, "middle", {is_node ? "clientAuth" : "serverAuth"}, &ca});
-  expect_error("issuer '/CN=middle' is not valid by");
+  expect_error("issuer '/CN=middle' fails verification");
 
   authority const middle{here, "middle", for_a_year, &ca};
   files = middle.sign("node");

@@ -153,18 +153,18 @@ TEST_CASE("a client that is not let in is told why, and so is the service") {
   tls const distrustful = foreign;
   foreign.authorities = ca.file();
   row const rows[] = {
-      {foreign, "it refuses this side by TLS, and says: unknown CA",
-       "its certificate '/CN=eve' is refused: unable to get local issuer certificate"},
-      {distrustful, "its certificate '/CN=node-1' is refused: unable to get local issuer",
-       "it refuses this side by TLS, and says: unknown CA"},
-      {{}, "it speaks TLS, and this side does not", "it speaks without TLS"},
+      {foreign, "the peer rejected the TLS handshake: unknown CA",
+       "its certificate '/CN=eve' is rejected: unable to get local issuer certificate"},
+      {distrustful, "its certificate '/CN=node-1' is rejected: unable to get local issuer",
+       "the peer rejected the TLS handshake: unknown CA"},
+      {{}, "the peer uses TLS, but this side does not", "the peer does not use TLS"},
   };
   for (row const& each : rows) {
     lines heard;
     client<counter> outside{client_of(at.clients, each.shown, heard)};
     CHECK(outside.within(milliseconds(400)).call(add{1}).not_done());
     CHECK(heard.lacks(each.client_hears) == "");
-    CHECK(heard.count("no answer from") == 1);  // and tries on in silence
+    CHECK(heard.count("no response from") == 1);  // and tries on in silence
     CHECK(at.said.lacks(each.service_says) == "");
     CHECK(at.said.count(each.service_says) == 1);
   }
@@ -182,8 +182,8 @@ TEST_CASE("a client with TLS before a service without it is told so, and so is t
   lines heard;
   client<counter> outside{client_of(plain.clients, ca.sign("ann"), heard)};
   CHECK(outside.within(milliseconds(400)).call(add{1}).not_done());
-  CHECK(heard.lacks("before TLS began: does it speak TLS?") == "");
-  CHECK(plain.said.lacks("it speaks TLS, and this side does not") == "");
+  CHECK(heard.lacks("before the TLS handshake: is TLS enabled there?") == "");
+  CHECK(plain.said.lacks("the peer uses TLS, but this side does not") == "");
 }
 
 TEST_CASE("a node with another authority is not let in, and both say why") {
@@ -200,8 +200,9 @@ TEST_CASE("a node with another authority is not let in, and both say why") {
     nodes.push_back(std::make_unique<service<counter>>(o));
   }
   CHECK(nodes[0]->call(add{1}).value() == 1);
-  CHECK(said[0].lacks("its certificate '/CN=node-3' is refused: unable to get local issuer") == "");
-  CHECK(said[2].lacks("it refuses this side by TLS, and says: unknown CA") == "");
+  CHECK(said[0].lacks("its certificate '/CN=node-3' is rejected: unable to get local issuer") ==
+        "");
+  CHECK(said[2].lacks("the peer rejected the TLS handshake: unknown CA") == "");
   CHECK(said[0].count("node 3 is there") == 0);
 }
 
@@ -218,8 +219,8 @@ TEST_CASE("a node without TLS among others is told so, and so are they") {
     nodes.push_back(std::make_unique<service<counter>>(o));
   }
   CHECK(nodes[0]->call(add{1}).value() == 1);
-  CHECK(said[0].lacks("before TLS began: does it speak TLS?") == "");
-  CHECK(said[2].lacks("it speaks TLS, and this side does not") == "");
+  CHECK(said[0].lacks("before the TLS handshake: is TLS enabled there?") == "");
+  CHECK(said[2].lacks("the peer uses TLS, but this side does not") == "");
   CHECK(said[0].count("node 3 is there") == 0);
 }
 
@@ -239,7 +240,7 @@ TEST_CASE("new certificates are taken while a service runs, and bad ones are not
   client<counter> meanwhile{client_of(at.clients, ca.sign("bob", {test::client_use}), quiet)};
   CHECK(meanwhile.call(add{1}).value() == 2);
   CHECK(at.said.lacks("tls: certificate '" + files.certificate + "': ") == "");
-  CHECK(at.said.lacks("; the certificates before stay in use") == "");
+  CHECK(at.said.lacks("; the previous certificates stay in use") == "");
 
   // Now by another authority, which was there before under another name.
   tls const renewed = next.sign("renewed");
@@ -296,16 +297,15 @@ TEST_CASE("files that cannot be used are refused at the start, by the name of th
   bad.authorities = good.key;
   CHECK_THAT(refusal_of(bad), Catch::Matchers::StartsWith("tls: authorities '" + good.key + "': "));
   bad.authorities = other.file();
-  CHECK(
-      refusal_of(bad).starts_with("tls: certificate '" + good.certificate +
-                                  "': is not valid by the authorities: unable to get local issuer "
-                                  "certificate"));
+  CHECK(refusal_of(bad).starts_with(
+      "tls: certificate '" + good.certificate +
+      "': fails verification against the authorities: unable to get local issuer certificate"));
   bad = ca.sign("old", {test::node_use, -3600, -1});
   CHECK(refusal_of(bad) == "tls: certificate '" + bad.certificate + "': has expired");
   bad = ca.sign("ann", {test::client_use});
   CHECK(refusal_of(bad) ==
         "tls: certificate '" + bad.certificate +
-            "': is not of a node: it needs extendedKeyUsage=serverAuth,clientAuth");
+            "': is not a node certificate: it needs extendedKeyUsage=serverAuth,clientAuth");
   CHECK(refusal_of(good) == "it started");
   CHECK_THROWS_AS(client<counter>(client_options{.servers = "127.0.0.1:1", .tls = tls{}}),
                   service_error);

@@ -107,15 +107,15 @@ TEST_CASE("who shows no good certificate is refused, and both sides say why",
     return made;
   }();
   auto const refused = [](std::string const& name, std::string const& why) {
-    return "its certificate '/CN=" + name + "' is refused: " + why;
+    return "its certificate '/CN=" + name + "' is rejected: " + why;
   };
   auto const told = [](std::string const& why) {
-    return "it refuses this side by TLS, and says: " + why;
+    return "the peer rejected the TLS handshake: " + why;
   };
   std::string const no_issuer = "unable to get local issuer certificate";
   std::string const no_client =
-      "it takes nodes alone: a client asks at the node's `clients` address";
-  std::string const no_node = "is not of a node (extendedKeyUsage=serverAuth)";
+      "this port accepts only nodes: connect to the node's `clients` address";
+  std::string const no_node = "is not a node certificate (extendedKeyUsage=serverAuth)";
   row const rows[] = {
       {"expired", ca.sign("old", {test::node_use, -3600, -1}), link_side::from_node,
        refused("old", "certificate has expired"), told("certificate expired")},
@@ -130,7 +130,7 @@ TEST_CASE("who shows no good certificate is refused, and both sides say why",
       {"none",
        {{}, {}, ca.file()},
        link_side::from_client,
-       "it shows no certificate",
+       "the peer presented no certificate",
        told("certificate required")},
       {"a client as node", ca.sign("ann", {test::client_use}), link_side::from_node,
        refused("ann", no_node), no_client},
@@ -166,7 +166,7 @@ TEST_CASE("what is no TLS gets an alert of it, and is told") {
   authority const ca{here, "ca"};
   side accepts{ca.sign("node-1"), link_side::from_client};
   CHECK(accepts.stream.receive(bytes_of("GET / HTTP/1.1\r\n"), accepts.heard) ==
-        "it speaks without TLS");
+        "the peer does not use TLS");
   CHECK(text_of(accepts.stream.to_send) == std::string_view("\x15\x03\x03\0\x02\x02\x46", 7));
 
   side old{ca.sign("node-1"), link_side::from_client};
@@ -224,7 +224,7 @@ TEST_CASE("a key of another type is rejected at startup and on renewal") {
   CHECK_FALSE(files(opening, wrong));
   CHECK(wrong.starts_with("key '" + files.key + "': has a different type"));
   CHECK(running->begin(link_side::to_node));
-  CHECK(event == "tls: " + wrong + "; the certificates before stay in use");
+  CHECK(event == "tls: " + wrong + "; the previous certificates stay in use");
 
   ca.sign("node-1");
   CHECK(running->begin(link_side::to_node));

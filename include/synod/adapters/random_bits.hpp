@@ -21,7 +21,7 @@ inline std::uint64_t random_bits() {
 #if defined(__linux__) || defined(__APPLE__)
   std::uint64_t bits = 0;
   int const failed = ::getentropy(&bits, sizeof bits);
-  SYNOD_EXPECTS(failed == 0, "random_bits: the system has none");
+  SYNOD_EXPECTS(failed == 0, "random_bits: the system's random number source failed");
   return bits;
 #else
   std::random_device device;

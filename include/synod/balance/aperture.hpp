@@ -48,10 +48,10 @@ class aperture {
                                          std::uint32_t size = usual_size) noexcept {
     if (clients == 0 || backends == 0) return error{errc::empty, "aperture: nobody there", 0};
     if (clients > max_backends || backends > max_backends) {
-      return error{errc::too_large, "aperture: more than 2^24", 0};
+      return error{errc::too_large, "aperture: a count exceeds 2^24", 0};
     }
     if (client >= clients) return error{errc::bad_input, "aperture: no such client", client};
-    if (size == 0) return error{errc::bad_input, "aperture: a size of 0", 0};
+    if (size == 0) return error{errc::bad_input, "aperture: the size must be positive", 0};
     return aperture{client, clients, backends, size};
   }
 

@@ -46,7 +46,7 @@ class least_request : public plain_policy {
 
   static constexpr error check(options const& given) noexcept {
     bool const is_bias = given.bias == 0 || (is_backend_weight(given.bias) && given.bias <= 10);
-    if (!is_bias) return {errc::bad_option, "least request: a bias that is not from 0 to 10", 0};
+    if (!is_bias) return {errc::bad_option, "least request: the bias must be between 0 and 10", 0};
     return given.slow_start.check();
   }
 

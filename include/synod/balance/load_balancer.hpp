@@ -97,7 +97,7 @@ class load_balancer {
     if (error const wrong = check(one, 0); wrong.code != errc::ok) return wrong;
     std::uint32_t const number = pool_ ? pool_->add(one, detail::max(now, instant{1})) : no_backend;
     if (number == no_backend)
-      return error{errc::exhausted, "load balancer: no room: call reserve", 0};
+      return error{errc::exhausted, "load balancer: capacity exhausted; call reserve", 0};
     return number;
   }
 
@@ -127,7 +127,8 @@ class load_balancer {
   /// Room for so many backends in all; it never gets less. O(capacity). Errors: `too_large`,
   /// `exhausted`; nothing has changed then.
   error reserve(std::size_t capacity) noexcept {
-    if (capacity > max_backends) return {errc::too_large, "load balancer: more than 2^24", 0};
+    if (capacity > max_backends)
+      return {errc::too_large, "load balancer: more than 2^24 backends", 0};
     if (!pool_) return out_of_memory;
     return pool_->reserve(static_cast<std::uint32_t>(capacity));
   }
@@ -152,10 +153,10 @@ class load_balancer {
   static error check(backend_options const& one, std::uint64_t place) noexcept {
     bool const unknown = Policy::zero_weight_is_unknown && one.weight == 0;
     if (!is_backend_weight(one.weight) && !unknown) {
-      return {errc::bad_input, "load balancer: a weight that is not from 1e-9 to 1e9", place};
+      return {errc::bad_input, "load balancer: the weight must be between 1e-9 and 1e9", place};
     }
     if (one.zone >= max_backend_zones) {
-      return {errc::bad_input, "load balancer: a zone beyond 15", place};
+      return {errc::bad_input, "load balancer: the zone must be at most 15", place};
     }
     return {};
   }

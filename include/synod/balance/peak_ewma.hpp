@@ -41,7 +41,7 @@ class peak_ewma : public plain_policy {
 
   static constexpr error check(options const& given) noexcept {
     if (given.decay.ns != 0) return {};
-    return {errc::bad_option, "peak EWMA: a decay of 0", 0};
+    return {errc::bad_option, "peak EWMA: the decay must be positive", 0};
   }
 
   bool reserve(std::uint32_t backends) noexcept {

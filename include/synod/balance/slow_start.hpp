@@ -34,10 +34,10 @@ struct slow_start {
   /// Errors: `bad_option`.
   constexpr error check() const noexcept {
     if (!is_backend_weight(aggression)) {
-      return {errc::bad_option, "slow start: an aggression that is not from 1e-9 to 1e9", 0};
+      return {errc::bad_option, "slow start: the aggression must be between 1e-9 and 1e9", 0};
     }
     if (!is_backend_weight(min_weight) || min_weight < 0.01 || min_weight > 1.0) {
-      return {errc::bad_option, "slow start: a least weight that is not from 0.01 to 1", 0};
+      return {errc::bad_option, "slow start: the minimum weight must be between 0.01 and 1", 0};
     }
     return {};
   }

@@ -15,9 +15,9 @@
 #include "synod/base/time.hpp"
 
 // Where the compiler tells of one that nobody keeps: at the caller's own line.
-#define SYNOD_KEEP_PERMIT                                       \
-  SYNOD_DELETED(                                                \
-      "nobody keeps this permit, so it is given back at once: " \
+#define SYNOD_KEEP_PERMIT                            \
+  SYNOD_DELETED(                                     \
+      "a temporary permit is released immediately: " \
       "write `if (auto permit = ...)` or `auto permit = ...;`")
 
 namespace synod::inline SYNOD_ABI {

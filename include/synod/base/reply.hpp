@@ -72,19 +72,19 @@ enum class call_status : std::uint8_t {
 constexpr char const* name_of(call_status status) noexcept {
   switch (status) {
     case call_status::done: return "done";
-    case call_status::timed_out: return "not done: no answer in time";
+    case call_status::timed_out: return "not done: timed out";
     case call_status::not_running: return "not done: this node or client has stopped";
     case call_status::too_large: return "not done: the command is too long";
-    case call_status::overloaded: return "not done: as many calls wait as may";
+    case call_status::overloaded: return "not done: too many calls are pending";
     case call_status::not_understood:
       return "not done: some node does not know this call or a member of it, or has retired it";
     case call_status::response_too_large: return "done, but the response is too long";
     case call_status::answer_unreadable:
-      return "done, but the answer cannot be read: an enumeration beyond its last_value?";
+      return "done, but the response cannot be decoded; check each enumeration's last_value";
     case call_status::unknown: return "unknown: executed once, or not at all";
     case call_status::cancelled: return "not done: cancelled";
     case call_status::query_threw: return "not done: the machine's query threw an exception";
-    case call_status::out_of_order: return "not done: it could not be executed in its order";
+    case call_status::out_of_order: return "not done: the call order could not be preserved";
     case call_status::over_quota:
       return "not done: the state has reached its quota; delete data or raise quota_bytes";
     case call_status::disk_full:
@@ -194,12 +194,11 @@ class [[nodiscard]] reply {
   template <class Value = T>
   explicit operator bool() const noexcept {
     static_assert(!std::same_as<Value, bool>,
-                  "reply<bool>: is it whether the call was done, or what the machine said? Ask "
-                  "done() for the one, and take * for the other");
-    static_assert(
-        !detail::may_be_empty<Value>,
-        "reply<std::optional>: is it whether the call was done, or whether the machine had "
-        "something? Ask done() for the one, and take * for the other");
+                  "reply<bool>: conversion to bool is ambiguous. Use done() for the call's status, "
+                  "or * for the response");
+    static_assert(!detail::may_be_empty<Value>,
+                  "reply<std::optional>: conversion to bool is ambiguous. Use done() for the "
+                  "call's status, or * for the response");
     return value_.has_value();
   }
   bool done() const noexcept {

@@ -96,15 +96,18 @@ class core {
   /// backoff), `bad_recovered` (no node can have written this; it is of another age; a founder
   /// `joins`).
   static result<core> start(options const& o, recovered const& r, instant) noexcept {
-    if (!o.who.all_vote()) return error{errc::bad_option, "caspaxos: no nodes, or not all vote"};
+    if (!o.who.all_vote())
+      return error{errc::bad_option,
+                   "caspaxos: there must be at least one node, and all must be voters"};
     if (!o.joins && o.who.find(o.self) == nullptr) {
-      return error{errc::bad_option, "caspaxos: self is no member"};
+      return error{errc::bad_option, "caspaxos: self is not a member"};
     }
     if (o.timeout.ns == 0 || o.backoff.ns == 0) {
-      return error{errc::bad_option, "caspaxos: no time-out, or no backoff"};
+      return error{errc::bad_option, "caspaxos: the timeout and the backoff must be positive"};
     }
     if (o.joins && r.record.implies_founders()) {
-      return error{errc::bad_recovered, "caspaxos: the record is a founder's, but the node joins"};
+      return error{errc::bad_recovered,
+                   "caspaxos: a joining node has the record of an initial member"};
     }
     core made;
     made.acceptor_ = r.record.acceptor();
@@ -125,7 +128,8 @@ class core {
 
   template <effect_sink<core> Host>
   void step(request const& asked, instant now, Host& host) noexcept {
-    SYNOD_EXPECTS(!asked.members || are_successors(*asked.members), "caspaxos: not all would vote");
+    SYNOD_EXPECTS(!asked.members || are_successors(*asked.members),
+                  "caspaxos: all members must be voters");
     if (!is_running() || is_too_late_for(asked)) {
       return host.decided({asked.id, call_status::not_running});
     }

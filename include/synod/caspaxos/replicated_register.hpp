@@ -70,7 +70,8 @@ class replicated_register {
   /// that.
   void change_members(membership const& who, answer_function told, duration timeout, instant now,
                       std::source_location by = std::source_location::current()) {
-    SYNOD_EXPECTS_OF(by, who.all_vote(), "change_members: no nodes, or not all vote");
+    SYNOD_EXPECTS_OF(by, who.all_vote(),
+                     "change_members: there must be at least one node, and all must be voters");
     add({{}, std::move(told), now + timeout, who}, now);
   }
   /// Ends the register for good, which takes a quorum: later changes are `not_running`. Done, with

@@ -55,7 +55,7 @@ result<linearizability_report> check_linearizability(
       return error{errc::bad_input, "history: an operation returned before it was called", i};
     }
     if (each.output && !each.returned) {
-      return error{errc::bad_input, "history: an operation has an answer and never returned", i};
+      return error{errc::bad_input, "history: an operation has a response but no return time", i};
     }
   }
   std::vector<std::size_t> places(history.size());
@@ -91,8 +91,9 @@ result<linearizability_report> check_linearizability(
   using model = detail::model_of<History>;
   static_assert(detail::is_history<History>,
                 "check_linearizability: a history is a std::vector of synod::operation<Model>");
-  static_assert(sequential_model<model> || !detail::is_history<History>,
-                "check_linearizability: the operations' Model is no synod::sequential_model");
+  static_assert(
+      sequential_model<model> || !detail::is_history<History>,
+      "check_linearizability: the operations' Model does not satisfy synod::sequential_model");
   if constexpr (sequential_model<model>) {
     return check_linearizability<model>(std::span<operation<model> const>(history), initial,
                                         budget);

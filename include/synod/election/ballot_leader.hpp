@@ -99,9 +99,10 @@ class ballot_leader {
   /// Errors: `bad_option` (self is no member; rounds take no time).
   static result<ballot_leader> start(options const& o, recovered const& r, instant now) noexcept {
     if (o.who.find(o.self) == nullptr) {
-      return error{errc::bad_option, "election: self is no member"};
+      return error{errc::bad_option, "election: self is not a member"};
     }
-    if (o.round.ns == 0) return error{errc::bad_option, "election: rounds take no time"};
+    if (o.round.ns == 0)
+      return error{errc::bad_option, "election: the round duration must be positive"};
     ballot_leader made;
     made.options_ = o;
     made.writes_ = write_ledger{r.life};

@@ -62,7 +62,7 @@ template <hash_policy Hash, hashable_key Key>
 constexpr std::uint64_t hash_key(Key const& key, std::uint64_t seed = 0) noexcept {
   if constexpr (text_key<Key>) {
     if constexpr (std::is_pointer_v<Key>) {
-      SYNOD_EXPECTS_OF(std::source_location{}, key != nullptr, "ring: a key that is null");
+      SYNOD_EXPECTS_OF(std::source_location{}, key != nullptr, "ring: the key is null");
     }
     return Hash::hash(static_cast<std::string_view>(key), seed);
   } else if constexpr (bytes_key<Key>) {

@@ -34,7 +34,7 @@ constexpr result<std::size_t> encode_command(Command const& command,
                                              std::span<std::byte> out) noexcept {
   std::size_t const size = synod::detail::command_size(command);
   if (size > synod::detail::max_length || size > out.size()) {
-    return error{errc::too_large, "command: not enough room", size};
+    return error{errc::too_large, "command: the buffer is too small", size};
   }
   synod::detail::byte_writer to{out.data()};
   synod::detail::put_command(to, command);

@@ -25,11 +25,11 @@ struct kv_limits {
 constexpr error check(kv_limits const& limits) noexcept {
   if (limits.max_keys == 0 || limits.max_key_bytes == 0 || limits.max_value_bytes == 0 ||
       limits.max_bytes == 0) {
-    return {errc::bad_option, "kv: a limit of zero"};
+    return {errc::bad_option, "kv: limits must be positive"};
   }
   if (limits.max_keys >> 31 != 0 ||
       (std::uint64_t{limits.max_key_bytes} + limits.max_value_bytes) >> 31 != 0) {
-    return {errc::bad_option, "kv: a limit of 2^31 or more"};
+    return {errc::bad_option, "kv: limits must be below 2^31"};
   }
   return {};
 }

@@ -62,8 +62,8 @@ struct with_retired<calls<Calls...>, Hidden> {
 template <class Machine, class Hidden>
 struct offered_calls {
   static_assert(sizeof(Machine) == 0,
-                "part: wants a machine with a list of synod::calls, which has no parts itself, and "
-                "then perhaps synod::hidden<some of these calls>");
+                "part: expects a machine that lists synod::calls and has no parts, optionally "
+                "followed by synod::hidden<some of these calls>");
 };
 template <class Machine, class... Hidden>
   requires(requires { typename Machine::calls; } && !is_composed<Machine>)
@@ -140,8 +140,8 @@ struct parts_among {
 template <class Call, class... Calls>
 consteval bool expect_once() {
   static_assert(std::same_as<Call, retired> || (0 + ... + std::same_as<Call, Calls>) == 1,
-                "part: a call stands in two lists. Take it from a part: "
-                "synod::part<machine, synod::hidden<call>>");
+                "part: a call appears in two lists. Hide it in one part: synod::part<machine, "
+                "synod::hidden<call>>");
   return true;
 }
 template <class... Calls>

@@ -25,7 +25,8 @@ class session_client {
   explicit session_client(log_index session, std::uint32_t window = 16,
                           std::source_location by = std::source_location::current()) noexcept
       : session_(session), window_(window) {
-    SYNOD_EXPECTS_OF(by, window > 0 && window <= max_window, "session_client: a window of 1 to 64");
+    SYNOD_EXPECTS_OF(by, window > 0 && window <= max_window,
+                     "session_client: the window must be between 1 and 64");
   }
 
   /// The first request gets this number, not 1. Before any is built; above 0.
@@ -79,12 +80,12 @@ class session_client {
   template <class Put>
   result<built> build(std::size_t command_bytes, std::span<std::byte> out, Put put) noexcept {
     if (next_ - first_outstanding_ >= window_) {
-      return error{errc::exhausted, "session_client: as many requests wait as may", next_};
+      return error{errc::exhausted, "session_client: too many requests are pending", next_};
     }
     session_request const head{session_, next_, first_outstanding_, {}};
     std::size_t const size = synod::detail::command_size(head) + command_bytes;
     if (size > synod::detail::max_length || size > out.size()) {
-      return error{errc::too_large, "session_client: not enough room", size};
+      return error{errc::too_large, "session_client: the buffer is too small", size};
     }
     synod::detail::byte_writer to{out.data()};
     to.put(session_verb::request);

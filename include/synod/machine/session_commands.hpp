@@ -134,7 +134,7 @@ constexpr result<std::size_t> encode_direct(Command const& command,
   std::size_t const inner = synod::detail::command_size(command);
   std::size_t const size = inner + encoded_size(session_direct{}) + 1;
   if (size > synod::detail::max_length || size > out.size()) {
-    return error{errc::too_large, "command: not enough room", size};
+    return error{errc::too_large, "command: the buffer is too small", size};
   }
   synod::detail::byte_writer to{out.data()};
   to.put(session_verb::direct);

@@ -64,7 +64,7 @@ class sessions {
   static result<sessions> make(session_limits limits, Inner inner = {}) {
     if (limits.max_sessions == 0 || limits.max_outstanding == 0 || limits.max_reply_bytes == 0 ||
         limits.max_timeout == duration{}) {
-      return error{errc::bad_option, "sessions: a limit of zero"};
+      return error{errc::bad_option, "sessions: limits must be positive"};
     }
     if (std::uint64_t{limits.max_outstanding} * limits.max_reply_bytes >> 32 != 0) {
       return error{errc::bad_option, "sessions: 2^32 bytes or more of responses for one session"};

@@ -74,8 +74,8 @@ inline call_status status_in(std::span<std::byte const> response) noexcept {
                                                              char const* what) noexcept {
   static char text[512];
   std::snprintf(text, sizeof text,
-                "machine: apply(%.*s) threw %.200s. That ends each node, now and after a restart, "
-                "until its program does not throw at this entry of the log",
+                "machine: apply(%.*s) threw %.200s. Every node aborts at this log entry, also "
+                "after a restart, until the program is fixed",
                 static_cast<int>(call.size()), call.data(), what);
   violated(error{errc::broken_invariant, text, index.value}, {});
 }
@@ -141,7 +141,7 @@ class typed_machine {
     static_assert(detail::expect_call<Machine, Call>());
     std::size_t const size = call_size(call);
     if (size > detail::max_length || size > out.size()) {
-      return error{errc::too_large, "call: not enough room", size};
+      return error{errc::too_large, "call: the buffer is too small", size};
     }
     detail::byte_writer to{out.data()};
     to.put(number_of<Call>());
@@ -328,9 +328,8 @@ class typed_machine {
         if (members != detail::all_members) {
           self.halted_ = {
               errc::unknown,
-              "machine: the log holds a command that this program has retired: stop whoever makes "
-              "that call, start the program before this one, let it catch up, and stop it in good "
-              "order"};
+              "machine: the log contains a command that this program has retired: stop its "
+              "callers, start the previous program, let it catch up, and shut it down cleanly"};
         }
       }
       return not_understood(out);
@@ -426,13 +425,12 @@ class typed_machine {
   void halt_unless_known(machine_version const& known, machine_version const& in_force) {
     if (!known.agrees_with(in_force)) {
       halted_ = {errc::unknown,
-                 "machine: it or one of its calls has changed otherwise than by further members at "
-                 "its end: add a new call instead"};
+                 "machine: the state or a call has changed incompatibly; members may only be "
+                 "appended: add a new call instead"};
     } else if (!known.covers(in_force)) {
-      halted_ = {
-          errc::unknown,
-          "machine: the service knows more of it than this program: it is an older one, or a call "
-          "or member was taken out of it, where synod::retired should stand"};
+      halted_ = {errc::unknown,
+                 "machine: the cluster uses calls or members that this program lacks: upgrade it, "
+                 "or put synod::retired in place of what was removed"};
     }
   }
 

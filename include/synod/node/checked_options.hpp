@@ -36,7 +36,7 @@ inline peer_address read_address(std::string const& option, std::string_view tex
 }
 
 inline void check_calls(std::string const& cluster, duration call_timeout, std::size_t max_calls) {
-  if (cluster.empty() || cluster.size() > 64) refuse("cluster", "not 1 to 64 characters");
+  if (cluster.empty() || cluster.size() > 64) refuse("cluster", "must have 1 to 64 characters");
   if (call_timeout == duration{}) refuse("call_timeout", "is zero or negative");
   if (call_timeout > longest_call_timeout) refuse("call_timeout", "is more than an hour");
   if (max_calls == 0) refuse("max_calls", "is zero");
@@ -52,12 +52,12 @@ inline std::vector<peer_location> check(service_options const& o) {
   bool is_named = false;
   for (auto const& node : nodes) is_named = is_named || node.node.value == o.id;
   if (!is_named) refuse("id", "node " + std::to_string(o.id) + " is not among the peers");
-  if (o.replaces == o.id) refuse("replaces", "a node that replaces another one needs a new number");
+  if (o.replaces == o.id) refuse("replaces", "a node that replaces another one needs a new ID");
   if (joins(o) && nodes.size() == 1)
-    refuse("peers", "a node that joins must know one of the others");
+    refuse("peers", "a joining node must list at least one existing member");
   check_calls(o.cluster, o.call_timeout, o.max_calls);
   if (o.election_timeout < milliseconds(10) || o.election_timeout > minutes(1)) {
-    refuse("election_timeout", "not from 10 ms to a minute");
+    refuse("election_timeout", "must be between 10 ms and a minute");
   }
   if (!o.clients.empty()) (void)read_address("clients", o.clients);
   if (!o.peer_listen.empty()) (void)read_address("peer_listen", o.peer_listen);
@@ -67,7 +67,7 @@ inline std::vector<peer_location> check(service_options const& o) {
   if (o.max_sessions == 0 || o.max_sessions > 1'000'000)
     refuse("max_sessions", "not from 1 to 1,000,000");
   if (o.snapshot_entries == 0) refuse("snapshot_entries", "is zero");
-  if (!o.data.empty() && o.open_log) refuse("open_log", "beside `data`: one log is enough");
+  if (!o.data.empty() && o.open_log) refuse("open_log", "cannot be combined with `data`");
   return nodes;
 }
 inline std::vector<peer_address> check(client_options const& o) {
@@ -75,7 +75,7 @@ inline std::vector<peer_address> check(client_options const& o) {
   auto const wrong =
       read_entries(o.servers, [&](std::string_view entry) -> std::optional<std::string> {
         if (entry.find('=') != entry.npos) {
-          return "an address alone is wanted, without NUMBER=: the `clients` address of a node";
+          return "expected a node's `clients` address, without ID=";
         }
         auto const read = parse_peer_address(entry);
         if (!read) return read.error().what;

@@ -26,8 +26,8 @@ inline constexpr char const* left_mark = " left";
 
 /// What people are told of a log with the `old_copy_note`.
 inline constexpr char const* old_copy_advice =
-    "the others have met this node on another copy of its directory, so this one may lack votes "
-    "and entries that it has promised. Replace the node by one with a new number and an empty "
+    "stale data directory: peers have seen this node with another copy of its directory, so this "
+    "one may lack acknowledged votes and entries. Replace the node, using a new ID and an empty "
     "directory";
 
 namespace detail {
@@ -106,10 +106,9 @@ inline result<bool> found_if_empty(any_log& log, node_list const& nodes, bool jo
   auto const refused = [](char const* why) { return error{errc::bad_option, why, 0}; };
   if (log.note(second_cluster_note)) {
     return refused(
-        "it is of a cluster that was founded beside one that runs. Remove it. If this node has "
-        "another directory, start it there. If not: with the list that the others have, if it is "
-        "one of their founders and has never run with them; otherwise as one that joins, under a "
-        "new number");
+        "it belongs to a second cluster, bootstrapped while another was running. Remove it. If "
+        "this node has another directory, start it there. Otherwise use the others' node list if "
+        "it is an initial member that has never run with them, or join under a new ID");
   }
   if (SYNOD_MUTANT(old_copies_start_again, !log.note(old_copy_note).value_or("").empty(), false)) {
     return refused(old_copy_advice);
@@ -125,7 +124,7 @@ inline result<bool> found_if_empty(any_log& log, node_list const& nodes, bool jo
   auto const founded = log.bootstrap(founding_members(nodes));
   if (!founded && founded.error().code != errc::not_empty) return founded.error();
   if (members_in(log).empty()) {
-    return refused("it waits for a cluster to take it in: start this node as one that joins");
+    return refused("it has not finished joining a cluster: start this node as a joining node");
   }
   if (!log.note(founders_note) && !tells_nodes(log)) {
     error const wrong = write_note(log, founders_note, members_in(log));

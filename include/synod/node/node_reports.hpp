@@ -40,12 +40,12 @@ class node_reports {
 
   void connected(node_id peer, life in) {
     at_rest_.erase(peer);
-    info("connected with " + name(peer) + " (life " + std::to_string(in.value) + ")");
+    info("connected with " + name(peer) + " (boot count " + std::to_string(in.value) + ")");
   }
   void disconnected(node_id peer, parting how, std::string_view why) {
     if (how == parting::goodbye) {
       at_rest_.insert(peer);
-      info(name(peer) + " stops, and said so");
+      info(name(peer) + " is shutting down");
     } else {
       warn("connection with " + name(peer) + " lost: " + std::string(why));
     }
@@ -60,8 +60,8 @@ class node_reports {
     for (node_id const peer : peers) {
       which += (which.empty() ? "" : ", ") + std::to_string(peer.value);
     }
-    warn("never met since the start: node " + which +
-         ": running? at the address that is given here? does its own list of nodes name " +
+    warn("no contact since startup with node " + which +
+         ": is it running at the configured address, and does its node list include " +
          name(own.node) + " at " + to_text(own.at) + "?");
   }
   void refused(std::string_view where, std::string_view why) const {
@@ -76,11 +76,11 @@ class node_reports {
     if (now == seen_ && campaigns == campaigned_) return;
     std::string const in_term = " in term " + std::to_string(now.ballot.value);
     if (now.leads && !seen_.leads) info("leads" + in_term);
-    if (!now.leads && seen_.leads) warn("no longer leads," + in_term);
+    if (!now.leads && seen_.leads) warn("no longer the leader," + in_term);
     if (!now.leads && now.leader && (now.leader != seen_.leader || now.ballot != seen_.ballot)) {
       info("follows " + name(*now.leader) + in_term);
     }
-    if (campaigns && !campaigned_) info("hears of no leader: asks to lead," + in_term);
+    if (campaigns && !campaigned_) info("no leader: starting an election," + in_term);
     campaigned_ = campaigns;
     seen_ = now;
   }
@@ -97,7 +97,7 @@ class node_reports {
     }
     if (now.snapshots_taken == taken_ && now.snapshots_installed == installed_) return;
     std::string const upto = std::to_string(applied.value);
-    if (now.snapshots_taken != taken_) info("takes a snapshot at " + upto);
+    if (now.snapshots_taken != taken_) info("taking a snapshot at " + upto);
     if (now.snapshots_installed != installed_) {
       info("took over a snapshot of the leader, up to " + upto);
     }

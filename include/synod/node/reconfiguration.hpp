@@ -115,7 +115,7 @@ class reconfiguration {
     for (peer_location const& each : wanted_) transport_.meet(each);
     peer_location const* const listed = find_node(wanted_, options_.self);
     if (listed != nullptr && listed->at != own().at) {
-      reports_.warn("the list of nodes has this one at " + to_text(listed->at) +
+      reports_.warn("the node list has this node at " + to_text(listed->at) +
                     ", and it listens at " + to_text(own().at));
     }
   }
@@ -127,7 +127,7 @@ class reconfiguration {
     absent_ = std::move(absent);
     if (absent_.empty() || !warns_of_absent_ || now < *warns_of_absent_) return;
     warns_of_absent_.reset();
-    reports_.warn("newcomer " + text_of_peers(absent_) +
+    reports_.warn("joining node " + text_of_peers(absent_) +
                   " is not connected; a change that would leave fewer voters waits for it. Start "
                   "it, replace it, or remove it from the list of nodes");
   }
@@ -140,7 +140,7 @@ class reconfiguration {
     if (next) why = replica_.change_members(next->changes, now, next->leave);
     if (std::exchange(stuck_by_, why) == why) return;
     if (why == refusal::no_quorum)
-      reports_.warn("the nodes cannot change yet: too few of them are there");
+      reports_.warn("the membership cannot change yet: too few nodes are reachable");
     if (why == refusal::impossible) {
       reports_.warn(
           "the nodes cannot become " + read_ +
@@ -207,7 +207,7 @@ class reconfiguration {
       send(to, forwarded_type::required_versions, 0,
            as_text(synod::detail::required_versions(replica_.machine().inner())));
     } else {
-      send(to, forwarded_type::join_reply, 0, "the others run another kind of machine");
+      send(to, forwarded_type::join_reply, 0, "the cluster runs a different state machine");
     }
   }
   void handle_required_versions(node_id from, [[maybe_unused]] std::span<std::byte const> required,
@@ -240,18 +240,17 @@ class reconfiguration {
   /// Why it cannot; an empty text: it is in the list; nothing: it is to be.
   std::optional<std::string> reply_to_join(peer_location const& comes, node_id replaces) const {
     if (!leader())
-      return "the others have no leader. A majority of them must run; if it is lost, let one go on "
-             "alone first";
+      return "the cluster has no leader. Start a majority of its nodes, or force a single-node "
+             "cluster first";
     if (peer_location const* const listed = find_node(nodes(), comes.node)) {
-      return listed->at == comes.at ? ""
-                                    : "its number is that of the node at " + to_text(listed->at);
+      return listed->at == comes.at ? "" : "its ID is in use by the node at " + to_text(listed->at);
     }
     if (replica_.machine().protocol() < amended_nodes_version) return std::string(not_upgraded);
     if (comes.at.host == "0.0.0.0" || comes.at.host == "::")
-      return "its own address must be one that the others can dial";
+      return "its address must be reachable from the other nodes";
     if (auto const* const old = members().who.find(replaces); old != nullptr && old->retiring) {
       return "that node is being replaced already (" + to_text(members().who) +
-             "). If a newcomer is lost, replace that one";
+             "). If the joining node is lost, replace that one";
     }
     return std::nullopt;
   }
@@ -290,14 +289,14 @@ class reconfiguration {
         (now - preferred_since_).ns >> transfers_ < 3 * options_.election_timeout.ns)
       return;
     ++transfers_;
-    reports_.info("hands over to node " + std::to_string(best.value) +
+    reports_.info("transferring leadership to node " + std::to_string(best.value) +
                   ", which has a higher priority");
     replica_.transfer_leadership(best, now);
   }
 
   static constexpr std::string_view not_upgraded =
-      "not all nodes have been seen with a version that lets newcomers ask. Upgrade them, or say "
-      "the whole new list at one of them";
+      "not all nodes are known to support join requests. Upgrade them, or submit the whole new "
+      "list to one of them";
 
   reconfiguration_options options_;
   Replica& replica_;

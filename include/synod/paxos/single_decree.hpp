@@ -89,7 +89,7 @@ class single_decree {
   /// written this).
   static result<single_decree> start(options const& o, recovered const& r, instant) noexcept {
     if (o.who.find(o.self) == nullptr) {
-      return error{errc::bad_option, "paxos: self is no acceptor"};
+      return error{errc::bad_option, "paxos: self is not an acceptor"};
     }
     if (o.backoff.ns == 0) return error{errc::bad_option, "paxos: no backoff"};
     single_decree made;

@@ -107,11 +107,12 @@ template <quorum_system System, class Number>
 result<availability<Number>> find_availability(System const& system,
                                                std::span<Number const> failing) {
   if (failing.size() != system.size()) {
-    return error{errc::bad_input, "availability: one probability a member, please", failing.size()};
+    return error{errc::bad_input, "availability: expected one probability per member",
+                 failing.size()};
   }
   for (std::size_t i = 0; i < failing.size(); ++i) {
     if (!(failing[i] >= 0 && failing[i] <= 1)) {
-      return error{errc::bad_input, "availability: a probability that is not within 0 and 1", i};
+      return error{errc::bad_input, "availability: probabilities must be between 0 and 1", i};
     }
   }
   if constexpr (counting_system<System>) {

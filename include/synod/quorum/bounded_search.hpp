@@ -29,7 +29,7 @@ constexpr std::uint64_t search_limit(std::size_t members) noexcept {
 namespace detail {
 
 constexpr error search_failed(std::size_t members) noexcept {
-  return {errc::too_large, "quorum: too large a search", search_limit(members)};
+  return {errc::too_large, "quorum: the search exceeds its limit", search_limit(members)};
 }
 
 // How many questions one question to a system makes, about.
@@ -302,7 +302,8 @@ auto over_common_slots(First const& first, Second const& second, Use use)
     return use(placed(first, slots.maps[0], members), placed(second, slots.maps[1], members));
   } else {
     if (first.size() != second.size()) {
-      return error{errc::bad_input, "quorum: two systems of different members", second.size()};
+      return error{errc::bad_input, "quorum: the two systems have different members",
+                   second.size()};
     }
     return use(first, second);
   }

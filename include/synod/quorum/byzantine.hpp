@@ -36,7 +36,8 @@ class byzantine_system {
     if (n == 0) return error{errc::empty, "byzantine: no voters", 0};
     if (n > max_members) return error{errc::too_large, "byzantine: more than 65535 voters", n};
     std::size_t const least = b > n ? n + 1 : least_voters(b);
-    if (n < least) return error{errc::bad_input, "byzantine: too few voters for the liars", least};
+    if (n < least)
+      return error{errc::bad_input, "byzantine: too few voters for this number of faults", least};
     byzantine_system made;
     made.voters_ = static_cast<std::uint16_t>(n);
     made.liars_ = static_cast<std::uint16_t>(b);

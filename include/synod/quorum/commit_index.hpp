@@ -115,7 +115,7 @@ SYNOD_ALWAYS_INLINE constexpr log_index commit_index(
     System const& system, std::span<log_index const> acknowledged,
     std::source_location by = std::source_location::current()) noexcept {
   std::size_t const n = acknowledged.size();
-  SYNOD_EXPECTS_OF(by, n == system.size(), "commit_index: one value a member, please");
+  SYNOD_EXPECTS_OF(by, n == system.size(), "commit_index: expected one value per member");
   auto const at = [first = acknowledged.data()](std::size_t slot) { return first[slot].value; };
   auto const nothing = [] { return std::uint64_t{0}; };
   return {detail::reached_by_quorum<Set>(system, n, at, nothing(), nothing)};
@@ -130,7 +130,8 @@ SYNOD_ALWAYS_INLINE constexpr auto commit_index(
   std::span const values{reached};
   using value = typename decltype(values)::value_type;
   using key = decltype(detail::key_of(values[0]));
-  SYNOD_EXPECTS_OF(by, values.size() == system.size(), "commit_index: one value a member, please");
+  SYNOD_EXPECTS_OF(by, values.size() == system.size(),
+                   "commit_index: expected one value per member");
   auto const at = [first = values.data()](std::size_t slot) { return detail::key_of(first[slot]); };
   auto const nothing = [] { return detail::least_key<key>; };
   return value{detail::reached_by_quorum<Set>(system, values.size(), at, nothing(), nothing)};

@@ -146,8 +146,9 @@ constexpr auto choose_from() noexcept {
   static_assert(names_are_distinct<Operands...>(),
                 "choose: a member twice in one list; give it a weight");
   constexpr std::uint64_t needed = Needed::of(total);
-  static_assert(needed != 0, "choose: a choice of 0 is always won");
-  static_assert(total == 0 || needed <= total, "choose: a choice of more than there is");
+  static_assert(needed != 0, "choose: the threshold must be at least 1");
+  static_assert(total == 0 || needed <= total,
+                "choose: the threshold exceeds the list's total weight");
   return quorum_formula<choice_tree<needed, Operands...>>{};
 }
 

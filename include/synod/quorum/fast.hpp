@@ -45,10 +45,11 @@ class fast_quorums {
       if (error const wrong = threshold::check(size, n); wrong.code != errc::ok) return wrong;
     }
     if (2 * classic <= n) {
-      return error{errc::bad_input, "fast: two classic quorums may miss each other", n / 2 + 1};
+      return error{errc::bad_input, "fast: two classic quorums may be disjoint", n / 2 + 1};
     }
     if (SYNOD_MUTANT(fast_met_once, classic + 2 * fast <= 2 * n, classic + fast <= n)) {
-      return error{errc::bad_input, "fast: a classic quorum may miss what two fast ones share",
+      return error{errc::bad_input,
+                   "fast: a classic quorum may be disjoint from the intersection of two fast ones",
                    (2 * n - classic) / 2 + 1};
     }
     Made made;

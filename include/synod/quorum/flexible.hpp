@@ -53,7 +53,7 @@ class flexible {
 /// are fewer than `Writes`, all decide.
 template <std::size_t Writes>
 class writes_by {
-  static_assert(Writes > 0, "writes_by: nobody would decide");
+  static_assert(Writes > 0, "writes_by: the write quorum must not be empty");
 
  public:
   constexpr writes_by() = default;

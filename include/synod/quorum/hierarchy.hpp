@@ -65,7 +65,7 @@ class basic_hierarchy {
       made.weights_[slot] = weight;
       made.group_[slot] = static_cast<std::uint16_t>(group);
     }
-    if (groups == 0) return error{errc::empty, "hierarchy: nobody has any weight", 0};
+    if (groups == 0) return error{errc::empty, "hierarchy: all weights are zero", 0};
     for (std::size_t group = 0; group < groups; ++group) {
       made.needed_[group] =
           SYNOD_MUTANT(Q03, totals[group] / 2 + 1, totals[group] / 2 + totals[group] % 2);

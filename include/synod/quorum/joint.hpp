@@ -88,11 +88,11 @@ constexpr result<joint_names> joint_order(std::span<Name const> old, std::span<N
     return false;
   };
   for (std::size_t i = 0; i < old.size(); ++i) {
-    if (among(old[i], old.first(i))) return error{errc::duplicate, "joint: a name twice", i};
+    if (among(old[i], old.first(i))) return error{errc::duplicate, "joint: duplicate name", i};
   }
   for (std::size_t i = 0; i < next.size(); ++i) {
     if (among(next[i], next.first(i))) {
-      return error{errc::duplicate, "joint: a name twice", old.size() + i};
+      return error{errc::duplicate, "joint: duplicate name", old.size() + i};
     }
   }
   joint_names order;

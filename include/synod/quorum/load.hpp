@@ -197,7 +197,8 @@ inline result<optimum> optimal_strategy(read_write_quorums const& quorums, workl
   auto const& of_goal = goal == strategy_goal::load      ? limits.load
                         : goal == strategy_goal::network ? limits.network
                                                          : limits.latency;
-  if (of_goal) return error{errc::bad_option, "strategy: a limit of the goal itself", 0};
+  if (of_goal)
+    return error{errc::bad_option, "strategy: the optimization goal cannot also be a limit", 0};
   for (auto const* limit : {&limits.load, &limits.network, &limits.latency}) {
     if (*limit && **limit < 0) return error{errc::bad_option, "strategy: a negative limit", 0};
   }

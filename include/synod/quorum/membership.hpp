@@ -88,7 +88,8 @@ struct basic_membership {
   static constexpr result<basic_membership> make(std::span<node_id const> voters) noexcept {
     basic_membership made;
     for (std::size_t i = 0; i < voters.size(); ++i) {
-      if (voters[i] == node_id{}) return error{errc::unknown, "membership: no node is 0", i};
+      if (voters[i] == node_id{})
+        return error{errc::unknown, "membership: node ID 0 is invalid", i};
       if (made.find(voters[i]) != nullptr) {
         return error{errc::duplicate, "membership: a voter is named twice", i};
       }
@@ -103,7 +104,7 @@ struct basic_membership {
   /// Adds a voter to a configuration that is not in use yet. The node must not be a member already.
   constexpr void add_voter(node_id node,
                            std::source_location by = std::source_location::current()) noexcept {
-    SYNOD_EXPECTS_OF(by, node != node_id{}, "membership: no node is 0");
+    SYNOD_EXPECTS_OF(by, node != node_id{}, "membership: node ID 0 is invalid");
     SYNOD_EXPECTS_OF(by, find(node) == nullptr, "membership: a voter is named twice");
     group_member* const one = insert(node);
     SYNOD_EXPECTS_OF(by, one != nullptr, "membership: more nodes than the capacity");
@@ -141,7 +142,8 @@ struct basic_membership {
       anybody |= one.incoming;
     }
     if (!anybody) {
-      return error{errc::bad_input, "membership: nobody votes, so there is nothing to leave", 0};
+      return error{errc::bad_input,
+                   "membership: a configuration without voters cannot become joint", 0};
     }
     next.auto_leave = leave_unasked;
     if (error const wrong = next.apply(changes, *this); wrong.code != errc::ok) return wrong;
@@ -254,10 +256,11 @@ struct basic_membership {
       bool const no_plan = (one.joining && (joint || !one.learner)) ||
                            (one.retiring && (joint || !one.incoming || !awaits_anybody()));
       if (nothing || learns_and_votes || learns_without_leaving || idle_witness || no_plan) {
-        return {errc::bad_input, "membership: a member that cannot be", i};
+        return {errc::bad_input, "membership: invalid member", i};
       }
     }
-    if (auto_leave && !joint) return {errc::bad_input, "membership: nothing to leave", 0};
+    if (auto_leave && !joint)
+      return {errc::bad_input, "membership: not in a joint configuration", 0};
     if (members.empty()) return {};
     if (error const wrong = somebody_votes(&group_member::incoming); wrong.code != errc::ok)
       return wrong;
@@ -339,7 +342,7 @@ struct basic_membership {
       any |= one.*half;
     }
     return {any ? errc::bad_input : errc::empty,
-            any ? "membership: only witnesses would vote" : "membership: nobody would vote", 0};
+            any ? "membership: only witnesses would vote" : "membership: no voter would remain", 0};
   }
 
   // How many nodes vote in one of the two and not in the other.

@@ -142,8 +142,9 @@ constexpr auto judge() noexcept {
 
 template <class Verdict>
 struct intersection_proof {
-  static_assert(Verdict::is_decided,
-                "quorum: more than 12 members, and neither counts nor shapes prove that they meet");
+  static_assert(
+      Verdict::is_decided,
+      "quorum: more than 12 members, and neither counts nor shapes prove that they intersect");
   static_assert(
       Verdict::share_enough,
       "quorum: systems that must intersect do not; quorums_apart<...> is a quorum of each");

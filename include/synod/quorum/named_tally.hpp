@@ -50,7 +50,7 @@ class named_tally {
   constexpr result<verdict> vote(node_id voter, bool yes) noexcept {
     std::size_t const slot = slot_of(voter, votes_.system().size());
     if (slot == votes_.system().size()) {
-      return error{errc::unknown, "named_tally: a vote of who is no member", voter.value};
+      return error{errc::unknown, "named_tally: the voter is not a member", voter.value};
     }
     return votes_.vote(slot, yes);
   }

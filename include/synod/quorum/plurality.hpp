@@ -95,7 +95,7 @@ class plurality {
     if (!made) return made;
     for (std::size_t voter = 0; voter < papers.size(); ++voter) {
       if (papers[voter] != abstain && papers[voter] >= candidates) {
-        return error{errc::unknown, "plurality: a vote for who is no candidate", voter};
+        return error{errc::unknown, "plurality: a vote for an unknown candidate", voter};
       }
       made->vote(voter, papers[voter]);
     }
@@ -155,10 +155,10 @@ class plurality {
     if (candidates == 0) return {errc::empty, "plurality: no candidates", 0};
     if (voters == 0) return {errc::empty, "plurality: no voters", 0};
     if (candidates > Candidates) {
-      return {errc::too_large, "plurality: more candidates than there is room for", candidates};
+      return {errc::too_large, "plurality: more candidates than the capacity", candidates};
     }
     if (voters > Voters) {
-      return {errc::too_large, "plurality: more voters than there is room for", voters};
+      return {errc::too_large, "plurality: more voters than the capacity", voters};
     }
     return {};
   }

@@ -41,8 +41,8 @@ class threshold {
   static constexpr error check(std::size_t k, std::size_t n) noexcept {
     if (n == 0) return {errc::empty, "threshold: no voters", 0};
     if (n > max_members) return {errc::too_large, "threshold: more than 65535 voters", n};
-    if (k == 0) return {errc::bad_input, "threshold: 0 of them, which nobody would be", 0};
-    if (k > n) return {errc::bad_input, "threshold: more of them than there are", k};
+    if (k == 0) return {errc::bad_input, "threshold: must be at least 1", 0};
+    if (k > n) return {errc::bad_input, "threshold: exceeds the number of voters", k};
     return {};
   }
 

@@ -86,7 +86,7 @@ class basic_weighted {
     if (!made) return made;
     if (needed == 0) return error{errc::bad_input, "weighted: no votes needed", 0};
     if (needed > made->total_) {
-      return error{errc::bad_input, "weighted: more votes needed than there are", needed};
+      return error{errc::bad_input, "weighted: the threshold exceeds the total votes", needed};
     }
     made->needed_ = needed;
     return made;
@@ -137,10 +137,11 @@ class basic_weighted_pair {
     std::uint64_t const total = read->votes_in_all();
     std::uint64_t const writes = write->votes_needed();
     if (writes <= total / 2) {
-      return error{errc::bad_input, "weighted: two writes may miss each other", total / 2 + 1};
+      return error{errc::bad_input, "weighted: two write quorums may be disjoint", total / 2 + 1};
     }
     if (read->votes_needed() <= total - writes) {
-      return error{errc::bad_input, "weighted: a read may miss a write", total - writes + 1};
+      return error{errc::bad_input, "weighted: a read quorum and a write quorum may be disjoint",
+                   total - writes + 1};
     }
     basic_weighted_pair made;
     made.reads_ = *read;

@@ -33,7 +33,7 @@ class witnessed {
     if (n > Set::max_slots) return error{errc::too_large, "witnessed: too many members", n};
     for (std::size_t slot = n; slot < Set::max_slots; ++slot) {
       if (witnesses.contains(slot)) {
-        return error{errc::unknown, "witnessed: a witness is no member", slot};
+        return error{errc::unknown, "witnessed: a witness is not a member", slot};
       }
     }
     Set const storing = witnesses.complement(n);

@@ -112,18 +112,18 @@ class read_write_quorums {
     if (under.reads.empty()) return {errc::empty, "workload: no read fraction", 0};
     for (std::size_t i = 0; i < under.reads.size(); ++i) {
       if (under.reads[i].fraction < 0 || under.reads[i].fraction > 1) {
-        return {errc::bad_input, "workload: a read fraction that is not within 0 and 1", i};
+        return {errc::bad_input, "workload: read fractions must be between 0 and 1", i};
       }
       if (under.reads[i].weight <= 0) {
-        return {errc::bad_input, "workload: a weight that is not positive", i};
+        return {errc::bad_input, "workload: weights must be positive", i};
       }
     }
     if (!under.nodes.empty() && under.nodes.size() != size_) {
-      return {errc::bad_input, "workload: one profile a member, please", under.nodes.size()};
+      return {errc::bad_input, "workload: expected one profile per member", under.nodes.size()};
     }
     for (std::size_t i = 0; i < under.nodes.size(); ++i) {
       if (under.nodes[i].reads <= 0 || under.nodes[i].writes <= 0) {
-        return {errc::bad_input, "workload: a rate that is not positive", i};
+        return {errc::bad_input, "workload: rates must be positive", i};
       }
       if (under.nodes[i].latency < 0) {
         return {errc::bad_input, "workload: a negative latency", i};
@@ -186,7 +186,7 @@ class read_write_quorums {
         rational const slowest = slowest_of(quorum, under);
         if (best < 0 || slowest < best) best = slowest;
       }
-      SYNOD_EXPECTS(best >= 0, "quorum: latency of a set that is no quorum");
+      SYNOD_EXPECTS(best >= 0, "quorum: latency of a set that is not a quorum");
       return best;
     }
     static rational slowest_of(voter_set quorum, workload const& under) {
@@ -276,7 +276,7 @@ inline result<strategy_measures> measure(read_write_quorums const& quorums, work
     for (std::size_t i = 0; i < choices.size(); ++i) {
       auto const& [members, probability] = choices[i];
       if (!one_of(allowed, members)) {
-        return {errc::bad_input, "strategy: a set that is no quorum", i};
+        return {errc::bad_input, "strategy: a set is not a quorum", i};
       }
       for (std::size_t slot = 0; slot < part.size(); ++slot) {
         if (members.contains(slot)) part[slot] += probability;

@@ -53,7 +53,8 @@ inline result<membership> first_configuration(membership who,
                                               change_members const& asked) noexcept {
   std::span const changes{asked.changes.begin(), asked.changes.size()};
   if (changes.empty()) {
-    if (!who.is_joint() || who.auto_leave) return error{errc::bad_input, "raft: nothing to leave"};
+    if (!who.is_joint() || who.auto_leave)
+      return error{errc::bad_input, "raft: not in a joint configuration"};
     who.auto_leave = true;
     return who;
   }
@@ -61,7 +62,8 @@ inline result<membership> first_configuration(membership who,
   for (membership_change const& one : changes) {
     if (one.role == role_change::witness) return error{errc::bad_input, "raft: no witnesses"};
   }
-  if (who.awaits_anybody()) return error{errc::bad_input, "raft: newcomers still catch up"};
+  if (who.awaits_anybody())
+    return error{errc::bad_input, "raft: new members are still catching up"};
   return who.entered(changes, SYNOD_MUTANT(leaves_joint_unasked, false, true));
 }
 

@@ -29,7 +29,7 @@ constexpr error check(recovered_log const& stored, bool joins = false) noexcept 
   }
   for (configuration const& c : stored.configurations) {
     if (c.who.members.empty() || c.who.check().code != errc::ok) {
-      return bad("raft: recovered: a configuration that cannot be (its index)", c.at.index);
+      return bad("raft: recovered: invalid configuration (its index)", c.at.index);
     }
   }
   log_position last = stored.base;
@@ -42,17 +42,17 @@ constexpr error check(recovered_log const& stored, bool joins = false) noexcept 
     if (r.last < r.first.index) {
       return bad("raft: recovered: an empty run (its index)", r.first.index);
     }
-    if (r.last.value > max_index) return bad("raft: recovered: too long a log", r.last);
+    if (r.last.value > max_index) return bad("raft: recovered: the log is too long", r.last);
     if (r.kind > entry_kind::configuration) {
-      return bad("raft: recovered: a run of no known kind (its index)", r.first.index);
+      return bad("raft: recovered: unknown entry kind (its index)", r.first.index);
     }
     if (r.first.ballot < last.ballot) {
-      return bad("raft: recovered: a ballot falls (its index)", r.first.index);
+      return bad("raft: recovered: the term decreases (its index)", r.first.index);
     }
     last = {r.last, r.first.ballot};
     first = false;
   }
-  if (last.index.value > max_index) return bad("raft: recovered: too long a log", last.index);
+  if (last.index.value > max_index) return bad("raft: recovered: the log is too long", last.index);
   if (last.ballot > term) return bad("raft: recovered: an entry is of a later term", last.index);
   if (stored.commit > last.index || stored.commit < stored.base.index) {
     return bad("raft: recovered: commit is outside of the log", stored.commit);

@@ -134,7 +134,7 @@ struct checked {
   static_assert(has_make, "raft: message lacks: static M make(raft::message const&) noexcept");
   static_assert(has_read,
                 "raft: message lacks: static optional<raft::message> read(M const&) noexcept");
-  static_assert(has_quorum, "raft: quorum is no quorum_system, and no quorum_rule");
+  static_assert(has_quorum, "raft: quorum satisfies neither quorum_system nor quorum_rule");
   static_assert(pair_has_owned_terms,
                 "raft: a quorum_pair needs terms that belong to one node each: use Paxos");
   static_assert(quorums_meet, "raft: an election quorum is disjoint from another quorum");

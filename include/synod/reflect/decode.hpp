@@ -82,7 +82,7 @@ class byte_reader {
       return get_inserting(value);
     } else if constexpr (kind == shape::optional) {
       bool there = false;
-      if (!get_flag(there, "decode: an optional that is neither there nor not")) return false;
+      if (!get_flag(there, "decode: invalid presence flag of an optional")) return false;
       if (!there) return value.reset(), true;
       return get(value.emplace());
     } else if constexpr (kind == shape::structure) {

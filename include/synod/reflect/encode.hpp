@@ -184,7 +184,7 @@ constexpr result<std::size_t> encode(T const& value, std::span<std::byte> out) n
   if (size > detail::max_length) {
     return error{errc::too_large, "encode: 2^32 bytes or more", size};
   }
-  if (size > out.size()) return error{errc::too_large, "encode: not enough room", size};
+  if (size > out.size()) return error{errc::too_large, "encode: the buffer is too small", size};
   detail::byte_writer{out.data()}.put(value);
   return size;
 }

@@ -14,7 +14,7 @@ result<std::size_t> encode_frame(std::uint32_t version, T const& value,
                                  std::span<std::byte> out) noexcept {
   std::size_t const size = encoded_size(value);
   if (out.size() < frame_overhead || out.size() - frame_overhead < size) {
-    return error{errc::too_large, "frame: not enough room", frame_overhead + size};
+    return error{errc::too_large, "frame: the buffer is too small", frame_overhead + size};
   }
   auto const written = encode(value, out.subspan(frame_overhead));
   return written ? seal_frame(version, size, out) : written;

@@ -81,7 +81,7 @@ inline std::uint32_t verified_frame_version(std::span<std::byte const> bytes) no
 inline result<std::size_t> seal_frame(std::uint32_t version, std::size_t payload_bytes,
                                       std::span<std::byte> out) noexcept {
   if (out.size() < frame_overhead || out.size() - frame_overhead < payload_bytes) {
-    return error{errc::too_large, "frame: not enough room", frame_overhead + payload_bytes};
+    return error{errc::too_large, "frame: the buffer is too small", frame_overhead + payload_bytes};
   }
   auto const bytes = out.first(frame_overhead + payload_bytes);
   detail::put_frame_head(bytes.data(), version, payload_bytes);
@@ -119,7 +119,7 @@ inline result<frame> read_frame(std::uint32_t version, std::span<std::byte const
   auto const whole = bytes.first(frame_overhead + static_cast<std::size_t>(length));
   if (detail::number_at(bytes.data() + detail::checksum_offset, 8) !=
       detail::frame_checksum(whole)) {
-    return error{errc::corrupt, "frame: the checksum does not agree", detail::checksum_offset};
+    return error{errc::corrupt, "frame: checksum mismatch", detail::checksum_offset};
   }
   return frame{whole.subspan(frame_overhead), whole.size()};
 }

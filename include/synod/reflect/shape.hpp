@@ -201,7 +201,7 @@ consteval shape known_shape_of() {
       "tuple, variant, a time of std::chrono, a container (docs/reflection.md says which), a "
       "string, a struct of such members, or a described one");
   static_assert(kind != shape::enumeration || bounded_enum<T>,
-                "reflect: an enum lacks: constexpr E last_value(E), beside it");
+                "reflect: an enum lacks: constexpr E last_value(E), in its namespace");
   return kind;
 }
 

@@ -23,7 +23,8 @@ Stream& operator<<(Stream& out, answer const& one) {
     case outcome::refused:
       out << "refused: ";
       return detail::print_refusal(out, one.reason, one.leader), out;
-    case outcome::superseded: return out << "superseded: another entry stands in its place", out;
+    case outcome::superseded:
+      return out << "superseded: another entry was committed at its index", out;
     case outcome::unknown: return out << "unknown: applied or not", out;
     case outcome::response_too_large: return out << "applied, but the response is too large", out;
     case outcome::pending: return out << "no answer yet", out;

@@ -35,10 +35,11 @@ class adaptive_throttle {
   /// Refuses a multiplier that is no number from 1 to a million, and a window below 1 ms.
   static constexpr result<adaptive_throttle> make(adaptive_throttle_options const& options) {
     if (!(options.multiplier >= 1 && options.multiplier <= 1e6)) {
-      return error{errc::bad_option, "adaptive_throttle: a multiplier that is no number from 1 on"};
+      return error{errc::bad_option,
+                   "adaptive_throttle: the multiplier must be a number of at least 1"};
     }
     if (options.window < milliseconds(1)) {
-      return error{errc::bad_option, "adaptive_throttle: a window below 1 ms"};
+      return error{errc::bad_option, "adaptive_throttle: the window must be at least 1 ms"};
     }
     return adaptive_throttle{options};
   }

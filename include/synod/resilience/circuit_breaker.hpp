@@ -66,13 +66,14 @@ class basic_circuit_breaker {
     auto const fits = [](std::uint32_t calls) { return calls > 0 && calls <= Capacity; };
     auto const is_percentage = [](double x) { return x >= 0 && x <= 100; };
     if (!fits(options.window)) {
-      return error{errc::bad_option, "circuit_breaker: a window of zero, or beyond its capacity"};
+      return error{errc::bad_option,
+                   "circuit_breaker: the window must be between 1 and the capacity"};
     }
     if (!fits(options.probes)) {
-      return error{errc::bad_option, "circuit_breaker: zero probes, or beyond its capacity"};
+      return error{errc::bad_option, "circuit_breaker: probes must be between 1 and the capacity"};
     }
     if (!is_percentage(options.failure_percent) || !is_percentage(options.slow_percent)) {
-      return error{errc::bad_option, "circuit_breaker: a percentage that is not from 0 to 100"};
+      return error{errc::bad_option, "circuit_breaker: percentages must be between 0 and 100"};
     }
     if (options.failure_percent == 0 && options.slow_percent == 0 &&
         options.consecutive_failures == 0) {

@@ -50,15 +50,16 @@ class envoy_gradient_limit {
                                                      std::uint64_t seed) {
     auto const is_part = [](double x, double most) { return x >= 0 && x <= most; };
     if (options.min_limit == 0 || options.max_limit < options.min_limit) {
-      return error{errc::bad_option, "envoy_gradient_limit: limits that are not 1 <= min <= max"};
+      return error{errc::bad_option, "envoy_gradient_limit: limits must satisfy 1 <= min <= max"};
     }
     if (options.update_interval.ns == 0 || options.measure_interval.ns == 0 ||
         options.measure_calls == 0) {
-      return error{errc::bad_option, "envoy_gradient_limit: an interval of zero, or zero calls"};
+      return error{errc::bad_option,
+                   "envoy_gradient_limit: intervals and the call count must be positive"};
     }
     if (!is_part(options.measure_jitter, 1) || !is_part(options.quantile, 1) ||
         !is_part(options.buffer, 100)) {
-      return error{errc::bad_option, "envoy_gradient_limit: a part that is no number in its range"};
+      return error{errc::bad_option, "envoy_gradient_limit: a fraction is out of range"};
     }
     envoy_gradient_limit made{seed};
     made.options_ = options;

@@ -38,13 +38,14 @@ class exponential_backoff {
   /// Refuses a base of zero (which would retry without a pause for ever), a cap below the base or
   /// beyond 2^60 ns (36 years), and a multiplier that is no number from 1 to a million.
   static constexpr result<exponential_backoff> make(backoff_options const& options) {
-    if (options.base.ns == 0) return error{errc::bad_option, "backoff: a base of zero"};
-    if (options.cap < options.base) return error{errc::bad_option, "backoff: a cap below the base"};
+    if (options.base.ns == 0) return error{errc::bad_option, "backoff: the base must be positive"};
+    if (options.cap < options.base)
+      return error{errc::bad_option, "backoff: the cap must be at least the base"};
     if (options.cap.ns > std::uint64_t{1} << 60) {
       return error{errc::bad_option, "backoff: a cap of more than 36 years"};
     }
     if (!(options.multiplier >= 1 && options.multiplier <= 1e6)) {
-      return error{errc::bad_option, "backoff: a multiplier that is no number from 1 to a million"};
+      return error{errc::bad_option, "backoff: the multiplier must be between 1 and a million"};
     }
     return exponential_backoff{options};
   }

@@ -44,15 +44,14 @@ class gradient2_limit {
     if (options.min_limit == 0 || options.initial_limit < options.min_limit ||
         options.max_limit < options.initial_limit) {
       return error{errc::bad_option,
-                   "gradient2_limit: limits that are not 1 <= min <= initial <= max"};
+                   "gradient2_limit: limits must satisfy 1 <= min <= initial <= max"};
     }
     if (!(options.smoothing > 0 && options.smoothing <= 1)) {
-      return error{errc::bad_option,
-                   "gradient2_limit: a smoothing that is not above 0 and at most 1"};
+      return error{errc::bad_option, "gradient2_limit: smoothing must be above 0 and at most 1"};
     }
     if (!(options.tolerance >= 1 && options.tolerance <= 1e6) || options.long_window == 0) {
       return error{errc::bad_option,
-                   "gradient2_limit: a tolerance below 1, or an average of nothing"};
+                   "gradient2_limit: the tolerance and the averaging window must be at least 1"};
     }
     gradient2_limit made;
     made.options_ = options;

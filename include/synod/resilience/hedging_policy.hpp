@@ -31,7 +31,7 @@ class hedging_policy {
   /// Refuses less than one attempt or more than five.
   static constexpr result<hedging_policy> make(hedging_options const& options) {
     if (options.max_attempts == 0 || options.max_attempts > most_attempts) {
-      return error{errc::bad_option, "hedging: zero attempts, or more than five"};
+      return error{errc::bad_option, "hedging: attempts must be between 1 and 5"};
     }
     hedging_policy made;
     made.options_ = options;

@@ -27,8 +27,10 @@ class leaky_bucket {
  public:
   /// Refuses a rate of zero or without end.
   static constexpr result<leaky_bucket> make(leaky_bucket_options const& options) {
-    if (options.calls == 0) return error{errc::bad_option, "leaky_bucket: a rate of zero"};
-    if (options.per.ns == 0) return error{errc::bad_option, "leaky_bucket: a rate without end"};
+    if (options.calls == 0)
+      return error{errc::bad_option, "leaky_bucket: the rate must be positive"};
+    if (options.per.ns == 0)
+      return error{errc::bad_option, "leaky_bucket: the rate must be finite"};
     return leaky_bucket{options};
   }
 

@@ -69,17 +69,17 @@ class outlier_detector {
   /// million), a base time of zero, and a greatest time below the base or beyond 2^60 ns.
   static constexpr result<outlier_detector> make(outlier_options const& options) {
     if (!(options.max_ejected_percent >= 0 && options.max_ejected_percent <= 100)) {
-      return error{errc::bad_option, "outlier_detector: a percentage that is not from 0 to 100"};
+      return error{errc::bad_option, "outlier_detector: percentages must be between 0 and 100"};
     }
     if (!(options.deviations >= 0 && options.deviations <= 1e6)) {
-      return error{errc::bad_option, "outlier_detector: deviations that are no number from 0 on"};
+      return error{errc::bad_option, "outlier_detector: deviations must be a non-negative number"};
     }
     std::uint64_t const most = std::uint64_t{1} << 60;
     if (options.base_ejection_time.ns == 0 || options.max_ejection_time.ns > most ||
         options.max_ejection_time < options.base_ejection_time ||
         options.max_ejection_jitter.ns > most) {
       return error{errc::bad_option,
-                   "outlier_detector: ejection times that are not 0 < base <= max"};
+                   "outlier_detector: ejection times must satisfy 0 < base <= max"};
     }
     outlier_detector made;
     made.options_ = options;
@@ -107,7 +107,7 @@ class outlier_detector {
   template <class Hosts>
   constexpr bool failed(Hosts&& hosts, std::size_t place, instant now, splitmix64& random,
                         std::source_location by = std::source_location::current()) const noexcept {
-    SYNOD_EXPECTS_OF(by, place < hosts.size(), "outlier_detector: no host at that place");
+    SYNOD_EXPECTS_OF(by, place < hosts.size(), "outlier_detector: host index out of range");
     return failed(hosts, hosts[place], now, random);
   }
   /// The same of a host that is one of these.

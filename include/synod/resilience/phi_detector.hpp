@@ -52,7 +52,7 @@ class basic_phi_detector {
   static constexpr result<basic_phi_detector> make(phi_options const& options) {
     auto const is_time = [](duration span) { return span.ns > 0 && span.ns <= longest; };
     if (!(options.threshold > 0 && options.threshold <= 1e6)) {
-      return error{errc::bad_option, "phi_detector: a threshold that is no number above 0"};
+      return error{errc::bad_option, "phi_detector: the threshold must be a positive number"};
     }
     if (!is_time(options.interval) || !is_time(options.min_deviation)) {
       return error{errc::bad_option, "phi_detector: an interval or deviation of 0 or over 13 days"};

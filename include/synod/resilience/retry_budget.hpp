@@ -29,10 +29,11 @@ class retry_budget {
   static constexpr result<retry_budget> make(retry_budget_options const& options) {
     if (options.retry_ratio != 0 &&
         !(options.retry_ratio >= 0.001 && options.retry_ratio <= 1000)) {
-      return error{errc::bad_option, "retry_budget: a ratio that is neither 0 nor 0.001 to 1000"};
+      return error{errc::bad_option,
+                   "retry_budget: the ratio must be 0, or between 0.001 and 1000"};
     }
     if (options.ttl < seconds(1) || options.ttl > seconds(60)) {
-      return error{errc::bad_option, "retry_budget: a ttl below 1 s or above 60 s"};
+      return error{errc::bad_option, "retry_budget: the ttl must be between 1 s and 60 s"};
     }
     return retry_budget{options};
   }

@@ -26,11 +26,10 @@ class retry_throttle {
   /// decimals are cut off, as gRPC does it.
   static constexpr result<retry_throttle> make(retry_throttle_options const& options) {
     if (options.max_tokens == 0 || options.max_tokens > 1000) {
-      return error{errc::bad_option, "retry_throttle: zero tokens, or more than 1000"};
+      return error{errc::bad_option, "retry_throttle: tokens must be between 1 and 1000"};
     }
     if (!(options.token_ratio >= 0.001 && options.token_ratio <= 1000)) {
-      return error{errc::bad_option,
-                   "retry_throttle: a ratio that is no number from 0.001 to 1000"};
+      return error{errc::bad_option, "retry_throttle: the ratio must be between 0.001 and 1000"};
     }
     // 0.29 × 1000 is a little less than 290.
     auto const ratio = static_cast<std::uint32_t>(options.token_ratio * 1000 + 1e-6);

@@ -27,9 +27,12 @@ class token_bucket {
  public:
   /// Refuses a rate of zero or without end, and a capacity of zero.
   static constexpr result<token_bucket> make(token_bucket_options const& options) {
-    if (options.tokens == 0) return error{errc::bad_option, "token_bucket: a rate of zero"};
-    if (options.per.ns == 0) return error{errc::bad_option, "token_bucket: a rate without end"};
-    if (options.capacity == 0) return error{errc::bad_option, "token_bucket: a capacity of zero"};
+    if (options.tokens == 0)
+      return error{errc::bad_option, "token_bucket: the rate must be positive"};
+    if (options.per.ns == 0)
+      return error{errc::bad_option, "token_bucket: the rate must be finite"};
+    if (options.capacity == 0)
+      return error{errc::bad_option, "token_bucket: the capacity must be positive"};
     return token_bucket{options};
   }
 

@@ -91,7 +91,7 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
   result<basic_anchor> without(std::span<Name const> names) const noexcept {
     if (names.empty()) return *this;
     detail::node_removal<Name> removal;
-    auto wrong = removal.build(*this, names, "anchor: the last node");
+    auto wrong = removal.build(*this, names, "anchor: the last node cannot be removed");
     if (wrong.code != errc::ok) return wrong;
     basic_anchor made;
     wrong = made.nodes_.build(removal.rest(), detail::node_order::as_given);
@@ -148,7 +148,7 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
 
  private:
   static constexpr char const* full = "anchor: more nodes than its capacity";
-  static constexpr char const* has_no_weights = "anchor: a weight other than 1";
+  static constexpr char const* has_no_weights = "anchor: weights must be 1";
 
   static result<basic_anchor> place(std::span<node const> nodes, std::uint32_t capacity) noexcept {
     if (auto const wrong = detail::find_weight(nodes, has_no_weights); wrong.code != errc::ok) {

@@ -139,7 +139,8 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   /// used.
   void owners_of(std::span<std::uint64_t const> hashes, std::span<std::uint32_t> out,
                  std::source_location by = std::source_location::current()) const noexcept {
-    SYNOD_EXPECTS_OF(by, out.size() >= hashes.size(), "ring: owners_of: no room for the owners");
+    SYNOD_EXPECTS_OF(by, out.size() >= hashes.size(),
+                     "ring: owners_of: the output span is too small");
     points_.owners(hashes.data(), hashes.size(), out.data());
   }
   /// The same for keys, in anything contiguous.
@@ -150,7 +151,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   void owners(Keys const& given, std::span<std::uint32_t> out,
               std::source_location by = std::source_location::current()) const noexcept {
     std::span const keys{given};
-    SYNOD_EXPECTS_OF(by, out.size() >= keys.size(), "ring: owners: no room for the owners");
+    SYNOD_EXPECTS_OF(by, out.size() >= keys.size(), "ring: owners: the output span is too small");
     constexpr std::size_t block = 64;
     std::uint64_t hashes[block];
     for (std::size_t i = 0; i < keys.size(); i += block) {

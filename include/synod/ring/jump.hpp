@@ -67,8 +67,8 @@ struct jump_rule {
     return jump_bucket(hash, buckets);
   }
   static constexpr char const* only_the_last =
-      "jump: only the last node can go, the buckets of all others would be renumbered";
-  static constexpr char const* has_no_weights = "jump: a weight other than 1";
+      "jump: only the last node can be removed; any other would renumber the buckets";
+  static constexpr char const* has_no_weights = "jump: weights must be 1";
 };
 }  // namespace detail
 

@@ -110,8 +110,8 @@ struct jump_back_rule {
     return jump_back_bucket(hash, buckets);
   }
   static constexpr char const* only_the_last =
-      "jump_back: only the last node can go, the buckets of all others would be renumbered";
-  static constexpr char const* has_no_weights = "jump_back: a weight other than 1";
+      "jump_back: only the last node can be removed; any other would renumber the buckets";
+  static constexpr char const* has_no_weights = "jump_back: weights must be 1";
 };
 }  // namespace detail
 

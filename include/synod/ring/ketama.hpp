@@ -92,10 +92,10 @@ class ketama_layout {
       double const weight = nodes[i].weight;
       if (!(weight >= 1 && weight <= static_cast<double>(most)) ||
           weight != static_cast<double>(static_cast<std::uint64_t>(weight))) {
-        return {errc::bad_input, "ketama: a weight that is no whole number of 32 bits", i};
+        return {errc::bad_input, "ketama: weights must be 32-bit integers", i};
       }
       if (!weighted && weight > 1) {
-        return {errc::bad_input, "ketama: this client knows no weights", i};
+        return {errc::bad_input, "ketama: this client does not support weights", i};
       }
       total += static_cast<std::uint64_t>(weight);
       if (last_wins && total > most) {

@@ -104,7 +104,8 @@ class basic_layout_ring
   /// least. Faster than one by one.
   void owners_of(std::span<std::uint64_t const> hashes, std::span<std::uint32_t> out,
                  std::source_location by = std::source_location::current()) const noexcept {
-    SYNOD_EXPECTS_OF(by, out.size() >= hashes.size(), "ring: owners_of: no room for the owners");
+    SYNOD_EXPECTS_OF(by, out.size() >= hashes.size(),
+                     "ring: owners_of: the output span is too small");
     points_.owners(hashes.data(), hashes.size(), out.data());
   }
 

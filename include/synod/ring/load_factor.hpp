@@ -52,7 +52,7 @@ class load_factor {
 
  private:
   static constexpr error wrong{errc::bad_option,
-                               "bounded loads: a factor that is not above 1 and at most 65535", 0};
+                               "bounded loads: the factor must be above 1 and at most 65535", 0};
 
   constexpr load_factor(std::uint32_t numerator, std::uint32_t denominator) noexcept
       : numerator_(numerator), denominator_(denominator) {}

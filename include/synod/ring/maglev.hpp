@@ -236,7 +236,7 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
   static result<basic_maglev> make(std::span<node const> nodes,
                                    maglev_options const& with = {}) noexcept {
     if (with.slots > maglev_options::max_slots || !detail::is_prime(with.slots)) {
-      return error{errc::bad_option, "maglev: slots: no prime below 2^31", 0};
+      return error{errc::bad_option, "maglev: slots must be a prime below 2^31", 0};
     }
     basic_maglev made;
     made.options_ = with;

@@ -29,8 +29,7 @@ class node_text {
   template <class Text>
     requires(!std::same_as<Text, node_text> && std::convertible_to<Text const&, std::string_view>)
   constexpr node_text(Text const& text) {
-    if constexpr (std::is_pointer_v<Text>)
-      SYNOD_EXPECTS(text != nullptr, "ring: a name that is null");
+    if constexpr (std::is_pointer_v<Text>) SYNOD_EXPECTS(text != nullptr, "ring: the name is null");
     std::string_view const given = text;
     if (SYNOD_STD(is_constant_evaluated)() && std::is_trivially_copyable_v<Text>) {
       text_.size = given.size();

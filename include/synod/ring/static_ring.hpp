@@ -60,8 +60,9 @@ class lasting_text {
     requires(!std::same_as<std::remove_cvref_t<Text>, lasting_text> &&
              std::convertible_to<Text, std::string_view>)
   constexpr lasting_text(Text&& text) noexcept : text_(text) {
-    static_assert(std::is_lvalue_reference_v<Text> || std::is_trivially_copyable_v<Text>,
-                  "static_ring: this text vanishes before the ring, which keeps no copy of it");
+    static_assert(
+        std::is_lvalue_reference_v<Text> || std::is_trivially_copyable_v<Text>,
+        "static_ring: a temporary string would dangle, because the ring does not copy it");
   }
   constexpr operator std::string_view() const noexcept { return text_; }
 
@@ -259,7 +260,7 @@ class basic_static_ring
     static_assert(std::is_lvalue_reference_v<List> ||
                       std::ranges::enable_borrowed_range<std::remove_cvref_t<List>> ||
                       std::is_trivially_copyable_v<detail::listed_type<List>>,
-                  "static_ring: this list vanishes before the ring, which keeps no copy of it");
+                  "static_ring: a temporary list would dangle, because the ring does not copy it");
     if (std::size(list) > room) return error{errc::too_large, "ring: nodes beyond capacity", room};
     std::array<node, Nodes> kept{};
     std::size_t count = 0;

@@ -97,7 +97,7 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
     std::fill(has.data(), has.data() + nodes.size(), false);
     for (std::uint32_t i = 0; i < tokens.size(); ++i) {
       if (tokens[i].node >= nodes.size()) {
-        return error{errc::unknown, "ring: a token for no node", i};
+        return error{errc::unknown, "ring: a token refers to an unknown node", i};
       }
       has[tokens[i].node] = true;
       sorted[i] = {tokens[i].point, i};
@@ -111,8 +111,7 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
       bool const same = sorted[i - 1].point == sorted[i].point;
       if (same) twice = std::min<std::size_t>(twice, sorted[i].node);
     }
-    if (twice < tokens.size())
-      return error{errc::duplicate, "ring: two tokens of one place", twice};
+    if (twice < tokens.size()) return error{errc::duplicate, "ring: duplicate token", twice};
     for (std::size_t i = 0; i < tokens.size(); ++i) {
       sorted[i].node = made.index_of(nodes[tokens[sorted[i].node].node].name);
     }
@@ -183,7 +182,8 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
   /// `out`, which has as many at least.
   void owners_of(std::span<std::uint64_t const> hashes, std::span<std::uint32_t> out,
                  std::source_location by = std::source_location::current()) const noexcept {
-    SYNOD_EXPECTS_OF(by, out.size() >= hashes.size(), "ring: owners_of: no room for the owners");
+    SYNOD_EXPECTS_OF(by, out.size() >= hashes.size(),
+                     "ring: owners_of: the output span is too small");
     points_.owners(hashes.data(), hashes.size(), out.data());
   }
   /// The owners of the tokens from a hash on, once round the ring.

@@ -45,12 +45,14 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
   std::string const own = name_of_protocol<Core>();
   std::string const noted = log.note(protocol_note).value_or(own);
   if (noted != own && !(keeps_term_and_vote(noted) && keeps_term_and_vote(own))) {
-    return {errc::bad_option,
-            "recovery: the log is of another protocol; call `go_on_alone` with its core", 0};
+    return {
+        errc::bad_option,
+        "recovery: the log uses a different consensus protocol; call `go_on_alone` with its core",
+        0};
   }
   auto const held = log.recover();
   if (!held) return held.error();
-  if (held->configurations.empty()) return {errc::empty, "recovery: the log holds nothing", 0};
+  if (held->configurations.empty()) return {errc::empty, "recovery: the log is empty", 0};
   configuration const last = held->configurations.back();
   if (last.who.find(self) == nullptr) {
     return {errc::removed, "recovery: this node is not in its group", last.at.index.value};

@@ -130,8 +130,8 @@ class local_cluster : public replicated<Machine> {
   }
   /// Starts a killed node again, on its log.
   void start(std::size_t id, std::source_location by = std::source_location::current()) {
-    SYNOD_EXPECTS_OF(by, id >= 1 && id <= nodes_.size(), "local_cluster: no node of that number");
-    SYNOD_EXPECTS_OF(by, !nodes_[id - 1].running, "local_cluster: this node runs already");
+    SYNOD_EXPECTS_OF(by, id >= 1 && id <= nodes_.size(), "local_cluster: unknown node ID");
+    SYNOD_EXPECTS_OF(by, !nodes_[id - 1].running, "local_cluster: this node is already running");
     connect(id, true);
     replica_options chosen;
     chosen.max_response_bytes = max_response_bytes + 64;
@@ -267,11 +267,11 @@ class local_cluster : public replicated<Machine> {
   }
 
   void expect_node(std::size_t id, std::source_location by) const {
-    SYNOD_EXPECTS_OF(by, id <= nodes_.size(), "local_cluster: no node of that number");
+    SYNOD_EXPECTS_OF(by, id <= nodes_.size(), "local_cluster: unknown node ID");
   }
   void expect_running(std::size_t id, std::source_location by) const {
-    SYNOD_EXPECTS_OF(by, id >= 1 && id <= nodes_.size(), "local_cluster: no node of that number");
-    SYNOD_EXPECTS_OF(by, runs(id), "local_cluster: this node does not run");
+    SYNOD_EXPECTS_OF(by, id >= 1 && id <= nodes_.size(), "local_cluster: unknown node ID");
+    SYNOD_EXPECTS_OF(by, runs(id), "local_cluster: this node is not running");
   }
   bool leads(std::size_t id) const noexcept {
     return runs(id) && nodes_[id - 1].running->core().leads();

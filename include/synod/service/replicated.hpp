@@ -197,7 +197,7 @@ class cancellable final : public replicated<Machine> {
   explicit cancellable(replicated<Machine> const& machine,
                        std::source_location by = std::source_location::current())
       : replicated<Machine>(*machine.target_, machine.timeout_, &own_, machine.order_) {
-    SYNOD_EXPECTS_OF(by, machine.scope_ == nullptr, "cancellable: made of another one");
+    SYNOD_EXPECTS_OF(by, machine.scope_ == nullptr, "cancellable: cannot be nested");
   }
 
   /// Ends the calls that were made through this, and all later ones, as `cancelled`. A command that

@@ -34,8 +34,8 @@ error check_required_versions(auto const& typed, std::span<std::byte const> requ
     machine_version const own = n < known.size() ? known[n] : machine_version{};
     if (own.agrees_with(in_force) && own.covers(in_force)) continue;
     return {errc::unknown,
-            "cannot join: the machine of this program is older than that of the service, or "
-            "another one. Start this node with the program that the others run",
+            "cannot join: this program's state machine is older than the cluster's, or a different "
+            "one. Start this node with the program that the others run",
             n};
   }
 }

@@ -83,7 +83,7 @@ struct caught_machine {
       std::uint64_t const before = synod::fingerprint(machine);
       detail::run_expiry(machine, in);
       if (synod::fingerprint(machine) == before) {
-        detail::broken_law = "expire ends nothing, though the deadline has come";
+        detail::broken_law = "expire removed nothing although the deadline has passed";
       }
     };
     guard<void>(end_something, [] { return std::string{"expire"}; });

@@ -77,7 +77,7 @@ class law_run {
   void call(Call const& asked) {
     static_assert(
         call_of<Call, Machine>,
-        "check_laws: what is drawn is no call of the machine, and no std::variant of them");
+        "check_laws: the generator must return a call of the machine, or a std::variant of them");
     static_assert(expect_call<Machine, Call>());
     note(std::string{type_name<Call>()} + to_text(asked));
     auto const sent = through_bytes(asked);
@@ -86,7 +86,7 @@ class law_run {
     if constexpr (question_of<Call, Machine>) {
       Machine const before = one_.machine;
       step(ask);
-      expect_equal("a question changes the state", before, one_.machine);
+      expect_equal("a query changes the state", before, one_.machine);
     } else {
       step(ask);
     }
@@ -142,7 +142,7 @@ class law_run {
     auto const after_snapshot = take(restored_);
     if (!broken_law.empty())
       return fail(std::exchange(broken_law, {}) + ": " + to_text(one_.machine));
-    expect_equal("the same calls give different answers", said, again);
+    expect_equal("the same calls give different responses", said, again);
     expect_equal("the same calls give different states", one_.machine, twin_.machine);
     char const* const lost =
         "something is missing in the bytes of a snapshot or a call, or the order of an unordered "

@@ -654,14 +654,14 @@ class replica_model {
   }
   void differ(log_index i, node_text const& one, node_text const& other) {
     std::string what = "after entry " + std::to_string(i.value) + " the machine of " + one.name;
-    std::string const whose = other.name + (other.name == one.name ? " in an earlier life" : "");
+    std::string const whose = other.name + (other.name == one.name ? " before a restart" : "");
     if (other.name.empty()) {
       what += " differs from another's";
     } else if (one.state != other.state) {
       what += " is " + one.state + ", that of " + whose + " is " + other.state;
     } else {
       what += " and that of " + whose + " are both " + one.state +
-              ", but have answered differently: by something that is no part of this state";
+              ", but their responses differ, so they depend on something outside this state";
     }
     sim_->verdict().report("O-SMS", std::move(what));
   }

@@ -86,7 +86,7 @@ class typed_workload {
     }
     auto const holds = invariants_(detail::uncaught(m.value()));
     if constexpr (std::same_as<decltype(holds), bool const>) {
-      return holds ? "" : "the invariant does not hold of " + text_of_state(m);
+      return holds ? "" : "the invariant does not hold for " + text_of_state(m);
     } else {
       std::string_view const what{holds};
       return what.empty() ? "" : std::string{what} + ": " + text_of_state(m);
@@ -101,8 +101,9 @@ class typed_workload {
  private:
   template <class Call>
   static sim_call encoded(Call const& call) {
-    static_assert(call_of<Call, Machine>,
-                  "simulate: what is drawn is no call of the machine, and no std::variant of them");
+    static_assert(
+        call_of<Call, Machine>,
+        "simulate: the generator must return a call of the machine, or a std::variant of them");
     sim_call made;
     made.bytes.resize(machine::call_size(call));
     made.bytes.resize(machine::encode_call(call, made.bytes).value());
@@ -233,8 +234,8 @@ std::string schedule_of(sim<Model>& simulator, sim_report const& found, sim_setu
   sim_report const again = simulator.run(setup);
   if (again.verdict.broken()) return lines.text() + describe(again) + "\n";
   return describe(found) +
-         "\nThe same run again went well. So something decides that is not in the machine: "
-         "a static variable, a clock, an address, a random number?\n";
+         "\nThe same run passed when repeated, so the machine is not deterministic. Look for a "
+         "static variable, a clock, an address or a random number.\n";
 }
 
 /// How far a run shrinks depends on its seed. So where a schedule is long, further seeds that fail

@@ -71,7 +71,7 @@ class memory_log : public completes_writes {
 
   void write(log_batch const& batch, payload entries, write_id id) noexcept {
     SYNOD_EXPECTS(id.life == life_ && id.sequence == issued_ + 1,
-                  "memory_log: writes come in order, of the life that was handed out");
+                  "memory_log: writes must be in order and carry the current boot count");
     issued_ = id.sequence;
     if (failure_) return;
     if (batch.chunk && !stage(*batch.chunk, entries.bytes)) {

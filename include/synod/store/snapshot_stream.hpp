@@ -39,13 +39,13 @@ class snapshot_stream {
   error finish() const noexcept {
     if (total_ < frame_overhead) return {errc::bad_input, "snapshot: cut short", total_};
     if (detail::number_at(head_.data(), 4) != detail::frame_letters) {
-      return {errc::bad_input, "snapshot: no frame begins here", 0};
+      return {errc::bad_input, "snapshot: invalid frame header", 0};
     }
     if (detail::number_at(head_.data() + 8, 8) != total_ - frame_overhead) {
-      return {errc::bad_input, "snapshot: another length than its header says", total_};
+      return {errc::bad_input, "snapshot: the length differs from its header", total_};
     }
     if (detail::number_at(head_.data() + 16, 8) != detail::xxh3_digest(state_)) {
-      return {errc::corrupt, "snapshot: the checksum does not agree", 16};
+      return {errc::corrupt, "snapshot: checksum mismatch", 16};
     }
     return {};
   }

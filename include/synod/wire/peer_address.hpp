@@ -80,7 +80,7 @@ inline result<peer_address> parse_peer_address(std::string_view text) {
     return synod::error{errc::bad_input, what, at};
   };
   if (std::size_t const at = text.find_first_of("/,"); at != std::string_view::npos) {
-    return bad("address: one HOST:PORT, neither a URL nor a list", at);
+    return bad("address: expected one HOST:PORT, not a URL or a list", at);
   }
   std::size_t const colon = text.rfind(':');
   if (colon == std::string_view::npos) return bad("address: no ':PORT'", text.size());
@@ -97,10 +97,10 @@ inline result<peer_address> parse_peer_address(std::string_view text) {
   std::uint32_t port = 0;
   for (std::size_t i = 0; i < digits.size(); ++i) {
     if (digits[i] < '0' || digits[i] > '9') {
-      return bad("address: a port that is no number", colon + 1 + i);
+      return bad("address: the port is not a number", colon + 1 + i);
     }
     port = port * 10 + static_cast<std::uint32_t>(digits[i] - '0');
-    if (port > 65535) return bad("address: a port beyond 65535", colon + 1);
+    if (port > 65535) return bad("address: the port exceeds 65535", colon + 1);
   }
   return peer_address{std::string(host), static_cast<std::uint16_t>(port)};
 }

@@ -76,10 +76,10 @@ inline result<scanned_frame> scan_frame(std::span<std::byte const> bytes,
   for (std::size_t i = 0; i < bytes.size() && i < sizeof head; ++i) {
     // Records of TLS begin with their kind: an alert or a handshake, before anything else.
     if (i == 0 && (bytes[0] == std::byte{21} || bytes[0] == std::byte{22})) {
-      return error{errc::bad_input, "it speaks TLS, and this side does not", 0};
+      return error{errc::bad_input, "the peer uses TLS, but this side does not", 0};
     }
     if (bytes[i] != head[i]) {
-      return error{errc::bad_input, i < 4 ? "frame: invalid header" : "frame: of another version",
+      return error{errc::bad_input, i < 4 ? "frame: invalid header" : "frame: unsupported version",
                    i};
     }
   }
@@ -97,11 +97,11 @@ inline result<scanned_frame> scan_frame(std::span<std::byte const> bytes,
     return found;
   }
   if (whole->payload.empty()) {
-    return error{errc::bad_input, "frame: without a kind", frame_overhead};
+    return error{errc::bad_input, "frame: missing kind", frame_overhead};
   }
   auto const kind = std::to_integer<std::uint8_t>(whole->payload.front());
   if (kind == 0 || kind > static_cast<std::uint8_t>(frame_kind::forwarded)) {
-    return error{errc::bad_input, "frame: of a kind that does not exist", frame_overhead};
+    return error{errc::bad_input, "frame: unknown kind", frame_overhead};
   }
   found.size = found.needed = whole->size;
   found.kind = static_cast<frame_kind>(kind);
@@ -182,7 +182,7 @@ result<incoming_message<Message>> read_message(std::span<std::byte const> body) 
   if (in.entries.entries != 0) {
     auto const parsed = parse_payload(in.entries.bytes);
     if (!parsed || parsed->entries != in.entries.entries) {
-      return error{errc::bad_input, "message: not as many entries as it says", reader.at()};
+      return error{errc::bad_input, "message: entry count mismatch", reader.at()};
     }
   }
   return in;

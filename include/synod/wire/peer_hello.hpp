@@ -121,25 +121,30 @@ inline std::string to_text(peer_refusal const& r) {
   std::string const found = printable(r.found);
   std::string const expected = printable(r.expected);
   std::string const instead = " (" + found + " instead of " + expected + ")";
-  char const* const only_clients = "only clients ask here: nodes talk at their address in `peers`";
+  char const* const only_clients =
+      "this port accepts only clients: nodes connect to the address in `peers`";
   switch (r.why) {
     case hello_refusal::another_protocol: return "another protocol version" + instead;
     case hello_refusal::another_cluster: return "another cluster" + instead;
-    case hello_refusal::own_id: return "node " + found + " was met by a node of the same id";
+    case hello_refusal::own_id:
+      return "node " + found + " was contacted by a node with the same ID";
     case hello_refusal::not_addressed:
       if (expected == "0") return only_clients;
-      return "meant for node " + found + ", met node " + expected;
+      return "meant for node " + found + ", reached node " + expected;
     case hello_refusal::unknown_node: return "node " + found + " is not among the peers";
     case hello_refusal::wrong_direction:
-      return "it dials node " + found + " itself, at " + expected + ": does that one listen there?";
+      return "it dials node " + found + " itself, at " + expected +
+             ": is that node listening there?";
     case hello_refusal::another_incarnation:
-      if (expected == "0") return "the others went on without this node: it needs a new number";
+      if (expected == "0")
+        return "the cluster was recovered without this node: it must join with a new ID";
       return "another disk than the one known for this node" + instead +
-             ": is its directory the right one? A node that has lost its disk needs a new number";
+             ": check the path. A node that has lost its disk needs a new ID";
     case hello_refusal::older_life:
       return "stale data directory: boot count " + found + ", previously " + expected;
     case hello_refusal::second_process:
-      return "a second process of the same node in life " + found + ": is its disk a copy?";
+      return "a second process of the same node with boot count " + found +
+             ": is its data directory a copy?";
     case hello_refusal::not_recorded: return "incarnation " + found + " could not be recorded";
     case hello_refusal::no_hello: return "no hello within " + expected + " ms";
     case hello_refusal::stops: return "it stops";
@@ -147,12 +152,14 @@ inline std::string to_text(peer_refusal const& r) {
     case hello_refusal::other_founders:
     case hello_refusal::another_agreement:
       // A client names neither nodes nor a protocol.
-      if (found.empty()) return "only nodes talk here: clients ask at the node's `clients` address";
+      if (found.empty())
+        return "this port accepts only nodes: connect to the node's `clients` address";
       if (expected.empty()) return only_clients;
       if (r.why == hello_refusal::another_agreement) return "another consensus protocol" + instead;
-      return "another list of nodes" + instead;
+      return "node list mismatch" + instead;
     case hello_refusal::another_machine:
-      return "another machine: call " + found + " has other types there than in the client";
+      return "another machine: call " + found +
+             " has different types in the client and the service";
     case hello_refusal::another_history:
     case hello_refusal::another_bootstrap:
       return "the two nodes come from different bootstraps" + instead;
@@ -161,7 +168,7 @@ inline std::string to_text(peer_refusal const& r) {
     case hello_refusal::lost_disk:
       return "node " + found + " has another disk than the one known for it";
   }
-  return "a reason unknown here";
+  return "unknown reason";
 }
 
 /// What a node knows of the one that says hello; empty: nothing yet.

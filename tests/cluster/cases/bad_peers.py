@@ -48,7 +48,7 @@ def strangers_among_peers(context):
                 try:
                     load.stopping.wait(2)
                     if name.startswith("unknown"):  # as one whose --join was forgotten
-                        check_ended(stranger, BAD_OPTION, ["another list of nodes", "--join"])
+                        check_ended(stranger, BAD_OPTION, ["node list mismatch", "--join"])
                     steady(cluster, load, term, f"with a stranger ({name})")
                     role = (stranger.status() or {}).get("role")
                     expect(role != "leader", f"the stranger ({name}) leads")
@@ -141,7 +141,7 @@ def starts_that_cannot_go_well(context):
         ends(BAD_OPTION, ["--listen"], "no-port", replaced("--listen", "127.0.0.1"))
         ends(BAD_OPTION, ["--listen"], "port-beyond", replaced("--listen", "127.0.0.1:70000"))
         ends(BAD_OPTION, ["--peers"], "peers-twice", replaced("--peers", "1=127.0.0.1:1,1=127.0.0.1:2"))
-        ends(BAD_DIRECTORY, ["holds no log"], "alone-without-a-log", lambda _, command: command + ["--alone"])
+        ends(BAD_DIRECTORY, ["contains no log"], "alone-without-a-log", lambda _, command: command + ["--alone"])
         ends(BAD_OPTION, ["--colour"], "unknown-option", lambda _, command: command + ["--colour", "red"])
         leader = cluster.wait_ready()
         expect_equal(leader.ask("GET", "ready"), b"1", "beside all that, a key")

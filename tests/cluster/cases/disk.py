@@ -156,7 +156,7 @@ def unwritable_directory(context):
             strike(load, victim.kill)
             kept = victim.data
             file = context.folder / "a-file"
-            file.write_text("no directory")
+            file.write_text("not a directory")
             victim.data = file / "data"
             refused(victim, load)
             if isolated():

@@ -78,7 +78,7 @@ def two_lost_disks(context):
                 cluster.nodes.remove(node)
         third.extra = ["--alone"]
         third.start()
-        check_ended(third, 0, ["is a cluster of its own"])
+        check_ended(third, 0, ["is a single-node cluster"])
         third.extra = []
         third.start()
         cluster.wait_ready()

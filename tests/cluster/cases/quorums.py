@@ -106,4 +106,4 @@ def fixed_leader(context):
         shown = subprocess.run([tool, "show", log], capture_output=True, text=True, check=False)
         expect("hard state of another protocol" in shown.stdout, f"synod-log shows {shown}")
         alone = subprocess.run([tool, "alone", log, "127.0.0.1:1"], capture_output=True, text=True, check=False)
-        expect("the log is of another protocol" in alone.stderr, f"synod-log alone: {alone}")
+        expect("the log uses a different consensus protocol" in alone.stderr, f"synod-log alone: {alone}")

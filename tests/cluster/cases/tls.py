@@ -81,7 +81,7 @@ def tls(context):
         for what, shown in strangers.items():
             expect(not is_let_in(cluster.nodes[0].client, shown), f"who has {what} is let in")
         expect(not is_let_in(cluster.nodes[0].peer, resp.tls), "a client is let in where nodes speak")
-        wait_until(lambda: "'/CN=ann' is refused: is not of a node" in cluster.nodes[0].log_text(), 5,
+        wait_until(lambda: "'/CN=ann' is rejected: is not a node certificate" in cluster.nodes[0].log_text(), 5,
                    "node 1 says whom it refused")
         with context.load(cluster) as load:
             load.wait_progress(100, 10, "before the first fault")

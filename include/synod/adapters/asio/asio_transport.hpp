@@ -43,11 +43,11 @@ class asio_transport {
                  peer_options const& chosen = {},
                  std::source_location by = std::source_location::current()) {
     SYNOD_EXPECTS_OF(by, check(chosen).code == errc::ok,
-                     "asio_transport: an option out of its range");
+                     "asio_transport: an option is out of range");
     SYNOD_EXPECTS_OF(by,
                      self.cluster.size() <= max_peer_text && self.about.size() <= max_peer_text &&
                          self.founders.size() <= max_peer_text,
-                     "asio_transport: a text of more than 64 characters");
+                     "asio_transport: a name exceeds 64 characters");
     runner_ = std::make_shared<detail::node_runner>(loop);
     hub_ = std::make_shared<hub>(runner_->node(), self, chosen, nodes, handler);
   }

@@ -19,7 +19,7 @@ enum class call_error {
 inline boost::system::error_category const& call_category() noexcept {
   class category final : public boost::system::error_category {
     char const* name() const noexcept override { return "synod.call"; }
-    std::string message(int) const override { return "refused by a policy, nothing was sent"; }
+    std::string message(int) const override { return "rejected by a policy, nothing was sent"; }
   };
   static category const only;
   return only;

@@ -72,7 +72,7 @@ class call_host : public synod::detail::call_target,
   void call(synod::detail::untyped_call const& call, synod::detail::call_listener listener,
             std::source_location by) override {
     SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
-                     "call: waits for the thread that it is called in; use submit there");
+                     "call: would deadlock on the event loop's thread; use submit there");
     struct waiting {
       synod::detail::call_listener listener;
       std::mutex mutex;
@@ -136,7 +136,7 @@ class call_host : public synod::detail::call_target,
   /// As `service::change_nodes`.
   void change_nodes(std::string const& list, std::source_location by) {
     SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
-                     "change_nodes: waits for the thread that it is called in");
+                     "change_nodes: would deadlock on the event loop's thread");
     std::vector<peer_location> nodes;
     if (auto const wrong = parse_peers(list, nodes)) throw service_error("nodes: " + *wrong);
     if (list.size() > machine::max_node_list_bytes)
@@ -156,7 +156,7 @@ class call_host : public synod::detail::call_target,
     });
     auto const longest = std::chrono::nanoseconds(limits_.timeout.ns);
     if (answer.wait_for(longest) != std::future_status::ready) {
-      throw service_error("nodes: no leader has taken the list yet; perhaps one will");
+      throw service_error("nodes: no leader has accepted the list yet; it may still take effect");
     }
     if (char const* const why_not = answer.get()) throw service_error(why_not);
   }
@@ -349,7 +349,7 @@ class call_host : public synod::detail::call_target,
 
   static constexpr char const* has_stopped = "nodes: the service has stopped";
   static constexpr char const* knows_no_roles =
-      "nodes: not all nodes have been seen with a version that knows learners and priorities";
+      "nodes: not all nodes are known to support learners and priorities; upgrade them first";
   void tell_settled(char const* why_not) {
     for (auto const& each : std::exchange(when_settled_, {})) each->set_value(why_not);
   }

@@ -133,9 +133,9 @@ class client_host final : public call_host {
         return std::nullopt;
       }
     }
-    return error{errc::bad_input, "frame: not one that belongs here", 0};
+    return error{errc::bad_input, "frame: unexpected kind", 0};
   }
-  void on_late(detail::peer_connection<client_host>&) { drop("it says nothing"); }
+  void on_late(detail::peer_connection<client_host>&) { drop("the node is unresponsive"); }
   void on_end(detail::peer_connection<client_host>&, detail::link_stage,
               std::string const& reason) {
     drop(reason);
@@ -183,7 +183,7 @@ class client_host final : public call_host {
     turn();
   }
   void next_server(std::string const& why) {
-    report_and_redial("no answer from " + names_[current_] + ": " + why);
+    report_and_redial("no response from " + names_[current_] + ": " + why);
   }
   void report_and_redial(std::string const& event) {
     is_in_trouble_ = true;
@@ -205,7 +205,7 @@ class client_host final : public call_host {
   }
   void on_time() noexcept override {
     if (is_connected() && calls_.waits() && now() >= answered_at_ + answer_timeout) {
-      drop("nothing was answered for a while");
+      drop("requests timed out");
     }
   }
   void end() noexcept override {

@@ -42,7 +42,7 @@ class running_host {
   void stop(std::source_location by = std::source_location::current()) {
     if (!own_) return host_->stop();
     SYNOD_EXPECTS_OF(by, !own_->loop.get_executor().running_in_this_thread(),
-                     "service: ended by one of its own callbacks, for which it waits");
+                     "service: destroying it from its own callback would deadlock");
     std::lock_guard const lock(own_->stopping);
     if (!own_->thread.joinable()) return;
     detail::post_to(own_->loop, [this] {

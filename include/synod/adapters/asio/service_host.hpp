@@ -201,7 +201,7 @@ class service_host final : public service_node<Machine>,
   /// The next start has less to do, and may be of a program that has retired calls in the log.
   void close() noexcept override {
     if (!group_.has_failed() && !options_.data.empty() && group_.take_snapshot())
-      inform("stops: writes a snapshot");
+      inform("shutting down: writing a snapshot");
     node_.close();
   }
   /// Who waits is the program itself, or a client.

@@ -110,16 +110,16 @@ class file_log : public basic_file_log<log_thread<posix_files>> {
     };
     constexpr std::size_t mib = 1u << 20;
     if (who.cluster.empty() || who.cluster.size() > 255) {
-      return "the cluster's name is empty or beyond 255 bytes";
+      return "the cluster name must have 1 to 255 bytes";
     }
     if (!within(options.segment_bytes, 32u << 10, 1024 * mib)) {
-      return "segment_bytes is not within 32 KiB and 1 GiB";
+      return "segment_bytes must be between 32 KiB and 1 GiB";
     }
     if (!within(options.snapshot_part_bytes, 4096, 64 * mib)) {
-      return "snapshot_part_bytes is not within 4 KiB and 64 MiB";
+      return "snapshot_part_bytes must be between 4 KiB and 64 MiB";
     }
     if (!within(options.log_chunk_bytes, 64, 64 * mib)) {
-      return "log_chunk_bytes is not within 64 bytes and 64 MiB";
+      return "log_chunk_bytes must be between 64 bytes and 64 MiB";
     }
     return nullptr;
   }

@@ -79,7 +79,7 @@ class posix_files {
         ::ssize_t const n = ::pread(at_.get(), to.data(), to.size(), static_cast<::off_t>(offset));
         if (n < 0 && errno == EINTR) continue;
         if (n < 0) return system_error();
-        if (n == 0) return {errc::corrupt, "the file ends too early", 0};
+        if (n == 0) return {errc::corrupt, "unexpected end of file", 0};
         to = to.subspan(static_cast<std::size_t>(n));
         offset += static_cast<std::uint64_t>(n);
       }

@@ -153,11 +153,11 @@ class tls_stream final : public encrypted_stream {
     } else if (is_last && self.wants_node_ &&
                SYNOD_MUTANT(tls_clients_are_nodes, !detail::is_of_node(shown), false)) {
       X509_STORE_CTX_set_error(about, X509_V_ERR_INVALID_PURPOSE);
-      why = "is not of a node (extendedKeyUsage=serverAuth)";
+      why = "is not a node certificate (extendedKeyUsage=serverAuth)";
     } else {
       return 1;
     }
-    self.refused_ = "its certificate '" + name_of(shown) + "' is refused: " + why;
+    self.refused_ = "its certificate '" + name_of(shown) + "' is rejected: " + why;
     return 0;
   }
   static std::string name_of(X509* certificate) {
@@ -184,7 +184,7 @@ class tls_stream final : public encrypted_stream {
                                    std::byte{SSL_AD_PROTOCOL_VERSION}};
     std::memcpy(to_send.room(sizeof alert).data(), alert, sizeof alert);
     to_send.append(sizeof alert);
-    return "it speaks without TLS";
+    return "the peer does not use TLS";
   }
   std::optional<std::string> problem(int done) {
     int const what = SSL_get_error(ssl_.get(), done);
@@ -192,14 +192,15 @@ class tls_stream final : public encrypted_stream {
     if (what == SSL_ERROR_ZERO_RETURN) return "closed by the other side";
     if (!refused_.empty()) return refused_;
     int const reason = ERR_GET_REASON(ERR_peek_error());
-    if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) return "it shows no certificate";
+    if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE)
+      return "the peer presented no certificate";
     if (reason > SSL_AD_REASON_OFFSET) {
       ERR_clear_error();
       int const alert = reason - SSL_AD_REASON_OFFSET;
       if (alert == SSL_AD_UNSUPPORTED_CERTIFICATE) {
-        return "it takes nodes alone: a client asks at the node's `clients` address";
+        return "this port accepts only nodes: connect to the node's `clients` address";
       }
-      return std::string("it refuses this side by TLS, and says: ") +
+      return std::string("the peer rejected the TLS handshake: ") +
              (alert == SSL_AD_CERTIFICATE_REQUIRED ? "certificate required"  // unknown to the next
                                                    : SSL_alert_desc_string_long(alert));
     }

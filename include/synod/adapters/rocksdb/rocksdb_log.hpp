@@ -111,7 +111,7 @@ class rocksdb_log : public completes_writes {
 
   void write(log_batch const& batch, payload entries, write_id id) noexcept {
     SYNOD_EXPECTS(id.life == m_->life && id.sequence == m_->issued + 1,
-                  "rocksdb_log: writes come in order, of the life that was handed out");
+                  "rocksdb_log: writes must be in order and carry the current boot count");
     m_->issued = id.sequence;
     if (m_->failure) return;
     if (batch.chunk) {

@@ -142,7 +142,8 @@ class kv_snapshot_reader {
                        : "kv: unknown snapshot format",
                    0};
     }
-    if (count > limits_.max_keys) return error{errc::too_large, "kv: more keys than may be", 9};
+    if (count > limits_.max_keys)
+      return error{errc::too_large, "kv: the key count exceeds its limit", 9};
     if (count > (size_ - in_.at()) / kv_snapshot_record::least_size) {
       return error{errc::bad_input, "kv: more keys than bytes", 9};
     }
@@ -168,7 +169,7 @@ class kv_snapshot_reader {
       return {errc::too_large, "kv: a key or value beyond its limit", place};
     }
     if (held + key.size() + value.size() > limits_.max_bytes) {
-      return {errc::too_large, "kv: more bytes than may be", place};
+      return {errc::too_large, "kv: the total size exceeds its limit", place};
     }
     snapshot_order const here{key};
     if (last_ && !(*last_ < here)) {
@@ -177,7 +178,7 @@ class kv_snapshot_reader {
     // One that has passed is right: many keys that end at once go in several steps.
     if (deadline && (*deadline == never.ns ||
                      SYNOD_MUTANT(kv_refuses_ended_keys, false, *deadline <= now.ns))) {
-      return {errc::bad_input, "kv: a deadline that never comes", place};
+      return {errc::bad_input, "kv: invalid deadline", place};
     }
     last_ = here;
     instant const at = deadline ? instant{*deadline} : never;

@@ -17,7 +17,7 @@ namespace synod::inline SYNOD_ABI::machine::detail {
 /// Of a service that has agreed on a later version than this program knows.
 inline constexpr error newer_program{
     errc::unknown,
-    "sessions: all nodes ran a newer program already: start that one, or a later one", 0};
+    "sessions: the cluster has been upgraded past this version; run the newer program", 0};
 
 /// A snapshot is this, in the later formats the list of nodes and the protocol's version,
 /// the cluster ID (from protocol 8 on),
@@ -131,7 +131,7 @@ class session_snapshot_reader {
       std::span<std::byte const> nodes;
       if (!took(in_.get(nodes))) return error_;
       if ((nodes.empty() && !has_protocol) || nodes.size() > max_node_list_bytes) {
-        return error{errc::bad_input, "sessions: a list of nodes that is never kept", 13};
+        return error{errc::bad_input, "sessions: invalid node list", 13};
       }
       read.nodes.assign(nodes.begin(), nodes.end());
     }
@@ -139,13 +139,13 @@ class session_snapshot_reader {
       std::size_t const place = in_.at();
       if (!took(in_.get(read.protocol))) return error_;
       if (read.protocol == 0) {
-        return error{errc::bad_input, "sessions: a protocol that is never agreed on", place};
+        return error{errc::bad_input, "sessions: invalid protocol version", place};
       }
       if (read.protocol > limits_.known_protocol) return newer_program;
       if (read.protocol >= cluster_id_version && !took(in_.get(read.cluster_id))) return error_;
     }
     if (head.sessions > limits_.max_sessions_at(read.protocol)) {
-      return error{errc::too_large, "sessions: more sessions than may be", 9};
+      return error{errc::too_large, "sessions: the session count exceeds its limit", 9};
     }
     for (std::uint32_t i = 0; i < head.sessions; ++i) {
       if (!read_session(read)) return error_;
@@ -183,11 +183,11 @@ class session_snapshot_reader {
       return refuse(errc::bad_input, "sessions: ids out of order", place);
     }
     if (entry.timeout == duration{} || entry.timeout > limits_.max_timeout) {
-      return refuse(errc::too_large, "sessions: a time-out beyond the limit", place);
+      return refuse(errc::too_large, "sessions: a timeout exceeds its limit", place);
     }
     bool const has_ended = entry.deadline <= to.now && entry.deadline != to.now + entry.timeout;
     if (has_ended || entry.deadline > to.now + entry.timeout) {
-      return refuse(errc::bad_input, "sessions: a deadline that its time-out does not allow",
+      return refuse(errc::bad_input, "sessions: a deadline is inconsistent with its timeout",
                     place);
     }
     if (entry.first_outstanding == 0) {
@@ -216,7 +216,7 @@ class session_snapshot_reader {
     }
     bool const lost = reply.status == session_status::reply_too_large;
     if ((reply.status != session_status::ok && !lost) || (lost && !reply.bytes.empty())) {
-      return refuse(errc::bad_input, "sessions: a reply that is never kept", place);
+      return refuse(errc::bad_input, "sessions: invalid cached reply", place);
     }
     if (reply.bytes.size() > limits_.max_reply_bytes) {
       return refuse(errc::too_large, "sessions: a reply beyond the limit", place);

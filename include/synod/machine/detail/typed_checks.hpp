@@ -78,13 +78,13 @@ consteval bool expect_call() {
   };
   constexpr bool only_looks = question_of<Call, Machine>;
   constexpr bool changes = command_of<Call, Machine>;
-  static_assert(!asks || only_looks, "calls: a `query` that is not const");
+  static_assert(!asks || only_looks, "calls: `query` must be const");
   static_assert(changes || asks,
                 "calls: the machine has no apply and no const query for one of them");
   static_assert(!changes || !asks, "calls: the machine has both apply and query for one of them");
   if constexpr (changes && !asks) {
     static_assert(!waits<typename answer_type<Machine, Call>::type>,
-                  "calls: an `apply` cannot wait for its answer; let a `query` return `blocking`");
+                  "calls: `apply` cannot block; return `blocking` from a `query` instead");
   }
   if constexpr (expect_reflected<Call>() && (changes || only_looks)) {
     return expect_reflected<answer_of<Machine, Call>>();

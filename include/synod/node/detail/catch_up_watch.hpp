@@ -64,7 +64,7 @@ class catch_up_watch {
       if (!known.leader || phase_ == phase::no_leader) return "no leader";
       if (phase_ == phase::current) return {};
     }
-    return "catches up: entry " + std::to_string(node.applied().value) + " of " +
+    return "catching up: entry " + std::to_string(node.applied().value) + " of " +
            std::to_string(std::max(commit_, node.core().commit()).value);
   }
 

@@ -110,7 +110,7 @@ class client_table {
     if (kind == frame_kind::hello && !is_open) return on_hello(c, body);
     if (kind == frame_kind::alive && is_open) return std::nullopt;
     if (kind == frame_kind::forwarded && is_open) return on_request(c, body);
-    return error{errc::bad_input, "frame: not one that belongs here", 0};
+    return error{errc::bad_input, "frame: unexpected kind", 0};
   }
   void on_end(peer_link& link, bool had_bad_hello, std::string const& why, instant now) {
     if (had_bad_hello && reports_.is_due(link.address, why, now)) {
@@ -210,7 +210,7 @@ class client_table {
       auto const entries = parse_payload(in->bytes);
       if (in->what.type != forwarded_type::propose || !entries || entries->entries == 0 ||
           entries->entries != in->what.entries || !may_ask(*entries)) {
-        return error{errc::bad_input, "request: none that a client may make", 0};
+        return error{errc::bad_input, "request: not permitted for clients", 0};
       }
       requests_[id.value] = {c.shared(), in->what.number, entries->entries};
       node_.propose(id, *entries);

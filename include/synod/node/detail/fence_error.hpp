@@ -29,13 +29,13 @@ inline service_error fence_error(peer_refusal const& cause, bool has_entries) {
                      : "this node holds no entries. Remove its directory and start it again"));
   }
   return service_error(
-      "peers: another list of nodes: this node was given the nodes " + printable(cause.found) +
-      "; the service was founded by " + printable(cause.expected) +
+      "peers: node list mismatch: this node was given the nodes " + printable(cause.found) +
+      "; the cluster was bootstrapped with " + printable(cause.expected) +
       (has_entries
            ? ". Both clusters have entries. Stop the one that was started by mistake; a node that "
              "is added to a running service needs an empty directory and `joins`"
-           : ". Remove the directory of this node, which holds nothing yet, and start it with the "
-             "same list, or, where it is to join a service that runs, with `joins`"));
+           : ". Remove this node's directory, which has no entries yet, and restart it with the "
+             "same list, or with `joins` to join a running cluster"));
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -217,7 +217,7 @@ class peer_table final : private link_events {
           return unless_newer(c, in.error());
         }
     }
-    return error{errc::bad_input, "frame: not one that belongs here", 0};
+    return error{errc::bad_input, "frame: unexpected kind", 0};
   }
 
   void on_late(connection& c) override {
@@ -238,7 +238,7 @@ class peer_table final : private link_events {
       attempt_failed(*c.dialled, reason);
     } else {
       bool const is_frame = before == link_stage::hello_awaited && !c.is_refused_by_tls();
-      report(c, is_frame ? "said no hello: " + reason : reason);
+      report(c, is_frame ? "handshake not completed: " + reason : reason);
     }
   }
 
@@ -326,7 +326,7 @@ class peer_table final : private link_events {
     (*oldest)->close();
     strangers_.erase(oldest);
     report("*", "more than " + std::to_string(options_.max_half_open) +
-                    " connections that have not said who they are: the oldest are closed");
+                    " connections have not completed the handshake: closing the oldest");
   }
 
   // A core may speak to itself: that takes a turn of the loop, like everything else.
@@ -435,7 +435,7 @@ class peer_table final : private link_events {
     if (p.link) {
       p.link->close();
       p.link.reset();
-      handler_.on_disconnected(from.node, parting::broken, "the node connected anew");
+      handler_.on_disconnected(from.node, parting::broken, "the node reconnected");
     }
     p.link = c.shared();
     p.life = from.life;
@@ -500,7 +500,7 @@ class peer_table final : private link_events {
     bool const was_open = c.stage == link_stage::open;
     bool const stops = why->why == hello_refusal::stops;
     bool const is_about_itself = stops || why->why >= hello_refusal::lost_state;
-    std::string const text = (is_about_itself ? "" : "it refuses this node: ") + to_text(*why);
+    std::string const text = (is_about_itself ? "" : "it rejects this node: ") + to_text(*why);
     c.close();
     forget(c);
     if (was_open) lost(*find(c.hello->from.node), text, stops ? parting::goodbye : parting::broken);

@@ -103,24 +103,24 @@ class replica_group {
     auto const founded = node_.open(std::move(log));
     if (!founded) refuse(log_option(), node_.in_words(founded.error()), failure_kind::data);
     if (options_.data.empty() && !options_.open_log) {
-      inform("keeps everything in memory: when this node ends, what it knows is gone");
+      inform("no data directory: all state is lost when this node exits");
     } else if (*founded) {
-      inform("founded a new, empty log" + (directory.empty() ? "" : " in " + directory));
+      inform("created a new, empty log" + (directory.empty() ? "" : " in " + directory));
     } else if (members_in(node_.log()).empty()) {
-      inform("asks the other nodes to take it in");
+      inform("requesting to join the cluster");
     }
     std::string const held = members_in(node_.log());
     if (tells_nodes(node_.log()) || held == list_of(nodes_)) return;
     if (SYNOD_MUTANT(newcomers_start_once, is_catching_up(), false)) return;
     refuse("peers",
-           "they name nodes " + list_of(nodes_) + "; the log of this node is of nodes " + held +
-               (is_unused(node_.log()) ? ". It holds nothing yet: remove its directory"
+           "they name nodes " + list_of(nodes_) + "; this node's log has nodes " + held +
+               (is_unused(node_.log()) ? ". It has no entries yet: remove its directory"
                                        : ". To change them, call `change_nodes` while it runs"));
   }
   /// Recovers and listens. `serve` is due afterwards.
   void start(sessions initial) {
     if (auto const held = node_.log().snapshot(); held && held->bytes >> 20 != 0) {
-      inform("loads a snapshot of " + std::to_string(held->bytes >> 20) + " MiB");
+      inform("loading a snapshot of " + std::to_string(held->bytes >> 20) + " MiB");
     }
     if (error const wrong = node_.start(std::move(initial)); wrong.code != errc::ok) {
       refuse(log_option(), node_.in_words(wrong), failure_kind::data);
@@ -161,7 +161,7 @@ class replica_group {
   /// Why `/readyz` fails; empty if it succeeds.
   std::string unready() const {
     std::string const why = node_.unready();
-    return why.empty() && is_versioned && !turn_.is_announced() ? "announces its version" : why;
+    return why.empty() && is_versioned && !turn_.is_announced() ? "announcing its version" : why;
   }
   client_calls known_calls() const {
     if constexpr (is_versioned) return calls_in(state().inner().known_versions());
@@ -220,7 +220,7 @@ class replica_group {
     constexpr std::uint32_t widest = machine::session_client::max_window;
     std::uint32_t const window = std::min(tuning_.limits.max_outstanding, widest);
     if (tuning_.sessions.window == 0 || tuning_.sessions.window > window)
-      refuse("sessions", "a window of 0, or of more than 64 or `max_outstanding`");
+      refuse("sessions", "the window must be between 1 and 64, and at most `max_outstanding`");
     if (tuning_.sessions.max_sessions == 0) refuse("sessions", "`max_sessions` is zero");
     if (tuning_.limits.max_timeout < call_session_timeout)
       refuse("limits", "`max_timeout` is less than a minute");

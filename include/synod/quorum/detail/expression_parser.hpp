@@ -37,7 +37,7 @@ class expression_parser {
     if (!any(0)) return false;
     if (at_ == text_.size()) return true;
     if (text_[at_] == ')') {
-      return fail(errc::bad_input, "quorum: a parenthesis is closed that was not opened", at_);
+      return fail(errc::bad_input, "quorum: unmatched closing parenthesis", at_);
     }
     return unexpected("quorum: expected an operator or the end");
   }
@@ -58,7 +58,8 @@ class expression_parser {
     if (at_ < text_.size()) {
       char const c = text_[at_];
       if (c == ':')
-        return fail(errc::bad_input, "quorum: a weight stands after an operand of a list", at_);
+        return fail(errc::bad_input, "quorum: a weight is allowed only after an operand of a list",
+                    at_);
       if (!is_name_char(c) && std::string_view("()&|*+,").find(c) == std::string_view::npos) {
         return fail(errc::bad_input, "quorum: an unknown character", at_);
       }
@@ -124,7 +125,7 @@ class expression_parser {
     std::size_t const begin = at_;
     // A term for the choice that it may end is still free.
     if (terms_.size() + 2 > max_terms)
-      return fail(errc::too_large, "quorum: too long an expression", at_);
+      return fail(errc::too_large, "quorum: the expression is too long", at_);
     if (at_ < text_.size() && text_[at_] == '(') {
       if (nesting == max_nesting) return fail(errc::too_large, "quorum: nested too deeply", at_);
       accept('(');
@@ -162,7 +163,8 @@ class expression_parser {
   constexpr bool choice(std::size_t nesting, std::size_t place, std::string_view word) {
     std::uint64_t threshold = 0;
     if (!number(word, place, threshold)) return false;
-    if (threshold == 0) return fail(errc::bad_input, "quorum: a choice of 0 is always won", place);
+    if (threshold == 0)
+      return fail(errc::bad_input, "quorum: a threshold must be at least 1", place);
     return list(nesting, place, &threshold);
   }
 
@@ -188,7 +190,7 @@ class expression_parser {
       return unexpected("quorum: expected a comma, an operator or a closing parenthesis");
     }
     if (threshold != nullptr && *threshold > total) {
-      return fail(errc::bad_input, "quorum: a choice of more than there is", place);
+      return fail(errc::bad_input, "quorum: the threshold exceeds the list's total weight", place);
     }
     return close(first, operands, threshold != nullptr ? *threshold : total / 2 + 1, place);
   }
@@ -213,7 +215,7 @@ class expression_parser {
 
   constexpr bool weight(std::uint64_t& weight) {
     if (chained_)
-      return fail(errc::bad_input, "quorum: a weight stands after a name or a parenthesis", at_);
+      return fail(errc::bad_input, "quorum: a weight must follow a name or a parenthesis", at_);
     accept(':');
     std::size_t const place = at_;
     std::string_view const word = peek_word();

@@ -71,7 +71,7 @@ class exact_simplex {
     if (!minimize(true)) return too_long();
     for (std::size_t i = 0; i < rows_.size(); ++i) {
       if (is_artificial(basis_[i]) && values_[i] != 0) {
-        return error{errc::unknown, "linear programme: nothing meets all rows", i};
+        return error{errc::unknown, "linear programme: infeasible", i};
       }
     }
     drive_out_artificials();

@@ -33,11 +33,10 @@ class calls_under_way {
 
  private:
   constexpr void expect_none() const noexcept {
-    SYNOD_EXPECTS_OF(
-        last_, count_ == 0,
-        "resilience: the policy (breaker, bulkhead, limit) that admitted this call was copied, "
-        "moved or ended while calls were under way: keep it in its place, in a std::deque or "
-        "behind a pointer");
+    SYNOD_EXPECTS_OF(last_, count_ == 0,
+                     "resilience: the policy (breaker, bulkhead, limit) that admitted this call "
+                     "was copied, moved or destroyed with calls in flight: keep it at a stable "
+                     "address, such as in a std::deque");
   }
 
   std::uint32_t count_ = 0;

@@ -66,7 +66,7 @@ constexpr error check_nodes(std::span<basic_ring_node<Name> const> given,
       characters += given[i].name.size();
     }
     if (!is_valid_weight(given[i].weight)) {
-      return {errc::bad_input, "ring: a weight that is not finite and above zero", i};
+      return {errc::bad_input, "ring: weights must be finite and positive", i};
     }
     characters += given[i].zone.size();
     if (characters > max_ring_characters) return {errc::too_large, "ring: over 4 GiB of names", i};
@@ -107,7 +107,7 @@ constexpr error find_duplicate(std::span<basic_ring_node<Name> const> given,
     }
   }
   if (first == given.size()) return {};
-  return {errc::duplicate, "ring: two nodes of one name", first};
+  return {errc::duplicate, "ring: duplicate node name", first};
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail

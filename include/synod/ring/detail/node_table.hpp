@@ -98,7 +98,7 @@ class node_table {
       take(next);
     }
     while (old < size()) take_old();
-    if (twice < given.size()) return {errc::duplicate, "ring: two nodes of one name", twice};
+    if (twice < given.size()) return {errc::duplicate, "ring: duplicate node name", twice};
     return commit(std::move(texts), std::move(nodes));
   }
 

@@ -48,7 +48,7 @@ inline void check_ranges(sharded_options const& o) {
   within("transactions.image_ttl", o.transactions.image_ttl.ns);
   adapters::detail::check_calls(o.cluster, o.call_timeout, o.max_calls);
   if (o.election_timeout < milliseconds(10) || o.election_timeout > minutes(1))
-    adapters::detail::refuse("election_timeout", "not from 10 ms to a minute");
+    adapters::detail::refuse("election_timeout", "must be between 10 ms and a minute");
 }
 
 /// Throws `service_error`.

@@ -94,7 +94,7 @@ class basic_file_log : public completes_writes {
 
   void write(log_batch const& batch, payload entries, write_id id) noexcept {
     SYNOD_EXPECTS(id.life == life_ && id.sequence == issued_ + 1,
-                  "file_log: writes come in order, of the life that was handed out");
+                  "file_log: writes must be in order and carry the current boot count");
     issued_ = id.sequence;
     if (failure_) return;
     if (batch.chunk) {

@@ -68,7 +68,7 @@ inline result<segment_header> read_header(std::span<std::byte const> block) {
   using synod::detail::number_at;
   if (number_at(block.data(), 4) != segment_letters ||
       number_at(block.data() + 8, 8) != format::header_checksum(block)) {
-    return error{errc::corrupt, "segment: no sound header", 0};
+    return error{errc::corrupt, "segment: invalid header", 0};
   }
   if (number_at(block.data() + 4, 4) != format_version) {
     return error{errc::bad_input, "segment: another version", 4};

@@ -211,7 +211,7 @@ class recovery {
       auto const behind = std::span{image_}.subspan(std::min(image_.size(), block_bytes));
       if (!torn || !std::all_of(behind.begin(), behind.end(),
                                 [](std::byte b) { return b == std::byte{}; })) {
-        return damaged(segment_name(0), 0, "no segment of a log begins here");
+        return damaged(segment_name(0), 0, "not a log segment");
       }
     }
     all_.segments.clear();
@@ -335,7 +335,8 @@ class recovery {
         auto const records = read_batch(*head, rest, all_.header.secret, at);
         if (!records) break;
         if (!read_records(*records, [&](auto const& r) { return visit(r, sequence); })) {
-          return damaged(segment_name(*i), at, "sound records that do not follow from others");
+          return damaged(segment_name(*i), at,
+                         "valid records that are inconsistent with earlier ones");
         }
         end = {*i,           at + whole_blocks(head_bytes + head->bytes),
                head->number, head->checksum,
@@ -428,7 +429,8 @@ class recovery {
     std::uint64_t const slices = (kept.info.bytes + slice_bytes - 1) / slice_bytes;
     auto const length = file->size();
     if (!length) return failed(name, length.error());
-    if (*length < kept.info.bytes + 8 * slices) return damaged(name, *length, "it ends there");
+    if (*length < kept.info.bytes + 8 * slices)
+      return damaged(name, *length, "unexpected end of file");
     image_.resize(static_cast<std::size_t>(8 * slices));
     error bad = file->read(kept.info.bytes, image_);
     if (bad.code != errc::ok) return failed(name, bad);
@@ -445,7 +447,7 @@ class recovery {
       bad = file->read(at, image_);
       if (bad.code != errc::ok) return failed(name, bad);
       if (checksum_of(image_) != all_.slices[static_cast<std::size_t>(i)]) {
-        return damaged(name, at, "the checksum of the snapshot does not agree");
+        return damaged(name, at, "snapshot checksum mismatch");
       }
       if (i != 0 || image_.size() < frame_overhead) continue;
       std::uint64_t const version = synod::detail::number_at(image_.data() + 4, 4);

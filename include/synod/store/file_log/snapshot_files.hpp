@@ -144,7 +144,7 @@ class snapshot_files {
       auto const slice = std::span{read_}.subspan(at, std::min(slice_bytes, read_.size() - at));
       if (checksum_of(slice) != shown_.slices[static_cast<std::size_t>(from + at) / slice_bytes]) {
         damage = name + ": damaged at offset " + std::to_string(from + at) +
-                 ": the checksum of the snapshot does not agree";
+                 ": snapshot checksum mismatch";
         return std::nullopt;
       }
     }

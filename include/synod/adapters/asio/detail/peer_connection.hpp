@@ -126,7 +126,9 @@ class peer_connection final : public peer_link,
       if (is_local_shortage(failed)) return end(socket_error_text(failed));
       std::string const why =
           failed == boost::asio::error::eof ? "closed by the other side" : failed.message();
-      return end(why + (tls_ && !tls_->is_open() ? ", before TLS began: does it speak TLS?" : ""));
+      return end(why + (tls_ && !tls_->is_open()
+                            ? ", before the TLS handshake: is TLS enabled there?"
+                            : ""));
     }
     heard_ = true;
     if (!tls_) {

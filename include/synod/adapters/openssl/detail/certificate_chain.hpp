@@ -81,8 +81,8 @@ class certificate_chain {
     }
     int const code = X509_STORE_CTX_get_error(state_.get());
     if (is_verified_ || (lacks_root(code) && !needs_root)) return {};
-    std::string const why =
-        std::string("is not valid by the authorities: ") + X509_verify_cert_error_string(code);
+    std::string const why = std::string("fails verification against the authorities: ") +
+                            X509_verify_cert_error_string(code);
     if (!lacks_root(code)) return issuer(X509_STORE_CTX_get_error_depth(state_.get())) + why;
     return why + "; " + quoted_name(X509_get_issuer_name(at(size() - 1))) +
            " is missing: append an intermediate to the certificate file, a root to the authorities";
@@ -127,7 +127,7 @@ inline std::string chain_problem(SSL_CTX* context, bool is_node) {
   X509* const own = SSL_CTX_get0_certificate(context);
   bool const is_client = (X509_get_extended_key_usage(own) & XKU_SSL_CLIENT) != 0;
   if (is_node && !(is_client && is_of_node(own))) {
-    return "is not of a node: it needs extendedKeyUsage=serverAuth,clientAuth";
+    return "is not a node certificate: it needs extendedKeyUsage=serverAuth,clientAuth";
   }
   if (!is_client) return "needs extendedKeyUsage=clientAuth";
   if ((X509_get_key_usage(own) & KU_DIGITAL_SIGNATURE) == 0)

@@ -79,7 +79,7 @@ class loader {
     if (!all.identity && !state) return is_empty() ? std::optional{std::move(all)} : foreign();
     if (!all.identity || !state) return refuse("the record of identity or of state is missing", 0);
     all.now.state = *state;
-    if (state->secret != all.identity->secret) return refuse("the state is another log's", 0);
+    if (state->secret != all.identity->secret) return refuse("the state belongs to another log", 0);
     if (!read_meta(all) || !read_pieces(all) || !read_parts(all) || !read_notes(all)) {
       return std::nullopt;
     }
@@ -104,7 +104,7 @@ class loader {
   }
   std::nullopt_t foreign() {
     foreign_ = true;
-    return refuse("the database in it is none of synod's", 0);
+    return refuse("it contains a database that is not a synod log", 0);
   }
 
   bool unsupported(std::string const& why) {
@@ -178,7 +178,7 @@ class loader {
     state_record const& state = all.now.state;
     bool const sound = each(table::entries, [&](auto const& k, auto const& value) {
       return k.size() == 9 ? read_piece(all, log_index{number_at(k, 1)}, value)
-                           : (refuse("a key of no known form", 0), false);
+                           : (refuse("unrecognized key format", 0), false);
     });
     if (!sound) return false;
     if (all.log.last() != state.last || last_link(all) != state.link) {
@@ -212,13 +212,12 @@ class loader {
     if (!follows) return bad("the entries before it are not those that were written");
     if (piece->last <= all.log.base().index) return bad("the entries were compacted");
     if (piece->kind > static_cast<std::uint8_t>(entry_kind::configuration))
-      return bad("of no known kind");
+      return bad("unknown entry kind");
     entry_run whole{piece->first, piece->last, static_cast<entry_kind>(piece->kind)};
     payload entries;
     if (whole.kind == entry_kind::payload) {
       auto const parsed = parse_payload(piece->entries);
-      if (!parsed || parsed->entries != whole.length())
-        return bad("not as many entries as it says");
+      if (!parsed || parsed->entries != whole.length()) return bad("entry count mismatch");
       entries = *parsed;
     }
     if (whole.kind == entry_kind::configuration &&
@@ -239,7 +238,7 @@ class loader {
     all.highest_id = all.snapshot.id = current;
     snapshot_stream stream;
     bool const sound = each(table::parts, [&](auto const& k, auto const& value) {
-      if (k.size() != 17) return refuse("a key of no known form", 0), false;
+      if (k.size() != 17) return refuse("unrecognized key format", 0), false;
       std::uint64_t const id = number_at(k, 1);
       if (id > all.highest_id) all.highest_id = id;
       if (id != current) return all.leftovers = true;

@@ -105,19 +105,19 @@ class opening {
     };
     constexpr std::size_t mib = 1u << 20;
     if (who_.cluster.empty() || who_.cluster.size() > 255) {
-      return say(errc::bad_option, "the cluster's name is empty or beyond 255 bytes", "");
+      return say(errc::bad_option, "the cluster name must have 1 to 255 bytes", "");
     }
     if (!within(options_.write_buffer_bytes, mib, 1024 * mib)) {
-      return say(errc::bad_option, "write_buffer_bytes is not within 1 MiB and 1 GiB", "");
+      return say(errc::bad_option, "write_buffer_bytes must be between 1 MiB and 1 GiB", "");
     }
     if (options_.block_cache_bytes > 1024 * mib) {
-      return say(errc::bad_option, "block_cache_bytes is beyond 1 GiB", "");
+      return say(errc::bad_option, "block_cache_bytes exceeds 1 GiB", "");
     }
     if (!within(options_.snapshot_part_bytes, 4096, 64 * mib)) {
-      return say(errc::bad_option, "snapshot_part_bytes is not within 4 KiB and 64 MiB", "");
+      return say(errc::bad_option, "snapshot_part_bytes must be between 4 KiB and 64 MiB", "");
     }
     if (!within(options_.log_chunk_bytes, 64, 64 * mib)) {
-      return say(errc::bad_option, "log_chunk_bytes is not within 64 bytes and 64 MiB", "");
+      return say(errc::bad_option, "log_chunk_bytes must be between 64 bytes and 64 MiB", "");
     }
     return {};
   }
