@@ -69,13 +69,12 @@ def fail_over(cluster: Cluster, primary: Database, replica: Database) -> None:
     wait_until(lambda: replica.sql("table t") == "1", 60, "the row is replicated", every=0.5)
     say(f"{primary.folder.name} is the primary")
 
+    cluster.kill(cluster.leader())  # only once: every election restarts the TTLs, which would hide lost renewals
     deadline = time.monotonic() + TTL_SECONDS + 5
     while time.monotonic() < deadline:
-        cluster.kill(leader := cluster.leader())
-        time.sleep(6)
-        cluster.start(leader)
+        time.sleep(1)
         expect(primary.has_role("primary") and replica.has_role("replica"), "the roles changed with the store's leader")
-    say("it kept its lease while the store's leaders were killed")
+    say("it kept its lease after the store's leader was killed")
 
     primary.close()
     crashed = time.monotonic()
