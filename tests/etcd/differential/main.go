@@ -26,7 +26,7 @@ var (
 
 func check(err error) {
 	if err != nil {
-		log.Panic(err)
+		log.Fatal(err)
 	}
 }
 
@@ -63,6 +63,8 @@ type comparison struct {
 	reference, subject *server
 	differences        map[string]int
 	latestStart        int64 // of any watch
+	// Revisions that may delete and then put one key. etcd 3.7.4 loses that key and exits if it is compacted there.
+	uncompactable []int64
 }
 
 // both runs an action on both servers, reports a difference, and returns the reference's result.

@@ -136,7 +136,11 @@ func (g *generator) operation(depth int) *pb.RequestOp {
 	case n < 130 && depth > 0:
 		return txnOp(g.txn(depth - 1))
 	default:
-		return getOp(g.get())
+		r := g.get()
+		if g.compacted <= 1 { // a known difference: see README.md
+			r.Revision = max(r.Revision, 0)
+		}
+		return getOp(r)
 	}
 }
 

@@ -22,6 +22,9 @@ func (c *comparison) step() {
 		c.send(deleteMethod, c.delete())
 	case n < 165:
 		c.send(txnMethod, c.txn(3))
+		if c.hasOpenDelete {
+			c.uncompactable = append(c.uncompactable, c.current)
+		}
 	case n < 166:
 		c.send(txnMethod, c.longTxn())
 	case n < 189:
@@ -93,6 +96,9 @@ func (c *comparison) compareEvents() {
 func (c *comparison) compact() {
 	c.compareEvents()
 	request := &pb.CompactionRequest{Revision: c.revision(), Physical: c.chance(50)}
+	for slices.Contains(c.uncompactable, request.Revision) {
+		request.Revision++
+	}
 	if c.send(compactMethod, request)["code"] == nil {
 		c.compacted = request.Revision
 	}
