@@ -86,11 +86,9 @@ inline store_calls::put to_call(pb::PutRequest& request) {
 inline store_calls::erase to_call(pb::DeleteRangeRequest const& request) {
   return {{request.key(), request.range_end()}};
 }
-/// Only checks the revision. Within a txn, etcd rejects a negative one after a compaction.
+/// Only checks the revision.
 inline store_calls::range to_call(pb::RangeRequest const& request) {
-  return {.keys = {request.key()},
-          .revision = request.revision() < 0 ? 1 : request.revision(),
-          .count_only = true};
+  return {.keys = {request.key()}, .revision = request.revision(), .count_only = true};
 }
 
 inline store_calls::compare to_call(pb::Compare const& test) {

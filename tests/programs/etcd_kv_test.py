@@ -41,6 +41,13 @@ class LikeEtcd(EtcdTest):
             (code, "etcdserver: " + text),
         )
 
+    def test_negative_revision_in_a_txn(self):
+        latest, older = ([{"request_range": {**A, "revision": at}}] for at in (-1, -2))
+        self.assertTrue(self.node.call("/kv/txn", success=latest)["succeeded"])
+        self.expect_error(11, COMPACTED, "txn", success=older)
+        self.node.call("/kv/compaction", revision=1)
+        self.expect_error(11, COMPACTED, "txn", success=latest)
+
     def test_range_options(self):
         for options, expected in (
             ({}, ("abcd", 4, False)),

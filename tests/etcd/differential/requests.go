@@ -52,7 +52,7 @@ func (g *generator) rangeEnd(percent int) []byte {
 func (g *generator) revision() int64 {
 	retained := g.compacted + g.Int63n(g.current-g.compacted+1)
 	return pick(g, retained, retained, g.current-g.Int63n(10), g.current-g.Int63n(10), g.current,
-		g.compacted, pick(g, -1, 0, 1, g.compacted-1, g.compacted-1, g.current+1, g.current+3))
+		g.compacted, pick(g, -2, -1, 0, 1, g.compacted-1, g.compacted-1, g.current+1, g.current+3))
 }
 
 func (g *generator) enum(values int32) int32 {
@@ -136,11 +136,7 @@ func (g *generator) operation(depth int) *pb.RequestOp {
 	case n < 130 && depth > 0:
 		return txnOp(g.txn(depth - 1))
 	default:
-		r := g.get()
-		if g.compacted <= 1 { // a known difference: see README.md
-			r.Revision = max(r.Revision, 0)
-		}
-		return getOp(r)
+		return getOp(g.get())
 	}
 }
 

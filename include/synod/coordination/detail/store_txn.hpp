@@ -158,7 +158,8 @@ class txn_plan {
   // Checks of the operations that will run.
   void check_state(api::range const& request) {
     require(request.revision <= data_.revision(), call_status::future_revision);
-    require(request.revision <= 0 ||
+    // As in etcd, a negative revision skips this check only outside a txn.
+    require(request.revision == 0 || (request.revision < 0 && branches_.empty()) ||
                 SYNOD_MUTANT(store_reads_compacted, request.revision >= compacted_, true),
             call_status::compacted);
     if (branches_.empty() || request.keys.end.empty()) return;  // not in a txn, or a single key
