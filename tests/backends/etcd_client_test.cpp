@@ -62,9 +62,9 @@ TEST_CASE("etcd_client names an invalid option") {
     return false;
   };
   std::string const nobody = synod::test::loopback(synod::test::free_port());
-  for (auto const& bad : std::vector<std::string>{"", "127.0.0.1", nobody + ",", "ftp://" + nobody,
-                                                  "http://" + nobody + ",https://" + nobody})
-    CHECK(blames({bad}, "endpoints"));
+  std::vector<std::string> const invalid{"", "127.0.0.1", nobody + ",", "ftp://" + nobody,
+                                         "http://" + nobody + ",https://" + nobody};
+  for (auto const& bad : invalid) CHECK(blames({bad}, "endpoints"));
   CHECK_FALSE(blames({nobody + ", http://" + nobody + "/"}, "endpoints"));
   CHECK(blames({.endpoints = nobody, .password = "secret"}, "password"));
   CHECK(blames({.endpoints = nobody, .failover_timeout = 0s}, "failover_timeout"));

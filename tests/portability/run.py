@@ -89,6 +89,19 @@ def newest_clang() -> None:
     whole_project("clang", toolchain, "-DSYNOD_WITH_ROCKSDB=OFF", f"-DCatch2_ROOT={conda('catch2-v2')}")
 
 
+def newest_etcd() -> None:
+    """synod-etcd and the clients of etcd and Redis."""
+    run("./dev", "setup", "etcd", "etcdctl", "redis", "redis-server")
+    folder = "build/portability/etcd"
+    chosen = {**environment(toolchains.newest_gcc(), *WARNINGS), "CMAKE_PREFIX_PATH": str(conda("etcd"))}
+    enabled = [f"-DSYNOD_{name}=ON" for name in ("WITH_ETCD", "WITH_REDIS", "BUILD_ETCD_SERVER")]
+    run("cmake", "-G", "Ninja", "-B", folder, "-DCMAKE_BUILD_TYPE=None", "-DSYNOD_BUILD_BENCHMARKS=OFF",
+        "-DSYNOD_WITH_ROCKSDB=OFF", "-DSYNOD_TESTS=modules;programs", *enabled, **chosen)
+    run("ninja", "-C", folder, f"-j{os.cpu_count()}", "-k0", "synod-etcd", "synod-log", "synod-test-backends", **chosen)
+    for tests in ("^backends", "^programs.etcd"):
+        run("ctest", "--test-dir", folder, "-R", tests, "-j2", "--output-on-failure", "--no-tests=error", **chosen)
+
+
 def packages() -> None:
     for way in ("install", "git", "conan"):
         run("tests/consumers/run", way, **environment(toolchains.newest_gcc()))
@@ -118,6 +131,7 @@ ROWS: dict[str, Callable[[], None]] = {
     "windows": windows,
     "newest-gcc": lambda: whole_project("gcc", toolchains.newest_gcc(), "-DSYNOD_WITH_ROCKSDB=ON"),
     "newest-clang": newest_clang,
+    "newest-etcd": newest_etcd,
     "packages": packages,
     "debian13": debian13,
 }
