@@ -610,6 +610,8 @@ set(SYNOD_HEADERS
   synod/coordination/detail/store_locks.hpp
   synod/coordination/detail/store_registry.hpp
   synod/coordination/detail/store_steps.hpp
+  synod/ring/detail/published.hpp
+  synod/ring/holder.hpp
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "synod/ring.hpp"
+#include "synod/ring/holder.hpp"
 #include "synod/text.hpp"
 
 // begin policy
@@ -111,6 +112,18 @@ int main() {
     if (to != "cache-4" || from.empty()) return 1;
   }
   // end copies
+
+  // begin holder
+  synod::ring_holder shared{ring};
+  auto reader = shared.reader();  // one per thread
+
+  // In any thread; concurrent updates take turns.
+  if (!shared.update([](auto const& now) { return now.with("cache-4"); })) return 1;
+
+  auto const latest = reader.pin();  // keeps this ring and its names alive
+  std::cout << latest->owner("user:42") << '\n';
+  // end holder
+  if (latest->size() != 4) return 1;
 
   // begin balance
   synod::ring_share all;

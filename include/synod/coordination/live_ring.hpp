@@ -3,7 +3,6 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,6 +10,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/coordination/service_view.hpp"
+#include "synod/ring/detail/published.hpp"
 #include "synod/ring/hash_ring.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -24,17 +24,15 @@ class live_ring {
   /// An immutable ring whose node names are the addresses; `errc::empty` without instances. Keep it
   /// for a batch of lookups, which then need no synchronization.
   result<hash_ring> current() const {
-    std::lock_guard const lock(mutex_);
+    if (auto const last = built_.load(); last->list == view_.current()) return last->ring;
+    published_ring::writer writer{built_};
     auto latest = view_.current();
-    if (latest == applied_) return ring_;
+    if (auto const last = built_.load(); last->list == latest) return last->ring;
     std::vector<hash_ring::node> nodes;
     for (instance const& one : latest->instances)
       nodes.push_back({one.address, one.weight, one.zone});
     auto made = hash_ring::make(nodes);
-    if (made) {
-      ring_ = *made;
-      applied_ = std::move(latest);
-    }
+    if (made) writer.store({std::move(latest), *made});
     return made;
   }
   /// The address of the instance that owns `key`.
@@ -46,10 +44,14 @@ class live_ring {
   }
 
  private:
+  struct built_ring {
+    std::shared_ptr<instance_list const> list;
+    hash_ring ring;
+  };
+  using published_ring = synod::detail::published<built_ring>;
+
   service_view view_;
-  mutable std::mutex mutex_;
-  mutable std::shared_ptr<instance_list const> applied_;
-  mutable hash_ring ring_;
+  mutable published_ring built_{built_ring{}};
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
