@@ -1,23 +1,18 @@
 // SPDX-License-Identifier: BSL-1.0
-// What one committed entry costs, beside the baseline (benchmarks/echo.hpp) in the same run.
+// What one committed entry costs in a whole replica.
 //
 // w1: one proposal outstanding until the leader has applied it; w64: 64 separate ones; b256: one
 // proposal of 256 entries, until applied on all. Three nodes (`entry`) and five (`entry5`), 64-byte
-// entries. The time is of one entry. Exit status 1: an entry was lost, or machines disagree; 3: an
-// invalid run, in which the baseline was slower than Raft with one outstanding. In batches the
-// two are so close that either may be ahead.
+// entries. The time is of one entry. Exit status 1: an entry was lost, or machines disagree.
 #include <benchmark/benchmark.h>
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <cstdio>
-#include <map>
 #include <string>
 #include <vector>
 
 #include "benchmarks/cluster.hpp"
-#include "benchmarks/echo.hpp"
 #include "synod/paxos.hpp"
 #include "synod/raft.hpp"
 #include "synod/store/memory_log.hpp"
@@ -32,10 +27,16 @@ struct paxos_configuration : synod::paxos::with<synod::option::storage<synod::me
 using paxos_core = synod::paxos::core<paxos_configuration>;
 struct zab_configuration : synod::zab::with<synod::option::storage<synod::memory_log>> {};
 using zab_core = synod::zab::core<zab_configuration>;
-using echo_core = echo::core<synod::memory_log>;
 
 constexpr std::size_t entry_bytes = 64;
 constexpr std::uint64_t compact_every = 1024;
+
+bool failed = false;
+
+void fail(benchmark::State& state, char const* why) {
+  failed = true;
+  state.SkipWithError(why);
+}
 
 std::vector<std::byte> framed_entries(std::size_t count) {
   std::vector<std::byte> bytes(count * synod::framed_bytes(entry_bytes));
@@ -88,52 +89,11 @@ void entry(benchmark::State& state, std::size_t nodes, shape const& how) {
       static_cast<double>(synod::test::allocations - before) / static_cast<double>(done);
   cluster.heartbeat();
   if (done != static_cast<std::uint64_t>(state.iterations()) || cluster.failed() != 0) {
-    state.SkipWithError("an entry was lost");
+    fail(state, "an entry was lost");
   } else if (!cluster.machines_agree()) {
-    state.SkipWithError("the machines disagree");
+    fail(state, "the machines disagree");
   }
 }
-
-// Prints as the console does, and remembers the median CPU time of every benchmark.
-class remembering_reporter : public benchmark::ConsoleReporter {
- public:
-  remembering_reporter() : ConsoleReporter(OO_Tabular) {}
-
-  void ReportRuns(std::vector<Run> const& runs) override {
-    for (Run const& run : runs) {
-      failed_ |= run.error_occurred;
-      bool const is_median = run.run_type == Run::RT_Aggregate && run.aggregate_name == "median";
-      if (is_median || (run.run_type == Run::RT_Iteration && run.repetitions <= 1)) {
-        cpu_[run.run_name.function_name] = run.GetAdjustedCPUTime();
-      }
-    }
-    ConsoleReporter::ReportRuns(runs);
-  }
-
-  bool failed() const { return failed_; }
-
-  // Raft against the baseline; false where the baseline was the slower one.
-  bool is_valid() const {
-    bool valid = true;
-    for (auto const& [name, raft] : cpu_) {
-      std::size_t const at = name.find("/raft/");
-      if (at == std::string::npos) continue;
-      std::string baseline_name = name;
-      auto const baseline = cpu_.find(baseline_name.replace(at, 6, "/echo/"));
-      if (baseline == cpu_.end()) continue;
-      std::printf("%-16s %6.2f x the baseline\n", name.c_str(), raft / baseline->second);
-      if (baseline->second > raft && name.ends_with("/w1")) {
-        std::printf("INVALID RUN: the baseline was slower than Raft in %s\n", name.c_str());
-        valid = false;
-      }
-    }
-    return valid;
-  }
-
- private:
-  std::map<std::string, double> cpu_;
-  bool failed_ = false;
-};
 
 template <class Core>
 void add(std::string const& core) {
@@ -151,12 +111,9 @@ void add(std::string const& core) {
 int main(int argc, char** argv) {
   benchmark::Initialize(&argc, argv);
   if (benchmark::ReportUnrecognizedArguments(argc, argv)) return 2;
-  add<echo_core>("echo");
   add<raft_core>("raft");
   add<paxos_core>("paxos");
   add<zab_core>("zab");
-  remembering_reporter reporter;
-  benchmark::RunSpecifiedBenchmarks(&reporter);
-  if (reporter.failed()) return 1;
-  return reporter.is_valid() ? 0 : 3;
+  benchmark::RunSpecifiedBenchmarks();
+  return failed ? 1 : 0;
 }

@@ -2,7 +2,7 @@
 # ./dev bench and ./dev plots.
 
 cmd_bench() {
-  need server benchmark
+  need library range-v3 benchmark
   mkdir -p build/bench
   local names=(ring placement evenness quorum analysis consensus check machine load_balancing)
   if [[ ${1:-all} != all ]]; then names=("$1"); fi
@@ -20,6 +20,7 @@ cmd_bench() {
     return
   fi
   if [[ ${names[0]} == service || ${names[0]} == service-tls ]]; then # their logs are in the directory that is named
+    if [[ ${names[0]} == service-tls ]]; then need openssl; fi
     build release "synod-bench-${names[0]}"
     if [[ $# -eq 0 ]]; then set -- build/bench; fi
     "build/release/benchmarks/synod-bench-${names[0]}" "$@"
@@ -45,12 +46,13 @@ bench_protocols() { # the tables of docs/protocols-compared.md
 }
 
 bench_cluster() { # three servers, beside etcd where its package and Go are to be had
-  need rocksdb python redis
+  need server rocksdb python redis
   (need etcd) || echo "SKIPPED: etcd: not to be had here"
   build release synod-server
-  local load=()
+  local etcd load=()
   if go_program benchmarks/cluster/load build/bench/cluster-load; then
     load=(--load build/bench/cluster-load)
+    if etcd=$(pinned_etcd); then load+=(--etcd "$etcd"); else echo "SKIPPED: etcd 3.7 could not be built"; fi
   fi
   python3 -B benchmarks/cluster/run.py --server build/release/examples/synod-server ${load[@]+"${load[@]}"} \
     --json build/bench/cluster.json "$@"
@@ -78,6 +80,7 @@ bench_sharding() { # benchmarks/sharding/README.md
 bench_peers() { # beside rivals, each where its toolchain and its packages are to be had
   need python
   (need libmemcached) || echo "SKIPPED: libmemcached: not to be had here"
+  (need libraft pkg-config) || echo "SKIPPED: libraft: cannot be installed"
   build release synod-bench-peers
   with_go_proxy benchmarks/peers/build-peers build/peers
   mkdir -p build/peers/input

@@ -29,6 +29,7 @@ grpc-plugin   | protobuf-compiler-grpc | grpc_cpp_plugin                    | SY
 hiredis       | libhiredis-dev        | /usr/include/hiredis/hiredis.h      | synod-found::hiredis
 benchmark     | libbenchmark-dev      | /usr/include/benchmark/benchmark.h  | benchmark::benchmark
 libmemcached  | libmemcached-dev      | /usr/include/libmemcached/memcached.h
+libraft       | libraft-dev           | /usr/include/raft.h
 openssl-tool  | openssl               | openssl
 git           | git                   | git
 redis         | redis-tools           | redis-cli

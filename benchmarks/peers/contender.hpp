@@ -85,6 +85,8 @@ void run_here(contender& one, Make make) {
 // The contenders of this process, and those of a program that speaks the protocol of README.md.
 std::vector<contender> ours(input const& given);
 std::vector<contender> our_logs();
+contender our_core();
+contender libraft();
 std::vector<contender> libmemcached(input const& given);
 std::vector<contender> peers_of(std::string const& command, std::string const& directory);
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "benchmarks/peers/contender.hpp"
+#include "benchmarks/peers/log_rounds.hpp"
 
 namespace {
 
@@ -43,6 +44,10 @@ char const* what_is_wrong(peers::contender const& one, std::int64_t count,
     return "an owner that is not there";
   }
   if (one.agreement == "-") return nullptr;
+  if (one.agreement == "log") {
+    return answers == peers::expected_log_answers() ? nullptr
+                                                    : "a node did not apply every command in order";
+  }
   static std::map<std::pair<std::string, std::int64_t>, std::vector<std::uint64_t>> agreed;
   auto const [known, is_first] = agreed.try_emplace({one.agreement, count}, answers);
   return known->second == answers ? nullptr : "it answers otherwise than those it agrees with";
@@ -75,7 +80,7 @@ void measure(benchmark::State& state, peers::contender const& one) {
     std::int64_t const nanoseconds = one.nanoseconds(count, batch);
     if (nanoseconds < 0) {
       failed = true;
-      state.SkipWithError("the peer ended");
+      state.SkipWithError("the peer ended or lost a command");
       return;
     }
     state.SetIterationTime(static_cast<double>(nanoseconds) * 1e-9);
@@ -129,6 +134,12 @@ int main(int argc, char** argv) {
 
   auto all = peers::ours(given);
   append(all, peers::our_logs());
+  all.push_back(peers::our_core());
+#ifdef SYNOD_PEERS_LIBRAFT
+  all.push_back(peers::libraft());
+#else
+  std::cerr << "SKIPPED: libraft: version 0.15.0 was not found when this was built\n";
+#endif
 #if SYNOD_PEERS_LIBMEMCACHED
   append(all, peers::libmemcached(given));
 #else

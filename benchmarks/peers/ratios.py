@@ -3,13 +3,15 @@
 
 A rival stands beside synod of the same family (all of the name but the package) and the same count.
 Compared is the fastest run of each, as others on the machine can only add time; a ratio above 1 says
-that the rival takes that many times as long.
+that the rival takes that many times as long. The targets follow; missing one does not change the exit status.
 """
 
 import json
 import sys
+from collections.abc import Iterator
 
 MINE = "synod"
+Times = dict[str, float]  # nanoseconds by package
 
 
 def fastest(report):
@@ -53,6 +55,35 @@ def print_markdown(found):
         print(f"| `{what}` | {mine} | {rivals} |")
 
 
+def targets(what: str, times: Times) -> Iterator[tuple[str, Times, float | None]]:
+    """The comparisons for one family and count: our row, its rivals, and the required ratio, if any."""
+    rivals = {package: time for package, time in times.items() if not package.startswith(MINE)}
+    if what.startswith("log/"):
+        best, ratio = ("omnipaxos", 2) if what.endswith(":1") else ("omnipaxos_full_batches", 1.3)
+        yield MINE, {best: rivals[best]} if best in rivals else {}, ratio
+        yield "synod_core", rivals, None
+    elif what.startswith("owner") and rivals != times:
+        yield "synod_batched", rivals, 3
+
+
+def comparison(mine: float | None, rivals: Times, target: float | None) -> str:
+    if mine is None or not rivals:
+        return "not measured" if mine is None else f"{mine:.1f} ns, rival not measured"
+    time, rival = min((time, rival) for rival, time in rivals.items())
+    verdict = "" if target is None else f", target {target} x {'met' if time / mine >= target else 'MISSED'}"
+    return f"{mine:.1f} ns, {rival} {time:.1f} ns: {time / mine:.2f} x{verdict}"
+
+
+def print_targets(found: dict[str, Times]) -> None:
+    lines = [
+        f"- {what} {row}: {comparison(times.get(row), rivals, target)}"
+        for what, times in found.items()
+        for row, rivals, target in targets(what, times)
+    ]
+    if lines:
+        print("\nTargets\n", *lines, sep="\n")
+
+
 def main(arguments):
     files = [one for one in arguments if not one.startswith("--")]
     if len(files) != 1:
@@ -67,6 +98,7 @@ def main(arguments):
         print_markdown(found)
     else:
         print_text(found)
+    print_targets(found)
     return 0
 
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
 //! Whole replicated logs: three nodes in this thread, in memory, each with the storage that comes
-//! with its crate. Messages are handed over as they are. A command is copied once, from whoever
-//! asked; where a crate can share its bytes from there on, they are shared.
+//! with its crate, if any. Messages are handed over as they are. A command is copied once, from the
+//! caller; where a crate can share its bytes from there on, they are shared.
+
+mod open_raft;
 
 use crate::contender::{Contender, Input, Lookup};
 use bytes::Bytes;
@@ -365,7 +367,9 @@ pub fn contenders() -> Vec<Contender> {
     let paxos: Make = |_, n| Box::new(Rounds::new(PaxosLog::start(1), n));
     // It leaves when so many commands are there: for who knows how many will come.
     let full_batches: Make = |_, n| Box::new(Rounds::new(PaxosLog::start(n), n));
+    let open_raft: Make = |_, n| Box::new(Rounds::new(open_raft::Cluster::start(), n));
     vec![
+        log("log/openraft", "1,64,256", "openraft", open_raft),
         log("log/raft_rs", "1,64,256", "raft", raft),
         log("log/omnipaxos", "1,64,256", "omnipaxos", paxos),
         log(
