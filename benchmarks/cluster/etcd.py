@@ -1,12 +1,26 @@
 # SPDX-License-Identifier: BSL-1.0
 """Three members of etcd as its package starts them, fsync on."""
 
+import re
 import shutil
 import subprocess
 import time
+from pathlib import Path
 
 from harness.outcome import Failure
 from harness.processes import end, free_ports, spawn
+
+
+def by_version(programs: list[Path]) -> dict[str, str]:
+    """The etcd on PATH and the given ones, under names such as "etcd 3.4.23"."""
+    found = {}
+    for program in filter(None, [shutil.which("etcd"), *(str(each.absolute()) for each in programs)]):
+        output = subprocess.run([program, "--version"], capture_output=True, text=True, timeout=30, check=True).stdout
+        version = re.match(r"etcd Version: (\S+)", output)
+        if not version:
+            raise Failure(f"{program} --version does not print an etcd version")
+        found[f"etcd {version[1]}"] = program
+    return found
 
 
 class Etcd:

@@ -50,6 +50,8 @@ def options_of(arguments):
     parser.add_argument("--beside", type=pathlib.Path, help="another synod-server, to compare with")
     parser.add_argument("--turns", type=int, default=5, help="runs of each server, with --beside")
     parser.add_argument("--load", type=pathlib.Path, help="the program built of load/")
+    parser.add_argument("--etcd", type=pathlib.Path, action="append", default=[],
+                        help="an etcd for `writes` to compare with, in addition to the one on PATH")
     parser.add_argument("--json", type=pathlib.Path, help="where the results go")
     parser.add_argument("--work", type=pathlib.Path, default=pathlib.Path("build/bench/cluster"),
                         help="folder on the disk that is measured")
@@ -62,6 +64,9 @@ def options_of(arguments):
     for name in chosen.sections:
         if name not in SECTIONS:
             parser.error(f"no section '{name}'; there are {', '.join(SECTIONS)}")
+    for program in chosen.etcd:
+        if not shutil.which(program.absolute()):
+            parser.error(f"--etcd: '{program}' is not a program")
     chosen.sections = chosen.sections or [name for name in SECTIONS if name != "large"]
     return chosen
 

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: BSL-1.0
 """Writes a second and CPU seconds, beside etcd."""
 
-import shutil
+from contextlib import ExitStack
 
 import tools
-from etcd import Etcd
+from etcd import Etcd, by_version
 from harness.cluster import Cluster
 from harness.outcome import say
 from harness.processes import cpu_seconds
@@ -19,11 +19,10 @@ class Side:
         self.pids, self.run = pids, run
 
 
-def rows_of(options, synod, etcd):
+def rows_of(options, synod, rivals):
     """{(client, system, operation, clients): what runs it once}; all runs take about as long."""
     leader = synod.wait_leader().client
     pids = [node.process.pid for node in synod.nodes]
-    theirs = [process.pid for process in etcd.processes] if etcd else []
     rows = {}
 
     def row(client, system, operation, clients, processes, run):
@@ -37,10 +36,12 @@ def rows_of(options, synod, etcd):
                                                                  operation=o, clients=c))
             row("redis-benchmark", "synod", operation, clients, pids,
                 lambda o=operation, c=clients: benchmark(options, leader, o, c))
-        for connections in sorted({1, min(8, clients), clients}) if etcd else ():
-            row("go", f"etcd, {connections} connection{'s' * (connections > 1)}", "put", clients, theirs,
-                lambda c=clients, n=connections: tools.go_load(options, "etcd", etcd.clients, clients=c,
-                                                               connections=n))
+        for name, etcd in rivals.items():
+            theirs = [process.pid for process in etcd.processes]
+            for connections in sorted({1, min(8, clients), clients}):
+                row("go", f"{name}, {connections} connection{'s' * (connections > 1)}", "put", clients, theirs,
+                    lambda to=etcd.clients, c=clients, n=connections: tools.go_load(options, "etcd", to, clients=c,
+                                                                                    connections=n))
     return rows
 
 
@@ -67,18 +68,18 @@ def once(side):
 
 
 def measure(options, folder, chance):
-    with Cluster(options.server, folder) as synod:
+    # With --beside, etcd would only take time between the two servers.
+    programs = by_version(options.etcd) if options.load and not options.beside else {}
+    if not programs and not options.beside:
+        say(f"SKIPPED: comparison with etcd: {'etcd' if options.load else 'the Go load program'} is missing")
+    with Cluster(options.server, folder) as synod, ExitStack() as running:
         synod.start()
-        if options.beside:  # etcd would only take time between the two
-            return run_all(options, rows_of(options, synod, None), chance)
-        missing = [] if options.load else ["the Go load program"]
-        missing += [] if shutil.which("etcd") else ["etcd"]
-        if missing:
-            say(f"SKIPPED: beside etcd: not to be had here: {', '.join(missing)}")
-            return run_all(options, rows_of(options, synod, None), chance)
-        with Etcd(folder) as etcd:
-            etcd.wait_ready(options.load)
-            return run_all(options, rows_of(options, synod, etcd), chance)
+        rivals = {}
+        for name, program in programs.items():
+            (folder / name).mkdir()
+            rivals[name] = running.enter_context(Etcd(folder / name, program))
+            rivals[name].wait_ready(options.load)
+        return run_all(options, rows_of(options, synod, rivals), chance)
 
 
 def run_all(options, rows, chance):
@@ -98,7 +99,8 @@ def run_all(options, rows, chance):
 def compare(rows):
     """Beside each row of ours by the same client: how many times etcd's best it is."""
     for row in rows:
-        rivals = [one["per_second"] for one in rows
+        rivals = [(one["per_second"], one["system"]) for one in rows
                   if one["system"].startswith("etcd") and one["clients"] == row["clients"]]
         if row["system"] == "synod" and rivals:
-            row["of_etcds_best"] = row["per_second"] / max(rivals)
+            rate, system = max(rivals)
+            row.update(of_etcds_best=row["per_second"] / rate, best_etcd=system)
