@@ -16,12 +16,14 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <chrono>
+#include <condition_variable>
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
+#include <mutex>
 #include <new>
 #include <semaphore>
 #include <string>
@@ -109,6 +111,7 @@ struct board {
 class bare_file {
  public:
   explicit bare_file(std::string const& name) : name_(name) {
+    block_.fill('x');
     file_ = open(name.c_str(), O_CREAT | O_TRUNC | O_WRONLY, 0600);
     std::vector<char> const zeros(block_bytes * blocks);
     if (file_ < 0 || write(file_, zeros.data(), zeros.size()) < 0 || fdatasync(file_) != 0) {
@@ -118,6 +121,11 @@ class bare_file {
   ~bare_file() {
     close(file_);
     unlink(name_.c_str());
+  }
+  /// Does nothing if the file system has no direct I/O.
+  void bypass_cache() {
+    posix_fadvise(file_, 0, 0, POSIX_FADV_DONTNEED);
+    fcntl(file_, F_SETFL, O_DIRECT);
   }
   void write_once() {
     auto const at = static_cast<off_t>(next_++ % blocks * block_bytes);
@@ -132,7 +140,62 @@ class bare_file {
   std::string name_;
   int file_ = -1;
   std::size_t next_ = 0;
-  std::vector<char> block_ = std::vector<char>(block_bytes, 'x');
+  alignas(block_bytes) std::array<char, block_bytes> block_{};
+};
+
+/// The disk's share of a replicated write: three threads each sync a block, the way the log does,
+/// and the caller continues when two are done. A thread that falls behind skips to the newest
+/// block.
+class majority_sync {
+ public:
+  explicit majority_sync(std::string const& directory) {
+    for (std::size_t i = 0; i < synced_.size(); ++i) {
+      auto file = std::make_unique<bare_file>(directory + "/bare-" + std::to_string(i));
+      file->bypass_cache();
+      threads_.emplace_back([this, i, own = std::move(file)] { run(*own, synced_[i]); });
+    }
+  }
+  ~majority_sync() {
+    request(stop);
+    for (std::thread& each : threads_) each.join();
+  }
+  void write_once() {
+    request(requested_ + 1);
+    std::unique_lock lock(mutex_);
+    done_.wait(lock, [&] { return has_majority(); });
+  }
+
+ private:
+  static constexpr std::uint64_t stop = UINT64_MAX;
+
+  bool has_majority() const { return std::ranges::count(synced_, requested_) >= 2; }
+  void request(std::uint64_t number) {
+    std::unique_lock lock(mutex_);
+    requested_ = number;
+    lock.unlock();
+    work_.notify_all();
+  }
+  void run(bare_file& file, std::uint64_t& synced) {
+    while (true) {
+      std::unique_lock lock(mutex_);
+      work_.wait(lock, [&] { return requested_ != synced; });
+      std::uint64_t const number = requested_;
+      if (number == stop) return;
+      lock.unlock();
+      file.write_once();
+      lock.lock();
+      synced = number;
+      if (!has_majority()) continue;
+      lock.unlock();
+      done_.notify_one();
+    }
+  }
+
+  std::mutex mutex_;
+  std::condition_variable work_, done_;
+  std::uint64_t requested_ = 0;
+  std::array<std::uint64_t, 3> synced_{};
+  std::vector<std::thread> threads_;
 };
 
 double quantile(std::vector<double>& all, double part) {
@@ -215,11 +278,14 @@ void on_disk(std::string const& directory, int rounds) {
   cluster nodes(directory);
   nodes.connect();
   bare_file bare(directory + "/bare");
-  std::vector<double> syncs;
+  majority_sync three(directory);
+  std::vector<double> syncs, majorities;
   samples took;
   for (int round = 0; round < rounds; ++round) {
     measure(took, [&] { bare.write_once(); });
     syncs.insert(syncs.end(), took.begin(), took.end());
+    measure(took, [&] { three.write_once(); });
+    majorities.insert(majorities.end(), took.begin(), took.end());
     nodes.run(took);
   }
   double const sync = quantile(syncs, 0.5);
@@ -229,6 +295,7 @@ void on_disk(std::string const& directory, int rounds) {
     std::printf("%-44s %8.0f %8.0f %8.2f\n", row, median, quantile(all, 0.99), median / sync);
   };
   print("bare: 4 KiB into zeros, fdatasync", syncs);
+  print("bare: two of three concurrent syncs", majorities);
   print("call in the leader's process", nodes.at_leader);
   print("client over TCP, in the caller's loop", nodes.from_loop);
   print("client over TCP, with a thread", nodes.from_thread);
