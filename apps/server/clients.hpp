@@ -73,6 +73,9 @@ class clients final : private synod::adapters::loop_caller {
   /// It is to be pumped, in the next `turn`.
   void mark(connection& which);
   void turn() { node_->turn(); }
+  /// Runs a turn after all ready sockets were read, so that their commands share a message and a
+  /// sync.
+  void schedule_turn() { node_->wake(); }
   void remember(connection& which);
   /// Whether a connection may take so many bytes more. Where all have too much together, those
   /// that hold most are ended first, this one too.

@@ -392,8 +392,9 @@ void connection::unseal(std::size_t count) {
     closing_ = true;
   }
   all_.mark(*this);
+  if (!problem) return all_.schedule_turn();
   all_.turn();
-  if (problem && !is_refused) on_read(asio::error::eof, 0);
+  if (!is_refused) on_read(asio::error::eof, 0);
 }
 
 // Room behind tail_ for the next bytes: what is not read moves to the front, and where it fills
@@ -439,7 +440,7 @@ void connection::on_read(error_code wrong, std::size_t count) {
     tail_ += socket_.read_some(asio::buffer(in_.data() + tail_, in_.size() - tail_), wrong);
   }
   all_.mark(*this);
-  all_.turn();
+  all_.schedule_turn();
 }
 
 // Everything is said: no more is sent, and what still comes in is thrown away for a while, so that

@@ -76,18 +76,20 @@ class call_host : public synod::detail::call_target,
     struct waiting {
       synod::detail::call_listener listener;
       std::mutex mutex;
-      std::condition_variable heard;
+      std::shared_ptr<std::condition_variable> heard;
       bool is_told = false;
-    } one{listener, {}, {}, false};
+    } one{listener, {}, std::make_shared<std::condition_variable>(), false};
     submit(call, {&one, [](void* who, call_status status, void* answer) {
                     waiting& w = *static_cast<waiting*>(who);
                     w.listener.tell(status, answer);
-                    std::lock_guard const lock(w.mutex);
+                    auto const heard = w.heard;  // `w` may be gone once it is unlocked
+                    std::unique_lock lock(w.mutex);
                     w.is_told = true;
-                    w.heard.notify_one();
+                    lock.unlock();  // or the caller would wake only to block on the mutex
+                    heard->notify_one();
                   }});
     std::unique_lock lock(one.mutex);
-    one.heard.wait(lock, [&] { return one.is_told; });
+    one.heard->wait(lock, [&] { return one.is_told; });
   }
 
   void submit(synod::detail::untyped_call const& call,

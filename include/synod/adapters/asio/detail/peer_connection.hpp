@@ -49,6 +49,7 @@ class peer_connection final : public peer_link,
         timer_(socket_.get_executor()) {
     error_code ignored;
     socket_.set_option(tcp::no_delay(true), ignored);
+    socket_.non_blocking(true, ignored);
     tcp::endpoint const remote = socket_.remote_endpoint(ignored);
     address = remote.address().to_string();
     port = remote.port();
@@ -190,7 +191,6 @@ class peer_connection final : public peer_link,
     if (is_writing_) return;
     auto const bytes = next_bytes().bytes();
     error_code ignored;
-    socket_.non_blocking(true, ignored);
     socket_.write_some(boost::asio::buffer(bytes.data(), bytes.size()), ignored);
   }
 
@@ -211,11 +211,17 @@ class peer_connection final : public peer_link,
     is_writing_ = sent_ = true;
     writing_.swap(next);
     if (out_.empty()) frames_ = 0;
-    auto const bytes = writing_.bytes();
+    // The socket usually takes everything, which saves a completion and a poll of the reactor.
+    auto rest = boost::asio::buffer(writing_.bytes().data(), writing_.size());
+    error_code first;
+    rest += socket_.write_some(rest, first);
+    if (rest.size() == 0) return on_written({});
+    // A broken socket fails again, but only the first error gives the cause.
+    if (first == boost::asio::error::would_block) first = {};
     boost::asio::async_write(
-        socket_, boost::asio::buffer(bytes.data(), bytes.size()),
-        any_handler{[self = this->shared_from_this()](error_code failed, std::size_t) {
-          self->on_written(failed);
+        socket_, rest,
+        any_handler{[self = this->shared_from_this(), first](error_code failed, std::size_t) {
+          self->on_written(failed && first ? first : failed);
         }});
   }
 
