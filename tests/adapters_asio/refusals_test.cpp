@@ -38,7 +38,7 @@ TEST_CASE("Another cluster, an own id, a wrong addressee and a stranger are refu
   two.founders = "1, 2, 3";
   both_tell(identity(1), two,
             "this port accepts only nodes: connect to the node's `clients` address");
-  both_tell(identity(1), identity(3), "meant for node 2, met node 3");
+  both_tell(identity(1), identity(3), "meant for node 2, reached node 3");
   two = identity(1);
   both_tell(identity(1), two, "node 1 was contacted by a node with the same ID");
 

@@ -89,7 +89,7 @@ TEST_CASE("A hello of a later version may say more; one that looks different nam
 
 TEST_CASE("A client at the port of the nodes is told so, not that it has another protocol") {
   CHECK(to_text(peer_refusal{hello_refusal::another_agreement, "", "raft"})
-            .starts_with("accepts only nodes"));
+            .starts_with("this port accepts only nodes"));
   CHECK(to_text(peer_refusal{hello_refusal::another_agreement, "zab", "raft"}) ==
         "another consensus protocol (zab instead of raft)");
 }
