@@ -241,6 +241,7 @@ class client {
     send(text);
     return receive();
   }
+  void send_without_turn(std::string_view text) { asio::write(socket_, asio::buffer(text)); }
   void hurry() { socket_.set_option(tcp::no_delay{true}); }
   void close_write() { socket_.shutdown(tcp::socket::shutdown_send); }
   void close() { socket_.close(), world_.turn(); }
@@ -542,6 +543,18 @@ TEST_CASE("clients: replies come in the order of the requests", "[server]") {
   in.answer_ok();
   in.answer_ok(5);
   CHECK(me.receive() == "+OK\r\n+PONG\r\n:5\r\n$1\r\nx\r\n");
+}
+
+TEST_CASE("clients: commands that arrive together are proposed together", "[server]") {
+  world in;
+  client first{in};
+  client second{in};
+  first.send_without_turn("SET a 1\r\n");
+  second.send_without_turn("SET b 2\r\n");
+  std::this_thread::sleep_for(std::chrono::milliseconds{50});  // loopback may deliver later
+  in.turn();
+  REQUIRE(in.behind.waiting.size() == 2);
+  CHECK(in.behind.waiting[0].id == in.behind.waiting[1].id);
 }
 
 TEST_CASE("clients: each reply in the protocol of the moment of its request", "[server]") {
