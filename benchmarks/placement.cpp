@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "synod/ring/anchor.hpp"
+#include "synod/ring/batch.hpp"
 #include "synod/ring/hash_ring.hpp"
 #include "synod/ring/jump.hpp"
 #include "synod/ring/jump_back.hpp"
@@ -50,6 +51,25 @@ void buckets(benchmark::State& state) {
   look_up(state, [count](std::uint64_t hash) { return Bucket(hash, count, {}); });
 }
 
+// The time is per key.
+template <class Find>
+void look_up_batches(benchmark::State& state, Find find) {
+  constexpr std::size_t batch = 1024;
+  std::span const keys{hashes()};
+  std::array<std::uint32_t, batch> out{};
+  for (std::size_t next = 0; state.KeepRunningBatch(batch); next = (next + batch) % key_count) {
+    find(keys.subspan(next, batch), out);
+    benchmark::DoNotOptimize(out.data());
+    benchmark::ClobberMemory();
+  }
+}
+
+template <auto Buckets>
+void batched_buckets(benchmark::State& state) {
+  auto const count = static_cast<std::uint32_t>(state.range(0));
+  look_up_batches(state, [count](auto batch, auto& out) { Buckets(batch, count, out, {}); });
+}
+
 std::size_t heap_in_use() {
   auto const all = mallinfo2();
   return all.uordblks + all.hblkhd;
@@ -70,6 +90,12 @@ void owner(benchmark::State& state, Make make) {
   auto const bytes = static_cast<double>(heap_in_use() - before);
   state.counters["bytes_a_node"] = bytes / static_cast<double>(placement.size());
   look_up(state, [&](std::uint64_t hash) { return placement.owner_index_of(hash); });
+}
+
+template <class Make>
+void batched_owners(benchmark::State& state, Make make) {
+  auto const placement = make(some_nodes(static_cast<std::size_t>(state.range(0))));
+  look_up_batches(state, [&](auto batch, auto& out) { synod::owners_of(placement, batch, out); });
 }
 
 template <class Placement, class Make>
@@ -111,6 +137,10 @@ void add(std::string const& name, Make make, std::initializer_list<std::int64_t>
                                  [make](benchmark::State& state) { owner<placement>(state, make); })
         ->ArgName("nodes")
         ->Arg(nodes);
+    benchmark::RegisterBenchmark(("owners/" + name).c_str(),
+                                 [make](benchmark::State& state) { batched_owners(state, make); })
+        ->ArgName("nodes")
+        ->Arg(nodes);
     benchmark::RegisterBenchmark(
         ("replicas3/" + name).c_str(),
         [make](benchmark::State& state) { replicas<placement>(state, make); })
@@ -126,6 +156,12 @@ bool const registered = [] {
         ->ArgName("buckets")
         ->Arg(count);
     benchmark::RegisterBenchmark("owner/jump_back", buckets<synod::jump_back_bucket>)
+        ->ArgName("buckets")
+        ->Arg(count);
+    benchmark::RegisterBenchmark("owners/jump", batched_buckets<synod::jump_buckets_of>)
+        ->ArgName("buckets")
+        ->Arg(count);
+    benchmark::RegisterBenchmark("owners/jump_back", batched_buckets<synod::jump_back_buckets_of>)
         ->ArgName("buckets")
         ->Arg(count);
   }

@@ -612,6 +612,12 @@ set(SYNOD_HEADERS
   synod/coordination/detail/store_steps.hpp
   synod/ring/detail/published.hpp
   synod/ring/holder.hpp
+  synod/ring/batch.hpp
+  synod/ring/detail/batch_buckets.hpp
+  synod/ring/detail/batch_lanes.hpp
+  synod/ring/detail/batch_lookup.hpp
+  synod/ring/detail/batch_md5.hpp
+  synod/ring/detail/batch_rendezvous.hpp
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp
@@ -759,6 +765,7 @@ set(SYNOD_HEADERS
 
 # synod::ranges: what needs range-v3
 set(SYNOD_RANGES_HEADERS
+  synod/ring/batch_view.hpp
   synod/ring/view.hpp
   synod/service/pages_range_v3.hpp
 )

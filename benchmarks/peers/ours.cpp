@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: BSL-1.0
 // This library's placements, load balancers and commit indices, and the baseline of the latter.
+#include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
+#include <numeric>
 #include <span>
 #include <string>
 #include <string_view>
@@ -18,6 +23,7 @@
 #include "synod/quorum/joint.hpp"
 #include "synod/ring.hpp"
 #include "synod/ring/anchor.hpp"
+#include "synod/ring/batch.hpp"
 #include "synod/ring/jump.hpp"
 #include "synod/ring/jump_back.hpp"
 #include "synod/ring/ketama.hpp"
@@ -73,6 +79,16 @@ struct by_text {
   std::size_t size() const { return given.keys.size(); }
   std::uint64_t find(std::size_t i) const { return placement.owner(given.keys[i]).size(); }
   std::uint64_t answer(std::size_t i) const { return number_of(placement.owner(given.keys[i])); }
+
+  void find_batch(std::size_t first, std::span<std::uint32_t> out) const {
+    synod::owners(placement, std::span{given.keys}.subspan(first, out.size()), out);
+  }
+  std::uint64_t result_of(std::uint32_t index) const {
+    return placement.nodes()[index].name.size();
+  }
+  std::uint64_t answer_of(std::uint32_t index) const {
+    return number_of(placement.nodes()[index].name);
+  }
 };
 
 template <class Placement>
@@ -83,9 +99,15 @@ struct by_hash {
   std::size_t size() const { return given.hashes.size(); }
   std::uint64_t find(std::size_t i) const { return placement.owner_index_of(given.hashes[i]); }
   std::uint64_t answer(std::size_t i) const { return find(i); }
+
+  void find_batch(std::size_t first, std::span<std::uint32_t> out) const {
+    synod::owners_of(placement, std::span{given.hashes}.subspan(first, out.size()), out);
+  }
+  static std::uint64_t result_of(std::uint32_t index) { return index; }
+  static std::uint64_t answer_of(std::uint32_t index) { return index; }
 };
 
-template <class Rule>
+template <class Rule, auto Batched>
 struct by_bucket {
   input const& given;
   std::uint32_t buckets;
@@ -93,7 +115,49 @@ struct by_bucket {
   std::size_t size() const { return given.hashes.size(); }
   std::uint64_t find(std::size_t i) const { return Rule::bucket(given.hashes[i], buckets); }
   std::uint64_t answer(std::size_t i) const { return find(i); }
+
+  void find_batch(std::size_t first, std::span<std::uint32_t> out) const {
+    Batched(std::span{given.hashes}.subspan(first, out.size()), buckets, out, {});
+  }
+  static std::uint64_t result_of(std::uint32_t index) { return index; }
+  static std::uint64_t answer_of(std::uint32_t index) { return index; }
 };
+
+// `run_here` in batches of 1,024. Every result is consumed in the same form as a single lookup's.
+template <class Make>
+void run_batched(contender& one, Make make) {
+  struct made {
+    decltype(make(std::int64_t{})) lookup;
+    std::size_t next = 0;
+  };
+  auto const all = std::make_shared<std::map<std::int64_t, made>>();
+
+  one.answers = [=](std::int64_t count) {
+    auto const& lookup = *all->insert_or_assign(count, made{make(count)}).first->second.lookup;
+    std::vector<std::uint32_t> indices(lookup.size());
+    lookup.find_batch(0, indices);
+    std::vector<std::uint64_t> found(indices.size());
+    for (std::size_t i = 0; i < found.size(); ++i) found[i] = lookup.answer_of(indices[i]);
+    return found;
+  };
+  one.nanoseconds = [=](std::int64_t count, std::size_t times) {
+    auto& [lookup, next] = all->at(count);
+    std::array<std::uint32_t, 1024> buffer{};
+    std::uint64_t consumed = 0;
+    std::int64_t const begin = thread_time();
+    while (times != 0) {
+      std::span const out{buffer.data(), std::min({times, buffer.size(), lookup->size() - next})};
+      lookup->find_batch(next, out);
+      consumed += std::transform_reduce(
+          out.begin(), out.end(), std::uint64_t{0}, std::plus{},
+          [&from = *lookup](std::uint32_t index) { return from.result_of(index); });
+      asm volatile("" : "+r"(consumed));
+      next = (next + out.size()) % lookup->size();
+      times -= out.size();
+    }
+    return thread_time() - begin;
+  };
+}
 
 template <class System>
 struct rows_of {
@@ -162,7 +226,12 @@ class list {
                   nullptr,
                   nullptr};
     run_here(one, make);
-    all_.push_back(std::move(one));
+    all_.push_back(one);
+    if constexpr (requires { make(0)->answer_of(0); }) {
+      one.name += "_batched";
+      run_batched(one, make);
+      all_.push_back(std::move(one));
+    }
   }
 
   template <class Placement>
@@ -174,11 +243,11 @@ class list {
         });
   }
 
-  template <class Rule>
+  template <class Rule, auto Batched>
   void add_by_bucket(std::string name, std::string agreement) {
     add(std::move(name), "buckets", {10, 1000, 100'000, 1'000'000}, std::move(agreement),
         [&given = given_](std::int64_t count) {
-          return made_of<by_bucket<Rule>>(given, static_cast<std::uint32_t>(count));
+          return made_of<by_bucket<Rule, Batched>>(given, static_cast<std::uint32_t>(count));
         });
   }
 
@@ -218,8 +287,9 @@ std::vector<contender> ours(input const& given) {
       "owner_text/ketama_spymemcached/synod", {100, 1000}, "ketama_spymemcached");
   all.add_by_text<synod::maglev>("owner_text/maglev/synod", {100}, "-");
   all.add_by_text<synod::rendezvous>("owner_text/rendezvous/synod", {100, 1000}, "-");
-  all.add_by_bucket<synod::detail::jump_rule>("owner/jump/synod", "jump");
-  all.add_by_bucket<synod::detail::jump_back_rule>("owner/jump_back/synod", "jump_back");
+  all.add_by_bucket<synod::detail::jump_rule, synod::jump_buckets_of>("owner/jump/synod", "jump");
+  all.add_by_bucket<synod::detail::jump_back_rule, synod::jump_back_buckets_of>(
+      "owner/jump_back/synod", "jump_back");
 
   all.add("request/two_choices/synod", "nodes", {100, 10'000}, "-",
           [](std::int64_t count) { return made_of<requests<synod::power_of_two>>(count); });

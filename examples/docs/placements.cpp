@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "synod/ring/anchor.hpp"
+#include "synod/ring/batch.hpp"
 #include "synod/ring/jump.hpp"
 #include "synod/ring/jump_back.hpp"
 #include "synod/ring/rendezvous.hpp"
@@ -59,6 +60,13 @@ int main() {
   auto const full = fixed.with({"s3"}).value();
   if (auto const refused = full.with({"s4"}); !refused) std::cout << refused.error().what << '\n';
   // end capacity
+
+  // begin batch
+  std::array<std::string_view, 3> const keys{"user:1", "user:2", "user:3"};
+  std::array<std::uint32_t, 3> indices{};  // into servers.nodes()
+  synod::owners(servers, keys, indices);
+  // end batch
+  if (servers.nodes()[indices[2]].name != servers.owner("user:3")) return 1;
 
   std::cout << second_choice(caches, "user:42") << ' ' << second_choice(whole, "user:42") << '\n';
   return 0;

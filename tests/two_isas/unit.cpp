@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "synod/ring.hpp"
+#include "synod/ring/batch.hpp"
 
 /// A number for all that rings answer, the same whatever they are compiled for.
 std::uint64_t UNIT();
@@ -48,5 +49,18 @@ std::uint64_t UNIT() {
   }
   for (auto const& node : ring.balance()) add(static_cast<std::uint64_t>(node.share.hashes));
   for (auto const& move : plan(first, ring)) add(move.interval.first);
+
+  keys.pop_back();  // leaves a tail after the last group of eight
+  auto const add_batch = [&](auto const& made) {
+    synod::owners(made.value(), keys, owners);
+    for (auto const owner : owners) add(owner);
+  };
+  add_batch(synod::jump::make(nodes));
+  add_batch(synod::anchor::make(nodes));
+  add_batch(synod::anchor::make(nodes, 400));
+  add_batch(synod::ketama_ring<synod::ketama::libmemcached>::make(nodes));
+  add_batch(synod::rendezvous::make(nodes));
+  nodes[0].weight = 20;
+  add_batch(synod::rendezvous::make(nodes));
   return all;
 }

@@ -18,6 +18,8 @@ using md5_digest = std::array<std::uint32_t, 4>;
 
 namespace detail {
 
+inline constexpr md5_digest md5_start{0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476};
+
 /// RFC 1321, section 3.4: floor(2^32 x abs(sin(i + 1))).
 inline constexpr std::uint32_t md5_sines[64] = {
     0xd76aa478, 0xe8c7b756, 0x242070db, 0xc1bdceee, 0xf57c0faf, 0x4787c62a, 0xa8304613, 0xfd469501,
@@ -65,7 +67,7 @@ constexpr void md5_block(md5_digest& digest, char const* block) noexcept {
 
 /// MD5 of the bytes. O(bytes), no allocation; also while compiling.
 constexpr md5_digest md5(std::string_view bytes) noexcept {
-  md5_digest digest{0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476};
+  md5_digest digest = detail::md5_start;
   char const* p = bytes.data();
   std::size_t left = bytes.size();
   for (; left >= 64; left -= 64, p += 64) detail::md5_block(digest, p);

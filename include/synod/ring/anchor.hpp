@@ -23,6 +23,10 @@
 
 namespace synod::inline SYNOD_ABI {
 
+namespace detail {
+struct batch_lookup;
+}
+
 /// Places keys on nodes that may fail in any order: perfectly balanced but for chance, 8 bytes a
 /// bucket, and a change of a node moves only keys to or from it, exactly.
 ///
@@ -147,6 +151,8 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
   }
 
  private:
+  friend detail::batch_lookup;
+
   static constexpr char const* full = "anchor: more nodes than its capacity";
   static constexpr char const* has_no_weights = "anchor: weights must be 1";
 

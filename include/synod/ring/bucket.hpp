@@ -22,9 +22,11 @@ concept bucket_rule = requires(std::uint64_t hash, std::uint32_t n) {
   { Rule::bucket(hash, n) } noexcept;
 };
 
+inline constexpr std::uint64_t chain_increment = 0xd1b54a32d192ed03;
+
 /// The i-th of the hashes that follow from one; the 0-th is itself.
 constexpr std::uint64_t chained_hash(std::uint64_t hash, std::uint64_t i) noexcept {
-  return i == 0 ? hash : mix64(hash + i * 0xd1b54a32d192ed03);
+  return i == 0 ? hash : mix64(hash + i * chain_increment);
 }
 
 /// A number below n from 64 random bits, by the high half of their product.

@@ -19,6 +19,10 @@
 
 namespace synod::inline SYNOD_ABI {
 
+namespace detail {
+inline constexpr std::uint64_t jump_multiplier = 2862933555777941757u;
+}
+
 /// The bucket of a hash among `buckets`, by the function of the paper, to the bit: with a bucket
 /// more, a hash stays or goes to the new one. 1 to `max_buckets`; anything else (0, or what was
 /// negative) is a contract violation. O(log buckets), no memory.
@@ -33,7 +37,7 @@ constexpr std::uint32_t jump_bucket(
   using wide = detail::uint128;
   // `power` over a random number from 1 to 2^31. Signed numbers are converted faster.
   auto const draw = [&hash](double power) {
-    hash = hash * 2862933555777941757u + 1;
+    hash = hash * detail::jump_multiplier + 1;
     return detail::ieee_quotient(power,
                                  static_cast<double>(static_cast<std::int64_t>((hash >> 33) + 1)));
   };

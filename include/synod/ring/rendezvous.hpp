@@ -22,6 +22,10 @@
 
 namespace synod::inline SYNOD_ABI {
 
+namespace detail {
+struct batch_lookup;
+}
+
 /// Places a key on the node that scores best for it: each node draws a number u between 0 and 1
 /// from its name's hash and the key's, and the smallest -ln(u) / weight owns. So every node owns
 /// exactly its weight's share but for chance, replica sets are as good as independent, and any
@@ -81,6 +85,8 @@ class basic_rendezvous : public detail::remade_placement<basic_rendezvous<Hash, 
   }
 
  private:
+  friend detail::batch_lookup;
+
   friend class detail::remade_placement<basic_rendezvous, Hash, Name>;
 
   result<basic_rendezvous> remake(std::span<node const> nodes) const noexcept {

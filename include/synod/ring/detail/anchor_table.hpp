@@ -183,6 +183,8 @@ class anchor_table {
   std::uint32_t capacity() const noexcept { return anchored_ ? count() : 0; }
   /// No fixed capacity and none removed: node i is in bucket i, and `first_draw` finds it.
   bool whole() const noexcept { return whole_; }
+  /// Node i is in bucket i, and any other buckets were removed from the last down.
+  bool sequential() const noexcept { return sequential_; }
   jump_back_buckets const& first_draw() const noexcept { return first_draw_; }
   anchor_view view() const noexcept { return {buckets_.data(), count(), first_draw_, anchored_}; }
 
@@ -223,6 +225,9 @@ class anchor_table {
   }
   void prepare_draws() noexcept {
     whole_ = !anchored_ && working_ == count();
+    sequential_ = true;
+    for (std::uint32_t i = working_; i < count() && sequential_; ++i)
+      sequential_ = buckets_[i].left == i;
     if (!anchored_) first_draw_ = jump_back_buckets{count()};
   }
 
@@ -231,6 +236,7 @@ class anchor_table {
   jump_back_buckets first_draw_{1};
   bool anchored_ = false;
   bool whole_ = false;
+  bool sequential_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

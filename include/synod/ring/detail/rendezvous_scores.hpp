@@ -99,15 +99,17 @@ struct rendezvous_nodes {
   }
 
   constexpr std::uint32_t nearest_by_weight(std::uint64_t hash) const noexcept {
-    double best = std::numeric_limits<double>::infinity();
+    // No calls of std functions on doubles: the linker could pick a copy compiled for AVX.
+    constexpr double infinity = std::numeric_limits<double>::infinity();
+    double best = infinity;
     double second = best;
     std::uint32_t at = 0;
     for (std::uint32_t i = 0; i < count; ++i) {
       double const here = at_least(plain(hash, i), i);
       if (here < second) {
-        second = std::max(here, best);
+        second = here < best ? best : here;
         at = here < best ? i : at;
-        best = std::min(here, best);
+        best = best < here ? best : here;
       }
     }
     rendezvous_distance nearest = distance(plain(hash, at), at);

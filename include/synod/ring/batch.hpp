@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: BSL-1.0
+// Batched lookup for every placement. The results equal those of single lookups on every platform.
+// On x86-64, AVX2 is selected at run time. Lazy views are in synod/ring/batch_view.hpp.
+#pragma once
+
+#include <concepts>
+#include <cstdint>
+#include <ranges>
+#include <source_location>
+#include <span>
+#include <type_traits>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/contract.hpp"
+#include "synod/hash/policy.hpp"
+#include "synod/ring/detail/batch_lookup.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+/// The part of `placement` that batched lookup needs. If the type also has the members
+/// `owners_of(hashes, out)` or `hash_of(key)`, they are used.
+template <class P>
+concept owner_lookup = hash_policy<typename P::hasher> && requires(P const& p, std::uint64_t hash) {
+  { p.owner_index_of(hash) } noexcept -> std::same_as<std::uint32_t>;
+};
+
+/// Sets `out[i]` to the index in `from.nodes()` of the owner of `hashes[i]`, or to `no_node` if
+/// there are no nodes. An `out` shorter than the input is a contract violation; the rest of a
+/// longer one is unchanged. Does not allocate.
+template <owner_lookup P>
+void owners_of(P const& from, std::span<std::uint64_t const> hashes, std::span<std::uint32_t> out,
+               std::source_location by = std::source_location::current()) {
+  SYNOD_EXPECTS_OF(by, out.size() >= hashes.size(),
+                   "ring: owners_of: the output span is too small");
+  detail::batch_lookup{}.by_hash(from, hashes, out.data());
+}
+
+/// `owners_of` for a sized range of keys: text, bytes or integers.
+template <owner_lookup P, std::ranges::sized_range Keys>
+  requires hashable_key<std::remove_cvref_t<std::ranges::range_reference_t<Keys>>>
+void owners(P const& from, Keys&& keys, std::span<std::uint32_t> out,
+            std::source_location by = std::source_location::current()) {
+  SYNOD_EXPECTS_OF(by, out.size() >= static_cast<std::uint64_t>(std::ranges::size(keys)),
+                   "ring: owners: the output span is too small");
+  detail::batch_lookup const lookup;
+  auto next = std::ranges::begin(keys);
+  auto const end = std::ranges::end(keys);
+  for (std::uint32_t* to = out.data(); next != end;) {
+    to += lookup.by_key<detail::batch_block>(from, next, end, to);
+  }
+}
+
+/// Sets `out[i]` to `jump_bucket(hashes[i], buckets)`. `out` is as for `owners_of`.
+inline void jump_buckets_of(std::span<std::uint64_t const> hashes, std::uint32_t buckets,
+                            std::span<std::uint32_t> out,
+                            std::source_location by = std::source_location::current()) noexcept {
+  SYNOD_EXPECTS_OF(by, buckets - 1 < max_buckets, "jump: no buckets, or more than 2^31 - 1");
+  SYNOD_EXPECTS_OF(by, out.size() >= hashes.size(), "jump: the output span is too small");
+  detail::batch_lookup{}.buckets<detail::jump_rule>(hashes, buckets, out.data());
+}
+
+/// Sets `out[i]` to `jump_back_bucket(hashes[i], buckets)`. `out` is as for `owners_of`.
+inline void jump_back_buckets_of(
+    std::span<std::uint64_t const> hashes, std::uint32_t buckets, std::span<std::uint32_t> out,
+    std::source_location by = std::source_location::current()) noexcept {
+  SYNOD_EXPECTS_OF(by, buckets - 1 < max_buckets, "jump_back: no buckets, or more than 2^31 - 1");
+  SYNOD_EXPECTS_OF(by, out.size() >= hashes.size(), "jump_back: the output span is too small");
+  detail::batch_lookup{}.buckets<detail::jump_back_rule>(hashes, buckets, out.data());
+}
+
+}  // namespace synod::inline SYNOD_ABI

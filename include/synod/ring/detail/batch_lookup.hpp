@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: BSL-1.0
+// Selects the batched algorithm for each kind of placement.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+#include "synod/base/abi.hpp"
+#include "synod/hash/policy.hpp"
+#include "synod/ring/anchor.hpp"
+#include "synod/ring/detail/batch_buckets.hpp"
+#include "synod/ring/detail/batch_lanes.hpp"
+#include "synod/ring/detail/batch_md5.hpp"
+#include "synod/ring/detail/batch_rendezvous.hpp"
+#include "synod/ring/ketama.hpp"
+#include "synod/ring/rendezvous.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+template <class P>
+inline constexpr bool has_md5_keys = false;
+template <ketama Client>
+inline constexpr bool has_md5_keys<ketama_ring<Client>> = ketama_layout<Client>::md5_keys;
+
+/// Batched lookups on one code path. Callers have checked that `out` is large enough.
+struct batch_lookup {
+  using hash_span = std::span<std::uint64_t const>;
+
+  batch_path path = best_batch_path();
+
+  template <class Rule>
+  void buckets(hash_span hashes, std::uint32_t count, std::uint32_t* out) const noexcept {
+    for (std::size_t i = 0; i < hashes.size(); i += batch_block) {
+      block_buckets<Rule>(path, block_at(hashes, i), count, out + i);
+    }
+  }
+
+  template <class P>
+  void by_hash(P const& from, hash_span hashes, std::uint32_t* out) const {
+    if constexpr (requires { from.owners_of(hashes, std::span{out, hashes.size()}); }) {
+      from.owners_of(hashes, std::span{out, hashes.size()});
+    } else {
+      one_by_one(from, hashes, out);
+    }
+  }
+
+  template <class Rule, class Hash, class Name>
+  void by_hash(bucket_placement<Rule, Hash, Name> const& from, hash_span hashes,
+               std::uint32_t* out) const noexcept {
+    if (from.empty()) return one_by_one(from, hashes, out);
+    buckets<Rule>(hashes, static_cast<std::uint32_t>(from.size()), out);
+  }
+
+  template <class Hash, class Name>
+  void by_hash(basic_anchor<Hash, Name> const& from, hash_span hashes,
+               std::uint32_t* out) const noexcept {
+    if (from.empty()) return one_by_one(from, hashes, out);
+    anchor_view const view = from.table_.view();
+    auto* const draw =
+        view.anchored ? &block_buckets<anchored_draw> : &block_buckets<jump_back_rule>;
+    for (std::size_t i = 0; i < hashes.size(); i += batch_block) {
+      draw(path, block_at(hashes, i), view.count, out + i);
+      if (!from.table_.sequential()) {
+        resolve_anchor_draws(view, block_at(hashes, i), out + i);
+      } else if (from.size() != view.count) {
+        resolve_spare_draws(path, from.table_.working(), block_at(hashes, i), out + i);
+      }
+    }
+  }
+
+#if defined(SYNOD_X86)
+  template <class Hash, class Name>
+  void by_hash(basic_rendezvous<Hash, Name> const& from, hash_span hashes,
+               std::uint32_t* out) const noexcept {
+    if (path != batch_path::vector || from.size() < 2) return one_by_one(from, hashes, out);
+    rendezvous_nodes const nodes = from.scores();
+    if (nodes.per_weight == nullptr) {
+      avx2::find_nearest<false>(nodes, hashes.data(), hashes.size(), out);
+    } else {
+      avx2::find_nearest<true>(nodes, hashes.data(), hashes.size(), out);
+    }
+  }
+#endif
+
+  /// Looks up at most `Limit` keys and advances `next` past them. Returns their number.
+  template <std::size_t Limit, class P, class Iterator, class Sentinel>
+  std::size_t by_key(P const& from, Iterator& next, Sentinel const& end, std::uint32_t* out) const {
+    std::uint64_t hashes[Limit];
+    std::size_t const count = hash_keys(from, next, end, hashes);
+    if (count != 0) by_hash(from, {hashes, count}, out);
+    return count;
+  }
+
+ private:
+  static hash_span block_at(hash_span hashes, std::size_t first) noexcept {
+    return hashes.subspan(first, std::min(batch_block, hashes.size() - first));
+  }
+
+  template <class P>
+  static void one_by_one(P const& from, hash_span hashes, std::uint32_t* out) noexcept {
+    for (std::uint64_t const hash : hashes) *out++ = from.owner_index_of(hash);
+  }
+
+  template <class P, class Iterator, class Sentinel>
+  std::size_t hash_keys(P const& from, Iterator& next, Sentinel const& end,
+                        std::span<std::uint64_t> hashes) const {
+    std::size_t count = 0;
+#if defined(SYNOD_X86)
+    if constexpr (has_md5_keys<P>) {
+      if (path == batch_path::vector) {
+        avx2::ketama_hasher hasher;
+        for (; count < hashes.size() && next != end; ++next) hasher.add(*next, hashes[count++]);
+        hasher.flush();
+        return count;
+      }
+    }
+#endif
+    for (; count < hashes.size() && next != end; ++next) {
+      if constexpr (requires { from.hash_of(*next); }) {
+        hashes[count++] = from.hash_of(*next);
+      } else {
+        hashes[count++] = hash_key<typename P::hasher>(*next);
+      }
+    }
+    return count;
+  }
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"
