@@ -93,7 +93,11 @@ class cluster {
   bool deliver() {
     nodes_[0].poll(now_);
     bool moved = false;
-    for (std::size_t i = 1; i < nodes_.size(); ++i) moved |= drain(i);
+    for (std::size_t i = 1; i < ids_.size(); ++i) {
+      if (!drain(i)) continue;
+      nodes_[i].poll(now_);
+      moved = true;
+    }
     return drain(0) || moved;
   }
 
@@ -127,13 +131,11 @@ class cluster {
     return ids;
   }
   bool drain(std::size_t i) {
-    bool moved = false;
-    while (auto const arrived = net_.take(ids_[i])) {
-      nodes_[i].receive(arrived->from, arrived->message, arrived->payload, now_);
-      moved = true;
-    }
-    if (moved) nodes_[i].poll(now_);
-    return moved;
+    node& to = nodes_[i];
+    return net_.take_all(ids_[i],
+                         [&](synod::node_id from, message const& m, synod::payload beside) {
+                           to.receive(from, m, beside, now_);
+                         });
   }
 
   std::vector<synod::node_id> ids_;

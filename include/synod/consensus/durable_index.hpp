@@ -45,6 +45,12 @@ class durable_index {
 
   /// Takes notice of the watermark; true where `last()` rose.
   constexpr bool advance_to(durable const& upto, life of) noexcept {
+    if (outstanding_.size() == 1 && upto.covers({of, outstanding_[0].sequence})) {  // usual case
+      log_index const before = last_;
+      last_ = outstanding_[0].upto;
+      outstanding_.pop_back();
+      return last_ > before;
+    }
     std::size_t done = 0;
     while (done < outstanding_.size() && upto.covers({of, outstanding_[done].sequence})) ++done;
     if (done == 0) return false;

@@ -68,14 +68,21 @@ class loopback {
   std::optional<arrival<Message>> take(node_id node) noexcept {
     inbox* const box = find(node);
     if (box == nullptr) return std::nullopt;
-    if (box->taken) {
-      box->messages.pop();
-      box->taken = false;
-    }
-    if (box->messages.empty()) return std::nullopt;
-    box->taken = true;
+    if (!box->advance()) return std::nullopt;
     envelope const& head = box->messages.front();
     return arrival<Message>{head.from, head.message, {box->messages.front_bytes(), head.entries}};
+  }
+
+  /// Calls `each(from, message, payload)` for all that `take` would return; false if nothing.
+  template <class Each>
+  bool take_all(node_id node, Each&& each) {
+    inbox* const box = find(node);
+    if (box == nullptr || !box->advance()) return false;
+    do {
+      envelope const& head = box->messages.front();
+      each(head.from, head.message, payload{box->messages.front_bytes(), head.entries});
+    } while (box->advance());
+    return true;
   }
 
   /// Takes the oldest forwarded request for a node: it goes with the next call of `take_forwarded`.
@@ -131,6 +138,13 @@ class loopback {
     bool taken = false;
     bool request_taken = false;
     bool cut = false;
+
+    /// Removes the message taken last, and takes the next one if there is any.
+    bool advance() noexcept {
+      if (taken) messages.pop();
+      taken = !messages.empty();
+      return taken;
+    }
   };
 
   void send(node_id from, node_id to, Message const& message, payload entries) noexcept {

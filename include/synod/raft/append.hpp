@@ -89,7 +89,7 @@ inline bool send_append(auto& node, std::size_t place, bool with_entries) noexce
   }
   if (with_entries) node.state.peers[place].sent(next.last());
   node.send(node.peer(place), node.needs_nothing(), message_type::append, [&](message& request) {
-    request.position = next.previous;
+    request.position = {next.previous.index, next.previous.ballot};
     request.commit = SYNOD_MUTANT(
         Z04, node.state.commit,
         node.state.commit < next.previous.index ? node.state.commit : next.previous.index);
@@ -205,7 +205,7 @@ inline verification verify(state<System> const& s, View const& log,
   return {true, {}, {request.position.index.value + request.count}, 0, {}};
 }
 
-inline void truncate_after(auto& node, log_position kept) noexcept {
+SYNOD_NOINLINE void truncate_after(auto& node, log_position kept) noexcept {
   auto& s = node.state;
   s.log.truncate_after(kept);
   s.on_disk.truncated_after(kept.index);
@@ -237,8 +237,8 @@ SYNOD_ALWAYS_INLINE inline void append_missing(auto& node, message const& reques
   node.write(b);
 }
 
-inline void reject_append(auto& node, node_id to, message const& request,
-                          log_position hint) noexcept {
+SYNOD_NOINLINE void reject_append(auto& node, node_id to, message const& request,
+                                  log_position hint) noexcept {
   node.send(to, node.needs_term(), message_type::append_reply, [&](message& reply) {
     reply.position = hint;
     reply.number = request.position.index.value;  // which append is rejected
@@ -255,7 +255,7 @@ SYNOD_NOINLINE void handle_append(auto& node, node_id from, message const& reque
     return node.stop(
         {errc::bad_option, "raft: the leader has another quorum rule than this node", from.value});
   }
-  verification const v = verify(s, node.log(), request);
+  verification v = verify(s, node.log(), request);
   if (!v.matches) [[unlikely]] {
     node.write_term_if_new();
     return reject_append(node, from, request, v.reject_hint);

@@ -110,7 +110,7 @@ class core {
   /// A leader sends heartbeats; any other voter starts an election (sections 5.1 and 5.2). A voter
   /// with 64 writes not yet on disk (`writes.full()`) waits for another time-out instead.
   template <log_host<core> Host>
-  void step(timer_expired, instant now, Host& host) noexcept {
+  SYNOD_NOINLINE void step(timer_expired, instant now, Host& host) noexcept {
     if (!is_running() || now < *s_.deadline) return;
     step_context<Config, Host> node{s_, host, now};
     if (s_.role == role::leader) {
@@ -372,11 +372,8 @@ class core {
   /// replies from members; late vote and pre-vote replies do not count for check-quorum.
   void handle_reply(auto& node, node_id from, raft::message const& f) noexcept {
     if (node.hard_state_dirty) return node.write_hard_state();  // the reply had a higher term
-    if (s_.role != role::leader) [[unlikely]] {
-      if (!tells_of_removal(node, f)) return elections_.on_reply(node, from, f);
-      return node.stop(
-          {errc::removed, "this node was removed from its group", f.position.index.value});
-    }
+    if (s_.role != role::leader) [[unlikely]]
+      return handle_election_reply(node, from, f);
     std::size_t const place = s_.in_force.who.place_of(from);
     if (f.term != s_.term || place == s_.member_count()) return;
     if (f.type == message_type::vote_reply || f.type == message_type::pre_vote_reply) return;
@@ -389,6 +386,12 @@ class core {
     }
     if (f.type == message_type::snapshot_reply) return handle_snapshot_reply(node, place, f);
     handle_confirm_reply(node, place, f);
+  }
+
+  SYNOD_NOINLINE void handle_election_reply(auto& node, node_id from,
+                                            raft::message const& f) noexcept {
+    if (!tells_of_removal(node, f)) return elections_.on_reply(node, from, f);
+    node.stop({errc::removed, "this node was removed from its group", f.position.index.value});
   }
 
   /// Returns the leader hint for a refusal; nullopt if a leadership transfer caused the refusal.

@@ -65,7 +65,7 @@ struct step_context {
     // A leader deposed by a higher term has just written that term; now fail its pending reads.
     if (!state.reads.waiting.empty()) fail_reads();
   }
-  void write_hard_state() noexcept {
+  SYNOD_NOINLINE void write_hard_state() noexcept {
     log_batch b;
     write(b);
   }
@@ -104,10 +104,12 @@ struct step_context {
       fill(f);
       return f;
     };
-    if constexpr (std::same_as<message, raft::message>) {
-      host.send(to, sealed<message>{build, needs});
-    } else {
+    if constexpr (!std::same_as<message, raft::message>) {
       host.send(to, sealed<message>{messages::make(build()), needs});
+    } else if constexpr (requires { host.emplace_message(to, needs, build); }) {
+      host.emplace_message(to, needs, build);
+    } else {
+      host.send(to, sealed<message>{build, needs});
     }
   }
   /// Acknowledges an append or a complete snapshot: the log matches the leader's up to `last`.

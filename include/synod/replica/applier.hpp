@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
@@ -62,7 +63,7 @@ class applier {
   error apply(log_index upto, Store const& store, Tell&& tell, Observer& observer) noexcept {
     while (applied_ < upto) {
       log_index const first = next(applied_);
-      std::optional<entry_run> const stored = store.run_at(first);
+      std::optional<entry_run> stored = store.run_at(first);
       if constexpr (takes_snapshots) {
         if (!stored) {
           if (snapshot_to_restore(store)) return {};
@@ -72,7 +73,7 @@ class applier {
       }
       SYNOD_EXPECTS(stored.has_value(), "replica: a decided entry is not in the store");
       // `one_piece` limits the run to the entries that the store can return in one read.
-      entry_run const piece = one_piece(
+      entry_run piece = one_piece(
           store, {{first, stored->first.ballot}, std::min(stored->last, upto), stored->kind});
       if (piece.kind == entry_kind::payload) {
         if (error const why = apply_payload(piece, store, tell, observer); why.code != errc::ok) {
@@ -80,7 +81,8 @@ class applier {
         }
       } else {
         for (log_index i = first; i <= piece.last; i = next(i)) {
-          finished({i, piece.first.ballot}, {}, 0, tell, observer);
+          notify_applied(i, {}, observer);
+          answer_waiting(i, piece.first.ballot, 0, tell);
         }
       }
       applied_ = piece.last;
@@ -255,32 +257,60 @@ class applier {
   template <class Tell, class Observer>
   error apply_payload(entry_run const& piece, Store const& store, Tell& tell,
                       Observer& observer) noexcept {
-    std::optional<payload> const entries = store.read(piece);
+    std::optional<payload> entries = store.read(piece);
     SYNOD_EXPECTS(entries.has_value(), "replica: a decided payload is not in the store");
     payload_reader reader(*entries);
-    for (log_index i = piece.first.index; !reader.done(); i = next(i)) {
+    log_index i = piece.first.index;
+    std::size_t size = 0;
+    error halt;
+    auto const apply_next = [&] {
       std::span<std::byte const> const command = reader.next();
-      std::size_t const size = machine_.apply(i, command, response_);
-      if constexpr (may_halt<Machine>) {
-        if (error const why = machine_.halted(); why.code != errc::ok) return why;
-      }
-      finished({i, piece.first.ballot}, command, size, tell, observer);
+      size = machine_.apply(i, command, response_);
+      if constexpr (may_halt<Machine>) halt = machine_.halted();
+      if (halt.code != errc::ok) return false;
+      notify_applied(i, command, observer);
+      i = next(i);
+      return true;
+    };
+    auto const complete = [&](requester const& who, std::uint32_t offset) {
+      if (!apply_next()) return false;
+      tell(who, response(offset, size));
+      return true;
+    };
+    while (!reader.done() && !waiting_.empty()) {
+      waiting_.complete_run(i, piece.last, piece.first.ballot, complete, answer_with(0, tell));
+      if (halt.code != errc::ok) return halt;
+      if (reader.done()) break;
+      if (!apply_next()) return halt;
+      answer_waiting(previous(i), piece.first.ballot, size, tell);
+    }
+    while (!reader.done()) {
+      if (!apply_next()) return halt;
     }
     commands_ += piece.length();
     if constexpr (takes_snapshots) snapshots_.applied(entries->bytes.size());
     return {};
   }
 
-  template <class Tell, class Observer>
-  void finished(log_position at, [[maybe_unused]] std::span<std::byte const> command,
-                std::size_t response_bytes, Tell& tell, Observer& observer) noexcept {
-    if constexpr (requires { observer.applied(at.index, command, machine_); }) {
-      observer.applied(at.index, command, std::as_const(machine_));
+  template <class Observer>
+  void notify_applied([[maybe_unused]] log_index i,
+                      [[maybe_unused]] std::span<std::byte const> command,
+                      Observer& observer) noexcept {
+    if constexpr (requires { observer.applied(i, command, machine_); }) {
+      observer.applied(i, command, std::as_const(machine_));
     }
-    if (waiting_.empty()) return;
-    waiting_.applied(at, [&](requester const& who, std::uint32_t offset, bool same_entry) {
-      tell(who, same_entry ? response(offset, response_bytes) : superseded(offset));
-    });
+  }
+  template <class Tell>
+  auto answer_with(std::size_t response_bytes, Tell& tell) const noexcept {
+    return
+        [this, response_bytes, &tell](requester const& who, std::uint32_t offset, bool same_entry) {
+          tell(who, same_entry ? response(offset, response_bytes) : superseded(offset));
+        };
+  }
+  template <class Tell>
+  SYNOD_NOINLINE void answer_waiting(log_index i, ballot term, std::size_t response_bytes,
+                                     Tell& tell) noexcept {
+    waiting_.applied({i, term}, answer_with(response_bytes, tell));
   }
   static answer superseded(std::uint32_t offset) noexcept {
     return {outcome::superseded, offset, {}, refusal::stopped, {}};

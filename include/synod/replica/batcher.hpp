@@ -74,9 +74,10 @@ class batcher {
     if (max_bytes_ - bytes_.size() < bytes || max_bytes_ < bytes) return false;
     bytes_.append(entries.bytes.data(), bytes);
     collected_proposal& added = proposals_.extend();
-    added.who = who;
+    added.who = {who.number, who.from, who.is, who.mode};  // by field: avoids a load stall
     added.entries = entries.entries;
     added.bytes = bytes;
+    entries_ += entries.entries;
     return true;
   }
 
@@ -96,6 +97,10 @@ class batcher {
   /// Returns the oldest proposals, up to a total of `limit` bytes and `entries` entries, but at
   /// least one proposal. The spans are valid until the next `add`.
   command_batch front(std::size_t limit, std::uint64_t entries = ~std::uint64_t{0}) const noexcept {
+    if (bytes_.size() <= limit && entries_ <= entries) {
+      return {{proposals_.data(), proposals_.size()},
+              {{bytes_.data(), bytes_.size()}, static_cast<std::uint32_t>(entries_)}};
+    }
     command_batch batch;
     std::size_t n = 0;
     std::size_t bytes = 0;
@@ -114,6 +119,7 @@ class batcher {
   void drop(command_batch const& batch) noexcept {
     bytes_.drop_front(batch.entries.bytes.size());
     proposals_.drop_front(batch.proposals.size());
+    entries_ -= batch.entries.entries;
   }
 
   /// Records that `proposals` proposals were appended to the log, ending at index `last`.
@@ -145,6 +151,7 @@ class batcher {
   void clear() noexcept {
     bytes_.clear();
     proposals_.clear();
+    entries_ = 0;
   }
 
   [[deprecated("use appended")]] void accepted(std::size_t proposals, log_index last,
@@ -171,6 +178,7 @@ class batcher {
 
   array_queue<std::byte> bytes_;
   array_queue<collected_proposal> proposals_;
+  std::uint64_t entries_ = 0;  // in `proposals_`
   std::size_t max_bytes_;
   duration delay_;
   bool batching_;

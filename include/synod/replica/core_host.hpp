@@ -2,7 +2,9 @@
 // Drives a consensus core: performs the writes and sends the messages that each step requests.
 #pragma once
 
+#include <new>
 #include <optional>
+#include <type_traits>
 #include <utility>
 
 #include "synod/base/abi.hpp"
@@ -60,9 +62,9 @@ class core_host {
 
   /// Reports completed writes to the core and calls `release`. Returns false if none completed.
   template <class Sink>
-  bool complete_writes(instant now, Sink&& sink) noexcept {
+  SYNOD_ALWAYS_INLINE bool complete_writes(instant now, Sink&& sink) noexcept {
     bool completed = false;
-    while (std::optional<completion> const done = store_->poll(now)) {
+    while (std::optional<completion> done = store_->poll(now)) {
       step(persisted{*done}, {}, now, sink);
       completed = true;
     }
@@ -98,7 +100,7 @@ class core_host {
     payload content;
     bool wrote_chunk = false;  // whether this step wrote a snapshot chunk
 
-    void write(typename Core::batch const& batch, write_id id) noexcept {
+    SYNOD_ALWAYS_INLINE void write(typename Core::batch const& batch, write_id id) noexcept {
       self.store_->write(batch, content, id);
       if constexpr (on_log) wrote_chunk = batch.chunk.has_value();
     }
@@ -111,6 +113,14 @@ class core_host {
         held.to = to;
         held.what = m;
       }
+    }
+    /// Like `send`, but a message that has to wait is built directly in the queue.
+    template <class Build>
+    SYNOD_ALWAYS_INLINE void emplace_message(node_id to, write_id needs,
+                                             Build const& build) noexcept {
+      if (self.core_.durable_upto().covers(needs)) return self.transmit(to, build());
+      static_assert(std::is_trivially_destructible_v<message>);
+      new (&self.held_.extend()) held_message{to, {build, needs}};
     }
     void decided(typename Core::decision const& decision) noexcept {
       if constexpr (requires { sink.decided(decision); }) sink.decided(decision);
@@ -151,8 +161,8 @@ class core_host {
   void transmit(node_id to, message const& m) noexcept {
     payload beside;
     if constexpr (on_log) {
-      if (std::optional<entry_run> const which = Core::payload_of(m)) {
-        std::optional<payload> const stored = store_->read(*which);
+      if (std::optional<entry_run> which = Core::payload_of(m)) {
+        std::optional<payload> stored = store_->read(*which);
         if (!stored) return;
         beside = *stored;
       } else if constexpr (installs_snapshots<Core> && snapshot_store<Store>) {

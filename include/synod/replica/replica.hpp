@@ -21,6 +21,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
@@ -214,7 +215,7 @@ class replica {
     detail::no_reentry const in(busy_);
     if (is_running() && backlog_ != 0) apply();
     if (!is_running()) return settle(now);
-    proposal_source const nothing;
+    static constexpr proposal_source nothing{};
     counters_.syncs += host_.complete_writes(now, sink{*this, nothing, now}) ? 1 : 0;
     if (time_passes && is_running() && core().next_deadline().value_or(never) <= now) {
       step(timer_expired{}, nothing, now);
@@ -486,7 +487,7 @@ class replica {
     host_.step(event, source.entries, now, sink{*this, source, now});
   }
 
-  void stepped() noexcept {
+  SYNOD_ALWAYS_INLINE void stepped() noexcept {
     if constexpr (requires { handler_->stepped(core()); }) handler_->stepped(core());
     // A non-leader applies no more than this step committed, and leaves the backlog to `poll`:
     // otherwise a burst of messages would apply all of it.
@@ -496,7 +497,7 @@ class replica {
   }
   /// Applies committed entries; a non-leader leaves at least `keep_backlog` of them for later. A
   /// leader's machine must be up to date, since time entries continue from the machine's time.
-  void apply(std::uint64_t keep_backlog = 0) noexcept {
+  SYNOD_NOINLINE void apply(std::uint64_t keep_backlog = 0) noexcept {
     log_index upto = core().commit();
     if constexpr (collects) {
       std::uint64_t const due = upto > applied() ? upto.value - applied().value : 0;
@@ -516,7 +517,18 @@ class replica {
   }
 
   /// Proposes commands, serves queries and takes snapshots until no work is left.
-  void settle(instant now) noexcept {
+  SYNOD_ALWAYS_INLINE void settle(instant now) noexcept {
+    if (may_have_work(now)) do_work(now);
+  }
+  /// A quick test, for a replica whose only optional part is the batcher.
+  bool may_have_work([[maybe_unused]] instant now) const noexcept {
+    if constexpr (collects && !forwards && !moves_time && !answers_questions && !takes_snapshots) {
+      return !is_running() || core().leadership().leads != leads_ ||
+             (batcher_.under_way() ? applied() >= batcher_.last() : batcher_.ready(now));
+    }
+    return true;
+  }
+  SYNOD_NOINLINE void do_work(instant now) noexcept {
     for (bool more = true; more && is_running();) {
       more = false;
       if constexpr (collects) {
@@ -585,7 +597,7 @@ class replica {
 
   /// Proposes the queued commands; any that would exceed the core's limits wait for the next batch.
   /// If the core is full anyway (e.g. the local disk lags by 64 writes), commands are refused.
-  void flush(instant now) noexcept
+  SYNOD_NOINLINE void flush(instant now) noexcept
     requires collects
   {
     for (int batches = 0; !batcher_.empty(); ++batches) {
@@ -636,10 +648,7 @@ class replica {
     counters_.time_entries += source.time_entries;
     counters_.commands += source.entries.entries - source.time_entries;
     first.index.value += SYNOD_MUTANT(time_entry_not_counted, source.time_entries, 0);
-    for (collected_proposal const& each : source.proposals) {
-      applier_.waiting().add(each.who, first, each.entries);
-      first.index.value += each.entries;
-    }
+    first.index = applier_.waiting().add_all(source.proposals, first.index, first.ballot);
     if constexpr (collects) batcher_.appended(source.proposals.size(), previous(first.index), now);
     if constexpr (moves_time) {
       if (source.time_entries != 0) time_.appended();
@@ -928,7 +937,7 @@ class replica {
 
   // --- shutdown ---
 
-  void end_all() noexcept {
+  SYNOD_NOINLINE void end_all() noexcept {
     auto const stop = [&](requester const& who) { refuse(who, refusal::stopped); };
     applier_.waiting().abandon([&](requester const& who) {
       tell(who, SYNOD_MUTANT(stop_refuses_the_written, answer{}, refused(refusal::stopped)));

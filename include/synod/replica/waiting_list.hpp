@@ -8,6 +8,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/array_queue.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 
@@ -25,14 +26,40 @@ class waiting_list {
   bool empty() const noexcept { return in_order_.empty() && displaced_.empty(); }
 
   void add(Who const& who, log_position first, std::uint32_t count) {
-    while (!in_order_.empty() && in_order_.back().last() >= first.index) {
-      displaced_.push_back(in_order_.back());
-      in_order_.truncate(in_order_.size() - 1);
+    displace_from(first.index);
+    push(who, first.index, first.ballot, count);
+  }
+  /// Adds consecutive proposals, each with `who` and `entries`. Returns the index after the last.
+  log_index add_all(auto const& proposals, log_index first, ballot term) {
+    if (!in_order_.empty() && !proposals.empty()) displace_from(first);
+    for (auto const& one : proposals) {
+      push(one.who, first, term, one.entries);
+      first.value += one.entries;
     }
-    proposal& added = in_order_.extend();
-    added.who = who;
-    added.first = first;
-    added.count = count;
+    return first;
+  }
+
+  /// The usual case of `applied`, for a whole run: calls `complete(who, offset)` for each entry of
+  /// [first, last] in `term`, until it returns false or the oldest proposal is not for that entry.
+  /// Removes completed proposals, and reports superseded ones to `each`.
+  template <class Complete, class Each>
+  void complete_run(log_index first, log_index last, ballot term, Complete&& complete,
+                    Each&& each) {
+    if (!displaced_.empty()) return;
+    proposal const* p = in_order_.data();
+    proposal const* const end = p + in_order_.size();
+    log_index i = first;
+    for (std::uint32_t offset = 0; p != end && i <= last; i = next(i)) {
+      if (p->first.index.value + offset != i.value || p->first.ballot != term) break;
+      if (!complete(p->who, offset)) break;
+      if (++offset == p->count) {
+        offset = 0;
+        ++p;
+      }
+    }
+    if (i == first) return;
+    in_order_.drop_front(static_cast<std::size_t>(p - in_order_.data()));
+    if (p != end) end_older({previous(i), term}, each);
   }
 
   /// Calls `each(who, offset, same_entry)` for every proposal waiting on the applied index, and
@@ -107,6 +134,19 @@ class waiting_list {
            SYNOD_MUTANT(waiting_by_index_alone, at.ballot == first.ballot, true));
     }
   };
+
+  SYNOD_NOINLINE void displace_from(log_index first) {
+    while (!in_order_.empty() && in_order_.back().last() >= first) {
+      displaced_.push_back(in_order_.back());
+      in_order_.truncate(in_order_.size() - 1);
+    }
+  }
+  void push(Who const& who, log_index first, ballot term, std::uint32_t count) {
+    proposal& added = in_order_.extend();
+    added.who = who;
+    added.first = {first, term};
+    added.count = count;
+  }
 
   /// Supersedes the entries after `at` that were proposed in an older ballot.
   template <class Each>

@@ -81,8 +81,8 @@ class log_table {
 
   /// Appends a run that follows the last entry: entries [skip, skip + its length) of the payload,
   /// where it is one of payloads; `who`, where it is a configuration.
-  void append(entry_run const& added, std::optional<membership> const& who, std::uint32_t skip,
-              payload entries) {
+  SYNOD_ALWAYS_INLINE void append(entry_run const& added, std::optional<membership> const& who,
+                                  std::uint32_t skip, payload entries) {
     SYNOD_EXPECTS(added.first.index == next(last()), "log: entries follow the last one");
     if (continues_run(added)) {
       runs_.back().last = added.last;
@@ -97,7 +97,7 @@ class log_table {
   }
 
   /// Drops i, above the base, and what is behind it.
-  void truncate_from(log_index i) noexcept {
+  SYNOD_NOINLINE void truncate_from(log_index i) noexcept {
     SYNOD_EXPECTS(i > base_.index, "log: truncation of a compacted entry");
     while (!runs_.empty() && runs_.back().first.index >= i) runs_.pop_back();
     if (!runs_.empty()) runs_.back().last = std::min(runs_.back().last, previous(i));

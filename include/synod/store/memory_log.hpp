@@ -69,22 +69,20 @@ class memory_log : public completes_writes {
                          std::min(std::max(known, log_index{1}), last())};
   }
 
-  void write(log_batch const& batch, payload entries, write_id id) noexcept {
+  SYNOD_ALWAYS_INLINE void write(log_batch const& batch, payload entries, write_id id) noexcept {
     SYNOD_EXPECTS(id.life == life_ && id.sequence == issued_ + 1,
                   "memory_log: writes must be in order and carry the current boot count");
     issued_ = id.sequence;
     if (failure_) return;
-    if (batch.chunk && !stage(*batch.chunk, entries.bytes)) {
-      failure_ = {id, check_snapshot(staged_)};
-      return;
-    }
-    hard_ = batch.hard;
-    if (batch.chunk && batch.chunk->is_last()) install(*batch.chunk, batch.who);
+    if (batch.chunk && !write_chunk(batch, entries.bytes)) return;
+    // Word by word: a wider load of what the core has just stored would stall.
+    hard_.words = {batch.hard.words[0], batch.hard.words[1], batch.hard.words[2]};
     if (batch.truncate_from) log_.truncate_from(*batch.truncate_from);
     if (batch.entries) log_.append(*batch.entries, batch.who, batch.skip, entries);
   }
 
   std::optional<completion> poll(instant now) noexcept {
+    if (issued_ == completed_) return std::nullopt;
     if (syncing_ == completed_) {
       if (completable() == completed_) return std::nullopt;
       syncing_ = completable();
@@ -175,6 +173,15 @@ class memory_log : public completes_writes {
     return failure_ ? failure_->which.sequence - 1 : issued_;
   }
 
+  /// Returns false if the chunk fails the latest write.
+  SYNOD_NOINLINE bool write_chunk(log_batch const& batch, std::span<std::byte const> bytes) {
+    if (!stage(*batch.chunk, bytes)) {
+      failure_ = {{life_, issued_}, check_snapshot(staged_)};
+      return false;
+    }
+    if (batch.chunk->is_last()) install(*batch.chunk, batch.who);
+    return true;
+  }
   /// False: the last part has come, and what is staged is no snapshot.
   bool stage(snapshot_chunk const& part, std::span<std::byte const> bytes) {
     if (part.offset == 0) staged_.clear();
