@@ -107,13 +107,11 @@ class bare_log {
     bool busy = false;
     for (std::size_t i = log_nodes; i-- > 0;) {
       auto& host = nodes_[i].host;
-      while (auto const arrived = net_.take(voters[i])) {
-        synod::payload const& content = arrived->payload;
-        host.step(synod::received<bare_core::message>{arrived->from, arrived->message,
-                                                      content.entries, content.bytes.size()},
-                  content, now_, no_clients{});
-        busy = true;
-      }
+      busy |= net_.take_all(voters[i], [&](synod::node_id from, auto const& message, auto content) {
+        synod::received<bare_core::message> const event{from, message, content.entries,
+                                                        content.bytes.size()};
+        host.step(event, content, now_, no_clients{});
+      });
       busy |= host.complete_writes(now_, no_clients{});
       nodes_[i].apply_committed();
     }
