@@ -52,6 +52,6 @@ int main() {
   if (!synod::encode_frame(version, sent, framed)) return 1;
   framed.back() ^= std::byte{1};
   auto const damaged = synod::decode_frame<bank::transfer>(version, framed, 1 << 20);
-  std::cout << damaged.error().what << '\n';  // frame: the checksum does not agree
+  std::cout << damaged.error().what << '\n';  // frame: checksum mismatch
   // end frame
 }
