@@ -239,7 +239,8 @@ if(SYNOD_TESTS_MUTANTS)
     anchor_forgets_the_order buckets_drawn_anew capacity_rounded_down copies_by_place
     copies_joined_by_target jump_back_keeps_the_draw
     jump_goes_too_far plan_ends_one_early rendezvous_tie_by_position room_before_counting
-    thinned_without_wrap tokens_fall_to_successors zone_counted_twice)
+    thinned_without_wrap tokens_fall_to_successors zone_counted_twice
+    rendezvous_trusts_estimates)
   synod_mutants(NAME paxos MUTANTS P01 P02 P03 P04 P05 P06)
   synod_mutants(NAME caspaxos MUTANTS
     cas_accepts_in_memory cas_changes_again cas_forgets_the_next cas_forgets_what_left

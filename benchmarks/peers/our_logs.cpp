@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// This library's replicated logs: three nodes in this thread, in memory. Every command is proposed
-// by itself, and its client is answered once the leader has applied it.
+// This library's replicated logs: three nodes in this thread, in memory. Each command is answered
+// once the leader has applied it.
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -24,7 +24,8 @@ struct by_raft : synod::raft::with<synod::option::storage<synod::memory_log>> {}
 struct by_paxos : synod::paxos::with<synod::option::storage<synod::memory_log>> {};
 struct by_zab : synod::zab::with<synod::option::storage<synod::memory_log>> {};
 
-template <class Core>
+/// With `FullBatches` the caller collects a round into one proposal; otherwise the replica batches.
+template <class Core, bool FullBatches>
 class replicated_log {
  public:
   replicated_log() {
@@ -36,7 +37,13 @@ class replicated_log {
 
   void commit(std::size_t first, std::size_t count) {
     std::uint64_t const target = cluster_.answered() + count;
-    for (std::size_t i = first; i < first + count; ++i) cluster_.propose({framed_[i], 1});
+    if constexpr (FullBatches) {
+      for (std::size_t i = 0; i < count; ++i)
+        synod::frame_entry(commands[first + i], &batch_[i * entry_bytes]);
+      cluster_.propose({{batch_.data(), count * entry_bytes}, static_cast<std::uint32_t>(count)});
+    } else {
+      for (std::size_t i = first; i < first + count; ++i) cluster_.propose({framed_[i], 1});
+    }
     while (cluster_.answered() < target && cluster_.deliver()) {
     }
   }
@@ -45,13 +52,16 @@ class replicated_log {
   bench::checksum_machine const& machine(std::size_t i) const { return cluster_.machine(i); }
 
  private:
+  static constexpr std::size_t entry_bytes = synod::framed_bytes(command_bytes);
+
   bench::cluster<Core> cluster_{log_nodes};
-  std::array<std::array<std::byte, synod::framed_bytes(command_bytes)>, commands.size()> framed_;
+  std::array<std::array<std::byte, entry_bytes>, commands.size()> framed_;
+  std::array<std::byte, largest_round * entry_bytes> batch_{};
 };
 
-template <class Core>
+template <class Core, bool FullBatches = false>
 contender log_of(std::string name) {
-  return log_contender<replicated_log<Core>>(
+  return log_contender<replicated_log<Core, FullBatches>>(
       std::move(name), std::string{"synod-"} + synod::version_string, "BSL-1.0");
 }
 
@@ -71,6 +81,7 @@ std::vector<std::uint64_t> expected_log_answers() {
 
 std::vector<contender> our_logs() {
   return {log_of<synod::raft::core<by_raft>>("log/synod"),
+          log_of<synod::raft::core<by_raft>, true>("log/synod_full_batches"),
           log_of<synod::paxos::core<by_paxos>>("log/synod_paxos"),
           log_of<synod::zab::core<by_zab>>("log/synod_zab")};
 }

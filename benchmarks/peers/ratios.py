@@ -61,6 +61,7 @@ def targets(what: str, times: Times) -> Iterator[tuple[str, Times, float | None]
     if what.startswith("log/"):
         best, ratio = ("omnipaxos", 2) if what.endswith(":1") else ("omnipaxos_full_batches", 1.3)
         yield MINE, {best: rivals[best]} if best in rivals else {}, ratio
+        yield "synod_full_batches", rivals, None
         yield "synod_core", rivals, None
     elif what.startswith("owner") and rivals != times:
         yield "synod_batched", rivals, 3

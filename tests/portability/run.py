@@ -93,7 +93,8 @@ def newest_etcd() -> None:
     """synod-etcd and the clients of etcd and Redis."""
     run("./dev", "setup", "etcd", "etcdctl", "redis", "redis-server")
     folder = "build/portability/etcd"
-    chosen = {**environment(toolchains.newest_gcc(), *WARNINGS), "CMAKE_PREFIX_PATH": str(conda("etcd"))}
+    # The packaged Abseil lacks a function that its headers call without NDEBUG.
+    chosen = {**environment(toolchains.newest_gcc(), *WARNINGS, "-DNDEBUG"), "CMAKE_PREFIX_PATH": str(conda("etcd"))}
     enabled = [f"-DSYNOD_{name}=ON" for name in ("WITH_ETCD", "WITH_REDIS", "BUILD_ETCD_SERVER")]
     run("cmake", "-G", "Ninja", "-B", folder, "-DCMAKE_BUILD_TYPE=None", "-DSYNOD_BUILD_BENCHMARKS=OFF",
         "-DSYNOD_WITH_ROCKSDB=OFF", "-DSYNOD_TESTS=modules;programs", *enabled, **chosen)

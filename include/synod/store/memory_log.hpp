@@ -76,7 +76,8 @@ class memory_log : public completes_writes {
     if (failure_) return;
     if (batch.chunk && !write_chunk(batch, entries.bytes)) return;
     // Word by word: a wider load of what the core has just stored would stall.
-    hard_.words = {batch.hard.words[0], batch.hard.words[1], batch.hard.words[2]};
+    auto const& [first, second, third] = batch.hard.words;
+    hard_.words = {first, second, third};
     if (batch.truncate_from) log_.truncate_from(*batch.truncate_from);
     if (batch.entries) log_.append(*batch.entries, batch.who, batch.skip, entries);
   }
