@@ -184,6 +184,8 @@ foreach(module IN LISTS modules)
       set_property(TARGET synod-test-backends APPEND PROPERTY UNIT_EXAMPLES
         "#include \"tests/backends/engine.cpp\"" "#include \"tests/backends/synod_engine.cpp\"")
       set_property(TEST backends backends.odd APPEND PROPERTY LABELS extra)
+      # gRPC's compiler flags invalidate the shared precompiled header.
+      set_target_properties(synod-test-backends PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
     else()
       message(STATUS "synod: leaving out the tests of backends; they need the components etcd, redis, "
         "tls and asio, and the programs etcd, etcdctl and redis-server")
