@@ -116,7 +116,7 @@ def renewed_certificates(context):
                 load.wait_progress(50, 15, f"before node {node.number} gets another certificate")
                 renew(node, "expired", -1)
                 expect_equal(shown_by(node), f"server-{node.number}", "the certificate in use")
-                wait_until(lambda node=node: shown_by(node) and "has expired; the certificates" in node.log_text(),
+                wait_until(lambda node=node: shown_by(node) and "has expired; the previous" in node.log_text(),
                            10, "it says why it keeps the old one")
                 renew(node, "renewed", 2)
                 wait_until(lambda node=node: shown_by(node) == "renewed", 10, "the new one is in use")
