@@ -1,4 +1,4 @@
-// expect: choose: the threshold exceeds the list's total weight
+// expect: choose: the threshold is too high
 // at most: 15 lines
 // SPDX-License-Identifier: BSL-1.0
 #include "synod/quorum/expression.hpp"

@@ -147,8 +147,7 @@ constexpr auto choose_from() noexcept {
                 "choose: a member twice in one list; give it a weight");
   constexpr std::uint64_t needed = Needed::of(total);
   static_assert(needed != 0, "choose: the threshold must be at least 1");
-  static_assert(total == 0 || needed <= total,
-                "choose: the threshold exceeds the list's total weight");
+  static_assert(total == 0 || needed <= total, "choose: the threshold is too high");
   return quorum_formula<choice_tree<needed, Operands...>>{};
 }
 

@@ -190,7 +190,7 @@ class expression_parser {
       return unexpected("quorum: expected a comma, an operator or a closing parenthesis");
     }
     if (threshold != nullptr && *threshold > total) {
-      return fail(errc::bad_input, "quorum: the threshold exceeds the list's total weight", place);
+      return fail(errc::bad_input, "quorum: the threshold is too high", place);
     }
     return close(first, operands, threshold != nullptr ? *threshold : total / 2 + 1, place);
   }
