@@ -48,7 +48,7 @@ struct command_batch {
   payload entries;
 };
 
-/// Counts proposals rather than entries, because each proposal represents one waiting client.
+/// Counts proposals rather than entries, because the entries of one proposal arrive together.
 class batcher {
  public:
   explicit batcher(replica_options const& o) noexcept
