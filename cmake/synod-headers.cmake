@@ -618,6 +618,7 @@ set(SYNOD_HEADERS
   synod/ring/detail/batch_lookup.hpp
   synod/ring/detail/batch_md5.hpp
   synod/ring/detail/batch_rendezvous.hpp
+  synod/adapters/detail/file_opener.hpp
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
   synod/adapters/detail/posix.hpp

@@ -11,9 +11,9 @@
 
 #include "synod/adapters/asio/detail/name_lookup.hpp"
 #include "synod/adapters/asio/detail/tcp_connector.hpp"
-#include "tests/adapters_asio/descriptor_limit.hpp"
 #include "tests/adapters_asio/peers.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/descriptor_limit.hpp"
 
 using namespace peers;
 namespace net = synod::adapters::detail;

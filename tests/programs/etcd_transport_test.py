@@ -267,14 +267,16 @@ class Resources(TransportTest):
 
     @unittest.skipUnless(sys.platform == "linux", "needs prlimit")
     def test_accepting_resumes_when_descriptors_are_free(self) -> None:
-        client = self.serve()
+        client = self.serve("--snapshot-entries", 10)
         self.assert_serves(client)
         pid = self.node.process.pid
         limit = len(os.listdir(f"/proc/{pid}/fd")) + 4
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (limit, limit))
-        crowd = [self.dial() for _ in range(7)]
+        crowd = [self.dial() for _ in range(12)]
         self.node.wait_for("cannot accept")
-        self.assert_serves(client)
+        snapshots = self.node.log().count("taking a snapshot")
+        while self.node.log().count("taking a snapshot") < snapshots + 2:
+            self.assert_serves(client)
         for each in crowd:
             each.close()
         self.assert_serves(self.client())

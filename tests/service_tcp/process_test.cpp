@@ -10,9 +10,9 @@
 #include "synod/adapters/asio/snapshot_saver.hpp"
 #include "synod/client.hpp"
 #include "synod/service.hpp"
-#include "tests/adapters_asio/descriptor_limit.hpp"
 #include "tests/adapters_asio/peers.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/descriptor_limit.hpp"
 
 using namespace synod;
 

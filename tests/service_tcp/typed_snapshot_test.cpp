@@ -9,6 +9,7 @@
 
 #include "tests/service_tcp/snapshot_rig.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/without_threads.hpp"
 
 namespace typed_snapshot_test {
 namespace {
@@ -85,31 +86,11 @@ TEST_CASE("a failed snapshot is counted, and retried without further writes",
 }
 
 #if defined(__GLIBC__)
-/// No thread can start while this exists: its stack would not fit into the address space.
-struct without_threads {
-  ::pthread_attr_t usual{};
-  without_threads() {
-    ::pthread_getattr_default_np(&usual);
-    ::pthread_attr_t huge{};
-    ::pthread_attr_init(&huge);
-    ::pthread_attr_setguardsize(&huge, ~std::size_t{0} - (1 << 20));
-    ::pthread_attr_setstacksize(&huge, ~std::size_t{0} - (1 << 20));
-    ::pthread_setattr_default_np(&huge);
-    ::pthread_attr_destroy(&huge);
-  }
-  without_threads(without_threads const&) = delete;
-  without_threads& operator=(without_threads const&) = delete;
-  ~without_threads() {
-    ::pthread_setattr_default_np(&usual);
-    ::pthread_attr_destroy(&usual);
-  }
-};
-
 TEST_CASE("saving and restoring are retried if no thread can start") {
   snapshot_rig leader{frozen_table{}};
   leader.grow(10'000);
   {
-    without_threads const refused;
+    synod::test::without_threads const refused;
     REQUIRE(reaches(leader, failed, 2));
   }
   REQUIRE(reaches(leader, taken, 1));
@@ -124,7 +105,7 @@ TEST_CASE("saving and restoring are retried if no thread can start") {
   chunk.who = leader.log.snapshot()->who;
   follower.node->receive({2}, chunk, {bytes, 0}, {});
   {
-    without_threads const refused;
+    synod::test::without_threads const refused;
     REQUIRE(reaches(follower, failed, 1));
   }
   CHECK(reaches(follower, &synod::replica_counters::snapshots_installed, 1));

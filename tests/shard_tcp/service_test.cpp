@@ -8,6 +8,7 @@
 #include <stdexcept>
 
 #include "tests/shard_tcp/tcp_bank.hpp"
+#include "tests/support/without_threads.hpp"
 
 namespace shard_tcp {
 using namespace ::shard_tcp;  // a unity build nests this file in another namespace
@@ -59,6 +60,29 @@ TEST_CASE("sharded tcp: calls and transactions survive a restart of all nodes") 
   CHECK(client.call("2", balance_of{"2"}).value() == 8);
   CHECK(bank_total(bank[3]) == 100);
 }
+
+#if defined(__GLIBC__)
+struct copied_name {
+  using calls = synod::calls<deposit>;
+  static constexpr bool snapshot_by_copy = true;
+  std::string last;
+  void apply(deposit const& call) { last = call.who; }
+};
+
+TEST_CASE("sharded tcp: a large shard is saved when no thread can start") {
+  tcp_bank bank{1};
+  sharded_options& options = bank.options(1);
+  options.snapshot_in_place_bytes = 1000;
+  options.max_log_bytes = 1u << 20;
+  sharded_service<copied_name> node{options};
+  test::without_threads const refused;
+  CHECK(eventually([&] {
+    REQUIRE(node.call("key", deposit{std::string(100'000, 'x'), 0}).done());
+    return std::filesystem::exists(options.data + "/group-snapshot-1");
+  }));
+  CHECK(node.failure().empty());
+}
+#endif
 
 TEST_CASE("sharded tcp: commands run once when the client's only configured server stops") {
   tcp_bank bank;

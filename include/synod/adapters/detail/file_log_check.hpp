@@ -69,7 +69,7 @@ class file_log_check {
     return !head || head->checksum != checked_->head.checksum;
   }
   bool is_overwritten(posix_files const& files, wal::snapshot_record const& snapshot) {
-    auto const file = files.open(wal::snapshot_name(snapshot.id));
+    auto const file = files.try_open(wal::snapshot_name(snapshot.id));
     if (!file) return false;
     std::uint64_t const table =
         8 * ((snapshot.info.bytes + wal::slice_bytes - 1) / wal::slice_bytes);

@@ -12,6 +12,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -184,6 +185,17 @@ class log_thread {
       if (maker.joinable() || made_none) return;
       making = journal.wanted_file();
       if (making.empty()) return;
+#if defined(__cpp_exceptions)
+      try {
+        start_maker();
+      } catch (std::system_error const&) {
+        return;  // no thread is available: the journal creates the file when it needs it
+      }
+#else
+      start_maker();
+#endif
+    }
+    void start_maker() {
       is_made = false;
       maker = std::thread{[this, name = making, bytes = journal.wanted_bytes()] {
         auto file = journal.files().create(name, bytes);

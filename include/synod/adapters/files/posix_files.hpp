@@ -28,6 +28,7 @@
 #include <vector>
 
 #include "synod/adapters/detail/directory_watch.hpp"
+#include "synod/adapters/detail/file_opener.hpp"
 #include "synod/adapters/detail/posix.hpp"
 #include "synod/adapters/detail/private_directory.hpp"
 #include "synod/base/abi.hpp"
@@ -64,6 +65,12 @@ class posix_files {
   class file {
    public:
     explicit file(owned_descriptor at) noexcept : at_(std::move(at)) {}
+    file(file&&) noexcept = default;
+    file& operator=(file&&) noexcept = default;
+    ~file() {
+      at_ = owned_descriptor{};
+      if (opener_) opener_->refill();
+    }
 
     result<std::uint64_t> size() const noexcept {
       struct stat is{};
@@ -107,6 +114,7 @@ class posix_files {
     friend posix_files;
 
     owned_descriptor at_;
+    std::shared_ptr<detail::file_opener> opener_;
   };
 
   /// Makes the directory, where there is none, and locks it. `why` gets the text of an error.
@@ -122,10 +130,10 @@ class posix_files {
     if (int const failed = detail::prepare_store_directory(path)) return say(system_error(failed));
     posix_files files;
     files.watch_ = detail::directory_watch(path);
-    files.directory_ = owned_descriptor{::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (!files.directory_) return say(system_error());
-    files.lock_ = owned_descriptor{
-        ::openat(files.directory_.get(), "LOCK", O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
+    int const directory = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (directory < 0) return say(system_error());
+    files.opener_ = std::make_shared<detail::file_opener>(directory);
+    files.lock_ = owned_descriptor{::openat(directory, "LOCK", O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
     if (!files.lock_) return say(system_error());
     if (::flock(files.lock_.get(), LOCK_EX | LOCK_NB) != 0) {
       if (errno != EWOULDBLOCK) return say(system_error());
@@ -135,7 +143,7 @@ class posix_files {
   }
 
   result<std::vector<std::string>> list() const {
-    int const again = ::openat(directory_.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int const again = ::openat(opener_->directory(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     ::DIR* const entries = again < 0 ? nullptr : ::fdopendir(again);  // which closes it
     if (entries == nullptr) {
       owned_descriptor const unused{again};
@@ -153,28 +161,31 @@ class posix_files {
     if (failed != 0) return system_error(failed);
     return names;
   }
+  /// Like `create` and `replace`, uses a spare descriptor if none is free, or else waits up to ten
+  /// seconds for one.
   result<file> open(std::string const& name) const {
-    owned_descriptor at{::openat(directory_.get(), name.c_str(), O_RDWR | O_CLOEXEC)};
-    if (at) return file{std::move(at)};
-    error bad = system_error();
-    if (errno == ENOENT) bad.code = errc::unknown;
-    return bad;
+    auto opened = adopt(opener_->open(name.c_str(), O_RDWR));
+    if (opened.error().place == ENOENT) return error{errc::unknown, "", ENOENT};
+    return opened;
+  }
+  /// Fails at once if no descriptor is free. For checks that can be skipped.
+  result<file> try_open(std::string const& name) const {
+    return adopt(::openat(opener_->directory(), name.c_str(), O_RDWR | O_CLOEXEC));
   }
   /// For writes around the system's memory that are on disk when they are done. Offsets, lengths
   /// and addresses are multiples of 4096.
   result<owned_descriptor> open_direct(std::string const& name) const {
     if constexpr (detail::direct_io_flag == 0) return system_error(ENOTSUP);
-    owned_descriptor at{::openat(directory_.get(), name.c_str(),
+    owned_descriptor at{::openat(opener_->directory(), name.c_str(),
                                  O_WRONLY | detail::direct_io_flag | O_CLOEXEC |
                                      SYNOD_MUTANT(file_log_writes_past_the_sync, O_DSYNC, 0))};
     if (!at) return system_error();
     return at;
   }
   result<file> create(std::string const& name, std::uint64_t bytes) const {
-    owned_descriptor at{
-        ::openat(directory_.get(), name.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
-    if (!at) return system_error();
-    file made{std::move(at)};
+    auto opened = adopt(opener_->open(name.c_str(), O_RDWR | O_CREAT | O_TRUNC));
+    if (!opened) return opened;
+    file made = std::move(opened).value();
     // Zeros that are written: blocks that are merely reserved are converted at the first write. In
     // parts, since a sync of the log waits behind whatever the disk is busy with.
     std::vector<std::byte> const zeros(
@@ -187,15 +198,15 @@ class posix_files {
       if (bad.code != errc::ok) return bad;
       done += part.size();
     }
-    if (!detail::sync_directory(directory_.get())) return system_error();
+    if (!detail::sync_directory(opener_->directory())) return system_error();
     return made;
   }
   /// To free the blocks of a large file takes up to a second for each GiB, and happens when it is
   /// closed for the last time: a thread of its own does that, which nobody waits for.
   error remove(std::string const& name) const {
     auto held = std::make_unique<owned_descriptor>(
-        ::openat(directory_.get(), name.c_str(), O_RDONLY | O_CLOEXEC));
-    if (::unlinkat(directory_.get(), name.c_str(), 0) != 0) return system_error();
+        ::openat(opener_->directory(), name.c_str(), O_RDONLY | O_CLOEXEC));
+    if (::unlinkat(opener_->directory(), name.c_str(), 0) != 0) return system_error();
     if (::lseek(held->get(), 0, SEEK_END) < off_t{4} << 20) return {};
     auto const close = [](void* which) -> void* {
       delete static_cast<owned_descriptor*>(which);
@@ -214,11 +225,10 @@ class posix_files {
   /// which takes two syncs.
   error replace(std::string const& name, std::span<std::byte const> bytes) const {
     std::string const next = name + ".new";
-    int const at = directory_.get();
-    owned_descriptor opened{
-        ::openat(at, next.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
-    if (!opened) return system_error();
-    file made{std::move(opened)};
+    int const at = opener_->directory();
+    auto opened = adopt(opener_->open(next.c_str(), O_RDWR | O_CREAT | O_TRUNC));
+    if (!opened) return opened.error();
+    file made = std::move(opened).value();
     if (error const bad = made.write(0, bytes); bad.code != errc::ok) return bad;
     if (error const bad = made.sync(); bad.code != errc::ok) return bad;
     bool const done =
@@ -229,27 +239,33 @@ class posix_files {
   /// Free space on the volume; empty if it is unknown. Makes one system call.
   std::optional<std::uint64_t> available_bytes() const {
     struct statvfs volume{};
-    if (::fstatvfs(directory_.get(), &volume) != 0) return std::nullopt;
+    if (::fstatvfs(opener_->directory(), &volume) != 0) return std::nullopt;
     return detail::available_bytes(volume);
   }
 
   // These need no free descriptor. The `check` functions return what is wrong, or an empty string.
 
   std::string const& path() const noexcept { return watch_.path(); }
-  std::string check_directory() const { return watch_.check(directory_.get()); }
+  std::string check_directory() const { return watch_.check(opener_->directory()); }
   std::string check_file(std::string const& name, file const& held) const {
-    return detail::check_link(directory_.get(), name, held.at_.get());
+    return detail::check_link(opener_->directory(), name, held.at_.get());
   }
   std::string check_exists(std::string const& name) const {
-    return detail::check_link(directory_.get(), name, -1);
+    return detail::check_link(opener_->directory(), name, -1);
   }
   std::string check_lock() const {
-    return detail::check_link(directory_.get(), "LOCK", lock_.get());
+    return detail::check_link(opener_->directory(), "LOCK", lock_.get());
   }
 
  private:
   posix_files() = default;
 
+  result<file> adopt(int descriptor) const {
+    if (descriptor < 0) return system_error();
+    file opened{owned_descriptor{descriptor}};
+    opened.opener_ = opener_;
+    return opened;
+  }
   static error system_error(int number = errno) noexcept {
     return {errc::write_failed, "", static_cast<std::uint64_t>(number)};
   }
@@ -258,7 +274,7 @@ class posix_files {
     return std::generic_category().message(static_cast<int>(what.place));
   }
 
-  owned_descriptor directory_;
+  std::shared_ptr<detail::file_opener> opener_;
   owned_descriptor lock_;
   detail::directory_watch watch_;
 };

@@ -70,7 +70,7 @@ class watched_log_device final
 
  private:
   void count_segments() {
-    while (files().open(wal::segment_name(segments_))) ++segments_;
+    while (files().try_open(wal::segment_name(segments_))) ++segments_;
   }
   std::string find_loss() {
     std::string cause = files().check_directory();

@@ -18,6 +18,7 @@
 #include <string>
 #include <utility>
 
+#include "synod/adapters/asio/detail/background_worker.hpp"
 #include "synod/adapters/asio/detail/blocked_signals.hpp"
 #include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/adapters/asio/detail/sharded_host.hpp"
@@ -115,12 +116,14 @@ class sharded_node_host final : public sharded_node_base {
   void run_in_background(task work, task then) {
     if (!worker_) {
       blocked_signals const inherited;
-      worker_ = std::make_unique<boost::asio::thread_pool>(1);
+      runs_without_exception([this] { worker_ = std::make_unique<boost::asio::thread_pool>(1); });
     }
-    boost::asio::post(*worker_, [this, run = std::move(work), after = std::move(then)]() mutable {
+    auto job = [this, run = std::move(work), after = std::move(then)]() mutable {
       std::exchange(run, nullptr)();
       post_while_running(std::move(after));
-    });
+    };
+    if (!worker_) return job();  // no thread is available
+    boost::asio::post(*worker_, std::move(job));
   }
 
   /// Clients must not take the descriptors that the log and the peers need.
