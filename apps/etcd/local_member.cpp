@@ -27,6 +27,7 @@ local_member::local_member(synod_daemon::node_process& process, etcd_options con
                            std::string client_url, std::function<std::string()> more_metrics)
     : process_(process), options_(options), client_url_(std::move(client_url)) {
   synod::service_tuning tuning = process.tuning();
+  tuning.program = "synod-etcd";
   raise_limits(tuning);
   tuning.answer_timeout = synod::service_tuning{}.answer_timeout;  // leaves time for retries
   tuning.sessions.max_sessions = 128;

@@ -50,6 +50,7 @@ std::unique_ptr<users> open_users(server_options const& options, event_log& out)
 
 synod::service_tuning tuning_of(node_process& process) {
   synod::service_tuning tuning = process.tuning();
+  tuning.program = "synod-server";
   tuning.limits = {};  // small ones: clients open sessions, too
   tuning.sessions = {
       .window = tuning.limits.max_outstanding, .max_sessions = 64, .waits_for_session = false};

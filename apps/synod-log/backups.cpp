@@ -49,11 +49,14 @@ void backup_commands::restore() const {
     if (!is_service_ && name != "log" && name != "lost+found")
       throw tool::bad_input{directory_ + ": the directory is not empty"};
   }
+  char const* const server = is_etcd_ ? "synod-etcd" : "synod-server";
   synod::backup_info const info = synod::restore_backup(
-      file_, {.id = nodes.front().node.value,
-              .peers = node_,
-              .data = is_service_ ? directory_ : directory_ + "/log",
-              .cluster = cluster_ + std::string{is_etcd_ ? synod_etcd::cluster_suffix : ""}});
+      file_,
+      {.id = nodes.front().node.value,
+       .peers = node_,
+       .data = is_service_ ? directory_ : directory_ + "/log",
+       .cluster = cluster_ + std::string{is_etcd_ ? synod_etcd::cluster_suffix : ""}},
+      is_service_ ? synod::service_tuning{}.program : server);
   std::cout << "restored up to index " << info.index.value
             << " as a new cluster. Start it with peers " << ::text::escaped(node_)
             << " and protocol " << info.protocol << ", then let other nodes join.\n";

@@ -77,8 +77,9 @@ class Operations(EtcdTest):
         path = node.call("/synod/backup", name="daily")["path"]
         self.assertEqual(node.call("/synod/backup", name="daily")["code"], 9)
         copy = self.member(node=5)
-        restore = [PROGRAM.with_name("synod-log"), "restore", "--etcd", path, copy.data, copy.peers]
-        subprocess.run(restore, check=True, capture_output=True)
+        restore = [PROGRAM.with_name("synod-log"), "restore", path, copy.data, copy.peers]
+        self.assertIn(b"a backup of 'synod-etcd'", subprocess.run(restore, check=False, capture_output=True).stderr)
+        subprocess.run([*restore, "--etcd"], check=True, capture_output=True)
         copy.start()
         self.assertTrue(copy.get("key") == large)
         self.assertIn("--backup-dir", copy.call("/synod/backup", name="daily")["message"])

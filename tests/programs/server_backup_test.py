@@ -22,8 +22,8 @@ class Backups(ServerTest):
         command = [*under, PROGRAM.with_name("synod-log"), *words]
         return subprocess.run(command, cwd=self.folder, capture_output=True, text=True, check=False, timeout=120)
 
-    def fixture(self) -> str:
-        archive = ROOT / "tests/compatibility/fixtures/backup-1.tar.gz"
+    def fixture(self, version: int = 2) -> str:
+        archive = ROOT / f"tests/compatibility/fixtures/backup-{version}.tar.gz"
         subprocess.run(["tar", "-xzf", archive], cwd=self.folder, check=True)
         return "server.backup"
 
@@ -65,6 +65,17 @@ class Backups(ServerTest):
         first, second = (self.restore(self.fixture(), name)[0] for name in "ab")
         self.assertEqual(first.call("MGET", "in-snapshot", "in-log"), [b"1", b"2"])
         self.assertNotEqual(status(first, "cluster_id"), status(second, "cluster_id"))
+
+    def test_format_1_is_restored(self) -> None:
+        server, _ = self.restore(self.fixture(1), "old")
+        self.assertEqual(server.call("MGET", "in-snapshot", "in-log"), [b"1", b"2"])
+
+    def test_a_backup_is_not_restored_for_another_program(self) -> None:
+        for flag in ("--etcd", "--service"):
+            done = self.tool("restore", flag, self.fixture(), "data", "1=127.0.0.1:1")
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn("a backup of 'synod-server'", done.stderr)
+            self.assertFalse((self.folder / "data").exists())
 
     def test_clients_cannot_choose_a_path_or_overwrite(self) -> None:
         self.assertIn("--backup-dir", self.start().call("SYNOD", "BACKUP", "a"))

@@ -92,7 +92,7 @@ TEST_CASE("a backup without a quorum fails and leaves no file, also if the servi
 }
 
 TEST_CASE("a backup with any byte changed, missing or added is rejected") {
-  test::stored_fixture const here("backup-1");
+  test::stored_fixture const here(GENERATE(as<char const*>{}, "backup-1", "backup-2"));
   std::string const intact = test::file_contents(here / "server.backup");
   auto const accepts = [](std::string const& bytes) {
     auto read = [&](std::uint64_t offset, std::span<std::byte> to) {
@@ -126,7 +126,7 @@ TEST_CASE("a backup starts over when a newer snapshot replaces what it reads") {
   splitmix64 draw(1);
   auto const bytes = test::framed_snapshot(draw, 100);
   for (std::uint64_t const index : {4u, 6u}) {  // first entries are lost, then a snapshot
-    adapters::detail::backup_source source{log, now};
+    adapters::detail::backup_source source{log, now, "service"};
     log.keep_snapshot({{{index}, {1}}, test::three(), bytes.size()}, bytes);
     test::settle_on_disk(log);
     log.compact({index});

@@ -38,6 +38,8 @@ struct service_tuning {
   std::uint64_t catch_up_bytes = 0;                ///< as of `replica_options`
   /// See `replica_options`. Only for a cluster whose nodes all know protocol 8.
   bool broadcasts_commits = false;
+  /// Recorded in backups, which `restore_backup` accepts only for the same program.
+  std::string program = "service";
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -17,6 +17,7 @@ struct backup_info {
   log_index index;               ///< the last log entry in the backup
   std::string protocol;          ///< raft, paxos or zab
   std::uint64_t bytes = 0;       ///< the size of the file
+  std::string program{};         ///< `service_tuning::program` of the source; empty in format 1
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -96,6 +96,7 @@ class service_host final : public service_node<Machine>,
   bool take_snapshot() noexcept override { return group_.take_snapshot(); }
   std::vector<peer_location> const& nodes() const noexcept override { return node_.nodes(); }
   bool is_connected(node_id node) const override { return node_.is_connected(node); }
+  std::string program() const override { return tuning_.program; }
   std::string about(node_id node) const override { return node_.about(node); }
   bool campaigns() const noexcept override { return node_.campaigns(); }
   void hand_over(node_id to) noexcept override { node_.hand_over(to); }

@@ -54,6 +54,8 @@ class service_node : public call_host {
   virtual bool is_connected(node_id node) const = 0;
   /// The `service_tuning::about` of a node that is connected.
   virtual std::string about(node_id node) const = 0;
+  /// This node's `service_tuning::program`.
+  virtual std::string program() const { return service_tuning{}.program; }
 
   /// Whether this node asks to lead.
   virtual bool campaigns() const noexcept = 0;

@@ -15,6 +15,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/node/checked_options.hpp"
 #include "synod/node/node_notes.hpp"
+#include "synod/node/service_tuning.hpp"
 #include "synod/raft/hard_state.hpp"
 #include "synod/service/go_on_alone.hpp"
 #include "synod/service/service_options.hpp"
@@ -66,15 +67,20 @@ backup_info fill_from_backup(any_log& log, std::string const& path, node_id self
 /// Creates the first node of a new cluster, with a new cluster ID, from a backup. Pass the options
 /// that the node will start with: `data` is a missing or empty directory, and `peers` names this
 /// node only. Its ID, address and cluster name are free to choose. Throws `service_error`; nothing
-/// is written if the backup is damaged.
-inline backup_info restore_backup(std::string const& path, service_options const& options) {
+/// is written if the backup is damaged or from another `program`.
+inline backup_info restore_backup(std::string const& path, service_options const& options,
+                                  std::string const& program = service_tuning{}.program) {
   namespace checked = adapters::detail;
   auto const nodes = checked::check(options);
   if (nodes.size() != 1)
     checked::refuse("peers", "a restore creates one node; the others join it afterwards");
   if (options.data.empty() || options.open_log)
     checked::refuse("data", "a restore needs a directory, and no `open_log`");
-  verify_backup(path);
+  if (std::string const source = verify_backup(path).program;
+      !source.empty() && source != program) {
+    checked::throw_backup_error(path, "this is a backup of '" + source + "', not of '" + program +
+                                          "'; see --etcd and --service of `synod-log restore`");
+  }
   detail::require_empty_directory(options.data);
 
   node_id const self{options.id};

@@ -65,14 +65,15 @@ class backup_barrier final : private reply_handler {
 /// The frames of a backup: the log's snapshot, then the applied entries after it.
 class backup_source {
  public:
-  backup_source(any_log const& log, service_metrics const& now) : log_(log) {
+  backup_source(any_log const& log, service_metrics const& now, std::string const& program)
+      : log_(log) {
     if (auto const snapshot = log.snapshot()) {
       header_.base = snapshot->at;
       header_.snapshot_bytes = snapshot->bytes;
     }
     copied_ = header_.base.index;
     header_.info = {now.cluster_id, std::max(now.applied, copied_),
-                    log.note(protocol_note).value_or("")};
+                    log.note(protocol_note).value_or(""), 0, program};
     bytes_ = header_.snapshot_bytes;
     if (copied_ < now.applied && log.run_at(next(copied_)))
       bytes_ += log.bytes_of(next(copied_), now.applied);

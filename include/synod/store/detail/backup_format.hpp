@@ -10,6 +10,7 @@
 #include <initializer_list>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -22,7 +23,7 @@
 
 namespace synod::inline SYNOD_ABI::detail {
 
-inline constexpr std::uint32_t backup_version = 1;
+inline constexpr std::uint32_t backup_version = 2;
 inline constexpr std::uint64_t backup_magic = 0x4b4142444f4e5953;  // "SYNODBAK"
 inline constexpr std::uint64_t max_backup_frame = 16u << 20;
 inline constexpr std::uint64_t max_backup_no_ops = 4096;  // in one frame
@@ -39,9 +40,10 @@ class backup_encoder {
   using bytes = std::span<std::byte const>;
 
   bytes header(backup_header const& h) {
+    std::string const names = h.info.protocol + ' ' + h.info.program;
     return seal({h.info.cluster_id, h.info.index.value, h.base.index.value, h.base.ballot.value,
                  h.snapshot_bytes},
-                std::as_bytes(std::span{h.info.protocol}));
+                std::as_bytes(std::span{names}));
   }
   bytes snapshot_part(bytes part) { return seal({}, part); }
   /// Without bytes, the entries are no-ops.
@@ -92,7 +94,10 @@ class backup_decoder {
     header_.info.index = {number()};
     header_.base = {{number()}, {number()}};
     header_.snapshot_bytes = number();
-    header_.info.protocol.assign(reinterpret_cast<char const*>(rest_.data()), rest_.size());
+    std::string_view const names{reinterpret_cast<char const*>(rest_.data()), rest_.size()};
+    std::size_t const space = names.find(' ');  // none in format 1
+    header_.info.protocol = names.substr(0, space);
+    if (space != std::string_view::npos) header_.info.program = names.substr(space + 1);
     header_.info.bytes = size_;
     bool const is_valid =
         header_.base.index.value != 0 && header_.base.index <= header_.info.index &&
@@ -148,7 +153,7 @@ class backup_decoder {
     read_(offset_, std::span{frame_});
     std::uint32_t const version = verified_frame_version(frame_);
     if (version == 0) return "damaged: checksum mismatch";
-    if (version != backup_version) return "the backup format is too new for this program";
+    if (version > backup_version) return "the backup format is too new for this program";
     rest_ = std::span{frame_}.subspan(frame_overhead);
     if (length < 8 + 8 * numbers || number() != link_) return foreign;
     link_ = number_at(frame_.data() + checksum_offset, 8);

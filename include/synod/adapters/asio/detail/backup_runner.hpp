@@ -114,7 +114,7 @@ class backup_runner {
   }
   bool copy(std::string const& path, backup_output& file) {
     std::optional<backup_source> source;
-    on_loop(path, [&] { source.emplace(node_.log(), node_.current_metrics()); });
+    on_loop(path, [&] { source.emplace(node_.log(), node_.current_metrics(), node_.program()); });
     file.require_space(source->estimated_bytes());
     for (auto bytes = source->first_frame(); !bytes.empty();) {
       file.append(bytes);
