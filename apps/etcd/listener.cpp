@@ -31,6 +31,7 @@ class listener::state final : public connection_owner, public std::enable_shared
   }
 
   void start() {
+    if (is_stopped_) return;
     for (std::size_t i = 0; i < acceptors_.size(); ++i) await_clients(i);
     on_timer();
   }
@@ -214,11 +215,10 @@ listener::listener(boost::asio::io_context& loop,
                    std::vector<boost::asio::ip::tcp::acceptor> acceptors, routes served,
                    listener_options options)
     : state_(std::make_shared<state>(loop, std::move(acceptors), std::move(served),
-                                     std::move(options))) {
-  state_->start();
-}
+                                     std::move(options))) {}
 
 listener::~listener() { stop(); }
+void listener::start() { state_->start(); }
 void listener::set_has_leader(bool has_leader) { state_->set_has_leader(has_leader); }
 void listener::drain() { state_->drain(); }
 bool listener::is_drained() const { return state_->is_drained(); }

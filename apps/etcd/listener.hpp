@@ -25,8 +25,7 @@ struct listener_options {
   std::function<void(std::string_view topic, std::string_view text)> warn{};
 };
 
-/// Accepts connections from construction on. Must be destroyed before the loop and before whatever
-/// the handlers refer to.
+/// Must be destroyed before the loop and before whatever the handlers refer to.
 class listener {
  public:
   listener(boost::asio::io_context& loop, std::vector<boost::asio::ip::tcp::acceptor> acceptors,
@@ -35,6 +34,8 @@ class listener {
   listener& operator=(listener const&) = delete;
   ~listener();
 
+  /// Begins to accept connections. Until then they wait in the listen queue.
+  void start();
   /// While false, calls that require a leader are rejected, and such streams are closed.
   /// Initially true.
   void set_has_leader(bool has_leader);

@@ -13,8 +13,6 @@ using synod::call_status;
 
 namespace {
 
-constexpr std::int64_t max_imported_revision = INT64_MAX / 2;  // leaves room to count on
-
 bool is_current_import(machine const& state, std::uint64_t token) {
   return state.store->is_importing && token == state.incoming.token;
 }

@@ -21,6 +21,7 @@ namespace synod_etcd {
 /// Limits of the state. They decide results, so no option changes them.
 inline constexpr std::uint64_t max_item_bytes = 2'000'000;
 inline constexpr std::uint64_t max_txn_operations = 4096;
+inline constexpr std::int64_t max_imported_revision = INT64_MAX / 2;  // leaves room to count on
 
 /// Records a member's client URL, and forgets those of former members.
 struct publish_member {
@@ -37,12 +38,18 @@ struct set_alarm {
   bool is_raised = false;
 };
 
+/// Has no effect on a store that has reached `revision`.
+struct advance_revision {
+  static constexpr bool allowed_when_full = true;
+  std::int64_t revision = 0;
+};
+
 struct machine {
   using calls =
       synod::calls_with_parts<publish_member, set_alarm, lease_calls::grant, lease_calls::renew,
                               lease_calls::revoke, lease_calls::inspect, import_calls::begin,
                               import_calls::add, import_calls::read, import_calls::finish,
-                              lease_calls::renew_from>;
+                              lease_calls::renew_from, advance_revision>;
   using context = synod::context;
   using lease_outcome = synod::fallible<lease_calls::outcome>;
   static constexpr bool snapshot_by_copy = true;
@@ -60,6 +67,9 @@ struct machine {
   bool apply(set_alarm const& command) {
     return command.is_raised ? !alarms.insert(command.member).second
                              : alarms.erase(command.member) != 0;
+  }
+  void apply(context const& in, advance_revision const& command) {
+    if (command.revision <= max_imported_revision) store.state.advance_to(in, command.revision);
   }
 
   lease_outcome apply(context const& in, lease_calls::grant const& call);

@@ -10,6 +10,7 @@
 #include "apps/etcd/import.hpp"
 #include "apps/etcd/listener.hpp"
 #include "apps/etcd/maintenance.hpp"
+#include "apps/etcd/min_revision.hpp"
 #include "apps/etcd/monitoring.hpp"
 
 namespace synod_etcd {
@@ -69,6 +70,7 @@ void serve_clients(etcd_options const& options, synod_daemon::node_process& proc
   process.on_reload([&] {
     process.out().info(process.tls() ? "SIGHUP: reloading" : "SIGHUP: no TLS files to reload");
   });
+  reach_revision(self, options.min_revision, [&] { clients.start(); });
   process.run(address, [&] { drain_and_stop(self, clients); });
 }
 

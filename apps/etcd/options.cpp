@@ -17,8 +17,9 @@ constexpr char program_description[] =
     "One node of a replicated key-value store that etcd's v3 clients can use.\n"
     "Acknowledged writes are on the disks of a majority, and reads are linearizable.";
 
-std::optional<std::uint32_t> take_number(std::string_view& text) {
-  std::uint32_t number = 0;
+template <class Number = std::uint32_t>
+std::optional<Number> take_number(std::string_view& text) {
+  Number number = 0;
   auto const [end, wrong] = std::from_chars(text.data(), text.data() + text.size(), number);
   text.remove_prefix(static_cast<std::size_t>(end - text.data()));
   return wrong == std::errc{} ? std::optional{number} : std::nullopt;
@@ -59,6 +60,11 @@ std::string read_retention(std::string const& mode, std::string_view text, reten
   return {};
 }
 
+bool read_revision(std::string_view text, std::int64_t& into) {
+  into = take_number<std::int64_t>(text).value_or(-1);
+  return text.empty() && 0 <= into && into <= max_imported_revision;
+}
+
 bool is_client_url(std::string_view url) {
   return (url.starts_with("http://") || url.starts_with("https://")) &&
          synod::adapters::parse_peer_address(url.substr(url.find("//") + 2));
@@ -94,6 +100,7 @@ std::optional<synod_daemon::exit_code> parse_options(int count, char const* cons
   std::string certificates;
   std::string mode;
   std::string kept = "0";
+  std::string min_revision = "0";
 
   synod_daemon::node_flags flags{"synod-etcd", program_description, "the TLS files", into};
   flags.text("--advertise-client-url", into.advertised_url, "URL",
@@ -106,6 +113,9 @@ std::optional<synod_daemon::exit_code> parse_options(int count, char const* cons
   flags.choice("--auto-compaction-mode", mode, {"periodic", "revision"}, "unit of the retention");
   flags.text("--auto-compaction-retention", kept, "AMOUNT",
              "history to keep: a period such as 30m, or a number of revisions; by default all");
+  flags.text("--min-revision", min_revision, "NUMBER",
+             "after a restore: advance a lower revision to this one before serving clients; "
+             "keeps the keys, but discards the cluster's history");
   describe_limits(flags, into);
   flags.number("--client-timeout-ms", client_timeout_ms, 10, 86'400'000,
                "disconnect a client that stalls in a handshake or request");
@@ -117,6 +127,9 @@ std::optional<synod_daemon::exit_code> parse_options(int count, char const* cons
       return "--advertise-client-url: expected http://HOST:PORT or https://HOST:PORT";
     if (flags.is_given("--client-cert-auth") && certificates == "true" && into.certificate.empty())
       return "--client-cert-auth: needs --tls-certificate";
+    if (!read_revision(min_revision, into.min_revision))
+      return synod_daemon::text_of("--min-revision: expected a number up to ",
+                                   max_imported_revision);
     return read_retention(mode, kept, into.history);
   });
 

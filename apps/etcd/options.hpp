@@ -2,6 +2,7 @@
 // The command line of synod-etcd.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include "apps/daemon/node_options.hpp"
@@ -15,6 +16,7 @@ struct etcd_options : synod_daemon::node_options {
   member_settings settings;
   transport_limits transport;
   retention history;
+  std::int64_t min_revision = 0;
   std::string advertised_url;
   bool requires_client_certificate = true;
 

@@ -159,6 +159,58 @@ class LikeEtcd(WatchTest):
             )
 
 
+class MinRevision(WatchTest):
+    def test_old_watches_fail_and_keys_remain(self):
+        node, least = self.start(), 5_000_000_000
+        node.call("/lease/grant", ID=7, TTL=600)
+        node.put("a", "old")
+        node.put("a", "kept", lease=7)
+        node.kill()
+        node.start("--min-revision", least)
+        self.assertEqual(node.put("b", "new")["header"]["revision"], str(least + 1))
+        self.assertEqual(node.get("a", revision=least), "kept")
+        for lost in (2, 100, least):
+            ended = self.watch(node, "a", start_revision=lost).next()
+            self.assertEqual(ended["compact_revision"], str(least + 1))
+        self.assertIn("header", node.call("/maintenance/defragment"))
+        node.kill()
+        node.start("--min-revision", least)  # has no further effect
+        stream = self.watch(node, "a", "c", start_revision=least + 1)
+        self.assertEqual(stream.next()["events"], [f"b=new@{least + 1}"])
+        node.call("/lease/revoke", ID=7)
+        self.assertEqual(stream.next()["events"], [f"a-@{least + 2}"])
+
+    def test_a_follower_advances_the_cluster(self):
+        leader, follower, _ = self.start_cluster()
+        stream = self.watch(leader, "a")
+        follower.kill()
+        follower.start("--min-revision", 1000)
+        self.assertEqual(follower.put("a", "v")["header"]["revision"], "1001")
+        self.assertEqual(leader.get("a", revision=1001), "v")
+        response = stream.next()  # it has missed nothing, so it may continue
+        self.assertTrue(response.get("canceled") or response["events"] == ["a=v@1001"])
+
+    def test_no_client_is_served_before_the_revision_is_reached(self):
+        other, node = self.start_cluster(size=2)
+        other.kill()
+        node.kill()
+        node.start("--min-revision", 1000)
+        self.assertEqual(node.stop(), 0)
+        node.start("--min-revision", 1000)
+        early = node.connect()
+        self.addCleanup(early.close)
+        early.request("POST", "/v3/kv/range", json.dumps(ALL | {"serializable": True}))
+        other.start()
+        self.assertEqual(json.load(early.getresponse())["header"]["revision"], "1000")
+
+    def test_invalid_numbers_are_rejected(self):
+        for text in ("-1", "1e9", 2**62, 2**64):
+            node = self.member(f"--min-revision={text}")
+            node.spawn()
+            node.wait_for("--min-revision: expected a number")
+            self.assertEqual(node.process.wait(), 2)
+
+
 class Serving(WatchTest):
     def test_progress_follows_the_events(self):
         node = self.start("--watch-progress-ms", 100)

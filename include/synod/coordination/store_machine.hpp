@@ -50,7 +50,7 @@ struct store_machine {
 
   synod::detail::mvcc::versions data{};
   synod::detail::mvcc::compaction compacted{};
-  /// The revision at which `data` was copied from another store. Its events are unknown.
+  /// The revision that an import or `advance_to` has set. Its events are unknown.
   std::int64_t imported_revision = 0;
   /// While that copy is incomplete, reads, writes and watches are rejected as `busy`.
   bool is_importing = false;
@@ -209,6 +209,14 @@ struct store_machine {
     compacted = {.revision = revision, .retained = revision, .checkpoint = revision};
     imported_revision = revision;
     in.wake(compaction_space, "");
+  }
+
+  /// Jumps forward to `revision` and compacts all history, so that every earlier watch fails.
+  void advance_to(context const& in, std::int64_t revision) {
+    if (is_importing || revision <= data.revision()) return;
+    data.next = {revision + 1};
+    imported_revision = revision;
+    compact(in, revision);
   }
 
   void lease_ended(context const& in, lease_id ended) {
