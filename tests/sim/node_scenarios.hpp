@@ -62,8 +62,68 @@ class scripted_group {
     }
     expect_fenced_on(copy);
   }
+  /// A follower still has a link to the removed node when its ID joins again.
+  void reuse_id_behind_stale_link() {
+    std::size_t const leader = bootstrap({1, 2, 3});
+    std::size_t const reused = after(leader);
+    std::size_t const follower = after(reused);
+    cut(reused, follower);
+    remove_and_rejoin(reused, leader, {1, 2, 3});
+    net_.heal();
+    write(reused);
+    kill(leader);
+    write(follower);
+  }
+  /// Node 4 knows only the first disk of node 5, and keeps the cluster provisional.
+  void reuse_id_beside_lagging_node() {
+    std::vector<std::size_t> const all{1, 2, 3, 4, 5};
+    std::size_t const leader = bootstrap(all, 3);
+    group_.start(4);
+    write(4);
+    for (std::size_t const id : {1u, 2u, 3u}) cut(id, 4);
+    group_.start(5);
+    write(5);
+    remove_and_rejoin(5, leader, all);
+    sim_.run_for(seconds(5));
+    net_.heal();
+    write(4);
+    write(5);
+  }
+  /// Only the deposed leader has the entry that adds node 4. It must still reject a second disk.
+  void wipe_during_truncated_join() {
+    std::size_t const leader = bootstrap({1, 2, 3});
+    auto const& log = group_.slots[after(leader)].disk->store->live();
+    log_index const last = log.last();
+    install(4, {leader, 4}, true);
+    group_.start(4);
+    await("the new list of nodes", [&] { return log.last() > last; });
+    for (std::size_t const id : {after(leader), after(after(leader))})
+      net_.between(leader, id).cut_until = sim_.now() + seconds(2);
+    await("the new configuration", [&] { return has_member(leader, 4); });
+    kill(4);
+    group_.insert_empty_disk(4).replaces_wiped = true;
+    group_.start(4);
+    sim_.run_for(seconds(10));
+  }
 
  private:
+  void remove_and_rejoin(std::size_t id, std::size_t leader, std::vector<std::size_t> const& all) {
+    group_.slots[id].may_be_removed = true;
+    running(leader).amend_nodes({}, {id});
+    await("the removal", [&] { return group_.slots[id].disk->is_removed; });
+    kill(id);
+    rejoin(id, leader, all);
+    await("the reused ID to join", [&] { return has_member(leader, id); });
+    sim_.run_for(milliseconds(200));
+  }
+  node_sim::disk_record& rejoin(std::size_t id, std::size_t leader,
+                                std::vector<std::size_t> const& all) {
+    node_sim::disk_record& disk = *install(id, all, true).disk;
+    disk.reuses_id = true;
+    group_.start(id);
+    running(leader).amend_nodes({*adapters::find_node(running(id).nodes(), {id})}, {});
+    return disk;
+  }
   /// Node 2 replaces node 1. A new node 1 gets the configuration {1}, and loses its leader.
   bool rejoin_with_first_entry() {
     bootstrap({1});
@@ -73,10 +133,7 @@ class scripted_group {
     await("the replacement", [&] { return group_.slots[1].disk->is_removed; });
     write(2);
     if (sim_.is_over()) return false;
-    node_sim::disk_record& disk = *install(1, {1, 2}, true).disk;
-    disk.reuses_id = true;
-    group_.start(1);
-    running(2).amend_nodes({*adapters::find_node(running(1).nodes(), {1})}, {});
+    node_sim::disk_record const& disk = rejoin(1, 2, {1, 2});
     await("the first entry", [&] { return disk.store->live().last() != log_index{}; });
     cut(1, 2);
     if (running(1).view().members.members.size() != 1) sim_.fail("the log is not partial");
@@ -111,12 +168,12 @@ class scripted_group {
     });
   }
 
-  /// Returns the leader.
-  std::size_t bootstrap(std::vector<std::size_t> const& ids) {
+  /// Starts the nodes up to `last_started`. Returns the leader.
+  std::size_t bootstrap(std::vector<std::size_t> const& ids, std::size_t last_started = SIZE_MAX) {
     group_.initial_members = ids.size();
     for (std::size_t const id : ids) {
       install(id, ids, false);
-      group_.start(id);
+      if (id <= last_started) group_.start(id);
     }
     write(1);
     return static_cast<std::size_t>(running(1).view().role.leader.value_or(node_id{1}).value);
@@ -152,6 +209,9 @@ class scripted_group {
   }
   node_sim::running_service& running(std::size_t id) { return *group_.slots[id].run->service; }
   bool leads(std::size_t id) { return group_.slots[id].is_up() && running(id).view().role.leads; }
+  bool has_member(std::size_t at, std::size_t id) {
+    return group_.slots[at].is_up() && running(at).view().members.find({id}) != nullptr;
+  }
   static std::size_t after(std::size_t id) { return id % 3 + 1; }
 
   node_sim::world& sim_;
@@ -167,6 +227,9 @@ struct node_scenario {
 
 inline constexpr node_scenario node_scenarios[] = {
     {"reused ID of a sole voter", &scripted_group::reuse_id_of_sole_voter},
+    {"reused ID behind a stale link", &scripted_group::reuse_id_behind_stale_link},
+    {"reused ID beside a lagging node", &scripted_group::reuse_id_beside_lagging_node},
+    {"wipe during a truncated join", &scripted_group::wipe_during_truncated_join},
     {"forced recovery of a partial log", &scripted_group::recover_partial_log},
     {"reverted follower", &scripted_group::revert_follower},
     {"reverted leader", &scripted_group::revert_leader},

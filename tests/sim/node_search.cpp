@@ -47,8 +47,10 @@ constexpr char const* mutants[] = {"histories_mix",
                                    "session_executes_again"};
 
 /// These must fail a script.
-constexpr char const* script_mutants[] = {"reused_ids_lead_early", "recovered_joiner_never_leads",
-                                          "marks_die_with_their_witness", "leaders_leave_no_mark"};
+constexpr char const* script_mutants[] = {
+    "reused_ids_lead_early",         "recovered_joiner_never_leads", "marks_die_with_their_witness",
+    "leaders_leave_no_mark",         "truncation_removes_nodes",     "stale_links_keep_disks",
+    "lagging_peers_fence_reused_ids"};
 
 constexpr std::string_view required_coverage[] = {"bootstrap: all",
                                                   "bootstrap: majority",

@@ -68,12 +68,12 @@ inline void note_departure(any_log& log, node_id peer) {
   log.put_note(incarnation_note(peer), (disk ? std::to_string(*disk) : "") + left_mark);
 }
 /// A node has become a member. True: the disk that it had when it left is forgotten. It is not
-/// where the node `is_connected`, and so still has it.
-inline bool note_arrival(any_log& log, node_id peer, bool is_connected) {
+/// if the caller knows that the node `has_same_disk`.
+inline bool note_arrival(any_log& log, node_id peer, bool has_same_disk) {
   auto const disk = noted_incarnation(log, peer);
   bool const was_away = has_left(log, peer) || disk == 0u;  // 0: `go_on_alone`
   if (!disk && !was_away) return false;
-  bool const forgets = SYNOD_MUTANT(forgets_disks_of_newcomers, was_away && !is_connected, true);
+  bool const forgets = SYNOD_MUTANT(forgets_disks_of_newcomers, was_away && !has_same_disk, true);
   log.put_note(incarnation_note(peer), forgets || !disk ? "" : std::to_string(*disk));
   return forgets;
 }

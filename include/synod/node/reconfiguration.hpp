@@ -149,8 +149,9 @@ class reconfiguration {
   }
   void members_changed() {
     auto const& who = members().who;
-    members_at_ = members().at;
     bool const is_news = who != last_members_;  // a snapshot moves `at`, whatever it says
+    undo_truncated_change();
+    members_at_ = members().at;
     forget_disks(who);
     if (members_at_.index == log_index{1}) return;
     transport_.follow_log();
@@ -162,17 +163,37 @@ class reconfiguration {
     }
     if (is_news) reports_.info("the nodes are now: " + to_text(who));
   }
+  /// A configuration that was overwritten has neither added nor removed a node.
+  void undo_truncated_change() {
+    if (SYNOD_MUTANT(truncation_removes_nodes, members_at_.index <= log_.base().index, true))
+      return;
+    auto const run = log_.run_at(members_at_.index);
+    if (run && run->first.ballot == members_at_.ballot) return;
+    auto const before = log_.configuration_before(members_at_.index);
+    if (!before) return;
+    for (group_member const& one : before->who.members) {
+      if (last_members_.find(one.node) == nullptr) note_arrival(log_, one.node, true);
+    }
+    last_members_ = before->who;
+  }
   /// Only a node that has left the group may come back with another disk.
   void forget_disks(membership const& who) {
     for (group_member const& one : last_members_.members) {
       if (who.find(one.node) == nullptr) note_departure(log_, one.node);
     }
     for (group_member const& one : who.members) {
-      if (last_members_.find(one.node) != nullptr) continue;
-      if (note_arrival(log_, one.node, transport_.is_connected(one.node)))
-        transport_.forget_life(one.node);
+      if (last_members_.find(one.node) == nullptr) admit(one.node);
     }
     last_members_ = who;
+  }
+  /// An open link may lead to the ID's previous holder, so only a new handshake shows the disk.
+  void admit(node_id node) {
+    constexpr bool can_reconnect = requires { transport_.reconnect(node); };
+    bool const has_same_disk =
+        transport_.is_connected(node) && SYNOD_MUTANT(stale_links_keep_disks, !can_reconnect, true);
+    if (!note_arrival(log_, node, has_same_disk)) return;
+    transport_.forget_life(node);
+    if constexpr (can_reconnect) transport_.reconnect(node);
   }
 
   // --- joining ---

@@ -71,7 +71,12 @@ class history_guard {
     if (is_for_a_copy(answer.why)) {
       if (answer.found == std::to_string(log_.current_life().value)) fence(answer, old_copy_note);
     } else if (answer.why == hello_refusal::another_incarnation) {
-      if (answer.found == std::to_string(log_.incarnation()) && (is_new || yields()))
+      // A node that joined is also rejected by peers that only know the previous holder of its ID.
+      bool const is_initial =
+          SYNOD_MUTANT(lagging_peers_fence_reused_ids,
+                       history_.disk_of(options_.self) == log_.incarnation(), true);
+      if (answer.found == std::to_string(log_.incarnation()) &&
+          (is_new || (is_initial && yields())))
         abandon_history(answer);
     } else if (answer.why == hello_refusal::another_history) {
       if (yields()) abandon_history(answer);

@@ -62,6 +62,12 @@ class peer_table final : private link_events {
   void forget_life(node_id node) {
     if (peer* const p = find(node)) p->life.reset();
   }
+  /// Closes the open link, if any, after the current event. The nodes then connect as usual.
+  void reconnect(node_id node) {
+    if (open_link(node) == nullptr) return;
+    reconnecting_.push_back(node);
+    reconnect_alarm_.set({});
+  }
   void set_founders(std::string founders) { self_.founders = std::move(founders); }
   std::string founders_of(node_id node) {
     connection const* const link = open_link(node);
@@ -104,6 +110,7 @@ class peer_table final : private link_events {
     unmet_alarm_.cancel();
     redial_alarm_.cancel();
     loopback_alarm_.cancel();
+    reconnect_alarm_.cancel();
     for (peer& p : peers_) {
       if (p.link)
         p.link->close_with(frame_kind::refusal, peer_refusal{hello_refusal::stops, {}, {}});
@@ -454,6 +461,15 @@ class peer_table final : private link_events {
     handler_.on_disconnected(p.location.node, how, reason);
   }
 
+  void close_reconnecting() {
+    for (node_id const node : std::exchange(reconnecting_, {})) {
+      connection* const link = open_link(node);
+      if (is_stopped_ || link == nullptr) continue;
+      link->flush_and_close();
+      lost(*find(node), "reconnecting, because its ID has joined again");
+    }
+  }
+
   void dial_again(peer& p) {
     if (has_to_dial(p) && !std::exchange(p.is_dialling, true)) redial(p, now() + p.pause.next());
   }
@@ -573,6 +589,8 @@ class peer_table final : private link_events {
   cluster_node::alarm unmet_alarm_{host_, [this] { look_for_unmet(); }};
   cluster_node::alarm redial_alarm_{host_, [this] { redial_due_peers(); }};
   cluster_node::alarm loopback_alarm_{host_, [this] { deliver_to_self(); }};
+  cluster_node::alarm reconnect_alarm_{host_, [this] { close_reconnecting(); }};
+  std::vector<node_id> reconnecting_;
   std::vector<loopback_message> loopback_;
   std::deque<peer> peers_;  // a handler may add one while a reference to another is in use
   std::vector<std::shared_ptr<connection>> strangers_;  // not open, the oldest first
