@@ -59,8 +59,8 @@ class any_handler {
     F function;
   };
 
-  // Fits a std::function, whose size depends on the standard library, and a few pointers.
-  alignas(std::max_align_t) std::byte room_[sizeof(std::function<void()>) + 40];
+  // Fits a std::function, whose size depends on the standard library, a few pointers and padding.
+  alignas(std::max_align_t) std::byte room_[sizeof(std::function<void()>) + 56];
   base* held_;
 };
 
