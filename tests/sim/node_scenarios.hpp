@@ -89,6 +89,37 @@ class scripted_group {
     write(4);
     write(5);
   }
+  /// Node 3 has only the first configuration, in which it and a reused ID are a majority.
+  void reuse_id_beside_obsolete_candidate() {
+    constexpr std::size_t reused = 1;
+    constexpr std::size_t leader = 2;
+    group_.initial_members = 3;
+    for (std::size_t const id : {1u, 2u, 3u})
+      install(id, {1, 2, 3}, false).options.election_timeout =
+          milliseconds(id == leader ? 300 : 900);
+    group_.start(leader);
+    group_.start(3);
+    sim_.run_for(milliseconds(150));  // they connect, but elect nobody yet
+    cut(leader, 3);
+    kill(3);
+    group_.start(reused);
+    write(leader);
+    install(4, {leader, 4}, true);
+    group_.start(4);
+    write(4);
+    remove(reused, leader);
+    if (sim_.is_over()) return;
+    node_sim::disk_record const& disk = rejoin(reused, leader, {1, 2, 3});
+    await("the first entry", [&] { return disk.store->live().last() != log_index{}; });
+    net_.heal();
+    for (std::size_t const id : {reused, std::size_t{3}}) {
+      cut(id, leader);
+      cut(id, 4);
+    }
+    group_.start(3);
+    sim_.run_for(seconds(5));
+    if (leads(3) || leads(reused)) sim_.fail("an obsolete configuration elects a leader");
+  }
   /// Only the deposed leader has the entry that adds node 4. It must still reject a second disk.
   void wipe_during_truncated_join() {
     std::size_t const leader = bootstrap({1, 2, 3});
@@ -107,11 +138,14 @@ class scripted_group {
   }
 
  private:
-  void remove_and_rejoin(std::size_t id, std::size_t leader, std::vector<std::size_t> const& all) {
+  void remove(std::size_t id, std::size_t leader) {
     group_.slots[id].may_be_removed = true;
     running(leader).amend_nodes({}, {id});
     await("the removal", [&] { return group_.slots[id].disk->is_removed; });
     kill(id);
+  }
+  void remove_and_rejoin(std::size_t id, std::size_t leader, std::vector<std::size_t> const& all) {
+    remove(id, leader);
     rejoin(id, leader, all);
     await("the reused ID to join", [&] { return has_member(leader, id); });
     sim_.run_for(milliseconds(200));
@@ -229,6 +263,7 @@ inline constexpr node_scenario node_scenarios[] = {
     {"reused ID of a sole voter", &scripted_group::reuse_id_of_sole_voter},
     {"reused ID behind a stale link", &scripted_group::reuse_id_behind_stale_link},
     {"reused ID beside a lagging node", &scripted_group::reuse_id_beside_lagging_node},
+    {"reused ID beside an obsolete candidate", &scripted_group::reuse_id_beside_obsolete_candidate},
     {"wipe during a truncated join", &scripted_group::wipe_during_truncated_join},
     {"forced recovery of a partial log", &scripted_group::recover_partial_log},
     {"reverted follower", &scripted_group::revert_follower},

@@ -48,9 +48,10 @@ constexpr char const* mutants[] = {"histories_mix",
 
 /// These must fail a script.
 constexpr char const* script_mutants[] = {
-    "reused_ids_lead_early",         "recovered_joiner_never_leads", "marks_die_with_their_witness",
-    "leaders_leave_no_mark",         "truncation_removes_nodes",     "stale_links_keep_disks",
-    "lagging_peers_fence_reused_ids"};
+    "reused_ids_lead_early",          "recovered_joiner_never_leads",
+    "marks_die_with_their_witness",   "leaders_leave_no_mark",
+    "truncation_removes_nodes",       "stale_links_keep_disks",
+    "lagging_peers_fence_reused_ids", "joiners_elect_obsolete_nodes"};
 
 constexpr std::string_view required_coverage[] = {"bootstrap: all",
                                                   "bootstrap: majority",

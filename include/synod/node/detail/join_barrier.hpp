@@ -16,7 +16,8 @@
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
 /// The core does not campaign below that position (raft/detail/join_position.hpp). It still votes,
-/// because the leader may promote it while the last entries are in flight.
+/// because the leader may promote it while the last entries are in flight, but only for a node
+/// that has reached that position.
 class join_barrier {
  public:
   explicit join_barrier(any_log& log)
@@ -27,7 +28,7 @@ class join_barrier {
   bool accepts([[maybe_unused]] Message const& message) {
     if constexpr (std::same_as<Message, raft::message>) {
       has_entries_ = has_entries_ || log_.base().index != log_index{} || log_.run_at({1});
-      if (has_entries_) return true;
+      if (has_entries_) return !is_obsolete_candidate(message);
       using type = raft::message_type;
       if (message.term < joined_at_.ballot) return false;
       if (message.type != type::append) return message.type == type::snapshot;
@@ -41,6 +42,15 @@ class join_barrier {
   }
 
  private:
+  /// Such a node may count this one as the previous holder of its ID, in an old configuration.
+  bool is_obsolete_candidate(raft::message const& message) const {
+    if (SYNOD_MUTANT(joiners_elect_obsolete_nodes, message.type != raft::message_type::pre_vote,
+                     true))
+      return false;
+    bool const has_caught_up =
+        joined_at_.index <= log_.base().index || log_.run_at(joined_at_.index);
+    return !has_caught_up && synod::detail::is_replaying_history(log_, message.position);
+  }
   void record(log_position at) {
     joined_at_ = at;
     // A failure stops the node before it stores an entry.

@@ -62,9 +62,8 @@ class peer_table final : private link_events {
   void forget_life(node_id node) {
     if (peer* const p = find(node)) p->life.reset();
   }
-  /// Closes the open link, if any, after the current event. The nodes then connect as usual.
+  /// Closes the node's link and half-done handshakes after the current event. It may connect again.
   void reconnect(node_id node) {
-    if (open_link(node) == nullptr) return;
     reconnecting_.push_back(node);
     reconnect_alarm_.set({});
   }
@@ -463,6 +462,11 @@ class peer_table final : private link_events {
 
   void close_reconnecting() {
     for (node_id const node : std::exchange(reconnecting_, {})) {
+      std::erase_if(strangers_, [&](auto const& c) {
+        if (c->stage != link_stage::ready_awaited || c->hello->from.node != node) return false;
+        c->close();
+        return true;
+      });
       connection* const link = open_link(node);
       if (is_stopped_ || link == nullptr) continue;
       link->flush_and_close();
