@@ -437,7 +437,7 @@ TEST_CASE("newcomers join and replace by themselves, at once, each knowing one n
 }
 
 TEST_CASE("a node that has joined, and lost its disk, does not come back under its number",
-          "[service][nodes][S09][forgets_disks_of_newcomers]") {
+          "[service][nodes][S09]") {
   test::scratch_directory disks;
   changing_service group;
   group.data = disks.log();
@@ -451,7 +451,7 @@ TEST_CASE("a node that has joined, and lost its disk, does not come back under i
 }
 
 TEST_CASE("a disk is forgotten only where its node has left, and comes back without it",
-          "[service][nodes][S09]") {
+          "[service][nodes][S09][forgets_disks_of_newcomers]") {
   any_log log{std::make_shared<memory_disk>(1)};
   node_id const peer{2};
   log.put_note(incarnation_note(peer), "77");
