@@ -55,7 +55,7 @@ def strangers_among_peers(context):
                     said = [line for node in cluster.nodes
                             for line in node.log_text()[before[node.number]:].splitlines()]
                     refusals = [line for line in said + stranger.log_text().splitlines()
-                                if "refuse" in line or "reject" in line]
+                                if "refuse" in line or "it rejects this node" in line]
                     expect(refusals, f"nobody says that the stranger ({name}) was refused")
                     say(f"{name}: {refusals[0].strip()}")
                     expect(len(said) < 60, f"{len(said)} lines of log because of one stranger")
