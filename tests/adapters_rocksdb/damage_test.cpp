@@ -50,6 +50,9 @@ struct written {
 written write_some(std::string const& path, std::uint64_t seed, int deeds, bool open_end) {
   written all;
   rocksdb_log log = open_log(path);
+  // A background thread deletes the first write-ahead log, which `open` has flushed.
+  auto const is_wal = [](fs::path const& file) { return file.extension() == ".log"; };
+  REQUIRE(comes_true([&] { return std::count_if(fs::directory_iterator(path), {}, is_wal) == 1; }));
   REQUIRE(all.memory.bootstrap(three()));
   REQUIRE(log.bootstrap(three()));
   life const in_life = log.recover()->life;

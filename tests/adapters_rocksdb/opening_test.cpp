@@ -21,11 +21,7 @@ std::uintmax_t size_of(std::string const& directory) {
 }
 /// RocksDB frees what is dropped in threads of its own.
 bool comes_below(std::uintmax_t bytes, std::string const& directory) {
-  for (int wait = 0; wait < 3000; ++wait) {
-    if (size_of(directory) < bytes) return true;
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  }
-  return false;
+  return comes_true([&] { return size_of(directory) < bytes; });
 }
 
 }  // namespace
@@ -116,7 +112,7 @@ TEST_CASE("no log files of RocksDB's pile up, and space that was freed is given 
     settle_on_disk(log);
   }
   CHECK(comes_below(16u << 20, here.log()));
-  CHECK(log.memory_bytes() < (8u << 20));
+  CHECK(comes_true([&] { return log.memory_bytes() < (8u << 20); }));
   CHECK_FALSE(fs::exists(fs::path(here.log()) / "LOG"));
 }
 

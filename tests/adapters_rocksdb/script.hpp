@@ -18,6 +18,16 @@ using adapters::rocksdb_options;
 using durable_log = rocksdb_log;
 using durable_log_options = rocksdb_options;
 
+/// Waits for RocksDB's background threads. The deadline only guards against a hang.
+inline bool comes_true(auto const& condition) {
+  auto const deadline = std::chrono::steady_clock::now() + std::chrono::minutes(2);
+  while (!condition()) {
+    if (std::chrono::steady_clock::now() > deadline) return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds(2));
+  }
+  return true;
+}
+
 /// The files of a log that is open, as a crash at this moment leaves them. RocksDB writes and drops
 /// files in the background: the copy is made again until none came, grew or went meanwhile.
 inline void copy_live(fs::path const& from, fs::path const& to) {
