@@ -773,8 +773,10 @@ set(SYNOD_RANGES_HEADERS
 
 # synod::rocksdb: what needs RocksDB
 set(SYNOD_ROCKSDB_HEADERS
+  synod/adapters/rocksdb/detail/directory_guard.hpp
   synod/adapters/rocksdb/detail/disk_edit.hpp
   synod/adapters/rocksdb/detail/format_1.hpp
+  synod/adapters/rocksdb/detail/guarded_environment.hpp
   synod/adapters/rocksdb/detail/loading.hpp
   synod/adapters/rocksdb/detail/log_writer.hpp
   synod/adapters/rocksdb/detail/migration.hpp

@@ -66,13 +66,26 @@ class directory_watch {
     if (cause.empty() || !path_.starts_with('/')) return {};
     if (struct stat root{}; ::stat("/", &root) != 0 || !is_same_file(root, root_))
       return {};  // chroot
-    return path_ + ": the data directory " + cause;
+    return describe(cause);
+  }
+  /// For a store that opens its files by path: also reports another directory after `chroot`.
+  std::string check_before_use(int directory) const {
+    if (::access(path_.c_str(), F_OK) != 0) return check(directory);
+    std::string const cause = check_link(AT_FDCWD, path_, directory);
+    return cause.empty() ? cause : describe(cause);
   }
 
  private:
+  std::string describe(std::string const& cause) const {
+    return path_ + ": the data directory " + cause;
+  }
+
   std::string path_;
   struct stat root_{};
 };
+
+/// How long a path may lead elsewhere, as while a symbolic link is recreated.
+inline constexpr std::chrono::milliseconds path_grace_period{200};
 
 /// Runs a check once a second. A finding counts once a second run confirms it, so a symbolic link
 /// that is being recreated raises no alarm.
@@ -84,7 +97,7 @@ class periodic_check {
   /// `check()` and the result are empty if all is well.
   std::string run(auto&& check) {
     std::string const found = check();
-    due_ = clock::now() + (found.empty() ? period : period / 5);
+    due_ = clock::now() + (found.empty() ? period : path_grace_period);
     return std::exchange(previous_, found) == found ? found : std::string{};
   }
 

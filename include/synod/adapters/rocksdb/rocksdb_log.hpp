@@ -271,7 +271,7 @@ class rocksdb_log : public completes_writes {
           incarnation(all.content.identity->incarnation),
           cache(std::move(all.cache)),
           notes(std::move(all.content.notes)),
-          writer(std::move(all.db), options, all.content.now) {}
+          writer(std::move(all.env), std::move(all.db), options, all.content.now) {}
 
     log_table log;
     array_queue<detail::piece_ref> pieces;

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "synod/adapters/detail/directory_watch.hpp"
-#include "synod/adapters/files/posix_files.hpp"
+#include "synod/adapters/rocksdb/detail/directory_guard.hpp"
 #include "synod/base/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -26,15 +26,15 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// Use it between writes, through `periodic_check`: a compaction may delete a file during a run.
 class database_check {
  public:
-  explicit database_check(::rocksdb::DB& db)
+  database_check(::rocksdb::DB& db, directory_guard const& guard)
       : db_(db),
-        watch_(db.GetName()),
-        directory_(::open(watch_.path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)),
-        has_files_(::faccessat(directory_.get(), "CURRENT", F_OK, 0) == 0) {
+        watch_(guard.watch()),
+        directory_(guard.directory()),
+        has_files_(::faccessat(directory_, "CURRENT", F_OK, 0) == 0) {
     (void)run(0);
   }
 
-  std::string check_directory() const { return watch_.check(directory_.get()); }
+  std::string check_directory() const { return watch_.check(directory_); }
   /// The path and what happened to it; empty if all is well. `writes` counts completed writes.
   std::string run(std::uint64_t writes) {
     if (std::string cause = check_directory(); !cause.empty() || !has_files_) return cause;
@@ -51,7 +51,7 @@ class database_check {
     for (std::string const& name : names) {
       if (name.starts_with("/OPTIONS")) continue;  // recovery does not read it
       struct stat now{};
-      if (::fstatat(directory_.get(), name.c_str() + 1, &now, 0) != 0) {
+      if (::fstatat(directory_, name.c_str() + 1, &now, 0) != 0) {
         if (errno == ENOENT) return describe(name, "deleted or moved");
         continue;
       }
@@ -79,8 +79,8 @@ class database_check {
   }
 
   ::rocksdb::DB& db_;
-  directory_watch watch_;
-  owned_descriptor directory_;
+  directory_watch const& watch_;
+  int directory_;
   bool has_files_;  // a custom Env may keep them elsewhere
   std::map<std::string, struct stat> seen_;
   std::uint64_t writes_ = 0;

@@ -24,10 +24,10 @@
 
 #include "synod/adapters/rocksdb/detail/database_check.hpp"
 #include "synod/adapters/rocksdb/detail/disk_edit.hpp"
+#include "synod/adapters/rocksdb/detail/guarded_environment.hpp"
 #include "synod/adapters/rocksdb/rocksdb_options.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
-#include "synod/base/mutant.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -44,8 +44,10 @@ struct outgoing_snapshot {
 /// and no later one is tried (a sync that failed once says nothing when it is repeated).
 class log_writer {
  public:
-  log_writer(std::unique_ptr<::rocksdb::DB> db, rocksdb_options options, disk_state const& now)
-      : db_(std::move(db)),
+  log_writer(std::unique_ptr<guarded_environment> env, std::unique_ptr<::rocksdb::DB> db,
+             rocksdb_options options, disk_state const& now)
+      : env_(std::move(env)),
+        db_(std::move(db)),
         options_(std::move(options)),
         now_(now),
         noted_(now.state.commit.value) {
@@ -60,10 +62,6 @@ class log_writer {
     }
     wake_.notify_one();
     thread_.join();
-    // Closing deletes the files at this path that RocksDB does not know, which may be another
-    // log's.
-    if (SYNOD_MUTANT(rocksdb_cleans_a_replaced_directory, !files_.check_directory().empty(), false))
-      db_->DisableFileDeletions().PermitUncheckedError();
   }
   log_writer(log_writer const&) = delete;
   log_writer& operator=(log_writer const&) = delete;
@@ -253,8 +251,8 @@ class log_writer {
     }
     if (!status.ok()) {
       failure_ = status.ToString();
-      if (std::string const cause = files_.check_directory(); !cause.empty())
-        failure_ += "; " + cause;
+      std::string const cause = files_.check_directory();
+      if (!cause.empty() && failure_.find(cause) == std::string::npos) failure_ += "; " + cause;
       failed_.store(true, std::memory_order_release);
     }
     writing_ = false;
@@ -295,6 +293,7 @@ class log_writer {
   // on.
   static constexpr std::size_t full_batch_bytes = 4u << 20;
 
+  std::unique_ptr<guarded_environment> env_;  // outlives the database
   std::unique_ptr<::rocksdb::DB> db_;
   rocksdb_options options_;
   ::rocksdb::WriteOptions sync_;
@@ -318,7 +317,7 @@ class log_writer {
   // The thread's own.
   finished_batch in_hand_;
   periodic_check checks_;
-  database_check files_{*db_};
+  database_check files_{*db_, env_->guard()};
   std::uint64_t freed_for_ = 0;  // the snapshot behind which files were freed last
   // Between the threads.
   std::atomic<std::uint64_t> noted_;

@@ -4,11 +4,13 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <fcntl.h>
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/table.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -19,6 +21,7 @@
 
 #include "synod/adapters/detail/directory_watch.hpp"
 #include "synod/adapters/detail/private_directory.hpp"
+#include "synod/adapters/rocksdb/detail/guarded_environment.hpp"
 #include "synod/adapters/rocksdb/detail/loading.hpp"
 #include "synod/adapters/rocksdb/detail/migration.hpp"
 #include "synod/adapters/rocksdb/detail/open_database.hpp"
@@ -37,6 +40,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 
 /// A database and all that was read from it. The cache is here to be asked for its size.
 struct opened {
+  std::unique_ptr<guarded_environment> env;  // outlives the database
   std::unique_ptr<::rocksdb::DB> db;
   std::shared_ptr<::rocksdb::Cache> cache;
   std::shared_ptr<quiet_logger> warnings;
@@ -75,6 +79,7 @@ class opening {
   result<opened> run() {
     if (auto const bad = check_options(); bad.code != errc::ok) return bad;
     if (auto const bad = make_directory(); bad.code != errc::ok) return bad;
+    if (auto const bad = guard_directory(); bad.code != errc::ok) return bad;
     directory_lock lock(path_);
     if (!lock.status().ok()) return lock_error(lock.status());
     bool const exists = std::filesystem::exists(path_ + "/CURRENT");
@@ -133,6 +138,17 @@ class opening {
     return {};
   }
 
+  error guard_directory() {
+    owned_descriptor directory{::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (!directory) {
+      return say(errc::write_failed, "cannot be read", std::generic_category().message(errno));
+    }
+    ::rocksdb::Env* const inner =
+        options_.env != nullptr ? options_.env : private_files_environment();
+    env_ = std::make_unique<guarded_environment>(*inner, path_, std::move(directory));
+    return {};
+  }
+
   error lock_error(::rocksdb::Status const& status) {
     std::string const text = status.ToString();
     bool const held = text.find("lock hold by current process") != std::string::npos ||
@@ -176,7 +192,7 @@ class opening {
     table.block_size = 16u << 10;
     table.format_version = 5;  // RocksDB 7.8 reports later table formats as corruption
     ::rocksdb::Options o;
-    o.env = options_.env != nullptr ? options_.env : private_files_environment();
+    o.env = env_.get();
     o.table_factory.reset(::rocksdb::NewBlockBasedTableFactory(table));
     all.warnings = std::make_shared<quiet_logger>();
     o.info_log = all.warnings;
@@ -274,6 +290,7 @@ class opening {
     if (all.content.format != format_version) {
       if (auto const bad = migrate(all); bad.code != errc::ok) return bad;
     }
+    all.env = std::move(env_);
     return std::move(all);
   }
 
@@ -313,6 +330,7 @@ class opening {
   log_identity const& who_;
   rocksdb_options const& options_;
   std::string& why_;
+  std::unique_ptr<guarded_environment> env_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
