@@ -54,6 +54,7 @@ synod_development_option(SYNOD_BUILD_BENCHMARKS "the benchmarks" benchmark)
 option(SYNOD_BUILD_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(SYNOD_BUILD_PROGRAMS "With the examples, the programs: server, tools and demo" ON)
 option(SYNOD_BUILD_FUZZERS "Build the fuzz targets (needs clang)" OFF)
+option(SYNOD_WITH_COMPILED "Build the compiled library by default, and install it" OFF)
 option(SYNOD_INSTALL "Install headers, CMake package and pkg-config file" ${PROJECT_IS_TOP_LEVEL})
 
 include(cmake/synod-headers.cmake)
@@ -102,8 +103,8 @@ add_library(synod::synod ALIAS synod)
 target_compile_features(synod INTERFACE cxx_std_20)
 target_link_libraries(synod INTERFACE Boost::headers xxHash::xxhash)
 target_sources(synod INTERFACE FILE_SET HEADERS BASE_DIRS include FILES ${SYNOD_HEADERS})
-set(fragments ${SYNOD_HEADERS}) # parts of headers, which CMake must not verify alone
-list(FILTER fragments INCLUDE REGEX "\\.inc$")
+set(fragments ${SYNOD_HEADERS} ${SYNOD_ASIO_HEADERS}) # parts of headers, which CMake must not verify alone
+list(FILTER fragments INCLUDE REGEX "\\.(inc|ipp)$")
 set_source_files_properties(${fragments} PROPERTIES LANGUAGE NONE)
 
 # synod::<component>: headers that need a part which not everybody has, and that part.
@@ -154,15 +155,10 @@ endfunction()
 synod_client_component(etcd synod-found::grpc)
 synod_client_component(redis synod-found::hiredis)
 
-# Programs share one node of each kind, which is compiled separately (docs/service.md):
-# synod-service-node and synod-sharded-node.
-if(SYNOD_WITH_ASIO AND (SYNOD_BUILD_TESTS OR SYNOD_BUILD_EXAMPLES OR SYNOD_BUILD_BENCHMARKS))
-  foreach(kind IN ITEMS service sharded)
-    file(CONFIGURE OUTPUT ${kind}_node.cpp CONTENT "#include \"synod/${kind}_implementation.hpp\"\n")
-    add_library(synod-${kind}-node STATIC EXCLUDE_FROM_ALL "${PROJECT_BINARY_DIR}/${kind}_node.cpp")
-    target_link_libraries(synod-${kind}-node PUBLIC synod::asio)
-    target_compile_definitions(synod-${kind}-node PUBLIC SYNOD_SEPARATE_COMPILATION)
-  endforeach()
+if(SYNOD_WITH_ASIO AND CMAKE_SYSTEM_NAME MATCHES "Linux|Darwin")
+  include(cmake/synod-library.cmake)
+elseif(SYNOD_WITH_COMPILED)
+  message(FATAL_ERROR "synod::compiled needs synod::asio, and Linux or macOS")
 endif()
 
 if(SYNOD_BUILD_TESTS OR SYNOD_BUILD_EXAMPLES OR SYNOD_BUILD_BENCHMARKS)

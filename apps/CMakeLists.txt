@@ -52,7 +52,7 @@ if(CLI11_FOUND AND TARGET synod::asio)
   set(demo_parts demo/page.cpp demo/process.cpp demo/resp.cpp demo/screen.cpp)
   set_source_files_properties(${demo_parts} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   add_executable(synod-sharded-demo EXCLUDE_FROM_ALL ${sharded_demo} ${demo_parts})
-  target_link_libraries(synod-sharded-demo PRIVATE synod-sharded-node synod-tool-parts)
+  target_link_libraries(synod-sharded-demo PRIVATE synod-library-sharded synod-tool-parts)
 endif()
 
 # What synod-server and synod-etcd share: apps/daemon/.
@@ -98,7 +98,8 @@ if(NOT SYNOD_MISSING_etcd_server)
 
   file(GLOB etcd CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/etcd/*.cpp")
   add_executable(synod-etcd ${etcd})
-  target_link_libraries(synod-etcd PRIVATE synod-daemon synod-service-node synod-etcd-messages synod-found::nghttp2)
+  target_link_libraries(synod-etcd PRIVATE synod-daemon synod-library-node synod-library-coordination_rules
+    synod-etcd-messages synod-found::nghttp2)
   configure_file(etcd/synod-etcd-import "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/synod-etcd-import" COPYONLY)
   if(SYNOD_INSTALL)
     install(PROGRAMS etcd/synod-etcd-import TYPE BIN COMPONENT programs)

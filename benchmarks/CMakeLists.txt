@@ -40,26 +40,26 @@ endif()
 # What a call of a service costs, beside a bare sync.
 if(TARGET synod::asio)
   add_executable(synod-bench-service service.cpp)
-  target_link_libraries(synod-bench-service PRIVATE synod-service-node)
+  target_link_libraries(synod-bench-service PRIVATE synod-library-node)
 endif()
 if(TARGET synod::asio) # slow to compile, so only ./dev bench coordination builds it
   add_executable(synod-bench-coordination EXCLUDE_FROM_ALL coordination/main.cpp)
-  target_link_libraries(synod-bench-coordination PRIVATE synod-service-node)
+  target_link_libraries(synod-bench-coordination PRIVATE synod::compiled)
   target_include_directories(synod-bench-coordination PRIVATE "${PROJECT_SOURCE_DIR}")
 endif()
 if(TARGET synod::asio) # likewise, ./dev bench sharding
   add_executable(synod-bench-sharding EXCLUDE_FROM_ALL sharding/main.cpp)
-  target_link_libraries(synod-bench-sharding PRIVATE synod-sharded-node synod-service-node)
+  target_link_libraries(synod-bench-sharding PRIVATE synod::compiled)
   target_include_directories(synod-bench-sharding PRIVATE "${PROJECT_SOURCE_DIR}")
 endif()
 if(TARGET synod::asio) # how long a snapshot stalls the loop
   add_executable(synod-bench-snapshot snapshot.cpp)
-  target_link_libraries(synod-bench-snapshot PRIVATE synod-service-node benchmark::benchmark_main)
+  target_link_libraries(synod-bench-snapshot PRIVATE synod-library-node benchmark::benchmark_main)
   target_include_directories(synod-bench-snapshot PRIVATE "${PROJECT_SOURCE_DIR}")
 endif()
 if(TARGET synod::asio AND TARGET synod::tls) # what TLS takes of them
   add_executable(synod-bench-service-tls service_tls.cpp)
-  target_link_libraries(synod-bench-service-tls PRIVATE synod::tls synod-service-node)
+  target_link_libraries(synod-bench-service-tls PRIVATE synod::tls synod-library-node)
   target_include_directories(synod-bench-service-tls PRIVATE "${PROJECT_SOURCE_DIR}")
 endif()
 

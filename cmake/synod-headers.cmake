@@ -444,12 +444,18 @@ set(SYNOD_HEADERS
   synod/store/backup_info.hpp
   synod/store/detail/backup_format.hpp
   synod/machine/detail/execution.hpp
+  synod/machine/detail/lease_table.ipp
   synod/machine/fallible.hpp
   synod/machine/lease_table.hpp
   synod/service/cancellation.hpp
   synod/service/detail/channel.hpp
   synod/service/detail/enrollment.hpp
+  synod/service/detail/erased_machine.hpp
   synod/service/detail/lease_keeper.hpp
+  synod/service/detail/lease_keeper.ipp
+  synod/service/detail/lease.ipp
+  synod/service/detail/local_nodes.hpp
+  synod/service/detail/local_nodes.ipp
   synod/service/detail/scheduler.hpp
   synod/service/detail/virtual_client.hpp
   synod/service/lease.hpp
@@ -461,28 +467,50 @@ set(SYNOD_HEADERS
   synod/coordination/counter_machine.hpp
   synod/coordination/detail/backend_ref.hpp
   synod/coordination/detail/counter_backend.hpp
+  synod/coordination/detail/counter_backend.ipp
+  synod/coordination/detail/counter_machine.ipp
   synod/coordination/detail/held_claim.hpp
+  synod/coordination/detail/held_claim.ipp
   synod/coordination/detail/lease_source.hpp
+  synod/coordination/detail/lease_source.ipp
   synod/coordination/detail/lock_backend.hpp
+  synod/coordination/detail/lock_backend.ipp
+  synod/coordination/detail/lock_machine.ipp
+  synod/coordination/detail/live_ring.ipp
   synod/coordination/detail/name_rule.hpp
   synod/coordination/detail/named_lock.hpp
+  synod/coordination/detail/named_lock.ipp
   synod/coordination/detail/queue_client.hpp
+  synod/coordination/detail/queue_client.ipp
   synod/coordination/detail/queue_group.hpp
+  synod/coordination/detail/queue_group.ipp
   synod/coordination/detail/queue_producers.hpp
+  synod/coordination/detail/queue_producers.ipp
   synod/coordination/detail/queue_topic.hpp
+  synod/coordination/detail/queue_topic.ipp
+  synod/coordination/detail/queue_machine.ipp
   synod/coordination/detail/registrar.hpp
+  synod/coordination/detail/registrar.ipp
   synod/coordination/detail/registry_backend.hpp
+  synod/coordination/detail/registry_backend.ipp
+  synod/coordination/detail/registry_machine.ipp
+  synod/coordination/detail/registry.ipp
   synod/coordination/detail/service_names.hpp
   synod/coordination/detail/shared_text.hpp
   synod/coordination/detail/state_observer.hpp
   synod/coordination/detail/store_backend.hpp
+  synod/coordination/detail/store_backend.ipp
   synod/coordination/detail/store_compaction.hpp
+  synod/coordination/detail/store_compaction.ipp
   synod/coordination/detail/store_events.hpp
   synod/coordination/detail/store_paging.hpp
+  synod/coordination/detail/store_paging.ipp
   synod/coordination/detail/store_range.hpp
   synod/coordination/detail/store_transact.hpp
+  synod/coordination/detail/store_transact.ipp
   synod/coordination/detail/store_txn.hpp
   synod/coordination/detail/store_versions.hpp
+  synod/coordination/detail/store_versions.ipp
   synod/coordination/election.hpp
   synod/coordination/fence.hpp
   synod/coordination/fencing_token.hpp
@@ -610,6 +638,12 @@ set(SYNOD_HEADERS
   synod/coordination/detail/store_locks.hpp
   synod/coordination/detail/store_registry.hpp
   synod/coordination/detail/store_steps.hpp
+  synod/coordination/detail/store_machine.ipp
+  synod/coordination/detail/store.ipp
+  synod/coordination/detail/election.ipp
+  synod/coordination/detail/machine.ipp
+  synod/coordination/detail/transaction.ipp
+  synod/coordination/detail/watcher.ipp
   synod/ring/detail/published.hpp
   synod/ring/holder.hpp
   synod/ring/batch.hpp
@@ -624,6 +658,7 @@ set(SYNOD_HEADERS
   synod/adapters/detail/posix.hpp
   synod/adapters/detail/private_directory.hpp
   synod/base/detail/supported_system.hpp
+  synod/base/detail/linkage.hpp
   synod/adapters/files/direct_writes.hpp
   synod/adapters/files/file_log.hpp
   synod/adapters/files/file_record.hpp
@@ -762,6 +797,11 @@ set(SYNOD_HEADERS
   synod/sim/typed_model.hpp
   synod/sim/upgrades.hpp
   synod/sim/verdict.hpp
+  synod/detail/library/coordination_calls.ipp
+  synod/detail/library/coordination_handles.ipp
+  synod/detail/library/coordination_rules.ipp
+  synod/detail/library/coordination_state.ipp
+  synod/detail/library/local_cluster.ipp
 )
 
 # synod::ranges: what needs range-v3
@@ -814,6 +854,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/peer_connection.hpp
   synod/adapters/asio/detail/peer_dialer.hpp
   synod/adapters/asio/detail/running_call.hpp
+  synod/adapters/asio/detail/running_host.ipp
   synod/adapters/asio/detail/sockets.hpp
   synod/adapters/asio/detail/status_http.hpp
   synod/adapters/asio/detail/tcp_connector.hpp
@@ -823,6 +864,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/backup_runner.hpp
   synod/adapters/asio/detail/loop_bridge.hpp
   synod/adapters/asio/detail/loop_scheduler.hpp
+  synod/adapters/asio/detail/loop_scheduler.ipp
   synod/adapters/asio/detail/background_worker.hpp
   synod/adapters/asio/detail/sharded_client_host.hpp
   synod/adapters/asio/detail/sharded_host.hpp
@@ -831,6 +873,8 @@ set(SYNOD_ASIO_HEADERS
   synod/sharded_implementation.hpp
   synod/sharded_service.hpp
   synod/adapters/asio/detail/client_loop.hpp
+  synod/adapters/asio/detail/call_host.ipp
+  synod/adapters/asio/detail/host_definitions.ipp
   synod/adapters/asio/encryption.hpp
   synod/adapters/asio/large_machine.hpp
   synod/adapters/asio/node_list.hpp
@@ -852,6 +896,9 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/status_pages.hpp
   synod/service/asio.hpp
   synod/service_implementation.hpp
+  synod/detail/library/client.ipp
+  synod/detail/library/node.ipp
+  synod/detail/library/sharded.ipp
 )
 
 # synod::tls: what needs OpenSSL

@@ -1,5 +1,5 @@
 # cmake --install: headers, the CMake package (share/cmake/synod) and synod.pc (share/pkgconfig).
-# All of it is free of architecture.
+# All of it is free of architecture, except the compiled library.
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
 
@@ -22,10 +22,16 @@ foreach(part ranges rocksdb asio tls etcd-client redis-client)
   endif()
 endforeach()
 
+if(SYNOD_WITH_COMPILED)
+  install(TARGETS synod-compiled EXPORT synod-compiled ARCHIVE)
+  install(FILES "${SYNOD_LIBRARY_CHECK}" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/synod/base/detail")
+  install(EXPORT synod-compiled NAMESPACE synod:: FILE synod-compiled-targets.cmake DESTINATION "${synod_config_dir}")
+endif()
+
 configure_package_config_file(cmake/synod-config.cmake.in
   "${PROJECT_BINARY_DIR}/synod-config.cmake" INSTALL_DESTINATION "${synod_config_dir}")
 write_basic_package_version_file("${PROJECT_BINARY_DIR}/synod-config-version.cmake"
-  COMPATIBILITY SameMinorVersion ARCH_INDEPENDENT)
+  COMPATIBILITY AnyNewerVersion ARCH_INDEPENDENT) # see docs/compatibility.md
 install(FILES
   "${PROJECT_BINARY_DIR}/synod-config.cmake"
   "${PROJECT_BINARY_DIR}/synod-config-version.cmake"

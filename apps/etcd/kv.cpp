@@ -10,6 +10,7 @@
 #include "apps/etcd/kv_requests.hpp"
 #include "apps/etcd/kv_responses.hpp"
 #include "apps/etcd/range_stream.hpp"
+#include "synod/coordination/detail/store_txn.hpp"
 
 namespace synod_etcd::kv {
 namespace {

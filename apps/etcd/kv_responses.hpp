@@ -8,6 +8,7 @@
 
 #include "apps/etcd/errors.hpp"
 #include "apps/etcd/key_values.hpp"
+#include "synod/coordination/detail/store_range.hpp"
 
 namespace synod_etcd::kv {
 

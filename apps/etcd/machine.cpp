@@ -5,6 +5,7 @@
 #include <set>
 #include <string_view>
 
+#include "synod/coordination/detail/store_range.hpp"
 #include "synod/node/service_tuning.hpp"
 
 namespace synod_etcd {

@@ -9,6 +9,7 @@
 
 #include "apps/etcd/kv_requests.hpp"
 #include "apps/etcd/kv_responses.hpp"
+#include "synod/coordination/detail/store_range.hpp"
 
 namespace synod_etcd::kv {
 

@@ -20,6 +20,7 @@
 #include "synod/node/client_calls.hpp"
 #include "synod/service/byte_calls.hpp"
 #include "synod/service/call_type.hpp"
+#include "synod/service/detail/erased_machine.hpp"
 #include "synod/service/future.hpp"
 #include "synod/service/replicated.hpp"
 #include "synod/service/service_options.hpp"
@@ -73,10 +74,11 @@ class client : private adapters::running_host, public replicated<Machine> {
     return [&options](boost::asio::io_context& loop) {
       adapters::client_calls told;
       if constexpr (!std::same_as<Machine, byte_machine>) {
-        told = adapters::calls_in(typed_machine<Machine>::known_versions());
+        told = detail::call_layouts<Machine>();
       }
-      return adapters::start_client<adapters::client_host>(
-          loop, detail::call_types<Machine, detail::all_calls<Machine>>, told, options);
+      std::span<detail::call_type const> types;
+      if constexpr (!detail::callers_bring_codecs<Machine>) types = detail::call_table<Machine>();
+      return adapters::start_client<adapters::client_host>(loop, types, told, options);
     };
   }
 };

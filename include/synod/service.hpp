@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // A machine as a running service. Brings a whole node with it, which costs a unit many seconds:
 // include it where the service is made, and service/replicated.hpp where it is only called.
-// service_implementation.hpp says how the node is compiled in a unit of its own.
+// The compiled library (docs/compile-time.md) has the node ready.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
+#include <concepts>
 #include <memory>
 #include <string>
 #include <utility>
@@ -20,6 +21,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/service/byte_calls.hpp"
+#include "synod/service/detail/erased_machine.hpp"
 #include "synod/service/future.hpp"
 #include "synod/service/metrics.hpp"
 #include "synod/service/raft_on_any_log.hpp"
@@ -32,6 +34,18 @@
 #endif
 
 namespace synod::inline SYNOD_ABI {
+
+#if defined(SYNOD_LINKS_LIBRARY)
+namespace adapters {
+template <class Machine, class Core>
+class service_host;
+
+extern template std::shared_ptr<service_node<synod::detail::any_typed_machine>>
+start_node<synod::detail::any_typed_machine, raft::core<raft_on_any_log>>(
+    boost::asio::io_context&, std::span<synod::detail::call_type const>, service_options const&,
+    service_tuning const&, synod::detail::any_typed_machine);
+}  // namespace adapters
+#endif
 
 /// What all services have, whichever protocol they agree by. `Machine` is the one on bytes.
 template <class Machine>
@@ -66,10 +80,17 @@ class basic_service : protected adapters::running_host {
   template <class Calls, class Core>
   static auto starts(service_options const& options, service_tuning const& tuning,
                      Machine&& initial) {
+#if defined(SYNOD_LINKS_LIBRARY)
+    if constexpr (!std::same_as<Machine, detail::any_typed_machine> ||
+                  !std::same_as<Core, raft::core<raft_on_any_log>>) {
+      static_assert(detail::is_complete<adapters::service_host<Machine, Core>>,
+                    "service: for another protocol or a byte-level state machine, include "
+                    "synod/adapters/asio/service_host.hpp");
+    }
+#endif
     return [&](boost::asio::io_context& loop) {
-      return adapters::start_node<Machine, Core>(
-          loop, detail::call_types<Calls, detail::all_calls<Calls>>, options, tuning,
-          std::move(initial));
+      return adapters::start_node<Machine, Core>(loop, detail::call_table<Calls>(), options, tuning,
+                                                 std::move(initial));
     };
   }
 };
@@ -89,12 +110,14 @@ class service : public basic_service<detail::any_typed_machine>, public replicat
  public:
   /// Runs in a thread of its own. `initial` is the same on all nodes. Throws `service_error`.
   explicit service(service_options const& options, Machine initial = {})
-      : basic_service(starts<Machine, Core>(options, {}, untyped(std::move(initial)))),
+      : basic_service(
+            starts<Machine, Core>(options, {}, detail::erase_type<Machine>(std::move(initial)))),
         replicated<Machine>(host()) {}
   /// Runs in the loop of the caller, which one thread runs; stopped and destroyed in that thread,
   /// or when nobody runs the loop.
   service(boost::asio::io_context& loop, service_options const& options, Machine initial = {})
-      : basic_service(loop, starts<Machine, Core>(options, {}, untyped(std::move(initial)))),
+      : basic_service(loop, starts<Machine, Core>(options, {},
+                                                  detail::erase_type<Machine>(std::move(initial)))),
         replicated<Machine>(host()) {}
 
   /// Changes which nodes the service has, and their roles, while it runs: the new list, as `peers`.
@@ -108,11 +131,6 @@ class service : public basic_service<detail::any_typed_machine>, public replicat
     requires reconfigurable<Core>
   {
     host().change_nodes(list, by);
-  }
-
- private:
-  static detail::any_typed_machine untyped(Machine&& initial) {
-    return detail::any_typed_machine{typed_machine<Machine>{std::move(initial)}};
   }
 };
 

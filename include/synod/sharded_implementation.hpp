@@ -1,28 +1,24 @@
 // SPDX-License-Identifier: BSL-1.0
-// The node and the client of all sharded services. Include it in one translation unit of a program
-// that defines SYNOD_SEPARATE_COMPILATION.
+// The node and the client of all sharded services, and coordination. Include it in one translation
+// unit of a program that defines SYNOD_SEPARATE_COMPILATION, unless the program links the compiled
+// library.
 #pragma once
+
+// This translation unit need not define the macro itself.
+#pragma push_macro("SYNOD_SEPARATE_COMPILATION")
+#undef SYNOD_SEPARATE_COMPILATION
+#define SYNOD_SEPARATE_COMPILATION
 
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
-#include "synod/adapters/asio/detail/sharded_client_host.hpp"
-#include "synod/adapters/asio/detail/sharded_node_host.hpp"
-
-namespace synod::inline SYNOD_ABI {
-
-template std::unique_ptr<detail::sharding::shard_node> detail::sharding::make_shard_node<
-    detail::sharding::running_node>(detail::sharding::node_environment, sharded_options const&);
-
-namespace adapters::detail {
-
-template std::shared_ptr<call_host> start_sharded_node<sharded_node_host>(
-    boost::asio::io_context&, sharded_options const&, std::uint64_t,
-    sharding::state_factory const&);
-template std::shared_ptr<call_host> start_sharded_client<sharded_client_host>(
-    boost::asio::io_context&, client_options const&, std::uint64_t);
-
-}  // namespace adapters::detail
-}  // namespace synod::inline SYNOD_ABI
+#include "synod/adapters/asio/detail/host_definitions.ipp"
+#include "synod/detail/library/coordination_calls.ipp"
+#include "synod/detail/library/coordination_handles.ipp"
+#include "synod/detail/library/coordination_rules.ipp"
+#include "synod/detail/library/coordination_state.ipp"
+#include "synod/detail/library/sharded.ipp"
 
 #endif
+
+#pragma pop_macro("SYNOD_SEPARATE_COMPILATION")

@@ -191,7 +191,7 @@ TEST_CASE("mutex and election: accept a connection to another engine") {
     operator std::shared_ptr<co::detail::election_backend const>() const { return backend; }
   };
   test_cluster cluster{1};
-  connection const engine{std::make_shared<co::detail::replicated_locks>(cluster)};
+  connection const engine{co::detail::locks_on_synod::make(cluster)};
   auto const guard = co::mutex{engine, "a"}.lock().value();
   CHECK(co::election{engine, "a"}.leader()->token == guard.token());
 }

@@ -20,24 +20,25 @@ namespace {
 /// The lease traffic of a process that can be paused.
 struct pausable_leases final : synod::detail::lease_backend {
   using options = synod::call_options;
-  explicit pausable_leases(synod::replicated<test_machine> const& cluster) : real(cluster) {}
+  explicit pausable_leases(synod::replicated<test_machine> const& cluster)
+      : real(synod::detail::leases_on(cluster)) {}
 
   bool is_paused() const { return clock().now() < resumes; }
-  synod::detail::scheduler& clock() const override { return real.clock(); }
+  synod::detail::scheduler& clock() const override { return real->clock(); }
   void grant(synod::duration ttl, options const& how,
              synod::detail::completion<synod::lease_id> then) const override {
-    real.grant(ttl, how, std::move(then));
+    real->grant(ttl, how, std::move(then));
   }
   void renew(synod::lease_id id, options const& how,
              synod::detail::completion<void> then) const override {
-    is_paused() ? then(call_status::timed_out) : real.renew(id, how, std::move(then));
+    is_paused() ? then(call_status::timed_out) : real->renew(id, how, std::move(then));
   }
   void revoke(synod::lease_id id, options const& how,
               synod::detail::completion<void> then) const override {
-    is_paused() ? then(call_status::timed_out) : real.revoke(id, how, std::move(then));
+    is_paused() ? then(call_status::timed_out) : real->revoke(id, how, std::move(then));
   }
 
-  synod::detail::replicated_leases real;
+  std::shared_ptr<synod::detail::lease_backend const> real;
   synod::instant resumes{};
 };
 

@@ -13,6 +13,16 @@
 
 #include "synod/version.hpp"
 
+// The target synod::compiled defines SYNOD_COMPILED_LIBRARY, and its build generates this header.
+#if defined(SYNOD_BUILDING_LIBRARY)
+#define SYNOD_LINKS_LIBRARY
+#elif defined(SYNOD_COMPILED_LIBRARY)
+#include "synod/base/detail/library_check.inc"
+#endif
+#if defined(SYNOD_LINKS_LIBRARY) && !defined(SYNOD_SEPARATE_COMPILATION)
+#define SYNOD_SEPARATE_COMPILATION
+#endif
+
 #define SYNOD_ABI_PASTE_(major, minor, isa, mutants, portable) \
   v##major##_##minor##isa##mutants##portable
 #define SYNOD_ABI_PASTE(major, minor, isa, mutants, portable) \

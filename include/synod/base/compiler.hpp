@@ -89,6 +89,13 @@
 
 #endif
 
+// A definition that the linker merges with its copies. It has no standard form.
+#if defined(__GNUC__)
+#define SYNOD_WEAK [[gnu::weak]]
+#else
+#define SYNOD_WEAK
+#endif
+
 // The enclosing function's signature, with its template arguments where the compiler gives them.
 #if SYNOD_HAS_EXTENSIONS
 #define SYNOD_FUNCTION_SIGNATURE __PRETTY_FUNCTION__

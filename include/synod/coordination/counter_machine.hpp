@@ -8,6 +8,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/name_rule.hpp"
 #include "synod/machine/cow_map.hpp"
@@ -53,30 +54,13 @@ struct counter_machine {
   std::uint64_t last_version = 0;
   cow_map<std::string, counter_value> counters{};
 
-  fallible<counter_change> apply(counter_calls::add const& call) {
-    auto const old = query({call.name});
-    if (!old) return old.status();
-    if (SYNOD_MUTANT(counter_ignores_version,
-                     call.expected_version.value_or(old->version) != old->version, false))
-      return call_status::conflict;
-    std::int64_t sum = 0;
-    bool const overflows = SYNOD_ADD_OVERFLOW(old->value, call.amount, &sum);
-    if (SYNOD_MUTANT(named_counter_wraps, overflows, false)) return call_status::overflow;
-    if (old->version == 0 && counters.size() >= max_names) return call_status::too_many_names;
-    counters[call.name] = {sum, ++last_version};
-    return counter_change{SYNOD_MUTANT(counter_forgets_previous, old->value, sum), sum,
-                          last_version};
-  }
-  fallible<> apply(counter_calls::erase const& call) {
-    if (counters.erase(call.name) != 0) return {};
-    return detail::accept_name(call.name, max_name_bytes);
-  }
-  fallible<counter_value> query(counter_calls::get const& call) const {
-    if (auto const valid = detail::accept_name(call.name, max_name_bytes); !valid)
-      return valid.status();
-    auto const found = counters.find(call.name);
-    return found != counters.end() ? found->second : counter_value{};
-  }
+  SYNOD_LAZY fallible<counter_change> apply(counter_calls::add const& call);
+  SYNOD_LAZY fallible<> apply(counter_calls::erase const& call);
+  SYNOD_LAZY fallible<counter_value> query(counter_calls::get const& call) const;
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/counter_machine.ipp"
+#endif

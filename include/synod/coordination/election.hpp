@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/named_lock.hpp"
 #include "synod/coordination/detail/state_observer.hpp"
 #include "synod/coordination/lock_guard.hpp"
@@ -80,30 +81,20 @@ class election {
   }
   /// Reports the result of `leader` now and after it changes, in the client's thread. Short-lived
   /// states may be skipped. An error other than `not_found` is the last report.
-  [[nodiscard]] subscription observe(std::function<void(reply<leader_info>)> callback) const {
-    return detail::state_observer<holder>::start(
-        backend_->clock(),
-        [backend = backend_, name = lock_.name()](holder const* known, call_options const& options,
-                                                  detail::completion<holder> then) {
-          lock_calls::get_holder call{name, known != nullptr};
-          if (call.waits) call.known = *known;
-          backend->get_holder(call, options, std::move(then));
-        },
-        with_vacancy_as_status(std::move(callback)));
-  }
+  [[nodiscard]] subscription observe(std::function<void(reply<leader_info>)> callback) const;
 
  private:
   using holder = std::optional<leader_info>;
 
-  static detail::completion<holder> with_vacancy_as_status(detail::completion<leader_info> then) {
-    return [done = std::move(then)](reply<holder> const& found) {
-      if (found.status() != call_status::done) return done(found.status());
-      found->has_value() ? done(**found) : done(call_status::not_found);
-    };
-  }
+  SYNOD_LAZY static detail::completion<holder> with_vacancy_as_status(
+      detail::completion<leader_info> then);
 
   std::shared_ptr<detail::election_backend const> backend_;
   detail::named_lock lock_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/election.ipp"
+#endif

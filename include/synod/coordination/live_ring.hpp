@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/base/result.hpp"
 #include "synod/coordination/service_view.hpp"
 #include "synod/ring/detail/published.hpp"
@@ -23,18 +24,7 @@ class live_ring {
 
   /// An immutable ring whose node names are the addresses; `errc::empty` without instances. Keep it
   /// for a batch of lookups, which then need no synchronization.
-  result<hash_ring> current() const {
-    if (auto const last = built_.load(); last->list == view_.current()) return last->ring;
-    published_ring::writer writer{built_};
-    auto latest = view_.current();
-    if (auto const last = built_.load(); last->list == latest) return last->ring;
-    std::vector<hash_ring::node> nodes;
-    for (instance const& one : latest->instances)
-      nodes.push_back({one.address, one.weight, one.zone});
-    auto made = hash_ring::make(nodes);
-    if (made) writer.store({std::move(latest), *made});
-    return made;
-  }
+  result<hash_ring> current() const;
   /// The address of the instance that owns `key`.
   template <class Key>
   result<std::string> owner(Key const& key) const {
@@ -55,3 +45,7 @@ class live_ring {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/live_ring.ipp"
+#endif

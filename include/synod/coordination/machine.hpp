@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/atomic.hpp"
 #include "synod/coordination/counter_machine.hpp"
 #include "synod/coordination/lock_machine.hpp"
@@ -12,6 +13,7 @@
 #include "synod/coordination/registry_machine.hpp"
 #include "synod/coordination/store_machine.hpp"
 #include "synod/machine/lease_table.hpp"
+#include "synod/service/detail/erased_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -27,9 +29,7 @@ struct machine {
   part<counter_machine> counters{};
   part<registry_machine> services{};
 
-  fallible<atomic_result> apply(context const& in, atomic const& command) {
-    return coordination::apply_atomic(*this, in, command);
-  }
+  SYNOD_LAZY fallible<atomic_result> apply(context const& in, atomic const& command);
 };
 
 /// The same with a machine of your own, which may use the leases. A cluster that runs `machine` can
@@ -53,5 +53,33 @@ struct machine_with {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+namespace synod::inline SYNOD_ABI::detail {
+
+#if defined(SYNOD_SEPARATE_COMPILATION)
+extern template std::span<call_type const> call_table<coordination::machine>();
+extern template std::vector<std::vector<struct_layout>> call_layouts<coordination::machine>();
+extern template any_typed_machine erase_type<coordination::machine>(coordination::machine&&);
+#endif
+
+/// So that a client of locks compiles no codec of the queues or the store.
+template <>
+struct codecs_of_callers<coordination::machine> {
+  template <class Call>
+  static call_type const* of() noexcept {
+#if defined(SYNOD_SEPARATE_COMPILATION)
+    return &call_table<coordination::machine>()[place_in<Call, all_calls<coordination::machine>>];
+#else
+    static constexpr call_type type = type_of<coordination::machine, Call>();
+    return &type;
+#endif
+  }
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/machine.ipp"
+#endif
 
 #include "synod/base/detail/restore_macros.inc"

@@ -10,6 +10,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/registrar.hpp"
 #include "synod/coordination/detail/state_observer.hpp"
 #include "synod/coordination/service_view.hpp"
@@ -40,7 +41,7 @@ class [[nodiscard]] registration {
   }
 
   /// False after `remove`, and while the lease may be lost.
-  bool is_registered() const { return registrar_ && registrar_->claim()->is_held(); }
+  bool is_registered() const;
   /// Has the results of `lock_guard::unlock`.
   template <class Token = use_blocking>
   auto remove(call_options const& options = {}, Token&& token = {}) const {
@@ -59,10 +60,7 @@ class registry {
  public:
   /// `cluster`: a service, client or local cluster with a `registry_machine` and a `lease_table`.
   registry(detail::registry_connection const& cluster, std::string service_name,
-           registry_options const& options = {})
-      : backend_(cluster.backend),
-        leases_(std::make_shared<detail::lease_source>(backend_, options.ttl, options.lease)),
-        service_(std::move(service_name)) {}
+           registry_options const& options = {});
 
   /// Yields a `reply<registration>`. The newest registration of an address is the one listed, so to
   /// change an instance, add it again and then drop the old registration.
@@ -89,18 +87,7 @@ class registry {
   /// Reports the whole list now and after it changes, in the client's thread. Short-lived states
   /// may be skipped. An error is the last report.
   [[nodiscard]] subscription observe(
-      std::function<void(reply<instance_list> const&)> callback) const {
-    return detail::state_observer<instance_list>::start(
-        backend_->clock(),
-        [backend = backend_, name = service_](instance_list const* known,
-                                              call_options const& options,
-                                              detail::completion<instance_list> then) {
-          registry_calls::list call{name};
-          if (known != nullptr) call.known_version = known->version;
-          backend->list(call, options, std::move(then));
-        },
-        std::move(callback));
-  }
+      std::function<void(reply<instance_list> const&)> callback) const;
   /// Yields a `reply<service_view>` that already has the current list: the input of `live_ring` and
   /// `live_balancer`.
   template <class Token = use_blocking>
@@ -116,12 +103,7 @@ class registry {
   }
 
  private:
-  service_view view_from(reply<instance_list> const& first) const {
-    service_view view;
-    view.state_->update(first);
-    view.updates_ = observe(std::bind_front(&service_view::state::update, view.state_));
-    return view;
-  }
+  SYNOD_LAZY service_view view_from(reply<instance_list> const& first) const;
 
   std::shared_ptr<detail::registry_backend const> backend_;
   std::shared_ptr<detail::lease_source> leases_;
@@ -129,3 +111,7 @@ class registry {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/registry.ipp"
+#endif

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_transact.hpp"
 #include "synod/coordination/store_machine.hpp"
 #include "synod/coordination/transaction.hpp"
@@ -25,7 +26,7 @@ class store {
  public:
   template <class Machine>
   explicit store(replicated<Machine> const& machine, transact_options limits = {})
-      : store(std::make_shared<synod::detail::mvcc::replicated_store>(machine), limits) {}
+      : store(synod::detail::mvcc::store_on_synod(machine), limits) {}
   explicit store(synod::detail::mvcc::backend_ptr backend, transact_options limits = {})
       : backend_(std::move(backend)), limits_(limits) {}
 
@@ -85,13 +86,7 @@ class store {
         })};
   }
   /// The keys attached to a lease, in order. Each page shows the state when it is fetched.
-  paged_view<std::string> lease_keys(lease_id id, call_options const& options = {}) const {
-    return paged_view<std::string>{synod::detail::follow_cursor<std::string>(
-        store_calls::lease_keys{id}, [backend = backend_, options](auto const& query) {
-          return synod::detail::mvcc::run_call<synod::detail::mvcc::key_page>(backend, query,
-                                                                              options);
-        })};
-  }
+  paged_view<std::string> lease_keys(lease_id id, call_options const& options = {}) const;
 
   /// Runs `function(transaction&)` as a strictly serializable transaction and yields its value. It
   /// may run many times, so it must have no other effects. An `unknown` commit is never retried.
@@ -143,5 +138,9 @@ class store {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/store.ipp"
+#endif
 
 #include "synod/base/detail/restore_macros.inc"

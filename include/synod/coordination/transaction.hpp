@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/store_calls.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -35,89 +36,26 @@ class transaction {
   transaction(transaction const&) = delete;
   transaction& operator=(transaction const&) = delete;
 
-  std::optional<std::string> get(std::string const& key) {
-    if (auto const own = puts_.find(key); own != puts_.end()) return own->second.value;
-    if (is_erased(key)) return std::nullopt;
-    store_result const* const found = read({key}, 0);
-    if (found == nullptr || found->items.empty()) return std::nullopt;
-    return found->items.front().value;
-  }
+  std::optional<std::string> get(std::string const& key);
   /// In key order; a `limit` of 0 is none. Keys put by this transaction have revisions and version
   /// 0.
-  std::vector<key_value> scan(key_range keys, std::size_t limit = 0) {
-    std::vector<key_value> all;
-    // Own deletions may hide what was read; the batch doubles until enough is left.
-    for (auto batch = static_cast<std::int64_t>(limit); limit == 0 || all.size() < limit;
-         batch *= 2) {
-      store_result const* const found = read(keys, batch);
-      if (found == nullptr) return {};
-      key_range const covered{keys.key, found->more ? found->items.back().key + '\0' : keys.end};
-      overlay(covered, found->items, all);
-      if (!found->more) break;
-      keys.key = covered.end;
-    }
-    if (limit != 0 && all.size() > limit) all.resize(limit);
-    return all;
-  }
+  std::vector<key_value> scan(key_range keys, std::size_t limit = 0);
 
-  void put(std::string const& key, std::string value, lease_id attach_to = {}) {
-    puts_[key] = {key, std::move(value), attach_to};
-  }
-  void erase(std::string key) { erase_range({std::move(key)}); }
-  void erase_range(key_range keys) {
-    for (auto own = puts_.lower_bound(keys.key); own != puts_.end() && keys.contains(own->first);)
-      own = puts_.erase(own);
-    erased_.push_back(std::move(keys));
-  }
+  void put(std::string const& key, std::string value, lease_id attach_to = {});
+  void erase(std::string key);
+  void erase_range(key_range keys);
   /// Discards the writes so far.
-  void rollback() noexcept {
-    puts_.clear();
-    erased_.clear();
-  }
+  void rollback() noexcept;
 
   bool is_valid() const noexcept { return is_valid_; }
   /// The net effect. Deleted ranges are split around later puts, since a txn writes a key once.
-  std::vector<store_calls::operation> writes() const {
-    std::vector<store_calls::operation> all;
-    for (key_range rest : erased_) {
-      if (rest.end.empty() && puts_.contains(rest.key)) continue;
-      for (auto own = puts_.lower_bound(rest.key); own != puts_.end() && rest.contains(own->first);
-           ++own) {
-        if (rest.key != own->first) all.emplace_back(store_calls::erase{{rest.key, own->first}});
-        rest.key = own->first + '\0';
-      }
-      all.emplace_back(store_calls::erase{std::move(rest)});
-    }
-    for (auto const& own : puts_) all.emplace_back(own.second);
-    return all;
-  }
+  std::vector<store_calls::operation> writes() const;
 
  private:
-  store_result const* read(key_range const& keys, std::int64_t limit) {
-    store_result const* const found = is_valid_ ? source_(keys, limit) : nullptr;
-    is_valid_ = found != nullptr;
-#if defined(__cpp_exceptions)
-    if (!is_valid_) throw interrupted{};
-#endif
-    return found;
-  }
-  bool is_erased(std::string const& key) const {
-    return std::any_of(erased_.begin(), erased_.end(),
-                       [&](key_range const& each) { return each.contains(key); });
-  }
-  void overlay(key_range const& keys, std::vector<key_value> const& stored,
-               std::vector<key_value>& out) const {
-    auto own = puts_.lower_bound(keys.key);
-    auto const add_own = [&] {
-      out.push_back({.key = own->first, .value = own->second.value, .lease = *own->second.lease});
-      ++own;
-    };
-    for (key_value const& each : stored) {
-      while (own != puts_.end() && own->first < each.key) add_own();
-      if (!puts_.contains(each.key) && !is_erased(each.key)) out.push_back(each);
-    }
-    while (own != puts_.end() && keys.contains(own->first)) add_own();
-  }
+  SYNOD_LAZY store_result const* read(key_range const& keys, std::int64_t limit);
+  SYNOD_LAZY bool is_erased(std::string const& key) const;
+  SYNOD_LAZY void overlay(key_range const& keys, std::vector<key_value> const& stored,
+                          std::vector<key_value>& out) const;
 
   source source_;
   std::map<std::string, store_calls::put> puts_;
@@ -132,5 +70,9 @@ struct transact_options {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/transaction.ipp"
+#endif
 
 #include "synod/base/detail/restore_macros.inc"

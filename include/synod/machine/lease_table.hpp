@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/random.hpp"
 #include "synod/machine/cow_map.hpp"
@@ -71,65 +72,22 @@ struct lease_table {
   cow_map<std::pair<std::uint64_t, std::uint64_t>, bool> by_deadline{};  ///< nanoseconds, then ID
   std::vector<lease_id> ended{};  ///< waiting for their hooks; empty between entries
 
-  bool contains(lease_id id) const { return live.contains(id); }
+  SYNOD_LAZY bool contains(lease_id id) const;
 
-  fallible<lease_id> apply(context const& in, grant_lease const& request) {
-    if (request.ttl == duration{} || request.ttl > max_ttl) return call_status::invalid_ttl;
-    if (contains(request.id)) return call_status::already_exists;
-    if (live.size() >= max_leases) return call_status::too_many_leases;
-    // Not a counter, which a restored backup would repeat while the old holders still run.
-    splitmix64 ids{splitmix64{in.now.ns}() ^ in.index.value};
-    lease_id id = request.id;
-    while (id == lease_id{} || contains(id)) id = {ids() >> 1};
-    start(id, request.ttl, in.now);
-    return id;
-  }
-  fallible<duration> apply(context const& in, renew_lease const& request) {
-    if (!contains(request.id)) return call_status::lease_expired;
-    lease_info const old = live[request.id];
-    by_deadline.erase({old.deadline.ns, request.id.value});
-    start(request.id, old.ttl, SYNOD_MUTANT(renewals_accumulate, in.now, old.deadline));
-    return old.ttl;
-  }
-  fallible<> apply(context const& in, revoke_lease const& request) {
-    if (!contains(request.id)) return call_status::lease_expired;
-    end(in, request.id);
-    return {};
-  }
-  fallible<lease_info> query(describe_lease const& request) const {
-    auto const found = live.find(request.id);
-    if (found == live.end()) return call_status::lease_expired;
-    return found->second;
-  }
-  page<std::pair<lease_id, lease_info>, lease_id> query(list_leases const& request) const {
-    return page_of(live, request.cursor);
-  }
-  fallible<duration> apply(context const& in, remaining_ttl const& request) {
-    auto const found = query(describe_lease{request.id});
-    if (!found.done()) return found.status();
-    return duration{found->deadline > in.now ? found->deadline.ns - in.now.ns : 0};
-  }
+  SYNOD_LAZY fallible<lease_id> apply(context const& in, grant_lease const& request);
+  SYNOD_LAZY fallible<duration> apply(context const& in, renew_lease const& request);
+  SYNOD_LAZY fallible<> apply(context const& in, revoke_lease const& request);
+  SYNOD_LAZY fallible<lease_info> query(describe_lease const& request) const;
+  SYNOD_LAZY page<std::pair<lease_id, lease_info>, lease_id> query(
+      list_leases const& request) const;
+  SYNOD_LAZY fallible<duration> apply(context const& in, remaining_ttl const& request);
 
-  std::optional<instant> next_deadline() const {
-    if (by_deadline.empty()) return std::nullopt;
-    return instant{by_deadline.begin()->first.first};
-  }
-  void expire(context const& in) {
-    while (!by_deadline.empty() && *next_deadline() <= in.now)
-      end(in, {by_deadline.begin()->first.second});
-  }
+  SYNOD_LAZY std::optional<instant> next_deadline() const;
+  SYNOD_LAZY void expire(context const& in);
 
  private:
-  void start(lease_id id, duration ttl, instant now) {
-    live[id] = {ttl, now + ttl};
-    by_deadline[{(now + ttl).ns, id.value}] = true;
-  }
-  void end(context const& in, lease_id id) {
-    by_deadline.erase({live[id].deadline.ns, id.value});
-    live.erase(id);
-    ended.push_back(id);
-    in.wake(detail::ended_leases, id);
-  }
+  SYNOD_LAZY void start(lease_id id, duration ttl, instant now);
+  SYNOD_LAZY void end(context const& in, lease_id id);
 };
 
 /// One machine and its leases: `synod::service<synod::with_leases<my_machine>>`.
@@ -143,5 +101,9 @@ struct with_leases {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/machine/detail/lease_table.ipp"
+#endif
 
 #include "synod/base/detail/restore_macros.inc"

@@ -37,16 +37,32 @@ namespace synod::inline SYNOD_ABI {
 
 namespace detail {
 
+/// A `struct_layout` as a constant, so that it needs no function for each type.
+struct constant_layout {
+  bool is_retired = false;
+  std::span<std::uint32_t const> members{};
+
+  struct_layout copy() const { return {is_retired, {members.begin(), members.end()}}; }
+};
 template <class T>
-struct_layout layout_of() {
-  return {false, member_layouts<T>()};
+inline constexpr auto layout_numbers_of = member_layouts<T>();
+template <class T>
+inline constexpr constant_layout layout_of{false, layout_numbers_of<T>};
+template <>
+inline constexpr constant_layout layout_of<retired>{true};
+
+template <class... Calls>
+std::vector<struct_layout> layouts_of(calls<Calls...>) {
+  static constexpr std::array<constant_layout, sizeof...(Calls)> layouts{layout_of<Calls>...};
+  std::vector<struct_layout> all;
+  all.reserve(layouts.size());
+  for (constant_layout const& each : layouts) all.push_back(each.copy());
+  return all;
 }
 
-template <class Machine, class... Calls>
-machine_version version_known(calls<Calls...>) {
-  return {declared_version<Machine>,
-          layout_of<Machine>(),
-          {(std::same_as<Calls, retired> ? struct_layout{true, {}} : layout_of<Calls>())...}};
+template <class Machine, class List>
+machine_version version_known(List list) {
+  return {declared_version<Machine>, layout_of<Machine>.copy(), layouts_of(list)};
 }
 
 // The numbers of the calls of the n-th part begin at n times this; those of the machine at 0.

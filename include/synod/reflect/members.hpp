@@ -61,6 +61,9 @@ struct member_list<T, boost::hana::tuple<boost::hana::pair<Names, Getters>...>> 
     return (std::size_t{0} + ... +
             f.template operator()<std::remove_cvref_t<decltype(Getters{}(std::declval<T&>()))>>());
   }
+  static constexpr auto types() noexcept {
+    return member_types<std::remove_cvref_t<decltype(Getters{}(std::declval<T&>()))>...>{};
+  }
 };
 
 // Described, or plain: an aggregate that needs no description.

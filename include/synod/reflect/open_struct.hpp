@@ -5,6 +5,7 @@
 // as the new members are not used. What is no struct is written as ever.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -51,19 +52,17 @@ consteval std::uint32_t layout_number() {
   }
   return layout;
 }
+template <class... Members>
+consteval std::array<std::uint32_t, sizeof...(Members)> layout_numbers(member_types<Members...>) {
+  return {(is_open_member<Members> ? 0 : layout_number<Members>())...};
+}
 template <class T>
-std::vector<std::uint32_t> member_layouts() {
-  std::vector<std::uint32_t> all;
+consteval auto member_layouts() {
   if constexpr (is_open<T>) {
-    for_each_member(T{}, [&]<class Member>(char const*, Member const&) {
-      // Named, or g++ 14 makes this lambda consteval.
-      constexpr std::uint32_t layout = is_open_member<Member> ? 0 : layout_number<Member>();
-      all.push_back(layout);
-    });
+    return layout_numbers(members_of<T>::types());
   } else {
-    all.push_back(layout_number<T>());
+    return std::array{layout_number<T>()};
   }
-  return all;
 }
 
 // The place behind the last member that differs from that of a new struct.

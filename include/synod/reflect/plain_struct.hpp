@@ -127,6 +127,15 @@ constexpr auto with_members(T& time, Take&& take) {
   return taken;
 }
 
+template <class... Members>
+struct member_types {};
+struct types_of_members {
+  template <class... Members>
+  constexpr member_types<std::remove_cv_t<Members>...> operator()(Members&...) const noexcept {
+    return {};
+  }
+};
+
 // What `member_list` is for a description (members.hpp); the names are not known.
 template <class T>
 struct plain_member_list {
@@ -147,6 +156,9 @@ struct plain_member_list {
           std::size_t, (std::size_t{0} + ... +
                         F{}.template operator()<std::remove_cvref_t<decltype(member)>>())> {};
     }))::value;
+  }
+  static constexpr auto types() noexcept {
+    return decltype(with_members(std::declval<T&>(), types_of_members{})){};
   }
 };
 

@@ -28,14 +28,25 @@ struct cancel_scope {
   bool is_cancelled = false;
 };
 
+struct call_type;
+
 /// A call of a machine's list, by its place there.
 struct untyped_call {
   std::size_t number = 0;
   void const* call = nullptr;
   std::optional<duration> timeout;  ///< empty: as the service or the client was told
   cancel_scope* scope = nullptr;
-  std::uint64_t order = 0;  ///< of `new_order`; 0: any
+  std::uint64_t order = 0;          ///< of `new_order`; 0: any
+  call_type const* type = nullptr;  ///< see `codecs_of_callers`; null: the target's table has it
 };
+
+/// A client compiles the codecs of all its machine's calls, since any translation unit may send any
+/// of them. If this is specialized with `template <class Call> static call_type const* of()`, each
+/// caller brings the codec instead, and a client compiles only those that the program uses.
+template <class Machine>
+struct codecs_of_callers;
+template <class Machine>
+concept callers_bring_codecs = requires { sizeof(codecs_of_callers<Machine>); };
 
 class scheduler;
 

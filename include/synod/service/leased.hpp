@@ -58,8 +58,8 @@ class leased : public lease {
     detail::channel<Machine> const to{machine};
     return detail::run_operation<leased>(
         to.clock(), {}, std::forward<Token>(token),
-        [to, ttl, table = std::make_shared<detail::replicated_leases>(machine)](
-            call_options const& options, detail::completion<leased> const& then) {
+        [to, ttl, table = detail::leases_on(machine)](call_options const& options,
+                                                      detail::completion<leased> const& then) {
           detail::start_lease(table, ttl, options, [to, then](reply<lease> granted) {
             granted ? then(leased{*std::move(granted), to}) : then(granted.status());
           });

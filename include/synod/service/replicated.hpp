@@ -168,7 +168,11 @@ class replicated {
   template <class Call>
   detail::untyped_call untyped(Call const& call) const noexcept {
     static_assert(call_of<Call, Machine>, "the machine does not name this in its list of `calls`");
-    return {detail::place_in<Call, detail::all_calls<Machine>>, &call, timeout_, scope_, order_};
+    detail::untyped_call made{detail::place_in<Call, detail::all_calls<Machine>>, &call, timeout_,
+                              scope_, order_};
+    if constexpr (detail::callers_bring_codecs<Machine> && call_of<Call, Machine>)
+      made.type = detail::codecs_of_callers<Machine>::template of<Call>();
+    return made;
   }
 
   detail::call_target* target_;

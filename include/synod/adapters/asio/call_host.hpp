@@ -31,6 +31,7 @@
 #include "synod/base/byte_queue.hpp"
 #include "synod/base/chrono.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/node/call_limits.hpp"
@@ -94,7 +95,7 @@ class call_host : public synod::detail::call_target,
 
   void submit(synod::detail::untyped_call const& call,
               synod::detail::call_listener listener) override {
-    synod::detail::call_type const& type = types_[call.number];
+    synod::detail::call_type const& type = call.type != nullptr ? *call.type : types_[call.number];
     std::size_t size = type.size(call.call);
     // Waiting queries must not lock out lease renewals and releases.
     call_status refused = why_refused(size, waiting_++, type.allowed_when_full ? 2 : 1);
@@ -136,49 +137,16 @@ class call_host : public synod::detail::call_target,
   synod::detail::scheduler* timers() noexcept override { return scheduler_.get(); }
 
   /// As `service::change_nodes`.
-  void change_nodes(std::string const& list, std::source_location by) {
-    SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
-                     "change_nodes: would deadlock on the event loop's thread");
-    std::vector<peer_location> nodes;
-    if (auto const wrong = parse_peers(list, nodes)) throw service_error("nodes: " + *wrong);
-    if (list.size() > machine::max_node_list_bytes)
-      throw service_error("nodes: more than 1024 bytes");
-    {
-      std::lock_guard const lock(mutex_);
-      if (is_closed_) throw service_error(has_stopped);
-    }
-    auto const taken = std::make_shared<std::promise<char const*>>();
-    auto answer = taken->get_future();
-    detail::post_to(loop_, [weak = weak_from_this(), nodes, taken] {
-      auto const self = weak.lock();
-      if (!self || self->is_stopped_) return taken->set_value(has_stopped);
-      with_nodes_command(nodes, [&](auto const& command) { self->calls_.add_first(command); });
-      self->when_settled_.push_back(taken);
-      self->turn();
-    });
-    auto const longest = std::chrono::nanoseconds(limits_.timeout.ns);
-    if (answer.wait_for(longest) != std::future_status::ready) {
-      throw service_error("nodes: no leader has accepted the list yet; it may still take effect");
-    }
-    if (char const* const why_not = answer.get()) throw service_error(why_not);
-  }
+  void change_nodes(std::string const& list, std::source_location by);
 
   /// A turn of the loop is due.
-  void wake() {
-    if (is_woken_.exchange(true)) return;
-    detail::post_to(loop_, [weak = weak_from_this()] {
-      if (auto const self = weak.lock()) self->turn();
-    });
-  }
+  void wake();
 
   /// Calls that were not answered yet.
   std::size_t waiting_calls() const noexcept { return waiting_; }
 
   /// Why it ended by itself; empty while it runs, and where it was told to end.
-  std::string failure() const {
-    std::lock_guard const lock(mutex_);
-    return failure_ ? failure_->what() : "";
-  }
+  std::string failure() const;
 
   // --- in the thread of the loop ---
 
@@ -187,85 +155,23 @@ class call_host : public synod::detail::call_target,
   /// A call of that caller, which ends at `until`, by the steady clock. `order` is of `new_order`,
   /// or 0. It is sent in the next `turn`, or in this one. The reply may come before this returns.
   void add(ticket id, delivery how, std::uint64_t order, instant until,
-           std::span<std::byte const> bytes) {
-    call_status const refused =
-        is_stopped_ ? call_status::not_running : why_refused(bytes.size(), waiting_);
-    if (refused != call_status::done) {
-      has_replied_ = true;
-      return caller_->on_reply(id, refused, {});
-    }
-    ++waiting_;
-    waiting_bytes_ += bytes.size();
-    calls_.add({.how = how,
-                .until = until,
-                .order = order,
-                .bytes = bytes.size(),
-                .handler = this,
-                .id = id},
-               bytes);
-  }
+           std::span<std::byte const> bytes);
 
   virtual void propose(ticket id, payload entries) noexcept = 0;
   virtual void query(ticket id, std::span<std::byte const> question) noexcept = 0;
 
   /// Something has happened: serves what is to be served, and sets the timer.
-  void turn() noexcept {
-    SYNOD_EXPECTS(!is_in_caller_, "turn: called by `on_turn`");
-    if (is_stopped_) return;
-    if (is_woken_ && is_woken_.exchange(false)) take_submitted();
-    for (int round = 0; round == 0 || has_replied_; ++round) {
-      if (round == max_rounds) {  // the loop has more to do
-        wake();
-        break;
-      }
-      has_replied_ = false;
-      if (caller_ != nullptr) {
-        is_in_caller_ = true;
-        caller_->on_turn();
-        is_in_caller_ = false;
-      }
-      serve(now());
-      if (is_stopped_) return;
-    }
-    if (!when_settled_.empty() && calls_.is_settled()) {
-      tell_settled(calls_.first_status() == machine::session_status::ok ? nullptr : knows_no_roles);
-    }
-    tell_later();
-    arm(earlier(next_deadline(), calls_.next_deadline()));
-  }
+  void turn() noexcept;
 
   /// Gets ready to stop, and then calls `ready`, perhaps at once. What is under way goes on.
   virtual void prepare_to_stop(std::function<void()> const& ready) { ready(); }
 
   /// Ends everything and tells everybody, before it returns.
-  void stop() {
-    SYNOD_EXPECTS(!is_in_caller_, "service: stopped by `on_turn`; post that to the loop");
-    if (is_stopped_) return;
-    is_stopped_ = true;
-    {
-      std::lock_guard const lock(mutex_);
-      is_closed_ = true;
-    }
-    timer_.cancel();
-    take_submitted();
-    end();
-    calls_.end();
-    tell_settled(has_stopped);
-    if (caller_ != nullptr) caller_->on_end(failure_ ? &*failure_ : nullptr);
-    scheduler_->stop();
-    tell();
-    close();
-  }
+  void stop();
 
  protected:
   call_host(boost::asio::io_context& loop, std::span<synod::detail::call_type const> types,
-            call_limits const& chosen, std::function<void(std::string_view)> events)
-      : loop_(loop),
-        calls_(session_timeout, resolution_of(chosen.timeout), chosen.sessions),
-        types_(types),
-        limits_(chosen),
-        events_(std::move(events)),
-        timer_(loop) {}
+            call_limits const& chosen, std::function<void(std::string_view)> events);
   ~call_host() = default;
 
   /// Commands of a session keep it open for so long.
@@ -286,22 +192,9 @@ class call_host : public synod::detail::call_target,
   /// Writes and closes files, which may take long. Everybody has been told that it ends.
   virtual void close() noexcept {}
 
-  void say(std::string_view event) const {
-    if (!events_) return;
-    [[maybe_unused]] detail::discarded_sigpipe const guard{};  // the default writes to stderr
-    events_(detail::single_line(event));
-  }
+  void say(std::string_view event) const;
   /// Ends by itself, once what is going on now is over.
-  void fail(std::string const& why, failure_kind kind) {
-    say("stopped: " + why);
-    {
-      std::lock_guard const lock(mutex_);
-      failure_.emplace(why, kind);
-    }
-    detail::post_to(loop_, [weak = weak_from_this()] {
-      if (auto const self = weak.lock()) self->stop();
-    });
-  }
+  void fail(std::string const& why, failure_kind kind);
 
   boost::asio::io_context& loop_;
   outstanding_calls calls_;
@@ -317,37 +210,13 @@ class call_host : public synod::detail::call_target,
 
   /// `done`: it is not.
   call_status why_refused(std::size_t bytes, std::size_t others,
-                          std::size_t scale = 1) const noexcept {
-    if (others / scale >= limits_.max_calls || waiting_bytes_ / scale > limits_.max_waiting_bytes)
-      return call_status::overloaded;
-    return bytes > limits_.max_call_bytes ? call_status::too_large : call_status::done;
-  }
+                          std::size_t scale = 1) const noexcept;
 
   static duration resolution_of(duration call_timeout) noexcept {
     return std::clamp(duration{call_timeout.ns / 8}, milliseconds(1), milliseconds(100));
   }
 
-  void take_submitted() {
-    std::vector<std::uint64_t> cancelled;
-    {
-      std::lock_guard const lock(mutex_);
-      std::swap(submitted_, taken_);
-      std::swap(cancelled_, cancelled);
-    }
-    if (taken_.empty() && cancelled.empty()) return;
-    instant const taken_at = now();
-    for (; !taken_.empty(); taken_.pop()) {
-      submitted next = taken_.front();
-      next.what.until = taken_at + next.timeout;
-      next.what.leeway = resolution_of(next.timeout);
-      if (next.refused == call_status::done) {
-        calls_.add(next.what, taken_.front_bytes());
-      } else {
-        calls_.finished().push({}, next.what, next.refused);
-      }
-    }
-    if (!cancelled.empty()) calls_.cancel(cancelled);
-  }
+  void take_submitted();
 
   static constexpr char const* has_stopped = "nodes: the service has stopped";
   static constexpr char const* knows_no_roles =
@@ -365,55 +234,12 @@ class call_host : public synod::detail::call_target,
     has_replied_ = true;
     caller_->on_reply(call.id, status, answer);
   }
-  void tell_later() {
-    if (is_telling_ || (told_.empty() && calls_.finished().empty())) return;
-    is_telling_ = true;
-    detail::post_to(loop_, [weak = weak_from_this()] {
-      auto const self = weak.lock();
-      if (!self) return;
-      // A listener may throw, and may end this: the others are told all the same.
-      struct finally {
-        call_host& host;
-        ~finally() {
-          host.is_telling_ = false;
-          host.tell_later();
-        }
-      } const rest{*self};
-      self->tell();
-    });
-  }
-  void tell() {
-    while (true) {
-      if (told_.empty()) std::swap(told_, calls_.finished());
-      if (told_.empty()) return;
-      finished_call const one = told_.front();
-      std::span<std::byte const> const answer = told_.front_bytes();
-      told_.pop();  // its bytes stay where they are, until they are read below
-      --waiting_;
-      waiting_bytes_ -= one.what.bytes;
-      if (one.status == call_status::done) {
-        one.what.type->tell(one.what.listener, answer);
-      } else {
-        one.what.listener.tell(one.status);
-      }
-    }
-  }
+  void tell_later();
+  void tell();
 
   // --- time ---
 
-  void arm(std::optional<instant> due) {
-    if (!due || (armed_ && *armed_ <= *due)) return;
-    armed_ = due;
-    timer_.expires_at(to_chrono(*due));
-    detail::wait_on(timer_, [weak = weak_from_this()](boost::system::error_code stopped) {
-      if (stopped) return;
-      auto const self = weak.lock();
-      if (!self || self->is_stopped_) return;
-      self->armed_.reset();
-      self->on_time();
-      self->turn();
-    });
-  }
+  void arm(std::optional<instant> due);
 
   std::span<synod::detail::call_type const> types_;
   call_limits limits_;
@@ -441,10 +267,13 @@ class call_host : public synod::detail::call_target,
   bool is_stopped_ = false;
   boost::asio::steady_timer timer_;
   std::optional<instant> armed_;
-  std::shared_ptr<detail::loop_scheduler> scheduler_ =
-      std::make_shared<detail::loop_scheduler>(loop_);
+  std::shared_ptr<detail::loop_scheduler> scheduler_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/adapters/asio/detail/call_host.ipp"
+#endif
 
 #include "synod/base/detail/restore_macros.inc"

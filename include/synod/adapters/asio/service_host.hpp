@@ -233,4 +233,9 @@ std::shared_ptr<service_node<Machine>> start_node(boost::asio::io_context& loop,
 
 }  // namespace synod::inline SYNOD_ABI::adapters
 
+// With this header, a program needs no implementation header.
+#if defined(SYNOD_SEPARATE_COMPILATION) && !defined(SYNOD_LINKS_LIBRARY)
+#include "synod/adapters/asio/detail/host_definitions.ipp"
+#endif
+
 #include "synod/base/detail/restore_macros.inc"

@@ -12,6 +12,7 @@
 #include "synod/adapters/etcd/connection.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/coordination/detail/store_paging.hpp"
+#include "synod/coordination/detail/store_range.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::etcd {
 

@@ -12,6 +12,7 @@
 #include "synod/adapters/etcd/range_reader.hpp"
 #include "synod/adapters/etcd/txn_limits.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/coordination/detail/store_txn.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::etcd {
 

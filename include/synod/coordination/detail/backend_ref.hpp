@@ -12,12 +12,12 @@
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
 
-/// Converts from a service, client or local cluster, which it wraps in `OnSynod`; and from a
+/// Converts from a service, client or local cluster, by `OnSynod::make`; and from a
 /// connection to another engine, which must convert to `std::shared_ptr<Backend const>`.
 template <class Backend, class OnSynod>
 struct backend_ref {
   template <class Machine>
-  backend_ref(replicated<Machine> const& machine) : backend(std::make_shared<OnSynod>(machine)) {}
+  backend_ref(replicated<Machine> const& machine) : backend(OnSynod::make(machine)) {}
   template <std::convertible_to<std::shared_ptr<Backend const>> Connection>
   backend_ref(Connection const& connection) : backend(converted(connection)) {}
 

@@ -2,9 +2,11 @@
 // What counters need from an engine, and how synod provides it.
 #pragma once
 
+#include <memory>
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/counter_machine.hpp"
 #include "synod/coordination/detail/backend_ref.hpp"
 #include "synod/service/detail/channel.hpp"
@@ -23,28 +25,14 @@ class counter_backend {
   virtual void erase(counter_calls::erase const&, call_options const&, completion<void>) const = 0;
 };
 
-class replicated_counters final : public counter_backend {
- public:
-  explicit replicated_counters(channel<counter_machine> to) : to_(to) {}
-
-  scheduler& clock() const override { return to_.clock(); }
-  void add(counter_calls::add const& call, call_options const& options,
-           completion<counter_change> then) const override {
-    to_.send(call, options, std::move(then));
-  }
-  void get(counter_calls::get const& call, call_options const& options,
-           completion<counter_value> then) const override {
-    to_.send(call, options, std::move(then));
-  }
-  void erase(counter_calls::erase const& call, call_options const& options,
-             completion<void> then) const override {
-    to_.send(call, options, std::move(then));
-  }
-
- private:
-  channel<counter_machine> to_;
+struct counters_on_synod {
+  SYNOD_LAZY static std::shared_ptr<counter_backend const> make(channel<counter_machine> to);
 };
 
-using counter_connection = backend_ref<counter_backend, replicated_counters>;
+using counter_connection = backend_ref<counter_backend, counters_on_synod>;
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/counter_backend.ipp"
+#endif

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/service_names.hpp"
 #include "synod/service/detail/enrollment.hpp"
@@ -28,49 +29,19 @@ class held_claim : public std::enable_shared_from_this<held_claim> {
   /// One attempt to give the claim back. Must be safe to repeat.
   using releaser = std::function<void(call_options const&, completion<void>)>;
 
-  held_claim(scheduler& clock, lease holder, releaser give_back)
-      : owner(std::move(holder)),
-        clock_(clock),
-        give_back_(std::move(give_back)),
-        forwards_loss_(owner.on_lost([signal = lost] { signal.cancel(); })) {}
+  SYNOD_LAZY held_claim(scheduler& clock, lease holder, releaser give_back);
 
   /// `done` while the claim is held.
-  call_status status() const {
-    if (is_released_) return call_status::stale_token;
-    return owner.is_held() ? call_status::done : call_status::lease_expired;
-  }
-  bool is_held() const { return status() == call_status::done; }
+  SYNOD_LAZY call_status status() const;
+  SYNOD_LAZY bool is_held() const;
   /// For operations on the claim. They complete inline once it is no longer held.
-  scheduler& clock() const { return is_held() ? clock_ : without_client_; }
+  SYNOD_LAZY scheduler& clock() const;
 
   /// `then` receives the outcome of the first attempt. Attempts continue while the lease is held.
-  void release(call_options const& options, completion<void> const& then) {
-    if (is_released_.exchange(true)) return then(call_status::stale_token);
-    forwards_loss_.reset();
-    attempt_release(options, then);
-  }
+  SYNOD_LAZY void release(call_options const& options, completion<void> const& then);
   /// For destructors. Waits unless this is the client's thread. The wait has its own limit, because
   /// the client may be on a user's loop that no longer runs.
-  void release_and_wait() {
-    struct progress {
-      std::mutex mutex;
-      std::condition_variable changed;
-      bool is_done = false;
-    };
-    auto const shared = std::make_shared<progress>();
-    scheduler& driver = clock();
-    duration const limit = std::min(owner.remaining(), seconds(10));
-    release({limit}, [shared](reply<void>) {
-      std::lock_guard const lock(shared->mutex);
-      shared->is_done = true;
-      shared->changed.notify_one();
-    });
-    if (SYNOD_MUTANT(guard_exits_before_release, !driver.can_block(), true)) return;
-    driver.run_until(shared->is_done);
-    std::unique_lock lock(shared->mutex);
-    shared->changed.wait_for(lock, std::chrono::nanoseconds(limit.ns),
-                             [&] { return shared->is_done; });
-  }
+  SYNOD_LAZY void release_and_wait();
 
   lease const owner;
   cancellation const lost{};  ///< signalled if the lease ends before `release`
@@ -81,20 +52,8 @@ class held_claim : public std::enable_shared_from_this<held_claim> {
     bool can_block() const override { return true; }
   };
 
-  void attempt_release(call_options const& options, completion<void> const& then) {
-    if (!owner.is_held()) return then(call_status::lease_expired);
-    give_back_(options, [self = shared_from_this(), then](reply<void> response) {
-      if (response.status() == call_status::lease_expired) self->owner.abandon();
-      bool const is_settled = response.done() || response.status() >= call_status::lease_expired;
-      if (SYNOD_MUTANT(failed_unlock_is_forgotten, !is_settled, false)) self->retry_release();
-      then(response);
-    });
-  }
-  void retry_release() {
-    clock_.start_timer(clock_.now() + milliseconds(50), [self = shared_from_this()](bool is_due) {
-      if (is_due) self->attempt_release({self->owner.remaining()}, [](reply<void>) {});
-    });
-  }
+  SYNOD_LAZY void attempt_release(call_options const& options, completion<void> const& then);
+  SYNOD_LAZY void retry_release();
 
   scheduler& clock_;
   mutable idle_scheduler without_client_;
@@ -122,5 +81,9 @@ void claim_or_undo(channel<Interface> const& to, lease const& owner, Call const&
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/held_claim.ipp"
+#endif
 
 #include "synod/base/detail/restore_macros.inc"

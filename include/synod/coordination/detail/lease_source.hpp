@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/service_names.hpp"
 #include "synod/service/lease.hpp"
 
@@ -56,21 +57,9 @@ class lease_source : public std::enable_shared_from_this<lease_source> {
   }
 
  private:
-  std::optional<lease> usable() const {
-    std::unique_lock lock(mutex_);
-    std::optional<lease> found = current_;
-    lock.unlock();
-    if (is_automatic_ && found && !found->is_held()) found.reset();
-    return found;
-  }
+  SYNOD_LAZY std::optional<lease> usable() const;
   /// Of concurrent grants, the first is kept.
-  lease adopt(lease const& granted) {
-    if (auto const earlier = usable()) return *earlier;
-    std::optional<lease> replaced = granted;  // destroyed after unlocking, as that runs callbacks
-    std::lock_guard const lock(mutex_);
-    current_.swap(replaced);
-    return granted;
-  }
+  SYNOD_LAZY lease adopt(lease const& granted);
 
   std::shared_ptr<leasing_backend const> backend_;
   duration ttl_;
@@ -80,3 +69,7 @@ class lease_source : public std::enable_shared_from_this<lease_source> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/lease_source.ipp"
+#endif

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/backend_ref.hpp"
 #include "synod/coordination/detail/held_claim.hpp"
 #include "synod/coordination/detail/lease_source.hpp"
@@ -39,46 +40,20 @@ class election_backend : public lock_backend {
                           completion<std::optional<leader_info>>) const = 0;
 };
 
-class replicated_locks final : public election_backend {
- public:
+struct locks_on_synod {
   template <class Machine>
-  explicit replicated_locks(replicated<Machine> const& machine)
-      : election_backend(std::make_shared<replicated_leases>(machine),
-                         channel<lock_machine>{machine}.timeout()),
-        to_(machine) {}
-
-  void acquire(lease const& owner, lock_calls::acquire const& call, call_options const& options,
-               completion<std::uint64_t> then) const override {
-    if (call.max_wait == duration{}) {
-      return claim_or_undo<lock_calls::withdraw>(
-          to_, owner, call, options,
-          [done = std::move(then)](reply<std::optional<std::uint64_t>> const& token) {
-            token.status() == call_status::done ? done(**token) : done(token.status());
-          });
-    }
-    enroll(to_, owner, call, options, [done = std::move(then)](reply<std::uint64_t> const& token) {
-      // The machine may notice the end of `max_wait` before the client does.
-      token.status() == call_status::not_found ? done(call_status::timed_out) : done(token);
-    });
+  static std::shared_ptr<election_backend const> make(replicated<Machine> const& machine) {
+    return through(machine, machine);
   }
-  void release(lock_calls::release const& call, call_options const& options,
-               completion<void> then) const override {
-    to_.send(call, options, std::move(then));
-  }
-  void proclaim(lock_calls::proclaim const& call, call_options const& options,
-                completion<void> then) const override {
-    to_.send(call, options, std::move(then));
-  }
-  void get_holder(lock_calls::get_holder const& call, call_options const& options,
-                  completion<std::optional<leader_info>> then) const override {
-    to_.send(call, options, std::move(then));
-  }
-
- private:
-  channel<lock_machine> to_;
+  SYNOD_LAZY static std::shared_ptr<election_backend const> through(channel<lock_machine> to,
+                                                                    channel<lease_table> leases);
 };
 
-using lock_connection = backend_ref<lock_backend, replicated_locks>;
-using election_connection = backend_ref<election_backend, replicated_locks>;
+using lock_connection = backend_ref<lock_backend, locks_on_synod>;
+using election_connection = backend_ref<election_backend, locks_on_synod>;
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/lock_backend.ipp"
+#endif

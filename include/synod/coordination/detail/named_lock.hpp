@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/lock_backend.hpp"
 #include "synod/coordination/lock_guard.hpp"
 
@@ -16,27 +17,14 @@ namespace synod::inline SYNOD_ABI::coordination::detail {
 
 class named_lock {
  public:
-  named_lock(std::shared_ptr<lock_backend const> backend, std::string name,
-             lock_options const& options)
-      : backend_(std::move(backend)),
-        leases_(std::make_shared<lease_source>(backend_, options.ttl, options.lease)),
-        name_(std::move(name)),
-        lock_delay_(options.lock_delay) {}
+  SYNOD_LAZY named_lock(std::shared_ptr<lock_backend const> backend, std::string name,
+                        lock_options const& options);
 
   std::string const& name() const noexcept { return name_; }
 
   /// Fills in the lease, the request number and the handle's settings.
-  void acquire(lock_calls::acquire call, call_options const& options,
-               completion<lock_guard> const& then) const {
-    call.name = name_;
-    call.lock_delay = lock_delay_;
-    leases_->with_lease(
-        options,
-        [backend = backend_, call, then](lease const& owner, call_options const& rest) {
-          acquire_under(backend, owner, call, rest, then);
-        },
-        then);
-  }
+  SYNOD_LAZY void acquire(lock_calls::acquire call, call_options const& options,
+                          completion<lock_guard> const& then) const;
   template <class Token>
   auto run(lock_calls::acquire const& call, call_options const& options, Token&& token) const {
     return detail::run_operation<lock_guard>(
@@ -47,22 +35,10 @@ class named_lock {
   }
 
  private:
-  static void acquire_under(std::shared_ptr<lock_backend const> const& backend, lease const& owner,
-                            lock_calls::acquire call, call_options const& options,
-                            completion<lock_guard> const& then) {
-    call.lease = owner.id();
-    call.request = SYNOD_MUTANT(lock_handle_is_reentrant, owner.next_request(), 1);
-    if (!call.max_wait) call.max_wait = options.timeout;
-    backend->acquire(
-        owner, call, options, [=, name = call.name](reply<std::uint64_t> const& granted) {
-          if (!granted) return then(granted.status());
-          fencing_token const token{name, *granted};
-          auto release = std::bind_front(&lock_backend::release, backend,
-                                         lock_calls::release{owner.id(), token});
-          then(lock_guard{
-              token, std::make_shared<held_claim>(backend->clock(), owner, std::move(release))});
-        });
-  }
+  SYNOD_LAZY static void acquire_under(std::shared_ptr<lock_backend const> const& backend,
+                                       lease const& owner, lock_calls::acquire call,
+                                       call_options const& options,
+                                       completion<lock_guard> const& then);
 
   std::shared_ptr<lock_backend const> backend_;
   std::shared_ptr<lease_source> leases_;
@@ -71,3 +47,7 @@ class named_lock {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/named_lock.ipp"
+#endif

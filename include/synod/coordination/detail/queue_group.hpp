@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/machine/context.hpp"
 #include "synod/machine/cow_map.hpp"
@@ -34,10 +35,7 @@ struct queue_receives {
   std::uint64_t last_ticket = 0;
   std::uint64_t held = 0;
 
-  void release_one(receive_id id) {
-    --held;
-    if (--open[id].held == 0) open.erase(id);
-  }
+  SYNOD_LAZY void release_one(receive_id id);
 };
 
 /// Decides which messages may be delivered. Each key has one active message, and only active
@@ -47,26 +45,9 @@ struct queue_backlog {
   /// {key, 0} marks a key that has an active message. Its blocked offsets follow.
   cow_map<std::pair<std::string, std::uint64_t>, bool> by_key{};
 
-  void add(std::string const& key, std::uint64_t offset) {
-    if (key.empty() ||
-        SYNOD_MUTANT(queue_ignores_keys, by_key.insert({{key, 0}, true}).second, true)) {
-      ready.insert({offset, 0});
-    } else {
-      by_key.insert({{key, offset}, true});
-    }
-  }
+  SYNOD_LAZY void add(std::string const& key, std::uint64_t offset);
   /// The message is blocked or active.
-  void remove(std::string const& key, std::uint64_t offset) {
-    ready.erase(offset);
-    if (key.empty() || by_key.erase({key, offset}) != 0) return;
-    auto const next = by_key.lower_bound({key, 1});
-    if (next != by_key.end() && next->first.first == key) {
-      ready.insert({next->first.second, 0});
-      by_key.erase(next);
-    } else {
-      by_key.erase({key, 0});
-    }
-  }
+  SYNOD_LAZY void remove(std::string const& key, std::uint64_t offset);
 };
 
 /// An active message that is invisible until its deadline.
@@ -91,58 +72,22 @@ struct queue_group {
   cow_map<std::uint64_t, bool> done{};                                 // acknowledged, still stored
   cow_map<std::uint64_t, receive_id> waiters{};                        // by ticket
 
-  queue_hold const* held_by(receive_id id, std::uint64_t offset) const {
-    auto const found = holds.find(offset);
-    if (found == holds.end()) return nullptr;
-    return SYNOD_MUTANT(queue_ignores_the_holder, found->second.by == id, true) ? &found->second
-                                                                                : nullptr;
-  }
-  void hold(std::uint64_t offset, queue_hold const& how) {
-    holds.insert({offset, how});
-    deadlines.insert({{how.deadline.ns, offset}, true});
-    if (how.is_delay()) ++delayed;
-  }
-  void move_deadline(std::uint64_t offset, instant to) {
-    deadlines.erase({std::exchange(holds[offset].deadline, to).ns, offset});
-    deadlines.insert({{to.ns, offset}, true});
-  }
-  queue_hold end_hold(queue_receives& receives, std::uint64_t offset) {
-    auto const found = holds.find(offset);
-    queue_hold const ended = found->second;
-    holds.erase(found);
-    deadlines.erase({ended.deadline.ns, offset});
-    if (ended.is_delay()) {
-      --delayed;
-    } else {
-      receives.release_one(ended.by);
-    }
-    return ended;
-  }
+  SYNOD_LAZY queue_hold const* held_by(receive_id id, std::uint64_t offset) const;
+  SYNOD_LAZY void hold(std::uint64_t offset, queue_hold const& how);
+  SYNOD_LAZY void move_deadline(std::uint64_t offset, instant to);
+  SYNOD_LAZY queue_hold end_hold(queue_receives& receives, std::uint64_t offset);
   /// Forgets a message in any state but done.
-  void remove(queue_receives& receives, std::string const& key, std::uint64_t offset) {
-    if (dead.erase(offset) != 0) return;
-    if (holds.contains(offset)) end_hold(receives, offset);
-    backlog.remove(key, offset);
-  }
+  SYNOD_LAZY void remove(queue_receives& receives, std::string const& key, std::uint64_t offset);
 
   /// Waiters take turns. A redelivery goes to the newest, which is the most likely to be alive:
   /// otherwise a line of dead waiters would use up a message's deliveries.
-  std::uint64_t next_waiter() const {
-    bool const is_redelivery = backlog.ready.begin()->second != 0;
-    return (is_redelivery ? --waiters.end() : waiters.begin())->first;
-  }
-  receive_id wake(context const& in, std::uint64_t ticket) {
-    receive_id const id = waiters[ticket];
-    waiters.erase(ticket);
-    if (SYNOD_MUTANT(queue_wakes_nobody, true, false)) in.wake(queue_wake_space, ticket);
-    return id;
-  }
-  void end_receives(context const& in, queue_receives& receives) {
-    while (!waiters.empty()) receives.open.erase(wake(in, waiters.begin()->first));
-    for (auto const& each : holds) {
-      if (!each.second.is_delay()) receives.release_one(each.second.by);
-    }
-  }
+  SYNOD_LAZY std::uint64_t next_waiter() const;
+  SYNOD_LAZY receive_id wake(context const& in, std::uint64_t ticket);
+  SYNOD_LAZY void end_receives(context const& in, queue_receives& receives);
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/queue_group.ipp"
+#endif

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/registry_backend.hpp"
 
@@ -25,55 +26,16 @@ class registrar : public std::enable_shared_from_this<registrar> {
         service_(std::move(service)),
         details_(std::move(details)) {}
 
-  void add(call_options const& options, completion<void> const& then) {
-    leases_->with_lease(
-        options,
-        [self = shared_from_this(), then](lease const& owner, call_options const& rest) {
-          registry_calls::add const call{owner.id(), owner.next_request(), self->service_,
-                                         self->details_};
-          self->backend_->add(owner, call, rest, [=](reply<void> added) {
-            if (added) self->keep(owner, call);
-            then(added);
-          });
-        },
-        then);
-  }
+  SYNOD_LAZY void add(call_options const& options, completion<void> const& then);
   /// Of the last successful `add`.
-  std::shared_ptr<held_claim> claim() const {
-    std::lock_guard const lock(mutex_);
-    return claim_;
-  }
+  SYNOD_LAZY std::shared_ptr<held_claim> claim() const;
   /// Returns the final claim, which the caller must release.
-  std::shared_ptr<held_claim> stop() const {
-    stop_.cancel();
-    return claim();
-  }
+  SYNOD_LAZY std::shared_ptr<held_claim> stop() const;
 
  private:
-  void keep(lease const& owner, registry_calls::add const& call) {
-    auto const added = std::make_shared<held_claim>(
-        backend_->clock(), owner, std::bind_front(&registry_backend::remove, backend_, call));
-    if (!replace_claim(added)) return added->release({}, [](reply<void>) {});
-    if (SYNOD_MUTANT(lost_instance_stays_away, !leases_->is_automatic(), true)) return;
-    on_loss_ = added->lost.subscribe([weak = weak_from_this()] {
-      if (auto const self = weak.lock()) self->add_later();
-    });
-  }
-  bool replace_claim(std::shared_ptr<held_claim> next) {
-    std::lock_guard const lock(mutex_);
-    if (stop_.is_cancelled()) return false;
-    claim_.swap(next);
-    return true;
-  }
-  void add_later() {
-    scheduler& timers = backend_->clock();
-    timers.start_timer(timers.now() + milliseconds(500), [self = shared_from_this()](bool is_due) {
-      if (!is_due || self->stop_.is_cancelled()) return;
-      self->add({.cancel = self->stop_}, [self](reply<void> added) {
-        if (!added) self->add_later();
-      });
-    });
-  }
+  SYNOD_LAZY void keep(lease const& owner, registry_calls::add const& call);
+  SYNOD_LAZY bool replace_claim(std::shared_ptr<held_claim> next);
+  SYNOD_LAZY void add_later();
 
   std::shared_ptr<registry_backend const> backend_;
   std::shared_ptr<lease_source> leases_;
@@ -86,3 +48,7 @@ class registrar : public std::enable_shared_from_this<registrar> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/registrar.ipp"
+#endif

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/backend_ref.hpp"
 #include "synod/coordination/detail/held_claim.hpp"
 #include "synod/coordination/detail/lease_source.hpp"
@@ -27,31 +28,19 @@ class registry_backend : public leasing_backend {
                     completion<instance_list>) const = 0;
 };
 
-class replicated_registry final : public registry_backend {
- public:
+struct registry_on_synod {
   template <class Machine>
-  explicit replicated_registry(replicated<Machine> const& machine)
-      : registry_backend(std::make_shared<replicated_leases>(machine),
-                         channel<registry_machine>{machine}.timeout()),
-        to_(machine) {}
-
-  void add(lease const& owner, registry_calls::add const& call, call_options const& options,
-           completion<void> then) const override {
-    claim_or_undo<registry_calls::remove>(to_, owner, call, options, then);
+  static std::shared_ptr<registry_backend const> make(replicated<Machine> const& machine) {
+    return through(machine, machine);
   }
-  void remove(registry_calls::add const& added, call_options const& options,
-              completion<void> then) const override {
-    to_.send(registry_calls::remove{added.lease, added.request}, options, std::move(then));
-  }
-  void list(registry_calls::list const& call, call_options const& options,
-            completion<instance_list> then) const override {
-    to_.send(call, options, std::move(then));
-  }
-
- private:
-  channel<registry_machine> to_;
+  SYNOD_LAZY static std::shared_ptr<registry_backend const> through(channel<registry_machine> to,
+                                                                    channel<lease_table> leases);
 };
 
-using registry_connection = backend_ref<registry_backend, replicated_registry>;
+using registry_connection = backend_ref<registry_backend, registry_on_synod>;
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/registry_backend.ipp"
+#endif

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_versions.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::mvcc {
@@ -32,44 +33,17 @@ struct compaction {
   std::int64_t checkpoint = 1;
   std::uint64_t checkpoint_bytes = 0;
 
-  void schedule(std::int64_t upto, instant due) {
-    revision = upto;
-    if (scheduled.size() == max_scheduled) scheduled.pop_back();
-    scheduled.push_back({upto, due});
-  }
-  std::optional<instant> next_deadline() const {
-    if (next_step || scheduled.empty()) return next_step;
-    return scheduled.front().due;
-  }
-  void step(versions& data, instant now) {
-    while (!scheduled.empty() && scheduled.front().due <= now) {
-      retained = scheduled.front().revision;
-      stripped = 0;
-      scheduled.erase(scheduled.begin());
-    }
-    next_step = now + milliseconds(1);
-    remove(data, events_per_step);
-  }
+  SYNOD_LAZY void schedule(std::int64_t upto, instant due);
+  SYNOD_LAZY std::optional<instant> next_deadline() const;
+  SYNOD_LAZY void step(versions& data, instant now);
   /// The events of `retained` itself stay, for watches that start there.
-  void remove(versions& data, std::uint64_t events) {
-    for (; next_step && events != 0; --events) {
-      auto const oldest = data.log.begin();
-      if (oldest != data.log.end() &&
-          oldest->first.revision < SYNOD_MUTANT(store_compacts_boundary, retained, retained + 1)) {
-        data.undo.erase({oldest->second.key, oldest->first});
-        data.log.erase(oldest);
-      } else if (auto const kept = data.log.find({retained, stripped++}); kept != data.log.end()) {
-        record& replaced = data.undo[{kept->second.key, kept->first}];
-        // If it was written in the same revision, it is an event itself.
-        if (SYNOD_MUTANT(store_strips_boundary_event, replaced.mod_revision < retained, true))
-          replaced = {};
-      } else {
-        next_step.reset();
-      }
-    }
-  }
+  SYNOD_LAZY void remove(versions& data, std::uint64_t events);
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::mvcc
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/store_compaction.ipp"
+#endif
 
 #include "synod/base/detail/restore_macros.inc"

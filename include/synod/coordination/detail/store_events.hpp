@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_versions.hpp"
 #include "synod/machine/page.hpp"
 
@@ -28,7 +29,7 @@ struct event_reader {
   api::watch_page found{};
   std::size_t examined = 0;  // log entries
 
-  void read(store_position from) {
+  SYNOD_LAZY void read(store_position from) {
     found.revision = data.revision();
     found.previous_after = std::max(oldest, request.previous_after);
     found.next = std::max(from, data.next);
@@ -39,7 +40,7 @@ struct event_reader {
 
  private:
   /// Skips unrelated history. Gives up if reading the log in order is likely to be cheaper.
-  bool read_by_key(store_position from) {
+  SYNOD_LAZY bool read_by_key(store_position from) {
     std::int64_t steps = std::min(4 + (data.next.revision - from.revision) / 8, max_index_steps);
     std::vector<store_position> changes;
     auto at = data.seek_undo(request.keys.key, from);
@@ -59,7 +60,7 @@ struct event_reader {
     return true;
   }
   /// Returns false if the page ends before this change.
-  bool add(store_position at, logged_change const& change) {
+  SYNOD_LAZY bool add(store_position at, logged_change const& change) {
     if (++examined > max_log_steps) return end_at(at);
     std::string_view const key = change.key.view();
     if (!request.keys.contains(key) || (change.growth < 0 ? request.no_delete : request.no_put))
@@ -69,7 +70,7 @@ struct event_reader {
     found.events.push_back(std::move(event));
     return true;
   }
-  bool end_at(store_position at) noexcept {
+  SYNOD_LAZY bool end_at(store_position at) noexcept {
     found.next = SYNOD_MUTANT(store_progress_skips_events, at, found.next);
     return false;
   }

@@ -13,16 +13,17 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_versions.hpp"
 #include "synod/machine/page.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::mvcc {
 
-inline bool has_filters(api::range const& request) noexcept {
+SYNOD_LAZY inline bool has_filters(api::range const& request) noexcept {
   return (request.min_mod_revision | request.max_mod_revision | request.min_create_revision |
           request.max_create_revision) != 0;
 }
-inline bool passes_filters(api::range const& request, record const& one) noexcept {
+SYNOD_LAZY inline bool passes_filters(api::range const& request, record const& one) noexcept {
   auto const within = [](std::int64_t n, std::int64_t low, std::int64_t high) {
     return low <= n && (high == 0 || n <= high);
   };
@@ -52,7 +53,7 @@ struct range_reader {
   store_result found{};
 
   /// `after` is empty, or a key of the range that exists at `at`.
-  store_result read(std::string const& after = {}) && {
+  SYNOD_LAZY store_result read(std::string const& after = {}) && {
     found.revision = data.revision();
     if (request.count_only) return std::move(found);
     if (request.sort_by != api::sort_target::key) {
@@ -68,7 +69,7 @@ struct range_reader {
   }
 
  private:
-  bool add(std::string_view key, record const& one) {
+  SYNOD_LAZY bool add(std::string_view key, record const& one) {
     found.more = request.limit > 0 && std::ssize(found.items) == request.limit;
     if (found.more) return false;
     if (!budget.take(item_overhead + key.size() + (request.keys_only ? 0 : one.value.size()))) {
@@ -78,12 +79,12 @@ struct range_reader {
     found.items.push_back(to_item(key, one, !request.keys_only));
     return true;
   }
-  void read_by_key(key_range const& keys) {
+  SYNOD_LAZY void read_by_key(key_range const& keys) {
     data.scan(keys, at, request.descending, [&](std::string_view key, record const& one) {
       return !passes_filters(request, one) || add(key, one);
     });
   }
-  void read_sorted(std::string_view after) {
+  SYNOD_LAZY void read_sorted(std::string_view after) {
     using candidate = std::pair<std::string_view, record const*>;
     auto const follows = [&](candidate const& a, candidate const& b) {
       auto const order = sort_order(request, *a.second, *b.second);
@@ -102,8 +103,8 @@ struct range_reader {
   }
 };
 
-inline store_result first_page(versions const& data, api::range const& request,
-                               page_budget& budget) {
+SYNOD_LAZY inline store_result first_page(versions const& data, api::range const& request,
+                                          page_budget& budget) {
   store_position const at = request.revision > 0 ? store_position{request.revision + 1} : data.next;
   store_result found = range_reader{data, request, at, budget}.read();
   bool const is_partial = found.more || found.rest || request.count_only || has_filters(request);

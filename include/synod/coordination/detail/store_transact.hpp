@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_paging.hpp"
 #include "synod/coordination/transaction.hpp"
 #include "synod/resilience/exponential_backoff.hpp"
@@ -32,34 +33,10 @@ struct read_set {
   std::map<std::tuple<std::string, std::string, std::int64_t>, store_result> cache{};
   std::vector<api::compare> guards{};
 
-  store_result const* find(key_range const& keys, std::int64_t limit) const {
-    auto const found = cache.find({keys.key, keys.end, limit});
-    return found != cache.end() ? &found->second : nullptr;
-  }
-  void add(key_range const& keys, std::int64_t limit, store_result found, bool by_count = true) {
-    guard(keys, found, by_count);
-    cache[{keys.key, keys.end, limit}] = std::move(found);
-  }
-  void guard(key_range const& keys, store_result const& found, bool by_count = true) {
-    if (revision == 0) revision = found.revision;
-    if (keys.end.empty()) {
-      guards.push_back(found.items.empty() ? api::is_missing(keys.key)
-                                           : api::is_unchanged(found.items.front()));
-    } else {
-      // No key is newer than the snapshot, and none is missing.
-      key_range const covered{keys.key, found.more ? found.items.back().key + '\0' : keys.end};
-      if (SYNOD_MUTANT(transact_misses_puts, true, false))
-        guards.push_back(
-            {covered, api::compare_target::mod_revision, api::relation::less, revision + 1});
-      if (SYNOD_MUTANT(transact_misses_deletes, false, true)) return;
-      if (by_count) {
-        guards.push_back(
-            {covered, api::compare_target::count, api::relation::equal, std::ssize(found.items)});
-      } else {
-        for (key_value const& each : found.items) guards.push_back(api::is_unchanged(each));
-      }
-    }
-  }
+  SYNOD_LAZY store_result const* find(key_range const& keys, std::int64_t limit) const;
+  SYNOD_LAZY void add(key_range const& keys, std::int64_t limit, store_result found,
+                      bool by_count = true);
+  SYNOD_LAZY void guard(key_range const& keys, store_result const& found, bool by_count = true);
 };
 
 /// Blocking, the function runs in the caller's thread and waits for its reads. Otherwise it runs in
@@ -76,66 +53,20 @@ class transaction_runner : public std::enable_shared_from_this<transaction_runne
         body_(std::move(function)) {}
   virtual ~transaction_runner() = default;
 
-  call_status run(std::source_location by) {
-    auto const wait = [&](auto const& step) {
-      (void)run_blocking<void>(
-          backend_->clock(),
-          [&](completion<void> const& then) { step([then] { then(call_status::done); }); }, by);
-    };
-    while (!outcome_) {
-      auto writes = evaluate([&](key_range const& keys, std::int64_t limit) {
-        if (reads_.find(keys, limit) == nullptr)
-          wait([&](resume const& then) { fetch(keys, limit, then); });
-        return reads_.find(keys, limit);
-      });
-      if (writes) wait([&](resume const& then) { commit(*std::move(writes), then); });
-    }
-    return *outcome_;
-  }
-  void start(completion<void> then) {
-    then_ = std::move(then);
-    resume_at({}, next_step());
-  }
+  SYNOD_LAZY call_status run(std::source_location by);
+  SYNOD_LAZY void start(completion<void> then);
 
  protected:
   // Ends each step, and keeps the runner alive until then.
   using resume = std::function<void()>;
 
-  resume next_step() {
-    return [self = shared_from_this()] { self->step(); };
-  }
-  void step() {
-    if (outcome_) return then_(*outcome_);
-    api::range missing;
-    auto writes = evaluate([&](key_range const& keys, std::int64_t limit) {
-      store_result const* const found = reads_.find(keys, limit);
-      if (found == nullptr) missing = {keys, limit};
-      return found;
-    });
-    if (writes) return commit(*std::move(writes), next_step());
-    fetch(missing.keys, missing.limit, next_step());
-  }
+  SYNOD_LAZY resume next_step();
+  SYNOD_LAZY void step();
 
   /// Returns nothing if a read was not served.
-  std::optional<std::vector<api::operation>> evaluate(coordination::transaction::source source) {
-    coordination::transaction attempt{std::move(source)};
-#if defined(__cpp_exceptions)
-    try {
-      body_(attempt);
-    } catch (...) {
-      if (attempt.is_valid()) throw;
-    }
-#else
-    body_(attempt);
-#endif
-    if (!attempt.is_valid()) return std::nullopt;
-    return attempt.writes();
-  }
-  void fetch(key_range const& keys, std::int64_t limit, resume const& then) {
-    if (reads_.cache.size() >= limits_.max_operations)
-      return finish(call_status::too_many_operations, then);
-    read(keys, limit, then);
-  }
+  SYNOD_LAZY std::optional<std::vector<api::operation>> evaluate(
+      coordination::transaction::source source);
+  SYNOD_LAZY void fetch(key_range const& keys, std::int64_t limit, resume const& then);
   /// Adds the result to `reads_`, or else calls `retry` or `finish`.
   virtual void read(key_range const& keys, std::int64_t limit, resume const& then) {
     collect(backend_,
@@ -164,22 +95,8 @@ class transaction_runner : public std::enable_shared_from_this<transaction_runne
           finish(!response && response.done() ? call_status::unknown : response.status(), then);
         });
   }
-  void retry(call_status reason, resume const& then) {
-    reads_ = {};
-    if (++attempts_ >= limits_.max_attempts) return finish(reason, then);
-    static std::atomic<std::uint32_t> retries{0};  // separates clients that share a virtual clock
-    instant const now = backend_->clock().now();
-    splitmix64 random{mix64(now.ns) + retries++};
-    instant const due = now + backoff_.next(random);
-    if (due >= deadline_.end()) return finish(reason, then);
-    resume_at(due, then);
-  }
-  void resume_at(instant due, resume const& then) {
-    backend_->clock().start_timer(due, [this, then](bool is_due) {
-      if (!is_due) outcome_ = call_status::not_running;
-      then();
-    });
-  }
+  SYNOD_LAZY void retry(call_status reason, resume const& then);
+  SYNOD_LAZY void resume_at(instant due, resume const& then);
   virtual void finish(call_status status, resume const& then) {
     outcome_ = status;
     then();
@@ -242,5 +159,9 @@ auto run_transaction(Backend const& backend, coordination::transact_options limi
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::mvcc
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/store_transact.ipp"
+#endif
 
 #include "synod/base/detail/restore_macros.inc"

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/coordination/detail/store_range.hpp"
 
@@ -41,7 +42,7 @@ bool has_leaf(api::txn const& request) {
 
 /// Whether one operation may put a key that another puts or deletes. As in etcd, an unbounded range
 /// may be deleted regardless, and a nested txn may delete what an earlier nested txn puts.
-inline bool writes_overlap(std::vector<api::operation> const& branch) {
+SYNOD_LAZY inline bool writes_overlap(std::vector<api::operation> const& branch) {
   if (branch.size() < 2) return false;
   // Collects the direct puts, and then those of the nested txns from last to first.
   std::map<std::string_view, api::operation const*> owners;
@@ -70,7 +71,7 @@ inline bool writes_overlap(std::vector<api::operation> const& branch) {
   return overlaps;
 }
 
-inline bool satisfies(api::relation wanted, std::strong_ordering order) noexcept {
+SYNOD_LAZY inline bool satisfies(api::relation wanted, std::strong_ordering order) noexcept {
   switch (wanted) {
     case api::relation::equal: return std::is_eq(order);
     case api::relation::greater: return std::is_gt(order);
@@ -78,7 +79,8 @@ inline bool satisfies(api::relation wanted, std::strong_ordering order) noexcept
     default: return std::is_neq(order);
   }
 }
-inline std::strong_ordering compare_with(record const& one, api::compare const& test) noexcept {
+SYNOD_LAZY inline std::strong_ordering compare_with(record const& one,
+                                                    api::compare const& test) noexcept {
   switch (test.target) {
     case api::compare_target::version: return one.version <=> test.number;
     case api::compare_target::create_revision: return one.create_revision <=> test.number;
@@ -114,11 +116,11 @@ class txn_plan {
   static constexpr std::uint64_t max_full_branches = 8;  // bounds a whole tree, and so its response
   static constexpr std::size_t counted_per_step = 64;    // counting visits pages, not keys
 
-  bool require(bool condition, call_status otherwise) noexcept {
+  SYNOD_LAZY bool require(bool condition, call_status otherwise) noexcept {
     if (is_valid() && !condition) status_ = otherwise;
     return is_valid();
   }
-  bool touch(std::uint64_t keys) noexcept {
+  SYNOD_LAZY bool touch(std::uint64_t keys) noexcept {
     return require((touched_ += keys) <= limits_.keys, call_status::too_many_keys);
   }
 
@@ -126,7 +128,7 @@ class txn_plan {
   void check_form(auto const& request) {
     require(!request.keys.key.empty(), call_status::invalid_argument);
   }
-  void check_form(api::put const& request) {
+  SYNOD_LAZY void check_form(api::put const& request) {
     require(!request.key.empty(), call_status::invalid_argument);
     require(!request.ignore_value || request.value.empty(), call_status::invalid_argument);
     require(!request.ignore_lease || request.lease.value_or(lease_id{}) == lease_id{},
@@ -134,7 +136,7 @@ class txn_plan {
     require(request.key.size() + request.value.size() <= limits_.value_bytes,
             call_status::value_too_large);
   }
-  void check_form(api::txn const& request) {
+  SYNOD_LAZY void check_form(api::txn const& request) {
     std::size_t const width =
         std::max({request.compares.size(), request.then.size(), request.otherwise.size()});
     total_ += request.compares.size() + request.then.size() + request.otherwise.size();
@@ -156,7 +158,7 @@ class txn_plan {
   }
 
   // Checks of the operations that will run.
-  void check_state(api::range const& request) {
+  SYNOD_LAZY void check_state(api::range const& request) {
     require(request.revision <= data_.revision(), call_status::future_revision);
     // As in etcd, a negative revision skips this check only outside a txn.
     require(request.revision == 0 || (request.revision < 0 && branches_.empty()) ||
@@ -172,21 +174,21 @@ class txn_plan {
                 : keys / counted_per_step);
     }
   }
-  void check_state(api::erase const& request) {
+  SYNOD_LAZY void check_state(api::erase const& request) {
     touch(count_in(data_.live, request.keys));
     if (request.keys.is_unbounded() && !is_erased(request.keys.key)) erased_ = &request.keys;
   }
-  bool is_erased(std::string_view key) const noexcept {
+  SYNOD_LAZY bool is_erased(std::string_view key) const noexcept {
     return erased_ != nullptr && erased_->contains(key);
   }
-  void check_state(api::put const& request) {
+  SYNOD_LAZY void check_state(api::put const& request) {
     lease_id const lease = request.lease.value_or(lease_id{});
     if (lease != lease_id{}) check_attachment(request.key, lease);
     if (request.ignore_value || request.ignore_lease)
       require(data_.find(request.key) != nullptr && !is_erased(request.key),
               call_status::not_found);
   }
-  void check_state(api::txn const& request) {
+  SYNOD_LAZY void check_state(api::txn const& request) {
     bool const succeeds = std::all_of(request.compares.begin(), request.compares.end(),
                                       [this](api::compare const& each) { return holds(each); });
     branches_.push_back(succeeds);
@@ -195,7 +197,7 @@ class txn_plan {
     }
   }
   // The end of a lease deletes its keys in one command, which cannot be rejected.
-  void check_attachment(std::string_view key, lease_id lease) {
+  SYNOD_LAZY void check_attachment(std::string_view key, lease_id lease) {
     require(in_.has_lease(lease), call_status::lease_expired);
     if (record const* old = data_.find(key); old != nullptr && old->lease == lease) return;
     auto const held = data_.lease_sizes.find(lease);
@@ -203,7 +205,7 @@ class txn_plan {
         ++attached_[lease] + (held != data_.lease_sizes.end() ? held->second : 0) <= limits_.keys,
         call_status::too_many_keys);
   }
-  bool holds(api::compare const& test) {
+  SYNOD_LAZY bool holds(api::compare const& test) {
     auto const [first, last] = slice(data_.live, test.keys);
     std::size_t const keys = data_.live.distance(first, last);
     if (test.target == api::compare_target::count)

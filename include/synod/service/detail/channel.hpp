@@ -25,7 +25,7 @@ class channel {
   template <class Machine>
   channel(replicated<Machine> const& machine) noexcept
       : target_(machine.target_),
-        numbers_(numbers_in<Machine>(all_calls<Interface>{})),
+        routes_(routes_in<Machine>(all_calls<Interface>{})),
         timeout_(machine.timeout_) {}
 
   scheduler& clock() const noexcept { return *target_->timers(); }
@@ -36,8 +36,10 @@ class channel {
   void send(Call const& call, call_options const& options,
             completion<answer_of<Interface, Call>> then) const {
     using response = answer_of<Interface, Call>;
-    untyped_call request{numbers_[place_in<Call, all_calls<Interface>>], &call, timeout_};
-    if (request.number == absent) return then(call_status::not_understood);
+    route const& to_call = routes_[place_in<Call, all_calls<Interface>>];
+    if (to_call.number == absent) return then(call_status::not_understood);
+    untyped_call request{to_call.number, &call, timeout_};
+    if (to_call.codec != nullptr) request.type = to_call.codec();
     if (options.timeout) request.timeout = *options.timeout;
     auto* const waiting = new in_flight<response>{std::move(then), {}, {}};
     if (options.cancel) {
@@ -60,6 +62,10 @@ class channel {
  private:
   static constexpr std::size_t absent = ~std::size_t{0};  // a `hidden` call
 
+  struct route {
+    std::size_t number = absent;
+    call_type const* (*codec)() noexcept = nullptr;
+  };
   template <class Response>
   struct in_flight {
     completion<Response> then;
@@ -73,24 +79,27 @@ class channel {
   };
 
   template <class Machine, class Call>
-  static consteval std::size_t number_in() {
+  static consteval route route_in() {
+    route found;
     if constexpr (call_of<Call, Machine> && !std::same_as<Call, retired>) {
       static_assert(std::same_as<answer_of<Machine, Call>, answer_of<Interface, Call>>,
                     "handle: the machine changes the response type of one of its calls");
-      return place_in<Call, all_calls<Machine>>;
+      found.number = place_in<Call, all_calls<Machine>>;
+      if constexpr (callers_bring_codecs<Machine>)
+        found.codec = &codecs_of_callers<Machine>::template of<Call>;
     }
-    return absent;
+    return found;
   }
   template <class Machine, class... Calls>
-  static std::size_t const* numbers_in(calls<Calls...>) noexcept {
+  static route const* routes_in(calls<Calls...>) noexcept {
     static_assert((call_of<Calls, Machine> || ...),
                   "handle: the machine lacks the synod::part that this handle calls");
-    static constexpr std::array numbers{number_in<Machine, Calls>()...};
-    return numbers.data();
+    static constexpr std::array routes{route_in<Machine, Calls>()...};
+    return routes.data();
   }
 
   call_target* target_;
-  std::size_t const* numbers_;
+  route const* routes_;
   std::optional<duration> timeout_;
 };
 

@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "synod/base/abi.hpp"
+#include "synod/coordination/detail/store_txn.hpp"
 #include "synod/shard/detail/store_link.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {

@@ -64,10 +64,13 @@ class any_handler {
   base* held_;
 };
 
-inline void post_to(boost::asio::io_context& loop, any_handler then) {
+// Templates, so that only their callers compile the operations.
+template <class = void>
+void post_to(boost::asio::io_context& loop, any_handler then) {
   boost::asio::post(loop, std::move(then));
 }
-inline void wait_on(boost::asio::steady_timer& timer, any_handler then) {
+template <class = void>
+void wait_on(boost::asio::steady_timer& timer, any_handler then) {
   timer.async_wait(std::move(then));
 }
 

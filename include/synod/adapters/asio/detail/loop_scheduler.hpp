@@ -12,6 +12,7 @@
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/service/detail/scheduler.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -19,38 +20,26 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 class loop_scheduler final : public synod::detail::scheduler,
                              public std::enable_shared_from_this<loop_scheduler> {
  public:
-  explicit loop_scheduler(boost::asio::io_context& loop) : loop_(loop), alarm_(loop) {}
+  explicit loop_scheduler(boost::asio::io_context& loop);
 
   instant now() const override { return from_chrono(std::chrono::steady_clock::now()); }
   bool can_block() const override { return !loop_.get_executor().running_in_this_thread(); }
   /// In the loop's thread.
-  void stop() {
-    alarm_.cancel();
-    stop_timers();
-  }
+  void stop();
 
  private:
-  void on_earlier_timer() override {
-    post_to(loop_, [weak = weak_from_this()] {
-      if (auto const self = weak.lock()) self->arm();
-    });
-  }
-  void arm() {
-    auto const due = next_timer();
-    if (!due) return;
-    alarm_.expires_at(to_chrono(std::min(*due, now() + hours(1))));
-    detail::wait_on(alarm_, [weak = weak_from_this()](boost::system::error_code cancelled) {
-      auto const self = weak.lock();
-      if (cancelled || !self) return;
-      self->on_earlier_timer();  // first, because a callback may throw
-      self->run_timers(self->now());
-    });
-  }
+  void on_earlier_timer() override { arm_in_loop(); }
+  void arm_in_loop();
+  void arm();
 
   boost::asio::io_context& loop_;
   boost::asio::steady_timer alarm_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/adapters/asio/detail/loop_scheduler.ipp"
+#endif
 
 #include "synod/base/detail/restore_macros.inc"

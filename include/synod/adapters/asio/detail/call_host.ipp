@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: BSL-1.0
+// The definitions of adapters/asio/call_host.hpp.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include "synod/adapters/asio/call_host.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters {
+
+SYNOD_INLINE void call_host::change_nodes(std::string const& list, std::source_location by) {
+  SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
+                   "change_nodes: would deadlock on the event loop's thread");
+  std::vector<peer_location> nodes;
+  if (auto const wrong = parse_peers(list, nodes)) throw service_error("nodes: " + *wrong);
+  if (list.size() > machine::max_node_list_bytes)
+    throw service_error("nodes: more than 1024 bytes");
+  {
+    std::lock_guard const lock(mutex_);
+    if (is_closed_) throw service_error(has_stopped);
+  }
+  auto const taken = std::make_shared<std::promise<char const*>>();
+  auto answer = taken->get_future();
+  detail::post_to(loop_, [weak = weak_from_this(), nodes, taken] {
+    auto const self = weak.lock();
+    if (!self || self->is_stopped_) return taken->set_value(has_stopped);
+    with_nodes_command(nodes, [&](auto const& command) { self->calls_.add_first(command); });
+    self->when_settled_.push_back(taken);
+    self->turn();
+  });
+  auto const longest = std::chrono::nanoseconds(limits_.timeout.ns);
+  if (answer.wait_for(longest) != std::future_status::ready) {
+    throw service_error("nodes: no leader has accepted the list yet; it may still take effect");
+  }
+  if (char const* const why_not = answer.get()) throw service_error(why_not);
+}
+
+SYNOD_INLINE void call_host::wake() {
+  if (is_woken_.exchange(true)) return;
+  detail::post_to(loop_, [weak = weak_from_this()] {
+    if (auto const self = weak.lock()) self->turn();
+  });
+}
+
+SYNOD_INLINE std::string call_host::failure() const {
+  std::lock_guard const lock(mutex_);
+  return failure_ ? failure_->what() : "";
+}
+
+SYNOD_INLINE void call_host::add(ticket id, delivery how, std::uint64_t order, instant until,
+                                 std::span<std::byte const> bytes) {
+  call_status const refused =
+      is_stopped_ ? call_status::not_running : why_refused(bytes.size(), waiting_);
+  if (refused != call_status::done) {
+    has_replied_ = true;
+    return caller_->on_reply(id, refused, {});
+  }
+  ++waiting_;
+  waiting_bytes_ += bytes.size();
+  calls_.add({.how = how,
+              .until = until,
+              .order = order,
+              .bytes = bytes.size(),
+              .handler = this,
+              .id = id},
+             bytes);
+}
+
+SYNOD_INLINE void call_host::turn() noexcept {
+  SYNOD_EXPECTS(!is_in_caller_, "turn: called by `on_turn`");
+  if (is_stopped_) return;
+  if (is_woken_ && is_woken_.exchange(false)) take_submitted();
+  for (int round = 0; round == 0 || has_replied_; ++round) {
+    if (round == max_rounds) {  // the loop has more to do
+      wake();
+      break;
+    }
+    has_replied_ = false;
+    if (caller_ != nullptr) {
+      is_in_caller_ = true;
+      caller_->on_turn();
+      is_in_caller_ = false;
+    }
+    serve(now());
+    if (is_stopped_) return;
+  }
+  if (!when_settled_.empty() && calls_.is_settled()) {
+    tell_settled(calls_.first_status() == machine::session_status::ok ? nullptr : knows_no_roles);
+  }
+  tell_later();
+  arm(earlier(next_deadline(), calls_.next_deadline()));
+}
+
+SYNOD_INLINE void call_host::stop() {
+  SYNOD_EXPECTS(!is_in_caller_, "service: stopped by `on_turn`; post that to the loop");
+  if (is_stopped_) return;
+  is_stopped_ = true;
+  {
+    std::lock_guard const lock(mutex_);
+    is_closed_ = true;
+  }
+  timer_.cancel();
+  take_submitted();
+  end();
+  calls_.end();
+  tell_settled(has_stopped);
+  if (caller_ != nullptr) caller_->on_end(failure_ ? &*failure_ : nullptr);
+  scheduler_->stop();
+  tell();
+  close();
+}
+
+SYNOD_INLINE call_host::call_host(boost::asio::io_context& loop,
+                                  std::span<synod::detail::call_type const> types,
+                                  call_limits const& chosen,
+                                  std::function<void(std::string_view)> events)
+    : loop_(loop),
+      calls_(session_timeout, resolution_of(chosen.timeout), chosen.sessions),
+      types_(types),
+      limits_(chosen),
+      events_(std::move(events)),
+      timer_(loop),
+      scheduler_(std::make_shared<detail::loop_scheduler>(loop)) {}
+
+SYNOD_INLINE void call_host::say(std::string_view event) const {
+  if (!events_) return;
+  [[maybe_unused]] detail::discarded_sigpipe const guard{};  // the default writes to stderr
+  events_(detail::single_line(event));
+}
+
+SYNOD_INLINE void call_host::fail(std::string const& why, failure_kind kind) {
+  say("stopped: " + why);
+  {
+    std::lock_guard const lock(mutex_);
+    failure_.emplace(why, kind);
+  }
+  detail::post_to(loop_, [weak = weak_from_this()] {
+    if (auto const self = weak.lock()) self->stop();
+  });
+}
+
+SYNOD_INLINE call_status call_host::why_refused(std::size_t bytes, std::size_t others,
+                                                std::size_t scale) const noexcept {
+  if (others / scale >= limits_.max_calls || waiting_bytes_ / scale > limits_.max_waiting_bytes)
+    return call_status::overloaded;
+  return bytes > limits_.max_call_bytes ? call_status::too_large : call_status::done;
+}
+
+SYNOD_INLINE void call_host::take_submitted() {
+  std::vector<std::uint64_t> cancelled;
+  {
+    std::lock_guard const lock(mutex_);
+    std::swap(submitted_, taken_);
+    std::swap(cancelled_, cancelled);
+  }
+  if (taken_.empty() && cancelled.empty()) return;
+  instant const taken_at = now();
+  for (; !taken_.empty(); taken_.pop()) {
+    submitted next = taken_.front();
+    next.what.until = taken_at + next.timeout;
+    next.what.leeway = resolution_of(next.timeout);
+    if (next.refused == call_status::done) {
+      calls_.add(next.what, taken_.front_bytes());
+    } else {
+      calls_.finished().push({}, next.what, next.refused);
+    }
+  }
+  if (!cancelled.empty()) calls_.cancel(cancelled);
+}
+
+SYNOD_INLINE void call_host::tell_later() {
+  if (is_telling_ || (told_.empty() && calls_.finished().empty())) return;
+  is_telling_ = true;
+  detail::post_to(loop_, [weak = weak_from_this()] {
+    auto const self = weak.lock();
+    if (!self) return;
+    // A listener may throw, and may end this: the others are told all the same.
+    struct finally {
+      call_host& host;
+      ~finally() {
+        host.is_telling_ = false;
+        host.tell_later();
+      }
+    } const rest{*self};
+    self->tell();
+  });
+}
+
+SYNOD_INLINE void call_host::tell() {
+  while (true) {
+    if (told_.empty()) std::swap(told_, calls_.finished());
+    if (told_.empty()) return;
+    finished_call const one = told_.front();
+    std::span<std::byte const> const answer = told_.front_bytes();
+    told_.pop();  // its bytes stay where they are, until they are read below
+    --waiting_;
+    waiting_bytes_ -= one.what.bytes;
+    if (one.status == call_status::done) {
+      one.what.type->tell(one.what.listener, answer);
+    } else {
+      one.what.listener.tell(one.status);
+    }
+  }
+}
+
+SYNOD_INLINE void call_host::arm(std::optional<instant> due) {
+  if (!due || (armed_ && *armed_ <= *due)) return;
+  armed_ = due;
+  timer_.expires_at(to_chrono(*due));
+  detail::wait_on(timer_, [weak = weak_from_this()](boost::system::error_code stopped) {
+    if (stopped) return;
+    auto const self = weak.lock();
+    if (!self || self->is_stopped_) return;
+    self->armed_.reset();
+    self->on_time();
+    self->turn();
+  });
+}
+
+}  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

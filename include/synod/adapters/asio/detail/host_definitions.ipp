@@ -1,0 +1,7 @@
+// SPDX-License-Identifier: BSL-1.0
+// The definitions that every node and every client needs.
+#pragma once
+
+#include "synod/adapters/asio/detail/call_host.ipp"
+#include "synod/adapters/asio/detail/loop_scheduler.ipp"
+#include "synod/adapters/asio/detail/running_host.ipp"

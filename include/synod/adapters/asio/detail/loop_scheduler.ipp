@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: BSL-1.0
+// The definitions of adapters/asio/detail/loop_scheduler.hpp.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include "synod/adapters/asio/detail/loop_scheduler.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+SYNOD_INLINE loop_scheduler::loop_scheduler(boost::asio::io_context& loop)
+    : loop_(loop), alarm_(loop) {}
+
+SYNOD_INLINE void loop_scheduler::stop() {
+  alarm_.cancel();
+  stop_timers();
+}
+
+SYNOD_INLINE void loop_scheduler::arm_in_loop() {
+  post_to(loop_, [weak = weak_from_this()] {
+    if (auto const self = weak.lock()) self->arm();
+  });
+}
+
+SYNOD_INLINE void loop_scheduler::arm() {
+  auto const due = next_timer();
+  if (!due) return;
+  alarm_.expires_at(to_chrono(std::min(*due, now() + hours(1))));
+  detail::wait_on(alarm_, [weak = weak_from_this()](boost::system::error_code cancelled) {
+    auto const self = weak.lock();
+    if (cancelled || !self) return;
+    self->on_earlier_timer();  // first, because a callback may throw
+    self->run_timers(self->now());
+  });
+}
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

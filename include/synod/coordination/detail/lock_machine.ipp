@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: BSL-1.0
+// The definitions of coordination/lock_machine.hpp.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include "synod/coordination/lock_machine.hpp"
+
+namespace synod::inline SYNOD_ABI::coordination {
+
+SYNOD_LAZY_INLINE bool lock_machine::is_current(fencing_token const& token) const {
+  auto const found = claims.find({token.name, token.value});
+  return found != claims.end() && found->second.phase == phase::holding;
+}
+
+SYNOD_LAZY_INLINE fallible<std::optional<std::uint64_t>> lock_machine::apply(
+    context const& in, lock_calls::acquire const& call) {
+  if (auto const valid = validate(call); !valid) return valid.status();
+  auto const earlier = by_request.find({call.lease.value, call.request});
+  if (SYNOD_MUTANT(repeated_acquire_queues_again, earlier != by_request.end(), false)) {
+    claim_key const& key = earlier->second;
+    if (key.first != call.name || claim_at(key).permits != call.permits)
+      return call_status::already_exists;
+    return token_if_granted(key);
+  }
+  bool const waits = must_wait(call);
+  if (waits && call.max_wait == duration{}) return call_status::busy;
+  if (claims.size() >= max_waiters) return call_status::too_many_waiters;
+  claim_key const key = enqueue(call);
+  if (!waits) {
+    grant(in, key);
+  } else if (SYNOD_MUTANT(lock_wait_is_unlimited, call.max_wait.has_value(), false)) {
+    set_deadline(key, in.now + *call.max_wait);
+  }
+  return token_if_granted(key);
+}
+
+SYNOD_LAZY_INLINE void lock_machine::apply(context const& in, lock_calls::withdraw const& call) {
+  auto const found = by_request.find({call.lease.value, call.request});
+  if (found != by_request.end()) remove(in, claim_key{found->second});
+}
+
+SYNOD_LAZY_INLINE fallible<> lock_machine::apply(context const& in,
+                                                 lock_calls::release const& call) {
+  if (!holds(call.lease, call.token)) return call_status::stale_token;
+  remove(in, {call.token.name, call.token.value});
+  return {};
+}
+
+SYNOD_LAZY_INLINE fallible<> lock_machine::apply(context const& in,
+                                                 lock_calls::proclaim const& call) {
+  if (call.value.size() > max_value_bytes) return call_status::value_too_large;
+  if (!holds(call.lease, call.token)) return call_status::stale_token;
+  claims[{call.token.name, call.token.value}].value = call.value;
+  in.wake(observers, call.token.name);
+  return {};
+}
+
+SYNOD_LAZY_INLINE blocking<fallible<std::uint64_t>> lock_machine::query(
+    lock_calls::await_grant const& call) const {
+  auto const found = by_request.find({call.lease.value, call.request});
+  if (found == by_request.end()) return call_status::not_found;
+  if (auto const token = token_if_granted(found->second)) return *token;
+  return wait_on(waiters, found->second.second);
+}
+
+SYNOD_LAZY_INLINE blocking<fallible<std::optional<leader_info>>> lock_machine::query(
+    lock_calls::get_holder const& call) const {
+  if (auto const valid = detail::accept_name(call.name, max_name_bytes); !valid)
+    return valid.status();
+  std::optional<leader_info> holder = oldest_holder(call.name);
+  if (call.waits && holder == call.known) return wait_on(observers, call.name);
+  return holder;
+}
+
+SYNOD_LAZY_INLINE fallible<> lock_machine::query(lock_calls::check_token const& call) const {
+  return is_current(call.token) ? call_status::done : call_status::stale_token;
+}
+
+SYNOD_LAZY_INLINE void lock_machine::lease_ended(context const& in, lease_id ended) {
+  for (;;) {
+    auto const next = by_request.lower_bound({ended.value, 0});
+    if (next == by_request.end() || next->first.first != ended.value) return;
+    claim_key const key = next->second;
+    detail::lock_claim const& claim = claim_at(key);
+    bool const has_delay = claim.phase == phase::holding && claim.lock_delay != duration{};
+    SYNOD_MUTANT(lock_delay_is_ignored, has_delay, false) ? delay(in, key) : remove(in, key);
+  }
+}
+
+SYNOD_LAZY_INLINE std::optional<instant> lock_machine::next_deadline() const {
+  if (by_deadline.empty()) return std::nullopt;
+  return instant{by_deadline.begin()->first.first};
+}
+
+SYNOD_LAZY_INLINE void lock_machine::expire(context const& in) {
+  while (!by_deadline.empty() && *next_deadline() <= in.now)
+    remove(in, claim_key{by_deadline.begin()->second});
+}
+
+SYNOD_LAZY_INLINE fallible<> lock_machine::validate(lock_calls::acquire const& call) const {
+  if (auto const valid = detail::accept_name(call.name, max_name_bytes); !valid) return valid;
+  if (call.value.size() > max_value_bytes) return call_status::value_too_large;
+  if (call.permits == 0 || call.permits > call.capacity || call.lock_delay > max_lock_delay)
+    return call_status::invalid_argument;
+  auto const lock = locks.find(call.name);
+  if (lock != locks.end() && lock->second.capacity != call.capacity)
+    return call_status::already_exists;
+  return {};
+}
+
+SYNOD_LAZY_INLINE detail::lock_claim const& lock_machine::claim_at(claim_key const& key) const {
+  return claims.find(key)->second;
+}
+
+SYNOD_LAZY_INLINE auto lock_machine::claim_after(std::string const& name, std::uint64_t token) const
+    -> std::pair<claim_key, detail::lock_claim> const* {
+  auto const next = claims.upper_bound({name, token});
+  return next != claims.end() && next->first.first == name ? &*next : nullptr;
+}
+
+SYNOD_LAZY_INLINE std::optional<std::uint64_t> lock_machine::token_if_granted(
+    claim_key const& key) const {
+  if (claim_at(key).phase != phase::holding) return std::nullopt;
+  return key.second;
+}
+
+SYNOD_LAZY_INLINE bool lock_machine::holds(lease_id owner, fencing_token const& token) const {
+  return is_current(token) &&
+         SYNOD_MUTANT(anyone_may_unlock, claim_at({token.name, token.value}).lease == owner, true);
+}
+
+SYNOD_LAZY_INLINE bool lock_machine::must_wait(lock_calls::acquire const& call) const {
+  auto const lock = locks.find(call.name);
+  if (lock == locks.end()) return false;
+  bool const has_waiters = claim_after(call.name, lock->second.last_granted) != nullptr;
+  return call.permits > lock->second.available ||
+         SYNOD_MUTANT(lock_queue_is_bypassed, has_waiters, false);
+}
+
+SYNOD_LAZY_INLINE std::optional<leader_info> lock_machine::oldest_holder(
+    std::string const& name) const {
+  auto const* first = claim_after(name, 0);
+  while (first != nullptr && first->second.phase == phase::delayed)
+    first = claim_after(name, first->first.second);
+  if (first == nullptr || first->second.phase != phase::holding) return std::nullopt;
+  return leader_info{{name, first->first.second}, first->second.value};
+}
+
+SYNOD_LAZY_INLINE auto lock_machine::enqueue(lock_calls::acquire const& call) -> claim_key {
+  if (SYNOD_MUTANT(lock_tokens_restart, false, claims.empty())) last_token = 0;
+  claim_key key{call.name, ++last_token};
+  locks.insert({call.name, {call.capacity, call.capacity}});
+  claims[key] = {call.lease, call.request, call.permits, call.lock_delay, call.value};
+  by_request[{call.lease.value, call.request}] = key;
+  return key;
+}
+
+SYNOD_LAZY_INLINE void lock_machine::set_deadline(claim_key const& key,
+                                                  std::optional<instant> due) {
+  if (auto const old = std::exchange(claims[key].deadline, due))
+    by_deadline.erase({old->ns, key.second});
+  if (due) by_deadline[{due->ns, key.second}] = key;
+}
+
+SYNOD_LAZY_INLINE void lock_machine::grant(context const& in, claim_key const& key) {
+  set_deadline(key, std::nullopt);
+  detail::lock_claim& claim = claims[key];
+  detail::lock_usage& lock = locks[key.first];
+  claim.phase = phase::holding;
+  lock.available -= claim.permits;
+  lock.last_granted = key.second;
+  if (SYNOD_MUTANT(new_holder_sleeps_on, true, false)) in.wake(waiters, key.second);
+  in.wake(observers, key.first);
+}
+
+SYNOD_LAZY_INLINE void lock_machine::grant_waiters(context const& in, std::string const& name) {
+  while (auto const* next = claim_after(name, locks[name].last_granted)) {
+    detail::lock_claim const& claim = next->second;
+    bool const is_live = in.has_lease(claim.lease) && (!claim.deadline || in.now < *claim.deadline);
+    if (SYNOD_MUTANT(dead_waiter_gets_lock, !is_live, false) ||
+        claim.permits > locks[name].available)
+      return;
+    grant(in, claim_key{next->first});
+  }
+}
+
+SYNOD_LAZY_INLINE void lock_machine::delay(context const& in, claim_key const& key) {
+  detail::lock_claim& claim = claims[key];
+  claim.phase = phase::delayed;
+  by_request.erase({claim.lease.value, claim.request});
+  set_deadline(key, in.now + claim.lock_delay);
+  in.wake(observers, key.first);
+}
+
+SYNOD_LAZY_INLINE void lock_machine::remove(context const& in, claim_key const& key) {
+  auto const& [name, token] = key;
+  set_deadline(key, std::nullopt);
+  detail::lock_claim const& claim = claim_at(key);
+  if (claim.phase != phase::delayed) by_request.erase({claim.lease.value, claim.request});
+  if (claim.phase == phase::waiting) {
+    in.wake(waiters, token);
+  } else {
+    locks[name].available += claim.permits;
+    in.wake(observers, name);
+  }
+  claims.erase(key);
+  grant_waiters(in, name);
+  if (claim_after(name, 0) == nullptr) locks.erase(name);
+}
+
+}  // namespace synod::inline SYNOD_ABI::coordination
+
+#include "synod/base/detail/restore_macros.inc"

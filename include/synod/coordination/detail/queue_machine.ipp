@@ -1,0 +1,422 @@
+// SPDX-License-Identifier: BSL-1.0
+// The definitions of coordination/queue_machine.hpp.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include "synod/coordination/queue_machine.hpp"
+
+namespace synod::inline SYNOD_ABI::coordination {
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::validate(context const& in,
+                                                     queue_calls::settle const& call) const {
+  if (auto const valid = check_receipts(call.acknowledge); !valid) return valid;
+  return check_messages(in, call.produce, call.acknowledge);
+}
+
+SYNOD_LAZY_INLINE fallible<std::vector<std::uint64_t>> queue_machine::apply(
+    context const& in, queue_calls::settle const& call) {
+  auto const valid =
+      SYNOD_MUTANT(queue_settles_in_part, validate(in, call), check_messages(in, call.produce));
+  if (!valid) return valid.status();
+  (void)apply(in, queue_calls::acknowledge{call.acknowledge});
+  return append(in, call.produce);
+}
+
+SYNOD_LAZY_INLINE fallible<queue_calls::producer_position> queue_machine::apply(
+    context const& in, queue_calls::open_producer const& call) {
+  if (auto const valid = check_name(call.name); !valid) return valid.status();
+  if (producers.by_name.size() >= max_producers && !producers.by_name.contains(call.name))
+    return call_status::too_many_producers;
+  auto& opened = producers.keep_until(call.name, in.now + producer_ttl);
+  opened.epoch = SYNOD_MUTANT(queue_reuses_epochs, ++producers.last_epoch, opened.epoch + 1);
+  return queue_calls::producer_position{opened.epoch, opened.next_sequence};
+}
+
+SYNOD_LAZY_INLINE fallible<std::vector<std::uint64_t>> queue_machine::apply(
+    context const& in, queue_calls::produce_in_sequence const& call) {
+  if (call.messages.size() > max_operations) return call_status::too_many_operations;
+  auto const found = producers.by_name.find(call.producer);
+  if (found == producers.by_name.end()) return call_status::stale_producer;
+  auto repeated = found->second.duplicates(call);
+  if (!repeated) return repeated;
+  std::vector<std::uint64_t> offsets = *std::move(repeated);
+  auto const fresh = std::span{call.messages}.subspan(offsets.size());
+  if (auto const valid = check_messages(in, fresh); !valid) return valid.status();
+  auto& sender = producers.keep_until(call.producer, in.now + producer_ttl);
+  for (std::uint64_t const offset : append(in, fresh)) {
+    if (SYNOD_MUTANT(queue_numbers_batches, true, offsets.empty()))
+      sender.remember(call.messages[offsets.size()], offset, max_operations);
+    offsets.push_back(offset);
+  }
+  return offsets;
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::apply(queue_calls::delete_producer const& call) {
+  if (!producers.by_name.contains(call.name)) return call_status::not_found;
+  producers.erase(call.name);
+  return {};
+}
+
+SYNOD_LAZY_INLINE fallible<std::optional<std::vector<message>>> queue_machine::apply(
+    context const& in, queue_calls::receive const& call) {
+  if (auto const valid = check_receive(in, call); !valid) return valid.status();
+  if (auto const created = apply(queue_calls::create_group{call.topic, call.group}); !created)
+    return created.status();
+  topic_state& topic = topics[call.topic];
+  group_state& group = topic.groups[call.group];
+  if (group.backlog.ready.empty() && !call.wait) return std::vector<message>{};
+  receive_id const id{call.lease.value, call.request};
+  receives.open[id] = {call.topic, call.group, std::min(call.limit, max_operations),
+                       call.visibility_timeout, ++receives.last_ticket};
+  if (group.backlog.ready.empty()) {
+    group.waiters[receives.last_ticket] = id;
+    return std::nullopt;
+  }
+  topic.assign(receives, group, id, result_bytes(), in.now);
+  dispatch(in, call.topic);
+  return messages_of(id, receives.open[id]);
+}
+
+SYNOD_LAZY_INLINE blocking<std::vector<message>> queue_machine::query(
+    queue_calls::assigned const& call) const {
+  auto const found = receives.open.find({call.lease.value, call.request});
+  if (found == receives.open.end()) return std::vector<message>{};
+  if (found->second.offsets.empty())
+    return wait_on(synod::detail::queue_wake_space, found->second.ticket);
+  return messages_of(found->first, found->second);
+}
+
+SYNOD_LAZY_INLINE void queue_machine::apply(context const& in, queue_calls::withdraw const& call) {
+  receive_id const id{call.lease.value, call.request};
+  if (receives.open.contains(id))
+    dispatch(in, end_receive(in, id, SYNOD_MUTANT(queue_counts_withdrawals, false, true)));
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
+                                                  queue_calls::acknowledge const& call) {
+  return for_each_receipt(in, call.receipts, [&](auto& topic, auto& group, std::uint64_t offset) {
+    topic.acknowledge(receives, group, offset, in.now);
+  });
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
+                                                  queue_calls::nack const& call) {
+  return for_each_receipt(in, call.receipts, [&](auto& topic, auto& group, std::uint64_t offset) {
+    topic.retry(receives, group, offset, in.now, call.delay, call.dead_letter);
+  });
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
+                                                  queue_calls::extend const& call) {
+  if (call.timeout == duration{}) return call_status::invalid_argument;
+  return for_each_receipt(in, call.receipts, [&](auto&, auto& group, std::uint64_t offset) {
+    group.move_deadline(offset, in.now + call.timeout);
+  });
+}
+
+SYNOD_LAZY_INLINE fallible<std::vector<message>> queue_machine::query(
+    queue_calls::list_dead_letters const& call) const {
+  group_state const* const group = find_group(call.topic, call.group);
+  if (group == nullptr) return call_status::not_found;
+  topic_state const& topic = *find_topic(call.topic);
+  std::vector<message> letters;
+  synod::detail::queue_page page{max_operations, result_bytes()};
+  for (auto at = group->dead.upper_bound(call.after); at != group->dead.end(); ++at) {
+    auto const& record = topic.record(at->first);
+    if (!page.admit(synod::detail::queued_bytes(record))) break;
+    letters.push_back({at->first, record.key, record.body, at->second, group->dropped});
+  }
+  return letters;
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
+                                                  queue_calls::resolve_dead_letters const& call) {
+  if (call.offsets.size() > max_operations) return call_status::too_many_operations;
+  if (find_group(call.topic, call.group) == nullptr) return call_status::not_found;
+  topic_state& topic = topics[call.topic];
+  group_state& group = topic.groups[call.group];
+  for (std::uint64_t const offset : call.offsets) {
+    if (!group.dead.contains(offset)) return call_status::not_found;
+  }
+  for (auto const offset : std::set<std::uint64_t>(call.offsets.begin(), call.offsets.end())) {
+    if (call.discard) {
+      topic.acknowledge(receives, group, offset, in.now);
+    } else {
+      group.dead.erase(offset);
+      group.backlog.add(topic.record(offset).key, offset);
+    }
+  }
+  dispatch(in, call.topic);
+  return {};
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
+                                                  queue_calls::configure_topic const& call) {
+  if (auto const valid = check_topic(call.topic, call.settings); !valid) return valid;
+  topic_state& topic = open_topic(call.topic);
+  // Otherwise the next produce would have to drop any number of messages.
+  if (call.settings.drop_oldest && topic.exceeds(call.settings)) return call_status::queue_full;
+  topic.settings = call.settings;
+  dispatch(in, call.topic);
+  return {};
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::apply(queue_calls::create_group const& call) {
+  if (find_group(call.topic, call.group) != nullptr) return {};
+  topic_state const* const topic = find_topic(call.topic);
+  if (auto const valid = check_name(call.group); !valid) return valid;
+  if (auto const valid = check_topic(call.topic, settings_of(topic)); !valid) return valid;
+  if ((topic != nullptr ? topic->groups.size() : 0) >= max_groups)
+    return call_status::too_many_names;
+  open_topic(call.topic).add_group(call.group);
+  return {};
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
+                                                  queue_calls::delete_group const& call) {
+  if (find_group(call.topic, call.group) == nullptr) return call_status::not_found;
+  topic_state& topic = topics[call.topic];
+  topic.groups[call.group].end_receives(in, receives);
+  topic.groups.erase(call.group);
+  topic.sweep_from = 0;
+  std::uint64_t budget = expiry_budget;
+  topic.expire(receives, in.now, budget);
+  dispatch(in, call.topic);
+  return {};
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
+                                                  queue_calls::delete_topic const& call) {
+  if (!topics.contains(call.topic)) return call_status::not_found;
+  topic_state& topic = topics[call.topic];
+  for (auto& each : topic.groups) each.second.end_receives(in, receives);
+  deadlines.erase({topic.scheduled, call.topic});
+  topics.erase(call.topic);
+  return {};
+}
+
+SYNOD_LAZY_INLINE fallible<topic_statistics> queue_machine::query(
+    queue_calls::describe_topic const& call) const {
+  topic_state const* const topic = find_topic(call.topic);
+  if (topic == nullptr) return call_status::not_found;
+  return topic->statistics();
+}
+
+SYNOD_LAZY_INLINE std::vector<std::string> queue_machine::query(
+    queue_calls::list_topics const& call) const {
+  std::vector<std::string> names;
+  synod::detail::queue_page page{max_operations, result_bytes()};
+  for (auto at = topics.upper_bound(call.after);
+       at != topics.end() && page.admit(at->first.size() + sizeof(std::uint32_t)); ++at)
+    names.push_back(at->first);
+  return names;
+}
+
+SYNOD_LAZY_INLINE void queue_machine::lease_ended(context const& in, lease_id ended) {
+  std::set<std::string> changed;
+  for (;;) {
+    auto const next = receives.open.lower_bound({ended.value, 0});
+    if (next == receives.open.end() || next->first.first != ended.value) break;
+    changed.insert(end_receive(in, next->first, true));
+  }
+  for (std::string const& name : changed) dispatch(in, name);
+}
+
+SYNOD_LAZY_INLINE std::optional<instant> queue_machine::next_deadline() const {
+  std::uint64_t const first = std::min(first_of(deadlines), first_of(producers.deadlines));
+  if (first == topic_state::none) return std::nullopt;
+  return instant{first};
+}
+
+SYNOD_LAZY_INLINE void queue_machine::expire(context const& in) {
+  std::uint64_t budget = expiry_budget;
+  auto const is_due = [&](auto const& all) {
+    return budget != 0 && !all.empty() && first_of(all) <= in.now.ns;
+  };
+  for (; is_due(producers.deadlines); --budget)
+    producers.erase(producers.deadlines.begin()->first.second);
+  while (is_due(deadlines)) {
+    std::string const name = deadlines.begin()->first.second;
+    topics[name].expire(receives, in.now, budget);
+    dispatch(in, name);
+  }
+}
+
+SYNOD_LAZY_INLINE std::uint64_t queue_machine::first_of(
+    cow_map<std::pair<std::uint64_t, std::string>, bool> const& all) {
+  return all.empty() ? topic_state::none : all.begin()->first.first;
+}
+
+SYNOD_LAZY_INLINE topic_settings const& queue_machine::settings_of(topic_state const* topic) const {
+  return topic != nullptr ? topic->settings : defaults;
+}
+
+SYNOD_LAZY_INLINE auto queue_machine::find_topic(std::string const& name) const
+    -> topic_state const* {
+  auto const found = topics.find(name);
+  return found != topics.end() ? &found->second : nullptr;
+}
+
+SYNOD_LAZY_INLINE auto queue_machine::find_group(std::string const& topic_name,
+                                                 std::string const& name) const
+    -> group_state const* {
+  topic_state const* const topic = find_topic(topic_name);
+  if (topic == nullptr) return nullptr;
+  auto const found = topic->groups.find(name);
+  return found != topic->groups.end() ? &found->second : nullptr;
+}
+
+SYNOD_LAZY_INLINE synod::detail::queue_receive const* queue_machine::receive_of(
+    receipt const& one) const {
+  auto const found = receives.open.find({one.holder.value, one.request});
+  return found != receives.open.end() ? &found->second : nullptr;
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::check_name(std::string const& name) const {
+  if (name.empty()) return call_status::invalid_argument;
+  if (name.size() > max_name_bytes) return call_status::name_too_long;
+  return {};
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::check_topic(std::string const& name,
+                                                        topic_settings const& with) const {
+  if (with.max_messages == 0 || with.max_bytes == 0 || with.visibility_timeout.count() <= 0 ||
+      with.min_age.count() < 0 || (with.max_age.count() != 0 && with.max_age < with.min_age))
+    return call_status::invalid_argument;
+  if (topics.size() >= max_names && !topics.contains(name)) return call_status::too_many_names;
+  return check_name(name);
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::check_receive(context const& in,
+                                                          queue_calls::receive const& call) const {
+  if (!in.has_lease(call.lease)) return call_status::lease_expired;
+  if (call.limit == 0) return call_status::invalid_argument;
+  if (receives.open.contains({call.lease.value, call.request})) return call_status::already_exists;
+  if (receives.open.size() + receives.held >= max_waiters) return call_status::too_many_waiters;
+  if (!call.create && find_group(call.topic, call.group) == nullptr) return call_status::not_found;
+  return {};
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::check_receipts(std::vector<receipt> all) const {
+  if (all.size() > max_operations) return call_status::too_many_operations;
+  for (receipt const& one : all) {
+    auto const* const from = receive_of(one);
+    if (from == nullptr || SYNOD_MUTANT(queue_ignores_tickets, from->ticket != one.ticket, false))
+      return call_status::stale_receipt;
+    if (!find_group(from->topic, from->group)->held_by({one.holder.value, one.request}, one.offset))
+      return call_status::stale_receipt;
+  }
+  std::sort(all.begin(), all.end(), [](receipt const& a, receipt const& b) {
+    return a.ticket != b.ticket ? a.ticket < b.ticket : a.offset < b.offset;
+  });
+  if (std::adjacent_find(all.begin(), all.end()) != all.end()) return call_status::invalid_argument;
+  return {};
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::check_messages(
+    context const& in, std::span<outgoing const> all, std::span<receipt const> acknowledged) const {
+  if (all.size() > max_operations) return call_status::too_many_operations;
+  std::map<std::string, usage> added;
+  for (outgoing const& one : all) {
+    if (one.key.size() + one.body.size() > std::min(max_value_bytes, largest_response))
+      return call_status::value_too_large;
+    count(added[one.topic], one);
+  }
+  std::map<std::string, usage> freed = freed_by(in, acknowledged);
+  std::uint64_t names = topics.size();
+  for (auto& [name, needed] : added) {
+    topic_state const* const topic = find_topic(name);
+    topic_settings const& limits = settings_of(topic);
+    if (auto const valid = check_topic(name, limits); !valid) return valid;
+    if (topic == nullptr && ++names > max_names) return call_status::too_many_names;
+    if (topic != nullptr && !limits.drop_oldest) {
+      needed.messages += topic->records.size() - freed[name].messages;
+      needed.bytes += topic->bytes - freed[name].bytes;
+    }
+    if (needed.messages > limits.max_messages || needed.bytes > limits.max_bytes)
+      return call_status::queue_full;
+  }
+  return {};
+}
+
+SYNOD_LAZY_INLINE auto queue_machine::freed_by(context const& in,
+                                               std::span<receipt const> all) const
+    -> std::map<std::string, usage> {
+  std::map<std::string, usage> freed;
+  for (receipt const& one : all) {
+    auto const& from = *receive_of(one);
+    topic_state const& topic = *find_topic(from.topic);
+    if (topic.is_freed_by(*find_group(from.topic, from.group), one.offset, in.now))
+      count(freed[from.topic], topic.record(one.offset));
+  }
+  return freed;
+}
+
+SYNOD_LAZY_INLINE std::vector<std::uint64_t> queue_machine::append(context const& in,
+                                                                   std::span<outgoing const> all) {
+  std::vector<std::uint64_t> offsets;
+  offsets.reserve(all.size());
+  std::set<std::string> changed;
+  for (outgoing const& one : all) {
+    offsets.push_back(open_topic(one.topic).append(receives, one, in.now));
+    changed.insert(one.topic);
+  }
+  for (std::string const& name : changed) dispatch(in, name);
+  return offsets;
+}
+
+SYNOD_LAZY_INLINE std::vector<message> queue_machine::messages_of(
+    receive_id id, synod::detail::queue_receive const& from) const {
+  topic_state const& topic = *find_topic(from.topic);
+  group_state const& group = *find_group(from.topic, from.group);
+  std::vector<message> held;
+  held.reserve(from.offsets.size());
+  for (std::uint64_t const offset : from.offsets) {
+    if (auto const* const hold = group.held_by(id, offset)) {
+      auto const& record = topic.record(offset);
+      held.push_back({offset, record.key, record.body, hold->deliveries, group.dropped,
+                      receipt{{id.first}, id.second, from.ticket, offset}});
+    }
+  }
+  return held;
+}
+
+SYNOD_LAZY_INLINE std::string queue_machine::end_receive(context const& in, receive_id id,
+                                                         bool has_failed) {
+  synod::detail::queue_receive const ended = receives.open[id];
+  topic_state& topic = topics[ended.topic];
+  group_state& group = topic.groups[ended.group];
+  if (ended.offsets.empty()) receives.open.erase(group.wake(in, ended.ticket));
+  for (std::uint64_t const offset : ended.offsets) {
+    if (group.held_by(id, offset) == nullptr) continue;
+    if (has_failed) {
+      topic.retry(receives, group, offset, in.now);
+    } else {
+      group.backlog.ready.insert({offset, group.end_hold(receives, offset).deliveries - 1});
+    }
+  }
+  return ended.topic;
+}
+
+SYNOD_LAZY_INLINE void queue_machine::dispatch(context const& in, std::string const& name) {
+  topic_state& topic = topics[name];
+  for (auto& [group_name, group] : topic.groups) {
+    while (!group.waiters.empty() && !group.backlog.ready.empty()) {
+      receive_id const id = group.wake(in, group.next_waiter());
+      if (in.has_lease({id.first})) {
+        topic.assign(receives, group, id, result_bytes(), in.now);
+      } else {  // it ended in this entry, and its hook has yet to run
+        receives.open.erase(id);
+      }
+    }
+  }
+  std::uint64_t const due = topic.next_deadline();
+  if (due == topic.scheduled) return;
+  deadlines.erase({std::exchange(topic.scheduled, due), name});
+  if (due != topic_state::none) deadlines.insert({{due, name}, true});
+}
+
+}  // namespace synod::inline SYNOD_ABI::coordination
+
+#include "synod/base/detail/restore_macros.inc"

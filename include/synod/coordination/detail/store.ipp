@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: BSL-1.0
+// The definitions of coordination/store.hpp.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include "synod/coordination/store.hpp"
+
+namespace synod::inline SYNOD_ABI::coordination {
+
+SYNOD_INLINE paged_view<std::string> store::lease_keys(lease_id id,
+                                                       call_options const& options) const {
+  return paged_view<std::string>{synod::detail::follow_cursor<std::string>(
+      store_calls::lease_keys{id}, [backend = backend_, options](auto const& query) {
+        return synod::detail::mvcc::run_call<synod::detail::mvcc::key_page>(backend, query,
+                                                                            options);
+      })};
+}
+
+}  // namespace synod::inline SYNOD_ABI::coordination
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: BSL-1.0
+// The dispatch and the snapshots of `coordination::machine`.
+#pragma once
+
+#include "synod/coordination/machine.hpp"
+#include "synod/service/detail/erased_machine.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+template any_typed_machine erase_type<coordination::machine>(coordination::machine&&);
+
+}  // namespace synod::inline SYNOD_ABI::detail

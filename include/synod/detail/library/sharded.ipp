@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: BSL-1.0
+// The node and the client of all sharded services.
+#pragma once
+
+#include "synod/adapters/asio/detail/sharded_client_host.hpp"
+#include "synod/adapters/asio/detail/sharded_node_host.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+template std::unique_ptr<detail::sharding::shard_node> detail::sharding::make_shard_node<
+    detail::sharding::running_node>(detail::sharding::node_environment, sharded_options const&);
+
+namespace adapters::detail {
+
+template std::shared_ptr<call_host> start_sharded_node<sharded_node_host>(
+    boost::asio::io_context&, sharded_options const&, std::uint64_t,
+    sharding::state_factory const&);
+template std::shared_ptr<call_host> start_sharded_client<sharded_client_host>(
+    boost::asio::io_context&, client_options const&, std::uint64_t);
+
+}  // namespace adapters::detail
+
+}  // namespace synod::inline SYNOD_ABI

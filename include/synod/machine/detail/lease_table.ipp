@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: BSL-1.0
+// The definitions of machine/lease_table.hpp.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include "synod/machine/lease_table.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+SYNOD_LAZY_INLINE bool lease_table::contains(lease_id id) const { return live.contains(id); }
+
+SYNOD_LAZY_INLINE fallible<lease_id> lease_table::apply(context const& in,
+                                                        grant_lease const& request) {
+  if (request.ttl == duration{} || request.ttl > max_ttl) return call_status::invalid_ttl;
+  if (contains(request.id)) return call_status::already_exists;
+  if (live.size() >= max_leases) return call_status::too_many_leases;
+  // Not a counter, which a restored backup would repeat while the old holders still run.
+  splitmix64 ids{splitmix64{in.now.ns}() ^ in.index.value};
+  lease_id id = request.id;
+  while (id == lease_id{} || contains(id)) id = {ids() >> 1};
+  start(id, request.ttl, in.now);
+  return id;
+}
+
+SYNOD_LAZY_INLINE fallible<duration> lease_table::apply(context const& in,
+                                                        renew_lease const& request) {
+  if (!contains(request.id)) return call_status::lease_expired;
+  lease_info const old = live[request.id];
+  by_deadline.erase({old.deadline.ns, request.id.value});
+  start(request.id, old.ttl, SYNOD_MUTANT(renewals_accumulate, in.now, old.deadline));
+  return old.ttl;
+}
+
+SYNOD_LAZY_INLINE fallible<> lease_table::apply(context const& in, revoke_lease const& request) {
+  if (!contains(request.id)) return call_status::lease_expired;
+  end(in, request.id);
+  return {};
+}
+
+SYNOD_LAZY_INLINE fallible<lease_info> lease_table::query(describe_lease const& request) const {
+  auto const found = live.find(request.id);
+  if (found == live.end()) return call_status::lease_expired;
+  return found->second;
+}
+
+SYNOD_LAZY_INLINE page<std::pair<lease_id, lease_info>, lease_id> lease_table::query(
+    list_leases const& request) const {
+  return page_of(live, request.cursor);
+}
+
+SYNOD_LAZY_INLINE fallible<duration> lease_table::apply(context const& in,
+                                                        remaining_ttl const& request) {
+  auto const found = query(describe_lease{request.id});
+  if (!found.done()) return found.status();
+  return duration{found->deadline > in.now ? found->deadline.ns - in.now.ns : 0};
+}
+
+SYNOD_LAZY_INLINE std::optional<instant> lease_table::next_deadline() const {
+  if (by_deadline.empty()) return std::nullopt;
+  return instant{by_deadline.begin()->first.first};
+}
+
+SYNOD_LAZY_INLINE void lease_table::expire(context const& in) {
+  while (!by_deadline.empty() && *next_deadline() <= in.now)
+    end(in, {by_deadline.begin()->first.second});
+}
+
+SYNOD_LAZY_INLINE void lease_table::start(lease_id id, duration ttl, instant now) {
+  live[id] = {ttl, now + ttl};
+  by_deadline[{(now + ttl).ns, id.value}] = true;
+}
+
+SYNOD_LAZY_INLINE void lease_table::end(context const& in, lease_id id) {
+  by_deadline.erase({live[id].deadline.ns, id.value});
+  live.erase(id);
+  ended.push_back(id);
+  in.wake(detail::ended_leases, id);
+}
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: BSL-1.0
+// All the code that clients and nodes need of one typed machine. These functions are not inline, so
+// that an explicit instantiation can replace them, as for `coordination::machine`.
+#pragma once
+
+#include <span>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/machine/typed_machine.hpp"
+#include "synod/service/any_typed_machine.hpp"
+#include "synod/service/call_type.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+template <class Machine>
+std::span<call_type const> call_table() {
+  return call_types<Machine, all_calls<Machine>>;
+}
+
+/// For a client's handshake: the layouts of the machine's own calls, then those of each part.
+template <class Machine>
+std::vector<std::vector<struct_layout>> call_layouts() {
+  return []<class... Lists>(calls<Lists...>) {
+    return std::vector<std::vector<struct_layout>>{detail::layouts_of(Lists{})...};
+  }(typename routing<Machine>::lists{});
+}
+
+template <class Machine>
+any_typed_machine erase_type(std::type_identity_t<Machine>&& initial) {
+  return any_typed_machine{typed_machine<Machine>{std::move(initial)}};
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail

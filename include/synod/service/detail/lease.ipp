@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: BSL-1.0
+// The definitions of service/lease.hpp.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include "synod/service/lease.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+SYNOD_INLINE lease::lease(std::shared_ptr<detail::lease_keeper> const& running)
+    : keeper_(running.get(), [running](detail::lease_keeper*) { running->abandon(); }) {}
+
+SYNOD_INLINE duration lease::remaining() const { return keeper_->remaining(); }
+
+SYNOD_INLINE bool lease::is_held() const { return remaining() != duration{}; }
+
+SYNOD_INLINE subscription lease::on_lost(std::function<void()> callback) const {
+  return keeper_->lost.subscribe(std::move(callback));
+}
+
+SYNOD_INLINE void lease::abandon() const { keeper_->abandon(); }
+
+}  // namespace synod::inline SYNOD_ABI
+
+namespace synod::inline SYNOD_ABI::detail {
+
+template <class = void>  // so that only its users compile it
+class replicated_leases final : public lease_backend {
+ public:
+  explicit replicated_leases(channel<lease_table> table) : table_(table) {}
+
+  scheduler& clock() const override { return table_.clock(); }
+  void grant(duration ttl, call_options const& options, completion<lease_id> then) const override {
+    table_.send(grant_lease{ttl}, options, std::move(then));
+  }
+  void renew(lease_id id, call_options const& options, completion<void> then) const override {
+    table_.send(renew_lease{id}, options, [done = std::move(then)](reply<duration> const& renewed) {
+      done(renewed.status());
+    });
+  }
+  void revoke(lease_id id, call_options const& options, completion<void> then) const override {
+    table_.send(revoke_lease{id}, options, std::move(then));
+  }
+
+ private:
+  channel<lease_table> table_;
+};
+
+SYNOD_LAZY_INLINE std::shared_ptr<lease_backend const> leases_on(channel<lease_table> table) {
+  return std::make_shared<replicated_leases<>>(table);
+}
+
+SYNOD_LAZY_INLINE void start_lease(std::shared_ptr<lease_backend const> const& backend,
+                                   duration ttl, call_options const& options,
+                                   completion<lease> const& then, int retries) {
+  instant const sent = backend->clock().now();
+  backend->grant(ttl, options, [=](reply<lease_id> const& granted) {
+    if (granted.unknown()) {  // a lease whose ID nobody knows holds nothing
+      return then(options.cancel && options.cancel->is_cancelled() ? call_status::cancelled
+                                                                   : call_status::timed_out);
+    }
+    if (!granted) return then(granted.status());
+    if (instant const now = backend->clock().now(); (now - sent).ns > ttl.ns / 2) {
+      if (retries == 0) return then(call_status::lease_expired);
+      call_options rest = options;
+      if (rest.timeout) rest.timeout = (sent + *rest.timeout) - now;
+      return start_lease(backend, ttl, rest, then, retries - 1);
+    }
+    auto const keeper = std::make_shared<lease_keeper>(backend, *granted, ttl);
+    keeper->start(sent);
+    then(lease{keeper});
+  });
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"
