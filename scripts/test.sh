@@ -1,7 +1,57 @@
 # shellcheck shell=bash
 # The commands of ./dev that run tests and searches.
 
+test_files() { # file... [Catch2 option...]: compiles each test file alone, and runs its cases
+  local files=() programs=() file preset=dev
+  while [[ ${1-} == *.cpp ]]; do
+    file=$1
+    shift
+    if [[ $file != /* ]]; then file=${caller_directory:?}/$file; fi
+    if [[ -f $file ]]; then file=$(cd "$(dirname "$file")" && pwd -P)/${file##*/}; fi
+    file=${file#"$(pwd -P)/"}
+    if [[ ! -f $file || ! $file =~ ^tests/([^/]+)/([^/]+_test)\.cpp$ ]]; then
+      echo "test: '$file' is not an existing file tests/MODULE/NAME_test.cpp" >&2
+      exit 2
+    fi
+    files+=("$file")
+    programs+=("synod-test-${BASH_REMATCH[1]}-${BASH_REMATCH[2]}")
+    case ${BASH_REMATCH[1]} in backends | plot | proxy | server) preset=dev-all ;; esac
+  done
+  need_for_tests $preset
+  configure $preset "-DSYNOD_TEST_FILES=$(IFS=';' && echo "${files[*]}")"
+  compile $preset "${programs[@]}"
+  for file in "${programs[@]}"; do
+    (cd build/dev/tests && "./$file" "$@" </dev/null)
+  done
+}
+
+need_for_tests() { # preset
+  if [[ $1 == dev-all ]]; then need python openssl-tool redis redis-server backends synod-etcd etcd etcdctl; fi
+  need tests
+}
+
+selected_programs() { # ctest option...: the targets of the selected tests; nothing if that takes all targets
+  local name targets=() known
+  [[ $# -gt 0 ]] || return 0
+  known=$(ninja -C build/dev -t targets all)
+  for name in $(ctest --preset dev --show-only "$@" 2>/dev/null | sed -nE 's/^ +Test +#[0-9]+: //p'); do
+    case $name in
+      examples.*) name=${name#examples.} ;;
+      docs.snippets) name=synod-snippets ;;
+      *.odd | *.heavy) name=synod-test-${name%.*} ;;
+      *) name=synod-test-$name ;;
+    esac
+    grep -qxF -- "$name: phony" <<<"$known" || return 0
+    targets+=("$name")
+  done
+  echo "${targets[*]-}"
+}
+
 cmd_test() {
+  if [[ ${1-} == *.cpp ]]; then
+    test_files "$@"
+    return
+  fi
   if [[ ${1-} == --cluster ]]; then
     shift
     test_cluster "$@"
@@ -11,10 +61,12 @@ cmd_test() {
   if [[ ${1-} == --all ]]; then
     shift
     preset=dev-all jobs=2
-    need python openssl-tool redis redis-server backends synod-etcd etcd etcdctl
   fi
-  need tests
-  build $preset
+  need_for_tests $preset
+  configure $preset
+  local targets
+  read -ra targets <<<"$(selected_programs "$@")"
+  compile $preset ${targets[@]+"${targets[@]}"}
   ctest --preset dev --parallel $jobs "$@" </dev/null
   # What passed without having looked at everything says so.
   grep -h '^SKIPPED' build/dev/Testing/Temporary/LastTest.log | sort -u || true

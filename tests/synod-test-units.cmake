@@ -1,20 +1,21 @@
 # Many files in one unit. Nearly all of a test's compile time goes into headers and templates that the other
 # files of its program want as well, and a unit compiles each of those once.
 
-# synod_test_program(<target>): a program of one unit, which synod_test_sources fills. In it all headers come
-# first and every file is in a namespace of its own, so that no name meets another file's.
-function(synod_test_program target)
-  set(unit "${CMAKE_CURRENT_BINARY_DIR}/units/${target}.cpp")
-  add_executable(${target} "${unit}")
-  set(includes "$<REMOVE_DUPLICATES:$<TARGET_PROPERTY:${target},UNIT_INCLUDES>>")
-  set(bodies "$<TARGET_PROPERTY:${target},UNIT_BODIES>")
-  set(examples "$<TARGET_PROPERTY:${target},UNIT_EXAMPLES>")
-  file(GENERATE OUTPUT "${unit}" CONTENT "$<JOIN:${includes},\n>\n$<JOIN:${bodies},\n>\n$<JOIN:${examples},\n>\n")
+# synod_test_unit(<target> <unit>): adds a translation unit, which synod_test_sources fills. In it all headers
+# come first and every file is in a namespace of its own, so that no name meets another file's.
+function(synod_test_unit target unit)
+  string(TOLOWER "${target}-${unit}.cpp" name)
+  set(file "${CMAKE_CURRENT_BINARY_DIR}/units/${name}")
+  target_sources(${target} PRIVATE "${file}")
+  set(includes "$<REMOVE_DUPLICATES:$<TARGET_PROPERTY:${target},${unit}_INCLUDES>>")
+  set(bodies "$<TARGET_PROPERTY:${target},${unit}_BODIES>")
+  set(examples "$<TARGET_PROPERTY:${target},${unit}_EXAMPLES>")
+  file(GENERATE OUTPUT "${file}" CONTENT "$<JOIN:${includes},\n>\n$<JOIN:${bodies},\n>\n$<JOIN:${examples},\n>\n")
 endfunction()
 
-# synod_test_sources(<target> <file> ...): the namespace of tests/zab/a_test.cpp is tests_zab_a_test_cpp. A
+# synod_test_sources(<target> <unit> <file> ...): the namespace of tests/zab/a_test.cpp is tests_zab_a_test_cpp. A
 # file that opens a namespace of the library, or chooses its headers, stays by itself.
-function(synod_test_sources target)
+function(synod_test_sources target unit)
   foreach(file IN LISTS ARGN)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${file}")
     file(STRINGS "${file}" special LIMIT_COUNT 1 REGEX "^(namespace synod|#define|#if __has_include)")
@@ -25,8 +26,27 @@ function(synod_test_sources target)
       cmake_path(ABSOLUTE_PATH file)
       cmake_path(RELATIVE_PATH file BASE_DIRECTORY "${PROJECT_SOURCE_DIR}")
       string(MAKE_C_IDENTIFIER "${file}" name)
-      set_property(TARGET ${target} APPEND PROPERTY UNIT_INCLUDES ${includes})
-      set_property(TARGET ${target} APPEND PROPERTY UNIT_BODIES "namespace ${name} {\n#include \"${file}\"\n}")
+      set_property(TARGET ${target} APPEND PROPERTY ${unit}_INCLUDES ${includes})
+      set_property(TARGET ${target} APPEND PROPERTY ${unit}_BODIES "namespace ${name} {\n#include \"${file}\"\n}")
+    endif()
+  endforeach()
+endfunction()
+
+# synod_test_files_alone(<target> <file> ...): those of the files that SYNOD_TEST_FILES names also become programs,
+# built like <target>: synod-test-zab-a_test for tests/zab/a_test.cpp. See `./dev test FILE`.
+function(synod_test_files_alone target)
+  foreach(file IN LISTS ARGN)
+    if(NOT "tests/${file}" IN_LIST SYNOD_TEST_FILES)
+      continue()
+    endif()
+    string(REGEX REPLACE "(.+)/(.+)\\.cpp" "synod-test-\\1-\\2" name "${file}")
+    set(examples "${CMAKE_CURRENT_BINARY_DIR}/units/${target}-examples.cpp")
+    file(GENERATE OUTPUT "${examples}" CONTENT "$<JOIN:$<TARGET_PROPERTY:${target},UNIT_EXAMPLES>,\n>\n")
+    add_executable(${name} EXCLUDE_FROM_ALL "${file}" "${examples}")
+    get_target_property(libraries ${target} LINK_LIBRARIES)
+    target_link_libraries(${name} PRIVATE ${libraries})
+    if(NOT target STREQUAL "synod-test-backends")
+      target_precompile_headers(${name} REUSE_FROM synod-test-main)
     endif()
   endforeach()
 endfunction()

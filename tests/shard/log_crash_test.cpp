@@ -4,7 +4,10 @@
 #include "tests/file_log/simulated_disk.hpp"
 #include "tests/shard/log_support.hpp"
 
-namespace synod::test::shared_log {
+using namespace synod;
+using namespace synod::test;
+using namespace synod::test::shared_log;
+
 namespace {
 
 using test_journal = wal::journal<sharding::group_files<memory_files>>;
@@ -299,5 +302,3 @@ TEST_CASE("damage before the tail of the shared log is reported, not cut off") {
   CHECK(has(why, "segment-1: damaged at offset 8192"));
   CHECK(disk.history.empty());
 }
-
-}  // namespace synod::test::shared_log

@@ -5,7 +5,10 @@
 #include "tests/shard/log_support.hpp"
 #include "tests/support/stored_fixture.hpp"
 
-namespace synod::test::shared_log {
+using namespace synod;
+using namespace synod::test;
+using namespace synod::test::shared_log;
+
 namespace {
 
 adapters::shared_log_options small_segments() { return {.entropy = 7, .segment_bytes = 64u << 10}; }
@@ -136,5 +139,3 @@ TEST_CASE("an idle shared log notices that its files are gone") {
     CHECK(has(storage->failure_text(), "deleted or moved"));
   }
 }
-
-}  // namespace synod::test::shared_log

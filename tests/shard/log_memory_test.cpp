@@ -3,7 +3,9 @@
 #include "synod/shard/log/memory_storage.hpp"
 #include "tests/shard/log_support.hpp"
 
-namespace synod::test::shared_log {
+using namespace synod;
+using namespace synod::test;
+using namespace synod::test::shared_log;
 
 TEST_CASE("a group of memory_storage conforms") {
   std::map<std::uint64_t, std::shared_ptr<sharding::memory_storage>> disks;
@@ -63,5 +65,3 @@ TEST_CASE("a group's memory follows its entries") {
   group.log.compact(previous(group.log.last()));
   CHECK(sizeof(group_log) + group.log.memory_bytes() < 2048);
 }
-
-}  // namespace synod::test::shared_log
