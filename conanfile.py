@@ -4,19 +4,20 @@ import re
 from conan import ConanFile
 from conan.errors import ConanInvalidConfiguration
 from conan.tools.build import check_min_cppstd
-from conan.tools.files import copy, load
+from conan.tools.cmake import CMake, CMakeDeps, CMakeToolchain, cmake_layout
+from conan.tools.files import copy, load, rmdir
 from conan.tools.layout import basic_layout
 from conan.tools.scm import Version
 
 
 class SynodConan(ConanFile):
     name = "synod"
-    package_type = "header-library"
     license = "BSL-1.0"
     description = "The algorithms distributed systems are built from, header-only, C++20"
     topics = ("consistent-hashing", "quorum", "raft", "consensus", "distributed-systems", "header-only")
     settings = "os", "arch", "compiler", "build_type"
     options = {
+        "header_only": [True, False],
         "with_ranges": [True, False],
         "with_rocksdb": [True, False],
         "with_asio": [True, False],
@@ -25,6 +26,7 @@ class SynodConan(ConanFile):
         "with_redis": [True, False],
     }
     default_options = {
+        "header_only": True,
         "with_ranges": True,
         "with_rocksdb": False,
         "with_asio": True,
@@ -32,7 +34,7 @@ class SynodConan(ConanFile):
         "with_etcd": False,
         "with_redis": False,
     }
-    exports_sources = "include/*", "LICENSE"
+    exports_sources = "include/*", "LICENSE", "CMakeLists.txt", "cmake/*"
     no_copy_source = True
 
     def set_version(self):
@@ -40,34 +42,69 @@ class SynodConan(ConanFile):
         numbers = re.findall(r"#define SYNOD_VERSION_(?:MAJOR|MINOR|PATCH) (\d+)", header)
         self.version = ".".join(numbers)
 
+    def configure(self):
+        self.package_type = "header-library" if self.options.header_only else "static-library"
+
     def layout(self):
-        basic_layout(self, src_folder=".")
+        if self.options.header_only:
+            basic_layout(self, src_folder=".")
+        else:
+            cmake_layout(self)
+
+    def _needs(self, reference):
+        # Our headers include those of every dependency, in both kinds of package.
+        self.requires(reference, transitive_headers=True, transitive_libs=True)
 
     def requirements(self):
-        self.requires("boost/[>=1.74 <1.92]")
-        self.requires("xxhash/[>=0.8.1 <=0.8.3]")
+        self._needs("boost/[>=1.74 <1.92]")
+        self._needs("xxhash/[>=0.8.1 <=0.8.3]")
         if self.options.with_ranges:
-            self.requires("range-v3/[>=0.12.0 <0.13]")
+            self._needs("range-v3/[>=0.12.0 <0.13]")
         if self.options.with_rocksdb:
-            self.requires("rocksdb/[>=7.8 <11.9]")
+            self._needs("rocksdb/[>=7.8 <11.9]")
         if self.options.with_tls:
-            self.requires("openssl/[>=3.0 <4.1]")
+            self._needs("openssl/[>=3.0 <4.1]")
         if self.options.with_etcd:  # brings the protobuf that it was built with
-            self.requires("grpc/[>=1.51 <2]")
+            self._needs("grpc/[>=1.51 <2]")
         if self.options.with_redis:
-            self.requires("hiredis/[>=0.14 <2]")
+            self._needs("hiredis/[>=0.14 <2]")
 
     def validate(self):
         check_min_cppstd(self, 20)
         oldest = {"gcc": "12", "clang": "16"}.get(str(self.settings.compiler))
         if oldest and Version(self.settings.compiler.version) < oldest:
             raise ConanInvalidConfiguration(f"synod needs {self.settings.compiler} {oldest} or newer")
+        if not self.options.header_only:
+            if not self.options.with_asio:
+                raise ConanInvalidConfiguration("synod: header_only=False needs with_asio=True")
+            if self.settings.os not in ("Linux", "Macos"):
+                raise ConanInvalidConfiguration("synod: header_only=False needs Linux or macOS")
 
     def package_id(self):
-        self.info.clear()
+        if self.info.options.header_only:
+            self.info.clear()
+
+    def generate(self):
+        if self.options.header_only:
+            return
+        CMakeDeps(self).generate()
+        toolchain = CMakeToolchain(self)
+        toolchain.cache_variables["SYNOD_WITH_COMPILED"] = True
+        for name in ("BUILD_TESTS", "BUILD_BENCHMARKS", "BUILD_EXAMPLES", "WITH_RANGES", "WITH_ROCKSDB", "WITH_TLS"):
+            toolchain.cache_variables[f"SYNOD_{name}"] = False  # the library contains none of these
+        toolchain.generate()
+
+    def build(self):
+        if not self.options.header_only:
+            cmake = CMake(self)
+            cmake.configure()
+            cmake.build()
 
     def package(self):
-        # All headers, whatever the options: one package serves every consumer.
+        if not self.options.header_only:
+            CMake(self).install()
+            rmdir(self, os.path.join(self.package_folder, "share"))  # Conan generates the CMake package
+        # All headers, whatever the options: one header-only package serves every consumer.
         copy(self, "*", os.path.join(self.source_folder, "include"), os.path.join(self.package_folder, "include"))
         copy(self, "LICENSE", self.source_folder, os.path.join(self.package_folder, "licenses"))
 
@@ -86,6 +123,7 @@ class SynodConan(ConanFile):
             part.requires = ["core", *requires]
             part.system_libs = list(system_libs)
             part.bindirs = part.libdirs = []
+            return part
 
         threads = ["pthread"] if self.settings.os == "Linux" else []
         if self.options.with_ranges:
@@ -94,6 +132,11 @@ class SynodConan(ConanFile):
             component("rocksdb", ["rocksdb::rocksdb"], threads)
         if self.options.with_asio:
             component("asio", [], threads)
+        if not self.options.header_only:
+            compiled = component("compiled", ["asio"])
+            compiled.libdirs = ["lib"]
+            compiled.libs = ["synod"]
+            compiled.defines = ["SYNOD_COMPILED_LIBRARY"]
         if self.options.with_tls:
             component("tls", ["openssl::ssl"], threads)
         if self.options.with_etcd:

@@ -9,9 +9,10 @@ option(CONSUMER_USES_ASIO "Also use the component `asio`" OFF)
 option(CONSUMER_USES_TLS "Also use the component `tls`" OFF)
 option(CONSUMER_USES_ETCD "Also use the component `etcd`" OFF)
 option(CONSUMER_USES_REDIS "Also use the component `redis`" OFF)
+option(CONSUMER_USES_COMPILED "Also use the component `compiled`" OFF)
 
 set(components)
-foreach(component IN ITEMS ranges rocksdb asio tls etcd redis)
+foreach(component IN ITEMS ranges rocksdb asio tls etcd redis compiled)
   string(TOUPPER ${component} name)
   if(CONSUMER_USES_${name})
     list(APPEND components ${component})
@@ -33,6 +34,10 @@ if(CONSUMER_USES_ASIO AND CMAKE_SYSTEM_NAME MATCHES "Linux|Darwin")
   target_link_libraries(consumer_service PRIVATE synod::asio)
 elseif(CONSUMER_USES_ASIO) # services need Linux or macOS
   set_target_properties(consumer_asio PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
+
+if(CONSUMER_USES_COMPILED)
+  target_link_libraries(consumer_service PRIVATE synod::compiled)
 endif()
 
 # Two units, so that whatever is not inline shows when linking.

@@ -49,7 +49,7 @@ def headers(with_io: bool) -> list[str]:
 
 def extensions_are_confined() -> None:
     extension = re.compile(r"__builtin_|__u?int128|gnu::|__atomic_|__attribute__|__PRETTY_|\b(__)?asm(__)?\(")
-    found = [str(path) for path in INCLUDE.rglob("*.hpp")
+    found = [str(path) for path in INCLUDE.rglob("*.[hi]pp")
              if path != INCLUDE / "synod/base/compiler.hpp" and extension.search(path.read_text())]
     if found:
         raise Failure(f"compiler extensions outside base/compiler.hpp: {', '.join(found)}")
@@ -86,6 +86,7 @@ class Checks:
     def foreign_macros(self) -> None:
         """The headers compile with the macros defined, and leave them defined."""
         texts = {name: (INCLUDE / name).read_text() for name in headers(with_io=True)}
+        texts |= {str(path.relative_to(INCLUDE)): path.read_text() for path in INCLUDE.rglob("*.ipp")}
         # In one unit, a header's missing guard can be hidden by that of the header that includes it.
         for name, text in texts.items():
             code = re.sub(r'//.*|"(?:[^"\\\n]|\\.)*"', "", text)

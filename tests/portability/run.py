@@ -105,7 +105,8 @@ def newest_etcd() -> None:
 
 def packages() -> None:
     for way in ("install", "git", "conan"):
-        run("tests/consumers/run", way, **environment(toolchains.newest_gcc()))
+        run("tests/consumers/run", way, "--compiled", **environment(toolchains.newest_gcc()))
+    run("tests/consumers/run", "separate", **environment(toolchains.newest_gcc()))
 
 
 def debian13() -> None:

@@ -1,0 +1,7 @@
+// SPDX-License-Identifier: BSL-1.0
+// Falling back to header-only compilation must not hide a library that cannot be used.
+#include "synod/base/abi.hpp"
+
+#if defined(SYNOD_SEPARATE_COMPILATION) == defined(EXPECTS_HEADER_ONLY)
+#error "this translation unit is compiled in the wrong mode"
+#endif
