@@ -18,11 +18,11 @@ files() { # the files of the tree that match, without what is built
 cmd_format() {
   need clang-format
   if [[ ${1-} != --check ]]; then
-    files '*.hpp' '*.cpp' | xargs -r clang-format-19 -i
+    files '*.[hi]pp' '*.cpp' | xargs -r clang-format-19 -i
     return
   fi
   local wrong
-  wrong=$(files '*.hpp' '*.cpp' | xargs -r clang-format-19 --dry-run 2>&1 |
+  wrong=$(files '*.[hi]pp' '*.cpp' | xargs -r clang-format-19 --dry-run 2>&1 |
     sed -nE 's/^([^ ]+:[0-9]+):[0-9]+: .*/format: \1/p' | uniq)
   if [[ -n $wrong ]]; then
     echo "$wrong"
@@ -44,6 +44,7 @@ cmd_lint() {
   if [[ $# -eq 0 ]]; then
     lint_headers || failed=1
     lint_layers || failed=1
+    lint_definitions || failed=1
   fi
   lint_tree || failed=1
   GLIBC_TUNABLES=glibc.malloc.hugetlb=1 python3 -B scripts/lint_sources.py "${named[@]}" || failed=1
@@ -61,7 +62,7 @@ lint_headers() { # cmake/synod-headers.cmake names exactly the headers of the tr
 
 lint_layers() { # a folder includes only those of the layers before its own (docs/decisions/0024)
   local layers=(base 'hash resilience' reflect 'check quorum ring' 'balance consensus' 'machine raft store'
-    'paxos replica zab' 'caspaxos election net' 'service wire' node coordination shard 'adapters sim')
+    'paxos replica zab' 'caspaxos election net' 'service wire' node coordination shard 'adapters sim' detail)
   local below=' ' layer folder failed=0
   for layer in "${layers[@]}"; do
     for folder in $layer; do
@@ -77,6 +78,24 @@ lint_layers() { # a folder includes only those of the layers before its own (doc
   return $failed
 }
 
+lint_definitions() { # every .ipp file of definitions is in the compiled library, and in both implementation headers
+  local file parts header failed=0
+  included_by() { c++ -std=c++20 -Iinclude -MM -xc++ "$@" | tr ' ' '\n' | grep '\.ipp$'; }
+  parts=$(included_by -DSYNOD_BUILDING_LIBRARY include/synod/detail/library/*.ipp)
+  for header in service sharded; do
+    for file in $(files 'include/*.ipp' | grep -v -e /library/ -e /local_nodes |
+      grep -vxF -- "$(included_by include/synod/${header}_implementation.hpp)"); do
+      echo "lint: ${header}_implementation.hpp lacks $file" && failed=1
+    done
+  done
+  for file in $(files 'include/*.ipp'); do
+    if [[ $(grep -cxF -- "$file" <<<"$parts") -ne 1 ]]; then
+      echo "lint: $file must be in exactly one file of include/synod/detail/library" && failed=1
+    fi
+  done
+  return $failed
+}
+
 lint_tree() { # cheap rules that no tool knows
   local failed=0 file
   complain() { # what, and the places (none: no complaint)
@@ -87,12 +106,12 @@ lint_tree() { # cheap rules that no tool knows
   }
   matches() { xargs -r grep "$@" || true; }
 
-  complain tab "$(files '*.hpp' '*.cpp' '*.cmake' '*.txt' '*.json' '*.py' '*.sh' dev .ci/run | matches -nP '\t')"
+  complain tab "$(files '*.[hi]pp' '*.cpp' '*.cmake' '*.txt' '*.json' '*.py' '*.sh' dev .ci/run | matches -nP '\t')"
   complain "a path of one machine" \
     "$(files '*' | matches -nIE "$PWD/|(^|[^A-Za-z0-9._-])/(home|Users)/[a-z]")"
   complain "a header of ours in angle brackets" \
-    "$(files 'include/*.hpp' | matches -n '#include <synod/')"
-  complain "no #pragma once" "$(files 'include/*.hpp' | matches -L '^#pragma once$')"
+    "$(files 'include/*.[hi]pp' | matches -n '#include <synod/')"
+  complain "no #pragma once" "$(files 'include/*.[hi]pp' | matches -L '^#pragma once$')"
   while IFS= read -r file; do
     if [[ $(wc -l <"$file") -gt 500 ]] && ! grep -q '^// long because ' "$file"; then
       complain "more than 500 lines and no line '// long because <reason>'" "$file"
@@ -100,6 +119,6 @@ lint_tree() { # cheap rules that no tool knows
     if [[ $(head -n 1 "$file") != '// SPDX-License-Identifier: BSL-1.0' ]]; then
       complain "the first line is not the licence's" "$file"
     fi
-  done < <(files 'include/*.hpp')
+  done < <(files 'include/*.[hi]pp')
   return $failed
 }

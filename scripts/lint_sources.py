@@ -69,6 +69,8 @@ def batches(files: Sequence[Path]) -> list[list[Path]]:
     groups: dict[Path | None, list[Path]] = defaultdict(list)
     library = []
     for file in files:
+        if file.parent.name == "library" and file.suffix == ".ipp":
+            continue  # only explicit instantiations of templates that are checked elsewhere
         if file.parts[0] == "include":
             library.append(file)
         elif file.suffix == ".hpp" and "#define SYNOD_MUTANTS" not in file.read_text():
@@ -158,7 +160,7 @@ def main(named: list[str]) -> int:
         print(f"lint: {name} is not a new file; only its format and the tree rules are checked")
     candidates = named or git("ls-files", "--cached", "--others", "--exclude-standard")
     new = sorted(Path(name) for name in set(candidates) - old if Path(name).is_file())
-    cpp = [file for file in new if file.suffix in (".hpp", ".cpp")]
+    cpp = [file for file in new if file.suffix in (".hpp", ".ipp", ".cpp")]
     python = [file for file in new if written_in(file, ".py", b"python3?")]
     shell = [file for file in new if written_in(file, ".sh", b"(ba)?sh")]
     typed = [file for file in python if not {"tests", "test_package"}.intersection(file.parts)]

@@ -17,7 +17,7 @@ import sys
 import tempfile
 
 root = pathlib.Path(__file__).resolve().parents[2]
-compiler = sys.argv[1] if len(sys.argv) > 1 else os.environ.get("CXX") or "c++"
+compiler = sys.argv[1] if __name__ == "__main__" and len(sys.argv) > 1 else os.environ.get("CXX") or "c++"
 
 # The design's budget in ms of g++ 12, where <vector> and <string> together are 199. Those of the
 # second line, of which the design says nothing, may cost a little more than they do.
@@ -56,11 +56,11 @@ def compile_command(source):
     return [compiler, "-std=c++20", f"-I{root}/include", "-fsyntax-only", str(source)]
 
 
-def instructions(source):
+def instructions(source, *flags):
     """Instructions of the compiler proper and of its driver, in millions."""
     counted = subprocess.run(
         ["valgrind", "--tool=cachegrind", "--cache-sim=no", "--trace-children=yes",
-         "--cachegrind-out-file=/dev/null", *compile_command(source)],
+         "--cachegrind-out-file=/dev/null", *compile_command(source), *flags],
         capture_output=True, text=True, check=False)
     if counted.returncode != 0:
         raise SystemExit(f"{source} does not compile:\n{counted.stderr}")
@@ -128,4 +128,5 @@ def main():
     return 1 if failed or missing else 0
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main())
