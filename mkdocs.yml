@@ -9,6 +9,7 @@ nav:
   - Start:
       - index.md
       - installation.md
+      - compile-time.md
       - getting-started.md
       - platforms.md
       - from-other-libraries.md
@@ -125,6 +126,7 @@ nav:
           - decisions/0024-the-layers-and-who-hosts-a-core.md
           - decisions/0025-disks-identify-a-new-cluster.md
           - decisions/0026-a-participant-decides-a-transaction.md
+          - decisions/0027-definitions-are-separate-files.md
 
 theme:
   name: material
