@@ -123,8 +123,8 @@ class world final : adapters::detail::node_driver {
     node.host.emplace(node_, node.disk, node.options, node,
                       [this](auto const& work, auto const& then) {
                         ++background_jobs;
-                        later(work);
-                        later(then);
+                        jobs_.insert(jobs_.end(), {work, then});
+                        if (!holds_jobs) release_jobs();
                       });
     node.host->start(node.options.shards, [id](group_id) { return id == 1; });
     for (std::uint64_t peer = 1; peer <= processes_.size(); ++peer) link(id, peer, true);
@@ -141,6 +141,11 @@ class world final : adapters::detail::node_driver {
       if (is_up) at(end).peers.insert(peer);
       at(end).host->on_peer_change({peer});
     }
+  }
+
+  void release_jobs() {
+    holds_jobs = false;
+    for (auto const& each : std::exchange(jobs_, {})) later(each);
   }
 
   void pass(duration span) {
@@ -179,6 +184,7 @@ class world final : adapters::detail::node_driver {
   std::uint64_t batches = 0;
   std::uint64_t elections = 0;
   std::uint64_t background_jobs = 0;
+  bool holds_jobs = false;  ///< background jobs wait for `release_jobs`
   std::vector<outcome> answers;
   std::size_t response_bytes = 0;
 
@@ -205,6 +211,7 @@ class world final : adapters::detail::node_driver {
   adapters::detail::cluster_node node_{*this};
   std::deque<std::pair<instant, std::function<void()>>> in_flight_;
   adapters::detail::cluster_node::alarm delivery_{node_, [this] { deliver(); }};
+  std::vector<std::function<void()>> jobs_;
   std::deque<process> processes_;
 };
 

@@ -78,7 +78,11 @@ TEST_CASE("sharded tcp: a large shard is saved when no thread can start") {
   test::without_threads const refused;
   CHECK(eventually([&] {
     REQUIRE(node.call("key", deposit{std::string(100'000, 'x'), 0}).done());
-    return std::filesystem::exists(options.data + "/group-snapshot-1");
+    // Not only the first: a later snapshot may already have replaced it.
+    for (auto const& file : std::filesystem::directory_iterator(options.data)) {
+      if (file.path().filename().string().starts_with("group-snapshot-")) return true;
+    }
+    return false;
   }));
   CHECK(node.failure().empty());
 }
@@ -163,8 +167,8 @@ TEST_CASE("sharded tcp: status pages") {
   CHECK(mentions(http_get(address, "/readyz"), "waiting for more of the initial nodes"));
   bank.start(2);
   CHECK(eventually([&] { return mentions(http_get(address, "/readyz"), "200 OK"); }));
-  CHECK(mentions(http_get(address, "/metrics"), "{shard=\"7\"}"));
-  CHECK(mentions(bank[1].metrics_text(), "synod_map_version 1"));
+  CHECK(eventually([&] { return mentions(http_get(address, "/metrics"), "{shard=\"7\"}"); }));
+  CHECK(eventually([&] { return mentions(bank[1].metrics_text(), "synod_map_version 1"); }));
   bank[2].stop();
   CHECK(eventually([&] { return mentions(http_get(address, "/readyz"), "no other node"); }));
 }

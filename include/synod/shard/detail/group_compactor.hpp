@@ -38,9 +38,7 @@ class group_compactor {
   std::uint64_t log_bytes() const noexcept { return total_; }
 
   void update(hosted_group& group) {
-    std::uint64_t& bytes = sizes_[group.id()];
-    total_ -= std::exchange(bytes, group.log_bytes());
-    total_ += bytes;
+    measure(group);
     if (background_.group() == &group || due_.contains(group.id())) return;
     if (group.replica().snapshot_due() || group.replica().snapshot_to_restore())
       due_.insert(group.id());
@@ -57,7 +55,10 @@ class group_compactor {
     if (background_.can_step()) {
       hosted_group& group = owner_.touch(background_.group()->id());
       background_.step(now);
-      if (background_.group() == nullptr) trim(group);
+      if (background_.group() == nullptr) {
+        trim(group);
+        measure(group);  // or the selection below would save it again
+      }
     }
     if (needs_selection() && now >= next_selection_) select_longest(now);
     for (int served = 0; served < groups_per_turn && can_serve(); ++served) {
@@ -81,6 +82,11 @@ class group_compactor {
   }
   std::uint64_t target() const noexcept { return limit_ - limit_ / 4; }
 
+  void measure(hosted_group const& group) {
+    std::uint64_t& bytes = sizes_[group.id()];
+    total_ -= std::exchange(bytes, group.log_bytes());
+    total_ += bytes;
+  }
   void select_longest(instant now) {
     next_selection_ = now + milliseconds(50);
     std::vector<std::pair<std::uint64_t, group_id>> by_size;
