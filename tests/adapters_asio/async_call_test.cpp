@@ -25,6 +25,7 @@
 #include "synod/base/chrono.hpp"
 #include "synod/resilience.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/eventually.hpp"
 #include "tests/support/would_admit.hpp"
 
 namespace {
@@ -76,10 +77,10 @@ struct server {
   }
 };
 
-/// Runs the loop until it is so; false after ten seconds.
+/// Runs the loop until it is so; false after `hang_guard()`.
 template <class F>
 bool until(asio::io_context& loop, F done) {
-  auto const end = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  auto const end = std::chrono::steady_clock::now() + synod::test::hang_guard();
   while (!done()) {
     if (std::chrono::steady_clock::now() > end) return false;
     loop.restart();
@@ -102,7 +103,7 @@ TEST_CASE("an answer comes to a callback or a future, and an error as its except
   async_call<std::string>(loop, resilient(1), {}, echo, heard.handler());
   auto answer = async_call<std::string>(loop, resilient(1), {}, echo, asio::use_future);
   auto error = async_call<std::string>(loop, resilient(1), {}, fail, asio::use_future);
-  loop.run_for(std::chrono::seconds(10));
+  loop.run_for(synod::test::hang_guard());
   CHECK(heard.times == 1);
   CHECK(heard.answer == "here");
   CHECK(answer.get() == "here");
@@ -125,7 +126,7 @@ TEST_CASE("a call can be awaited, and its error is an exception") {
     }
   };
   asio::co_spawn(loop, coroutine, asio::detached);
-  loop.run_for(std::chrono::seconds(10));
+  loop.run_for(synod::test::hang_guard());
   CHECK(awaited == "here");
   CHECK(caught == broken);
 }
@@ -428,7 +429,7 @@ TEST_CASE("where Asio has cancellation slots, they stop losers and the whole cal
   };
   error_code heard = broken;
   async_call(loop, resilient(1, two), {}, wait, [&](error_code wrong) { heard = wrong; });
-  loop.run_for(std::chrono::seconds(10));
+  loop.run_for(synod::test::hang_guard());
   CHECK(loop.stopped());  // nobody waits for an hour
   CHECK(!heard);
 
@@ -439,7 +440,7 @@ TEST_CASE("where Asio has cancellation slots, they stop losers and the whole cal
   turn(loop);
   stop.emit(asio::cancellation_type::terminal);
   loop.restart();
-  loop.run_for(std::chrono::seconds(10));
+  loop.run_for(synod::test::hang_guard());
   CHECK(loop.stopped());
   CHECK(heard == asio::error::operation_aborted);
 }

@@ -145,7 +145,7 @@ TEST_CASE("A group elects a leader over TCP, commits what any node is asked, and
     REQUIRE(turn_until([&] { return m->waiting() == 0; }));
     counted += m->answers.responses;
   }
-  REQUIRE(turn_until([&] { return all_hold(counted); }));
+  REQUIRE(turn_until([&] { return all_hold(counted) && leader() != nullptr; }));
 
   for (auto& m : group) {
     if (m->leads()) {

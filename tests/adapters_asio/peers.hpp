@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "synod/adapters/asio/asio_transport.hpp"
+#include "tests/support/eventually.hpp"
 #include "tests/support/free_port.hpp"
 
 namespace peers {
@@ -110,13 +111,19 @@ struct ear {
   }
 };
 
+/// Redials quickly. No timeout expires unless a test shortens it.
 inline peer_options quick() {
   peer_options o;
-  o.hello_timeout = milliseconds(1000);
+  o.hello_timeout = o.silence = o.unmet_after = minutes(10);
   o.keep_alive = milliseconds(50);
-  o.silence = milliseconds(1000);
   o.least_pause = milliseconds(5);
   o.longest_pause = milliseconds(40);
+  return o;
+}
+
+inline peer_options with_hello_timeout(duration timeout) {
+  peer_options o = quick();
+  o.hello_timeout = timeout;
   return o;
 }
 
@@ -145,12 +152,12 @@ struct node {
   std::optional<std::string> wrong;
 };
 
-/// Runs the loop until it is so; false after ten seconds.
+/// Runs the loop until it is so; false after `hang_guard()`.
 template <class F>
 bool until(boost::asio::io_context& io, F done) {
-  auto const end = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  auto const end = std::chrono::steady_clock::now() + synod::test::hang_guard();
   while (!done()) {
-    if (std::chrono::steady_clock::now() > end) return false;
+    if (std::chrono::steady_clock::now() > end) return done();
     io.restart();
     io.run_for(std::chrono::milliseconds(2));
   }

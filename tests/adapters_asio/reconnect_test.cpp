@@ -33,9 +33,7 @@ TEST_CASE("A peer that is gone is told once, and is back soon after it restarts"
     who.process += life;
     nodes[gone].emplace(io, who, where, ears[gone]);
     REQUIRE(!nodes[gone]->wrong);
-    auto const back = std::chrono::steady_clock::now();
-    REQUIRE(until(io, both));
-    CHECK(std::chrono::steady_clock::now() - back < std::chrono::milliseconds(1000));
+    REQUIRE(until(io, both));  // without waiting for a timeout: those outlast `until`
     CHECK(nodes[stays]->out.send(its_id, note{life, 1}, {}));
     REQUIRE(until(io, [&] { return ears[gone].messages.size() == life - 1; }));
   }
@@ -108,6 +106,8 @@ TEST_CASE("A connection on which nothing comes any more is given up, and dialled
   ear heard;
   auto options = quick();
   options.silence = milliseconds(200);
+  bool const sends_hello = GENERATE(true, false);
+  if (!sends_hello) options.hello_timeout = milliseconds(100);
   node one(io, identity(1), where, heard, options);
   silent.non_blocking(true);
   auto const next = [&] {
@@ -116,13 +116,16 @@ TEST_CASE("A connection on which nothing comes any more is given up, and dialled
     REQUIRE(until(io, [&] { return silent.accept(came, failed), !failed; }));
     return stranger(std::move(came));
   };
-  stranger mute = next();  // says hello, and then nothing more
-  mute.say(frame_kind::hello, peer_hello{protocol_version, identity(2), {1}});
-  REQUIRE(until(io, [&] { return heard.count("+2") == 1; }));
-  REQUIRE(until(io, [&] { return heard.count("-2 silent for 200 ms") == 1; }));
-  stranger again = next();  // says nothing
-  CHECK(until(io, [&] { return heard.count("?2") == 1; }));
-  CHECK(heard.told.back().find("no hello within 1000 ms") != std::string::npos);
+  stranger mute = next();
+  if (sends_hello) {  // and then nothing more
+    mute.say(frame_kind::hello, peer_hello{protocol_version, identity(2), {1}});
+    REQUIRE(until(io, [&] { return heard.count("+2") == 1; }));
+    REQUIRE(until(io, [&] { return heard.count("-2 silent for 200 ms") == 1; }));
+  } else {
+    REQUIRE(until(io, [&] { return heard.count("?2") == 1; }));
+    CHECK(heard.told.back().find("no hello within 100 ms") != std::string::npos);
+  }
+  next();
 }
 
 TEST_CASE("A transport is destroyed with everything under way") {

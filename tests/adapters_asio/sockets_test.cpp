@@ -76,7 +76,7 @@ TEST_CASE_METHOD(two_hosts, "peer sockets are close-on-exec and use keep-alive")
 TEST_CASE_METHOD(two_hosts, "dialing gets past addresses that refuse or never respond") {
   tcp::acceptor const mute{io, loopback(0)};
   resolve_to({loopback(free_port()), mute.local_endpoint(), loopback(where[1].at.port)});
-  node const one(io, identity(1), by_name, first);
+  node const one(io, identity(1), by_name, first, with_hello_timeout(milliseconds(300)));
   node const two(io, identity(2), where, second);
   CHECK(connects());
 }

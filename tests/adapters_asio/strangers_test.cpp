@@ -3,16 +3,20 @@
 #include "synod/adapters/asio/asio_transport.hpp"
 #include "tests/adapters_asio/peers.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/time_limit.hpp"
 
 using namespace peers;
 
 namespace {
 
 struct scene {
+  explicit scene(peer_options const& options = quick())
+      : two{io, identity(2), where, heard, options} {}
+
   boost::asio::io_context io;
   std::vector<peer_location> where = locations(2);
   ear heard;
-  node two{io, identity(2), where, heard};
+  node two;
   std::uint16_t port = where[1].at.port;
 
   // A stranger that has been let in as node 1.
@@ -145,7 +149,7 @@ TEST_CASE("What only a later version knows is as if lost; of the same version it
 }
 
 TEST_CASE("A hello must come in time, and whole") {
-  scene s;
+  scene s{with_hello_timeout(milliseconds(200))};
   stranger mute(s.io, s.port);
   stranger slow(s.io, s.port);
   byte_buffer hello;
@@ -157,29 +161,35 @@ TEST_CASE("A hello must come in time, and whole") {
     bool const slow_is_closed = slow.is_closed();
     return mute.is_closed() && slow_is_closed;
   }));
-  CHECK(std::chrono::steady_clock::now() - begun >= std::chrono::milliseconds(950));
+  CHECK(std::chrono::steady_clock::now() - begun >= std::chrono::milliseconds(200));
   CHECK(mute.first_kind() == frame_kind::refusal);
-  CHECK(s.heard.count("refused: no hello within 1000 ms") == 1);
+  CHECK(s.heard.count("refused: no hello within 200 ms") == 1);
 }
 
 TEST_CASE("500 connections that say nothing cost little, and keep no peer out") {
-  scene s;
-  std::vector<std::unique_ptr<stranger>> crowd;
-  for (int i = 0; i < 500; ++i) crowd.push_back(std::make_unique<stranger>(s.io, s.port));
-  ear first;
-  node one(s.io, identity(1), s.where, first);
-  CHECK(until(s.io, [&] { return one.net.is_connected({2}) && s.two.net.is_connected({1}); }));
-  std::size_t open = 0;
-  for (auto const& each : crowd) open += !each->is_closed();
-  CHECK(open <= quick().max_half_open);
-  CHECK(until(s.io, [&] {
-    for (auto const& each : crowd) {
-      if (!each->is_closed()) return false;
-    }
+  CHECK(test::with_enough_time(std::chrono::milliseconds(500), [](test::time_limit limit) {
+    scene s{with_hello_timeout(from_chrono(limit.span))};
+    std::vector<std::unique_ptr<stranger>> crowd;
+    for (int i = 0; i < 500; ++i) crowd.push_back(std::make_unique<stranger>(s.io, s.port));
+    ear first;
+    node one(s.io, identity(1), s.where, first);
+    until(s.io, [&] {
+      return limit.has_passed() || (one.net.is_connected({2}) && s.two.net.is_connected({1}));
+    });
+    if (limit.has_passed()) return false;
+    std::size_t open = 0;
+    for (auto const& each : crowd) open += !each->is_closed();
+    CHECK(open <= quick().max_half_open);
+    CHECK(until(s.io, [&] {
+      for (auto const& each : crowd) {
+        if (!each->is_closed()) return false;
+      }
+      return true;
+    }));
+    CHECK(s.heard.told.size() <= 3);  // connected, too many, no hello
+    CHECK(s.two.net.is_connected({1}));
     return true;
   }));
-  CHECK(s.heard.told.size() <= 3);  // connected, too many, no hello
-  CHECK(s.two.net.is_connected({1}));
 }
 
 TEST_CASE("A peer that does not read: its queue is bounded, the oldest stays, it costs no other") {

@@ -3,6 +3,7 @@
 #include "synod/adapters/asio/asio_transport.hpp"
 #include "tests/adapters_asio/peers.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/time_limit.hpp"
 
 using namespace peers;
 
@@ -35,7 +36,7 @@ TEST_CASE(
   CHECK(ears[1].count("!refused: node 4 is not among the peers") == 1);
   pass(io, 500);  // many pauses between dials later
   CHECK(ears[3].told.size() == 4);
-  CHECK(one.net.is_connected({2}));
+  CHECK(until(io, [&] { return one.net.is_connected({2}); }));
 }
 
 TEST_CASE("A node that dials in vain names who was never met too, once") {
@@ -66,26 +67,34 @@ TEST_CASE(
 }
 
 TEST_CASE("Who was met is not told of, also where it is gone again") {
-  boost::asio::io_context io;
-  auto const where = locations(3);
-  ear ears[3];
-  node two(io, identity(2), where, ears[1], impatient(milliseconds(700)));
-  {
-    node one(io, identity(1), where, ears[0]);
-    REQUIRE(until(io, [&] { return two.net.is_connected({1}); }));
-  }
-  CHECK(until(io, [&] { return ears[1].count("unmet: 3") == 1; }));
-  CHECK(ears[1].count("unmet") == 1);
+  CHECK(test::with_enough_time(std::chrono::milliseconds(100), [](test::time_limit limit) {
+    boost::asio::io_context io;
+    auto const where = locations(3);
+    ear ears[3];
+    node two(io, identity(2), where, ears[1], impatient(from_chrono(limit.span)));
+    {
+      node one(io, identity(1), where, ears[0]);
+      REQUIRE(until(io, [&] { return two.net.is_connected({1}); }));
+    }
+    if (limit.has_passed()) return false;
+    CHECK(until(io, [&] { return ears[1].count("unmet: 3") == 1; }));
+    CHECK(ears[1].count("unmet") == 1);
+    return true;
+  }));
 }
 
 TEST_CASE("Where all are met in time, nobody is told of") {
-  boost::asio::io_context io;
-  auto const where = locations(2);
-  ear ears[2];
-  node two(io, identity(2), where, ears[1], impatient(milliseconds(700)));
-  node one(io, identity(1), where, ears[0], impatient(milliseconds(700)));
-  REQUIRE(until(io, [&] { return two.net.is_connected({1}) && one.net.is_connected({2}); }));
-  pass(io, 900);
-  CHECK(ears[0].count("unmet") + ears[1].count("unmet") == 0);
-  CHECK(ears[0].told == std::vector<std::string>{"+2 life 1"});
+  CHECK(test::with_enough_time(std::chrono::milliseconds(100), [](test::time_limit limit) {
+    boost::asio::io_context io;
+    auto const where = locations(2);
+    ear ears[2];
+    node two(io, identity(2), where, ears[1], impatient(from_chrono(limit.span)));
+    node one(io, identity(1), where, ears[0], impatient(from_chrono(limit.span)));
+    REQUIRE(until(io, [&] { return two.net.is_connected({1}) && one.net.is_connected({2}); }));
+    if (limit.has_passed()) return false;
+    pass(io, static_cast<int>(limit.span.count()) + 100);
+    CHECK(ears[0].count("unmet") + ears[1].count("unmet") == 0);
+    CHECK(ears[0].told == std::vector<std::string>{"+2 life 1"});
+    return true;
+  }));
 }
