@@ -45,6 +45,8 @@ struct three_directories {
     return {.id = id,
             .peers = list,
             .data = here / std::to_string(id),
+            .call_timeout = test::hang_guard(),
+            .election_timeout = milliseconds(300),
             .snapshot_entries = 200,
             .events = {}};
   }
@@ -74,7 +76,7 @@ TEST_CASE("what was done is on disk, through snapshots and new files", "[service
     }
     for (auto const& node : nodes) {
       CHECK(node->call(total{}).value() == expected);
-      CHECK(node->metrics().counters.snapshots_taken > 0);
+      CHECK(test::eventually([&] { return node->metrics().counters.snapshots_taken > 0; }));
     }
   }
 }

@@ -73,12 +73,12 @@ struct limited_cluster {
     return nodes[0]->call(put{0, std::string(bytes, 'x')}).status();
   }
   synod::limit_metrics limits(std::size_t i = 0) const { return nodes[i]->metrics().limits; }
-  synod::client_options remote() const { return {.servers = options[0].clients, .events = {}}; }
+  synod::client_options remote() const {
+    return {.servers = options[0].clients, .call_timeout = synod::test::hang_guard(), .events = {}};
+  }
   static bool times_out_as(synod::client<table>& client, call_status expected) {
-    for (int i = 0; i < 200; ++i) {
-      if (client.within(synod::milliseconds(50)).call(put{}).status() == expected) return true;
-    }
-    return false;
+    return eventually(
+        [&] { return client.within(synod::milliseconds(50)).call(put{}).status() == expected; });
   }
 
   synod::test::three_nodes addresses;
@@ -99,7 +99,7 @@ TEST_CASE_METHOD(limited_cluster, "limits: one full disk rejects growth on every
     CHECK(rejected.not_done());
     CHECK(nodes[i]->call(erase{0}).done());
     CHECK(*nodes[i]->call(count{}) == 0);
-    CHECK(limits(i).disk_rejections == 1);
+    CHECK(eventually([&] { return limits(i).disk_rejections == 1; }));
   }
   SECTION("until space returns") { disks[2]->free = 100 * mib; }
   SECTION("until that node stops") { nodes[2].reset(); }
@@ -116,7 +116,7 @@ TEST_CASE_METHOD(limited_cluster, "limits: the lowest quota applies, and deletes
   synod::client<table> client{remote()};
   CHECK(client.call(put{}).status() == call_status::over_quota);
   CHECK(client.call(erase{0}).done());
-  CHECK(limits().quota_rejections >= 2);
+  CHECK(eventually([&] { return limits().quota_rejections >= 2; }));
   CHECK(eventually([&] { return client.call(put{}).done(); }));
 }
 
@@ -186,7 +186,7 @@ TEST_CASE_METHOD(limited_cluster, "limits: a client without a session is told, a
   synod::client<table> client{remote()};
   CHECK(times_out_as(client, call_status::too_many_sessions));
   CHECK(*client.call(count{}) == 1);
-  CHECK(limits().session_rejections != 0);
+  CHECK(eventually([&] { return limits().session_rejections != 0; }));
   options[0].max_sessions = 2;
   start_alone();
   CHECK(client.call(put{}).done());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // A service whose nodes are replaced while it is called.
 // long because all cases share one fixture
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -55,6 +56,7 @@ class changing_service {
     o.joins = joins;
     o.replaces = replaces;
     if (!data.empty()) o.data = directory(id);
+    o.call_timeout = test::hang_guard();
     o.election_timeout = election_timeout;
     o.snapshot_entries = 500;
     o.events = events;
@@ -72,6 +74,7 @@ class changing_service {
     for (std::uint64_t id = 1; id <= 6; ++id) {
       o.servers += (id == 1 ? "" : ",") + address(client_addresses_, id);
     }
+    o.call_timeout = test::hang_guard();
     o.events = {};
     return o;
   }
@@ -122,7 +125,8 @@ void found_and_change(changing_service& group) {
   for (std::uint64_t const id : {1u, 2u, 3u}) group.start(id, {1, 2, 3});
   group.start(4, {1, 2, 4}, true);
   group[1].change_nodes(group.list({1, 2, 4}));
-  REQUIRE(group.members(4, "voters 1 2 4") == "voters 1 2 4");
+  for (std::uint64_t const id : {1u, 2u, 4u})
+    REQUIRE(group.members(id, "voters 1 2 4") == "voters 1 2 4");
 }
 
 /// Node 1, and node 2, of which only the log tells it.
@@ -157,6 +161,8 @@ TEST_CASE("every node is replaced while clients call, and no call fails", "[serv
     std::string voters = "voters";
     for (std::uint64_t const id : now) voters += " " + std::to_string(id);
     CHECK(group.members(next, voters) == voters);
+    // It learns that from a node that it knows, so before those are replaced too.
+    if (old != 3) CHECK(group.knows_of_removal(old));
     for (std::int64_t const before = done + failed; done + failed < before + 5;) {
       std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
@@ -166,9 +172,6 @@ TEST_CASE("every node is replaced while clients call, and no call fails", "[serv
   CHECK(failed == 0);
   CHECK(group[4].call(total{}).value() == done);
   CHECK(group[6].call(total{}).value() == done);
-
-  // Who has left gets to know, and ends.
-  CHECK(group.knows_of_removal(1));
 }
 
 TEST_CASE("a node that was down while the others were replaced finds those it does not know",
@@ -294,6 +297,13 @@ TEST_CASE("one of three goes on alone where the other disks are lost, and gets o
   group.data = disks.log();
   for (std::uint64_t const id : {1u, 2u, 3u}) group.start(id, {1, 2, 3});
   for (int i = 0; i < 10; ++i) REQUIRE(group[1].call(add{1}).done());
+  // A follower may get the response before the entry.
+  log_index last;
+  for (std::uint64_t const id : {1u, 2u, 3u}) {
+    REQUIRE(group[id].call(total{}).done());  // `metrics` lag by a turn
+    last = std::max(last, group[id].metrics().committed);
+  }
+  REQUIRE(eventually([&] { return group[1].metrics().applied >= last; }));
   for (std::uint64_t const id : {1u, 2u, 3u}) group.lose(id);
 
   group.leave_alone(1);
@@ -339,14 +349,15 @@ TEST_CASE("who goes on alone drops a change that was under way", "[service][node
 
 TEST_CASE("a leader that stops hands over first", "[service][nodes][OP8]") {
   changing_service group;
-  group.election_timeout = milliseconds(500);
-  group.found({1, 2});
+  group.election_timeout = seconds(3);
+  found_and_join(group);
   leadership before;
   REQUIRE(eventually([&] { return (before = group[1].metrics().who_leads).leader.has_value(); }));
-  group.lose(before.leads ? 1 : 2);
+  std::uint64_t const other = before.leads ? 2 : 1;
+  REQUIRE(group[other].call(add{1}).done());  // it has caught up
+  group.lose(3 - other);
   // One of two wins no pre-vote: it enters a new term only where it is told to.
-  CHECK(eventually(
-      [&] { return group[before.leads ? 2 : 1].metrics().who_leads.ballot > before.ballot; }));
+  CHECK(eventually([&] { return group[other].metrics().who_leads.ballot > before.ballot; }));
 }
 
 TEST_CASE("a command is not done, rather than unknown, at a leader that has lost its connections",
@@ -498,7 +509,7 @@ TEST_CASE("who was removed stays out, also when it is started again to join",
   group.lose(3);
   group.start(3, {1, 2, 3}, true);
   REQUIRE(group.knows_of_removal(3));
-  CHECK(to_text(group[1].metrics().members) == "voters 1 2");
+  CHECK(group.members(1, "voters 1 2") == "voters 1 2");
 }
 
 TEST_CASE("a learner serves calls without a vote, and changes places with the leader",

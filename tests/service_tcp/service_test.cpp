@@ -28,6 +28,7 @@
 #include "synod/text.hpp"
 #include "tests/service_tcp/three_nodes.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/time_limit.hpp"
 #include "tests/support/violation.hpp"
 
 using namespace synod;
@@ -77,7 +78,11 @@ struct three_banks : test::three_nodes {
 };
 
 service_options alone() {
-  return {.id = 1, .peers = "1=127.0.0.1:0", .election_timeout = milliseconds(10), .events = {}};
+  return {.id = 1,
+          .peers = "1=127.0.0.1:0",
+          .call_timeout = test::hang_guard(),
+          .election_timeout = milliseconds(10),
+          .events = {}};
 }
 /// A node that never finds a majority.
 service_options lonely() {
@@ -130,7 +135,7 @@ TEST_CASE("threads transfer money while one node after another ends and comes ba
   std::array<std::unique_ptr<bank>, 3> nodes;
   std::array<std::mutex, 3> locks;
   for (std::size_t i = 0; i < 3; ++i) nodes[i] = cluster.start(i + 1);
-  client<accounts> outside{cluster.clients};
+  client<accounts> outside{{.servers = cluster.clients, .call_timeout = test::hang_guard()}};
 
   outcomes all;
   std::atomic<bool> goes_on{true};
@@ -153,46 +158,48 @@ TEST_CASE("threads transfer money while one node after another ends and comes ba
       }
     });
   }
+  auto const makes_progress = [&] {
+    return test::eventually([&, before = all.done.load()] { return all.done > before + 200; });
+  };
   for (std::size_t turn = 0; turn < 6; ++turn) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(300));
+    CHECK(makes_progress());
     std::size_t const i = turn % 3;
     std::lock_guard const lock(locks[i]);
     nodes[i].reset();
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
     nodes[i] = cluster.start(i + 1);
   }
+  CHECK(makes_progress());
   goes_on = false;
   for (std::thread& each : threads) each.join();
 
   sums const held = outside.call(totals{}).value();
   INFO(all.done << " done, " << all.unknown << " unknown, " << held.transfers << " found");
   CHECK(held.held == 0);
-  CHECK(all.done > 100);
   CHECK(held.transfers >= all.done);
   CHECK(held.transfers <= all.done + all.unknown);
   for (auto const& node : nodes) CHECK(node->call(totals{}).value().transfers == held.transfers);
 }
 
 TEST_CASE("a node tells how it stands") {
-  three_banks cluster;
-  cluster.election_timeout = milliseconds(500);  // so that who leads stays the same
+  three_banks const cluster;
   auto const first = cluster.start(1);
   auto const second = cluster.start(2);
   CHECK(first->call(transfer{"ann", "bob", 1}).done());
   CHECK(second->call(totals{}).done());
-  service_metrics const a = first->metrics();
-  service_metrics const b = second->metrics();
-  CHECK(a.who_leads.leads != b.who_leads.leads);
-  CHECK(a.who_leads.leader == b.who_leads.leader);
-  CHECK(a.connected == 1);
-  service_metrics const& leader = a.who_leads.leads ? a : b;
-  CHECK(leader.applied == leader.committed);
-  CHECK(leader.counters.commands > 0);
+  service_metrics a;
+  service_metrics b;
+  REQUIRE(test::eventually([&] {  // the leader may change at any time
+    a = first->metrics();
+    b = second->metrics();
+    service_metrics const& leader = a.who_leads.leads ? a : b;
+    return a.who_leads.leads != b.who_leads.leads && a.who_leads.leader == b.who_leads.leader &&
+           a.connected == 1 && leader.applied == leader.committed && leader.counters.commands > 0;
+  }));
   std::string const text = to_text(a);
   CHECK(text.find("# TYPE synod_connected_nodes gauge\nsynod_connected_nodes 1\n") !=
         std::string::npos);
-  for (int i = 0; i < 500 && first->metrics().calls != 0; ++i) std::this_thread::yield();
-  CHECK(first->metrics().calls == 0);
+  CHECK(test::eventually([&] { return first->metrics().calls == 0; }));
 }
 
 TEST_CASE("a node tells over HTTP how it stands") {
@@ -278,11 +285,14 @@ TEST_CASE("what cannot be done says so") {
   service_options few = lonely();
   few.max_calls = 2;
   bank without_majority{few};
-  auto first = without_majority.within(seconds(1)).submit(transfer{"a", "b", 1});
-  auto second = without_majority.within(seconds(1)).submit(totals{});
-  CHECK(without_majority.call(totals{}).status() == call_status::overloaded);
-  CHECK(first.get().status() == call_status::timed_out);
-  CHECK(second.get().status() == call_status::timed_out);
+  CHECK(test::with_enough_time(std::chrono::milliseconds(100), [&](test::time_limit limit) {
+    auto first = without_majority.within(limit.span).submit(transfer{"a", "b", 1});
+    auto second = without_majority.within(limit.span).submit(totals{});
+    call_status const third = without_majority.call(totals{}).status();
+    CHECK(first.get().status() == call_status::timed_out);
+    CHECK(second.get().status() == call_status::timed_out);
+    return third == call_status::overloaded;
+  }));
   CHECK(without_majority.call(totals{}).status() == call_status::timed_out);
 }
 
@@ -302,7 +312,7 @@ TEST_CASE("an exception that leaves a callback in the thread of the service ends
         std::signal(SIGABRT, SIG_DFL);  // not for Catch2 to report
         bank one{alone()};
         one.submit(totals{}, [](reply<sums> const&) { throw std::domain_error("of a callback"); });
-        std::this_thread::sleep_for(std::chrono::seconds(10));
+        std::this_thread::sleep_for(test::hang_guard());
       },
       status);
   CHECK(status != 0);
@@ -326,12 +336,12 @@ TEST_CASE("a callback that would wait for itself ends the program, and says so")
   CHECK(test::violation_of([] {
           bank one{alone()};
           one.submit(totals{}, [&](reply<sums> const&) { (void)one.call(totals{}); });
-          std::this_thread::sleep_for(std::chrono::seconds(10));
+          std::this_thread::sleep_for(test::hang_guard());
         }) == "call: would deadlock on the event loop's thread; use submit there");
   CHECK(test::violation_of([] {
           auto one = std::make_unique<bank>(alone());
           one->submit(totals{}, [&](reply<sums> const&) { one.reset(); });
-          std::this_thread::sleep_for(std::chrono::seconds(10));
+          std::this_thread::sleep_for(test::hang_guard());
         }) == "service: destroying it from its own callback would deadlock");
 }
 

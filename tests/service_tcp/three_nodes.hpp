@@ -30,6 +30,7 @@ class three_nodes {
     o.id = id;
     o.peers = peers_;
     o.clients = client_addresses_[id - 1];
+    o.call_timeout = hang_guard();
     o.election_timeout = election_timeout;
     o.snapshot_entries = 500;
     o.events = {};

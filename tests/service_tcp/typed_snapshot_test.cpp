@@ -9,6 +9,7 @@
 
 #include "tests/service_tcp/snapshot_rig.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/eventually.hpp"
 #include "tests/support/without_threads.hpp"
 
 namespace typed_snapshot_test {
@@ -24,7 +25,7 @@ int forks() {
   return count;
 }
 bool reaches(snapshot_rig& rig, std::uint64_t synod::replica_counters::* counter, std::uint64_t n) {
-  auto const end = std::chrono::steady_clock::now() + std::chrono::seconds(15);
+  auto const end = std::chrono::steady_clock::now() + synod::test::hang_guard();
   while (rig.node->counters().*counter < n && std::chrono::steady_clock::now() < end) {
     rig.turn();
     ::usleep(1000);

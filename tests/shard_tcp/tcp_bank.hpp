@@ -45,12 +45,13 @@ class tcp_bank {
                                    .replicas = static_cast<std::uint32_t>(count_),
                                    .joins = id > count_,
                                    .clients = free_address(),
-                                   .call_timeout = seconds(30),
+                                   .call_timeout = test::hang_guard(),
                                    .events = recorder()};
     return options_.try_emplace(id, defaults).first->second;
   }
   client_options client_of(std::uint64_t id) {
-    return {.servers = options(id).clients, .call_timeout = seconds(30), .events = recorder()};
+    return {
+        .servers = options(id).clients, .call_timeout = test::hang_guard(), .events = recorder()};
   }
 
   bank_node& start(std::uint64_t id) {

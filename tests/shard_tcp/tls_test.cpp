@@ -23,7 +23,7 @@ TEST_CASE("sharded tcp: with TLS, only clients with a certificate are served") {
   CHECK(plain.call("a", deposit{"a", 1}, {.timeout = milliseconds(200)}).status() ==
         call_status::timed_out);
   CHECK(bank.reports("TLS"));
-  CHECK(bank[1].metrics().certificate_expires_at != 0);
+  CHECK(eventually([&] { return bank[1].metrics().certificate_expires_at != 0; }));
 }
 
 }  // namespace shard_tcp

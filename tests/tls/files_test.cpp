@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tests/support/catch.hpp"
+#include "tests/support/eventually.hpp"
 #include "tests/tls/authority.hpp"
 
 using namespace synod;
@@ -180,12 +181,8 @@ TEST_CASE_METHOD(tls_files, "expiry is that of the first certificate in the chai
 
 TEST_CASE_METHOD(tls_files, "a failed reload is reported once and retried") {
   REQUIRE(start().empty());
-  ca.sign("node", {node_use, 3, 50 * day + 3600});  // valid in three seconds
-  for (int i = 0; i < 1000 && days_left() != 50; ++i) {
-    connect();
-    std::this_thread::sleep_for(10ms);
-  }
-  CHECK(days_left() == 50);
+  ca.sign("node", {node_use, 2, 50 * day + 3600});  // valid in two seconds
+  CHECK(eventually([&] { return connect(), days_left() == 50; }));
   CHECK(events.size() <= 2);
 }
 

@@ -17,6 +17,7 @@
 #include "synod/tls.hpp"
 #include "tests/service_tcp/three_nodes.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/time_limit.hpp"
 #include "tests/tls/authority.hpp"
 
 using namespace synod;
@@ -53,10 +54,7 @@ class lines {
   }
   /// Empty: it has come. Otherwise all that came instead.
   std::string lacks(std::string_view part) {
-    for (int i = 0; i < 500; ++i) {
-      if (count(part) != 0) return {};
-      std::this_thread::sleep_for(std::chrono::milliseconds(10));
-    }
+    if (test::eventually([&] { return count(part) != 0; })) return {};
     std::lock_guard const lock(mutex_);
     std::string others = "no '" + std::string(part) + "' in:";
     for (std::string const& each : all_) others += "\n" + each;
@@ -72,6 +70,7 @@ client_options client_of(std::string const& servers, open_encryption by, lines& 
   client_options o;
   o.servers = servers;
   o.tls = std::move(by);
+  o.call_timeout = test::hang_guard();
   o.events = out.hear();
   return o;
 }
@@ -121,6 +120,7 @@ TEST_CASE("three nodes and a client speak TLS, also after a node has ended and c
   client_options options;
   options.servers = cluster.clients;
   options.tls = ca.sign("ann", {test::client_use});
+  options.call_timeout = test::hang_guard();
   options.events = {};
   client<counter> outside{options};
   int sum = 0;
@@ -258,25 +258,41 @@ TEST_CASE("a node tells when its certificate expires, and is not ready afterward
   scratch const here;
   authority const ca{here, "ca"};
   std::uint16_t const port = peers::free_port();
-  auto const signed_at = static_cast<std::uint64_t>(std::time(nullptr));
-  service<counter> one{{.id = 1,
-                        .peers = "1=127.0.0.1:0",
-                        .status = "127.0.0.1:" + std::to_string(port),
-                        .tls = ca.sign("short", {test::node_use, -60, 4}),
-                        .events = {}}};
-  REQUIRE(one.call(add{1}).done());
-  std::uint64_t const expiry = one.metrics().certificate_expires_at;
-  CHECK(expiry - signed_at - 4 <= 4);
-  CHECK(to_text(one.metrics())
+  std::unique_ptr<service<counter>> one;
+  std::time_t earliest = 0;
+  std::time_t latest = 0;
+  REQUIRE(test::with_enough_time(std::chrono::seconds(1), [&](test::time_limit limit) {
+    long const valid_for = static_cast<long>(limit.span.count() / 1000) + 1;  // whole seconds
+    earliest = std::time(nullptr) + valid_for;
+    tls const files = ca.sign("short", {test::node_use, -60, valid_for});
+    latest = std::time(nullptr) + valid_for;
+    try {
+      one = std::make_unique<service<counter>>(
+          service_options{.id = 1,
+                          .peers = "1=127.0.0.1:0",
+                          .status = "127.0.0.1:" + std::to_string(port),
+                          .tls = files,
+                          .events = {}});
+    } catch (service_error const&) {
+      if (!limit.has_passed()) throw;
+    }
+    return one != nullptr;
+  }));
+  REQUIRE(one->call(add{1}).done());
+  auto const expiry = static_cast<std::time_t>(one->metrics().certificate_expires_at);
+  CHECK(earliest <= expiry);
+  CHECK(expiry <= latest);
+  CHECK(to_text(one->metrics())
             .find("\nsynod_certificate_expiry_timestamp_seconds " + std::to_string(expiry)) !=
         std::string::npos);
-  std::this_thread::sleep_until(
-      std::chrono::system_clock::from_time_t(static_cast<std::time_t>(expiry + 2)));
-  boost::asio::io_context io;
-  peers::stranger probe{io, port};
-  probe.say(peers::bytes_of("GET /readyz HTTP/1.1\r\n\r\n"));
-  REQUIRE(peers::until(io, [&] { return probe.is_closed(); }));
-  CHECK(peers::text_of(probe.heard).ends_with("its certificate has expired\n"));
+  std::this_thread::sleep_until(std::chrono::system_clock::from_time_t(expiry));
+  CHECK(test::eventually([&] {
+    boost::asio::io_context io;
+    peers::stranger probe{io, port};
+    probe.say(peers::bytes_of("GET /readyz HTTP/1.1\r\n\r\n"));
+    REQUIRE(peers::until(io, [&] { return probe.is_closed(); }));
+    return peers::text_of(probe.heard).ends_with("its certificate has expired\n");
+  }));
 }
 
 TEST_CASE("files that cannot be used are refused at the start, by the name of the option") {
