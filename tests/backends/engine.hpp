@@ -15,6 +15,7 @@
 #include "synod/coordination/registry.hpp"
 #include "synod/coordination/store.hpp"
 #include "tests/backends/servers.hpp"
+#include "tests/support/eventually.hpp"
 
 namespace synod::test {
 
@@ -70,7 +71,7 @@ class pending {
     return future_.wait_for(after) == std::future_status::timeout;
   }
   reply<T> get() {
-    if (is_waiting(std::chrono::seconds(30))) throw std::runtime_error("the operation hangs");
+    if (is_waiting(hang_guard())) throw std::runtime_error("the operation hangs");
     return future_.get();
   }
 

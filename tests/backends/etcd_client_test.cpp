@@ -32,10 +32,11 @@ struct session {
   bool reports(char const* text) const { return at.last_error().find(text) != std::string::npos; }
   /// Whether calls fail, with this reason.
   bool fails_with(char const* text) const {
-    for (int i = 0; i < 100 && !reports(text); ++i) {
-      if (!db.put("key", "", {.timeout = 100ms}).not_done()) return false;
-    }
-    return reports(text);
+    bool is_rejected = true;
+    eventually([&] {
+      return reports(text) || !(is_rejected = db.put("key", "", {.timeout = 100ms}).not_done());
+    });
+    return is_rejected && reports(text);
   }
   void fill(int keys, std::size_t bytes = 1) const {
     db.transact([&](auto& tx) {
@@ -171,7 +172,7 @@ TEST_CASE("etcd_client resumes watches", "[etcd_watch_resumes_late]") {
   for (int i = 0; i < 6; ++i) writer.db.put("k", std::string(300'000, 'v')).value();
   relay.set_partitioned(false);
   for (std::int64_t version = 0; version < 6;) {
-    auto const batch = changes.next({.timeout = 5s}).value();
+    auto const batch = changes.next({.timeout = synod::test::hang_guard()}).value();
     for (auto const& event : batch.events) REQUIRE(event.item.version == ++version);
   }
   std::int64_t const revision = writer.db.put("other", "")->revision;

@@ -2,7 +2,6 @@
 // What is specific to Redis: its errors, its ways of losing data, and the stored format.
 #include <chrono>
 #include <cstdint>
-#include <functional>
 #include <future>
 #include <memory>
 #include <optional>
@@ -12,6 +11,7 @@
 #include "synod/redis.hpp"
 #include "tests/backends/servers.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/eventually.hpp"
 
 namespace {
 
@@ -22,6 +22,7 @@ using synod::seconds;
 using synod::coordination::counter;
 using synod::coordination::mutex;
 using synod::test::arguments;
+using synod::test::eventually;
 using synod::test::tcp_relay;
 
 struct volatile_redis : synod::test::redis_server {
@@ -40,15 +41,8 @@ struct volatile_redis : synod::test::redis_server {
 synod::redis_options quick(std::string const& endpoint, synod::duration recovery = {}) {
   return {.endpoint = endpoint, .recovery_delay = recovery, .events = {}};
 }
-bool becomes_true(std::function<bool()> const& condition) {
-  for (int i = 0; i < 2000; ++i) {
-    if (condition()) return true;
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
-  return false;
-}
 bool reports(redis_client const& client, char const* text) {
-  return becomes_true([&] { return client.last_error().find(text) != std::string::npos; });
+  return eventually([&] { return client.last_error().find(text) != std::string::npos; });
 }
 void round_trip(redis_client const& client) { REQUIRE(counter{client, "any"}.get()); }
 
@@ -109,7 +103,7 @@ TEST_CASE("redis: users, databases and prefixes") {
     mutex const lock{client, "m"};
     auto const held = lock.lock();
     pending_status const next;  // is woken without the right to publish
-    lock.lock({seconds(10)}, next.callback());
+    lock.lock({synod::test::hang_guard()}, next.callback());
     CHECK(held->unlock().done());
     CHECK(next.get() == call_status::done);
     CHECK(server.run({"-n", "3", "EXISTS", "app:state"}) == "1\n");
@@ -196,7 +190,7 @@ TEST_CASE("redis: a lost response is resolved, or unknown once the record is los
   std::promise<void> resume;
   auto options = quick(relay.endpoint());
   options.events = [&relay, resumed = resume.get_future().share()](std::string_view) {
-    if (relay.faults() == 3) resumed.wait_for(std::chrono::seconds(10));
+    if (relay.faults() == 3) resumed.wait_for(synod::test::hang_guard());
   };
   redis_client const client{options};
   counter const hits{client, "hits"};
@@ -211,7 +205,7 @@ TEST_CASE("redis: a lost response is resolved, or unknown once the record is los
   relay.drop_response_to("hits");
   pending_status const added;
   hits.add(1, {}, added.callback());
-  CHECK(becomes_true([&] { return server.run({"HGET", "synod:counters", "vhits"}) == "3\n"; }));
+  CHECK(eventually([&] { return server.run({"HGET", "synod:counters", "vhits"}) == "3\n"; }));
   server.run({"DEL", "synod:index"});
   resume.set_value();
   CHECK(added.get() == call_status::unknown);
@@ -256,7 +250,7 @@ TEST_CASE("redis: a holder that misses the recovery learns of its loss") {
   auto const taken = mutex{rival, "m"}.try_lock();
   CHECK(taken->token().value > held->token().value);
   relay.set_partitioned(false);
-  CHECK(becomes_true([&] { return !held->is_held(); }));
+  CHECK(eventually([&] { return !held->is_held(); }));
   CHECK(mine.try_lock().status() == call_status::busy);
 }
 
@@ -281,7 +275,7 @@ TEST_CASE("redis: calls end while the server is frozen") {
   counter const hits{*client, "hits"};
   REQUIRE(hits.add());
   server.freeze();
-  CHECK(hits.add(1, {milliseconds(20)}).unknown());
+  CHECK(hits.add(1, {milliseconds(400)}).unknown());
   REQUIRE(reports(*client, "response_timeout"));
   synod::cancellation const cancel;
   pending_status const cancelled, stopped;

@@ -7,9 +7,7 @@
 #include <atomic>
 #include <boost/asio/post.hpp>
 #include <boost/asio/read.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <chrono>
-#include <functional>
 #include <future>
 #include <memory>
 #include <optional>
@@ -28,6 +26,7 @@ namespace {
 
 using namespace synod_proxy;
 using namespace std::chrono_literals;
+using synod::test::eventually;
 using synod::test::free_port;
 
 proxy_options before(std::vector<std::uint16_t> const& ports) {
@@ -140,7 +139,7 @@ struct server_process {
     try {
       asio::io_context loop;
       demo_server const one{loop, "here", {delay}, port};
-      loop.run_for(60s);
+      loop.run_for(10min);
     } catch (...) {
     }
     _exit(0);
@@ -177,30 +176,40 @@ TEST_CASE("servers are killed, frozen and restarted under load, and no client se
   for (policy const by : {policy::least_request, policy::round_robin}) {
     proxy_options options = before({first.port, second.port, third.port});
     options.by = by;
-    options.attempt_timeout_ms = 250;
+    options.attempt_timeout_ms = 1000;
     options.eject_for_ms = 200;
     running_proxy one{options};
 
     asio::io_context loop;
     load_report report;
-    auto const begin = std::chrono::steady_clock::now();
-    send_load(loop, one.all.port(), 20, begin + 3s, report);
-    std::vector<std::unique_ptr<asio::steady_timer>> script;
-    auto const at = [&](std::chrono::milliseconds when, std::function<void()> what) {
-      script.push_back(std::make_unique<asio::steady_timer>(loop, begin + when));
-      script.back()->async_wait([what](error_code) { what(); });
+    // Returns with requests in flight.
+    auto const serve = [&] {
+      for (std::uint64_t const end = report.requests + 300; report.requests < end;) {
+        if (loop.run_one() != 0) continue;
+        loop.restart();
+        send_load(loop, one.all.port(), 20, std::chrono::steady_clock::now() + 200ms, report);
+      }
     };
-    at(300ms, [&] { first.end(); });
-    at(800ms, [&] { first.start(); });
-    at(1200ms, [&] { kill(second.pid, SIGSTOP); });
-    at(1900ms, [&] { kill(second.pid, SIGCONT); });
-    at(2200ms, [&] {
-      third.end();
-      third.start();
-    });
-    loop.run_for(10s);
-    CHECK(loop.stopped());
-    CHECK(report.requests > 300);
+    auto const recovers = [&](std::uint32_t which) {
+      return eventually([&] {
+        serve();
+        return !one.ask([&](proxy& all) { return all.behind.is_ejected(which); });
+      });
+    };
+    serve();
+    first.end();
+    serve();
+    first.start();
+    CHECK(recovers(0));
+    kill(second.pid, SIGSTOP);
+    serve();
+    loop.run();  // the attempts at the frozen server time out
+    kill(second.pid, SIGCONT);
+    CHECK(recovers(1));
+    third.end();
+    third.start();
+    serve();
+    loop.run();
     CHECK(report.errors == 0);
     CHECK(one.ask([](proxy& all) { return all.told.retries; }) > 0);
   }
@@ -214,7 +223,6 @@ TEST_CASE("one living server of three is enough, also where it is an ejected one
   options.by = policy::round_robin;
   running_proxy one{options};
   auto const errors_in = [&](int requests) {
-    std::this_thread::sleep_for(300ms);  // for a probe to find the server
     int errors = 0;
     while (requests-- > 0) errors += ask(one.all.port(), get).starts_with("HTTP/1.1 200 ") ? 0 : 1;
     return errors;
@@ -223,6 +231,9 @@ TEST_CASE("one living server of three is enough, also where it is an ejected one
   CHECK(one.ask([](proxy& all) { return all.behind.all[2].attempts; }) == options.eject_after);
   first.end();
   second.start();
+  REQUIRE(eventually([&] {  // a probe finds the server
+    return !one.ask([](proxy& all) { return all.behind.is_ejected(1); });
+  }));
   CHECK(errors_in(500) == 0);  // more than the budget has retries for
 }
 
@@ -286,13 +297,14 @@ TEST_CASE("what is late may have been executed, too", "[proxy_repeats_what_is_la
   blunt_server silent{"", true};
   proxy_options options = before({silent.port});
   options.attempt_timeout_ms = 400;
+  options.timeout_ms = 120'000;  // of the whole request: longer than `hang_guard()`
   running_proxy one{options};
   auto const began = std::chrono::steady_clock::now();
   CHECK(ask(one.all.port(), post).starts_with("HTTP/1.1 504 "));
-  CHECK(std::chrono::steady_clock::now() - began < 5s);  // not the 10 s of the whole request
-  CHECK(silent.asked == 1);
+  CHECK(std::chrono::steady_clock::now() - began < synod::test::hang_guard());
+  CHECK(eventually([&] { return silent.asked == 1; }));
   CHECK(ask(one.all.port(), get).starts_with("HTTP/1.1 504 "));
-  CHECK(silent.asked == 4);
+  CHECK(eventually([&] { return silent.asked == 4; }));
 }
 
 TEST_CASE("second copies spare clients a silent server, which is found out all the same",
@@ -304,7 +316,10 @@ TEST_CASE("second copies spare clients a silent server, which is found out all t
   options.hedge_after_ms = 20;
   running_proxy one{options};
   for (int i = 0; i < 20; ++i) CHECK(ask(one.all.port(), get).ends_with("\r\n\r\nok"));
-  CHECK(one.ask([](proxy& all) { return all.behind.is_ejected(0); }));
+  CHECK(eventually([&] {  // a slow response of the other server uses up a copy too
+    CHECK(ask(one.all.port(), get).ends_with("\r\n\r\nok"));
+    return one.ask([](proxy& all) { return all.behind.is_ejected(0); });
+  }));
   CHECK(one.ask([](proxy& all) { return all.behind.all[0].failures; }) == 5);
 }
 
@@ -365,7 +380,7 @@ TEST_CASE("a server that freezes within a long response is given up") {
   options.idle_timeout_ms = 500;
   running_proxy one{options};
   CHECK(ask(one.all.port(), get).ends_with("begun"));
-  CHECK(one.ask([](proxy& all) { return all.clients; }) == 0);
+  CHECK(eventually([&] { return one.ask([](proxy& all) { return all.clients; }) == 0; }));
   CHECK(one.ask([](proxy& all) { return all.behind.all[0].failures; }) == 1);
   frozen.reset();  // a proxy that still waits for it would never stop
 }

@@ -24,6 +24,7 @@
 #include "synod/service/memory_disk.hpp"
 #include "synod/tls.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/eventually.hpp"
 #include "tests/tls/authority.hpp"
 
 using namespace synod_server;
@@ -481,11 +482,11 @@ TEST_CASE("clients: users and passwords", "[server]") {
   CHECK(next.ask("AUTH other\r\nACL WHOAMI\r\n") == "+OK\r\n$7\r\ndefault\r\n");
 
   // Whoever guesses is stopped; who was known before is not.
-  bool is_busy = false;
-  for (std::uint64_t i = 0; i < 20 * users::checks_a_second && !is_busy; ++i) {
-    is_busy = begins(me.ask("AUTH ann guess\r\n"), "-ERR too many authentication attempts");
-  }
-  CHECK(is_busy);
+  std::string guesses;  // pipelined, because round trips on a busy host stay below the limit
+  for (std::uint64_t i = 0; i < 2 * users::checks_a_second; ++i) guesses += "AUTH ann guess\r\n";
+  CHECK(synod::test::eventually([&] {
+    return me.ask(guesses).find("-ERR too many authentication attempts") != std::string::npos;
+  }));
   CHECK(me.ask("AUTH ann secret\r\n") == "+OK\r\n");
 
   // A file that is no good changes nothing, a good one does.

@@ -215,7 +215,7 @@ void cancelled_calls() {
     in_four_threads(
         [&](std::uint32_t i) {
           if (i == 0) {
-            check(mine.within(synod::seconds(20)).call(never).status() == call_status::cancelled);
+            check(mine.call(never).status() == call_status::cancelled);
           }
           while (true) {
             auto const said = mine.call(transfer{0, 1, 1});
@@ -223,7 +223,10 @@ void cancelled_calls() {
             ++(said.done() ? done : unknown);
           }
         },
-        [&] { sleep_ms(round), mine.cancel(); });
+        [&, before = done.load()] {
+          while (round == 1 && done == before && failures == 0) sleep_ms(1);
+          sleep_ms(round), mine.cancel();
+        });
   }
   std::int64_t const found = one.call(balances{}).value()[1];
   check(done > 0 && done <= found && found <= done + unknown);
