@@ -33,6 +33,7 @@ class Node:
         self.data = root / f"node-{number}"
         self.output = root / f"output-{number}"
         self.port = port
+        self.peers = peers
         self.process: subprocess.Popen[bytes] | None = None
         options = f"--id {number} --listen 127.0.0.1:{port} --peers {peers} --cluster fixture"
         self.command = [str(program), "--data", str(self.data), *options.split()]

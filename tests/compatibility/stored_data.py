@@ -4,6 +4,7 @@
 
 import argparse
 import hashlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -57,12 +58,19 @@ class FixtureCase(unittest.TestCase):
         self.assertEqual(node.call(*retry), 7)
         with self.assertRaisesRegex(RuntimeError, "NOSESSION"):
             node.call("SYNOD", "SESSION", "KEEPALIVE", str(node.call("GET", f"{prefix}:closed")))
+        self.check_values(node, prefix)
+
+    def check_values(self, node: Node, prefix: str) -> None:
         self.assertEqual({key: node.call("GET", f"{prefix}:{key}") for key in VALUES}, VALUES)
         for key in ("ttl", "expiring", "lock"):
             self.assertIn(node.call("TTL", f"{prefix}:{key}"), range(86_100, 86_401))
         self.assertEqual(node.call("TTL", f"{prefix}:persisted"), -1)
 
-    def check_opens(self, nodes: list[Node], later_commands: bool = False) -> None:
+    def check_batches(self, node: Node, prefix: str) -> None:
+        self.assertEqual(node.call("GET", f"{prefix}:batch"), "50.5")
+        self.assertEqual(node.call("EVALSHA", str(node.call("GET", f"{prefix}:script")), 0), prefix)
+
+    def check_opens(self, nodes: list[Node], later_commands: bool = False, batches: bool = False) -> None:
         """Checks the first start, a restart after a crash, and one from a new snapshot."""
         for start in (1, 2, 3):
             start_all(nodes, *FAST_ELECTIONS)
@@ -70,13 +78,22 @@ class FixtureCase(unittest.TestCase):
             for node in nodes:
                 self.check_keys(node, "snapshot")
                 self.check_keys(node, "log")
-                self.assertEqual(node.call("DBSIZE"), 25 if later_commands else 23)
+                self.assertEqual(node.call("DBSIZE"), 23 + 2 * later_commands + 4 * batches)
+                if batches:
+                    self.check_batches(node, "snapshot")
+                    self.check_batches(node, "log")
                 if later_commands:
                     self.assertEqual([node.call("GET", key) for key in "abc"], ["10", None, "3"])
                 if start == 2:
                     node.take_snapshot()
             for node in nodes:
                 node.kill()
+
+    def check_cf587d5(self, nodes: list[Node]) -> None:
+        self.check_opens(nodes, later_commands=True, batches=True)
+        start_all(nodes, *FAST_ELECTIONS)
+        for node in nodes:
+            self.assertEqual(node.status("cluster_id"), (node.data.parent / "cluster-id").read_text())
 
     def check_rejected(self, node: Node, text: str, *options: str, code: int = EXIT_DATA) -> None:
         before = file_hashes(node.data)
@@ -103,6 +120,23 @@ class EveryBuild(FixtureCase):
         start_all([node])
         self.assertEqual(node.status("cluster_id"), (node.data.parent / "cluster-id").read_text())
 
+    def test_cf587d5_cluster(self) -> None:
+        self.check_cf587d5(self.unpack("cf587d5-server", 3))
+
+    def test_cf587d5_backup(self) -> None:
+        [node] = self.unpack("cf587d5-server")
+        shutil.rmtree(node.data)
+        restore = [self.programs / "synod-log", "restore", "--cluster", "fixture"]
+        backup = node.data.with_name("server.backup")
+        subprocess.run([*restore, backup, node.data, node.peers], stdout=subprocess.DEVNULL, check=True)
+        start_all([node], *FAST_ELECTIONS)
+        for prefix in ("snapshot", "log"):
+            self.check_values(node, prefix)
+            self.check_batches(node, prefix)
+        self.assertEqual(node.call("DBSIZE"), 28)
+        self.assertNotEqual(node.status("cluster_id"), node.data.with_name("cluster-id").read_text())
+        self.assertEqual(node.call("INCR", "a"), 11)
+
     def test_newer_file_log(self) -> None:
         [node] = self.unpack("newer", inside="file-log")
         self.check_rejected(node, "file log format 99 is too new")
@@ -123,6 +157,9 @@ class WithRocksDB(FixtureCase):
 
     def test_format_2(self) -> None:
         self.check_opens(self.unpack("server-rocksdb-2"), later_commands=True)
+
+    def test_cf587d5(self) -> None:
+        self.check_cf587d5(self.unpack("cf587d5-server-rocksdb"))
 
     def test_format_1_cluster(self) -> None:
         self.check_opens(self.unpack("cluster-rocksdb-1", 3))

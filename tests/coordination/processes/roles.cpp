@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// The processes that run.py starts: `node ID PEERS CLIENTS DATA`, or `ROLE SERVERS`.
+// The processes that run.py starts: `node ID PEERS CLIENTS DATA`, `restore ID PEERS BACKUP DATA`,
+// or `ROLE SERVERS`.
 #include <utility>
 // Boost 1.74's awaitable needs <utility> first.
 #include <boost/asio/co_spawn.hpp>
@@ -12,6 +13,8 @@
 #include <thread>
 #include <vector>
 
+#include "stored_state.hpp"
+#include "synod/adapters/files/restore.hpp"
 #include "synod/client.hpp"
 #include "synod/coordination.hpp"
 #include "synod/service.hpp"
@@ -34,6 +37,12 @@ void node(std::vector<std::string> const& arguments) {
                                              .snapshot_entries = 100,
                                              .events = {}}};
   for (std::string line; std::getline(std::cin, line);) print(running.metrics().who_leads.leads);
+}
+
+void restore(std::vector<std::string> const& arguments) {
+  synod::restore_backup(
+      arguments.at(3),
+      {.id = std::stoull(arguments.at(1)), .peers = arguments.at(2), .data = arguments.at(4)});
 }
 
 // Writes each line under the lock, without first asking whether it still holds it.
@@ -155,9 +164,19 @@ void describe(connection& cluster) {
 int main(int count, char** words) {
   std::vector<std::string> const arguments(words + 1, words + count);
   if (arguments.at(0) == "node") return node(arguments), 0;
-  std::map<std::string, void (*)(connection&)> const roles{
-      {"holder", holder}, {"produce", produce}, {"worker", worker}, {"results", results},
-      {"keys", keys},     {"threads", threads}, {"fill", fill},     {"describe", describe}};
+  if (arguments.at(0) == "restore") return restore(arguments), 0;
+  std::map<std::string, void (*)(connection&)> const roles{{"holder", holder},
+                                                           {"produce", produce},
+                                                           {"worker", worker},
+                                                           {"results", results},
+                                                           {"keys", keys},
+                                                           {"threads", threads},
+                                                           {"fill", fill},
+                                                           {"describe", describe},
+                                                           {"contents", stored_state::contents},
+                                                           {"history", stored_state::history},
+                                                           {"numbers", stored_state::numbers},
+                                                           {"resume", stored_state::resume}};
   connection cluster{{.servers = arguments.at(1), .call_timeout = 60s, .events = {}}};
   roles.at(arguments[0])(cluster);
 }

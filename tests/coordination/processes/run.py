@@ -16,6 +16,17 @@ sys.path.insert(0, str(TESTS / "cluster"))
 from harness.processes import free_ports  # noqa: E402
 
 PROGRAM = sys.argv.pop(1)
+# Each is one more than the last that the fixture cf587d5-coordination has used.
+NEXT_NUMBERS = {"token": 11, "revision": 18, "offset": 8, "epoch": 5, "counter": 7, "registry": 13}
+
+
+def stored(role):
+    """What a role of stored_state.hpp prints for the fixture cf587d5-coordination."""
+    return pathlib.Path(__file__).with_name(f"stored_{role}.txt").read_text()
+
+
+def numbers(text):
+    return {name: int(value) for name, value in map(str.split, text.splitlines())}
 
 
 def ask(process, line=""):
@@ -62,12 +73,16 @@ class Coordination(unittest.TestCase):
         process.wait()
         return self.spawn(*process.args[1:])
 
-    def output(self, role, text=""):
-        command = [PROGRAM, role, self.servers]
+    def output(self, role, text="", servers=""):
+        command = [PROGRAM, role, servers or self.servers]
         return subprocess.check_output(command, input=text, text=True, timeout=120)
 
     def keys(self):
         return dict(line.split() for line in self.output("keys").splitlines())
+
+    def unpack(self, name):
+        with tarfile.open(TESTS / f"compatibility/fixtures/{name}.tar.gz") as archive:
+            archive.extractall(self.data)
 
     def test_a_frozen_holder_is_fenced(self):
         self.start_cluster()
@@ -107,15 +122,45 @@ class Coordination(unittest.TestCase):
         self.assertEqual(self.keys(), {"total": "x" * 40})
 
     def test_the_first_stored_format_opens(self):
-        fixture = TESTS / "compatibility/fixtures/coordination-1.tar.gz"
-        with tarfile.open(fixture) as archive:
-            archive.extractall(self.data)
+        self.unpack("coordination-1")
         self.start_cluster(1)
         self.assertEqual(
             self.output("describe"),
             "value 3600000 s 1 address 1 1 1 100 \n"
             "value 3600000 s 2 address 1 1 1 1 \n",
         )
+
+    def test_a_cluster_of_cf587d5_continues(self):
+        self.unpack("cf587d5-coordination")
+        self.start_cluster()
+        for server in self.servers.split(","):
+            for role in ("contents", "history"):
+                self.assertEqual(self.output(role, servers=server), stored(role))
+        self.assertEqual(self.output("resume"), stored("resume"))
+
+        before = self.output("contents"), self.output("history")
+        # The first restart follows a crash. Before the second, the nodes take snapshots.
+        for is_orderly in (False, True):
+            for node in self.nodes.values():
+                node.stdin.close() if is_orderly else node.kill()
+                node.wait(120)
+            self.start_cluster()
+            self.assertEqual((self.output("contents"), self.output("history")), before)
+
+    def test_the_numbers_of_cf587d5_continue(self):
+        self.unpack("cf587d5-coordination")
+        self.start_cluster()
+        self.assertEqual(numbers(self.output("numbers")), NEXT_NUMBERS)
+
+    def test_a_backup_of_cf587d5_is_restored(self):
+        self.unpack("cf587d5-coordination")
+        peers, self.servers = (f"127.0.0.1:{port}" for port in free_ports(2))
+        backup, data = f"{self.data}/coordination.backup", f"{self.data}/restored"
+        subprocess.run([PROGRAM, "restore", "7", f"7={peers}", backup, data], check=True)
+        self.spawn("node", "7", f"7={peers}", self.servers, data)
+        self.assertEqual(self.output("contents"), stored("contents"))
+        for name, value in numbers(self.output("numbers")).items():
+            self.assertGreaterEqual(value, NEXT_NUMBERS[name], name)
 
 
 unittest.main()
