@@ -178,7 +178,7 @@ cmd_compatibility() {
   for check in "$@"; do
     case $check in
       sources)
-        need tests python git
+        need tests backends python git
         python3 -B tests/compatibility/released_sources.py
         ;;
       data)

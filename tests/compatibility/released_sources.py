@@ -2,7 +2,9 @@
 """Check that the examples and include paths of each release work with the current headers.
 
 Sources come from git history. Those of a2ea8f8 get the edits of docs/compatibility.md and no others.
-Honours CXX, CXXFLAGS and LDFLAGS; needs the headers of all optional components.
+A translation unit that is identical in several releases, with its local includes, is compiled once.
+Honours CXX, CXXFLAGS, LDFLAGS and CMAKE_BUILD_PARALLEL_LEVEL (default 2).
+Needs the headers of all optional components, and for --programs also protoc and pkg-config.
 Exit status: 0 compatible, 1 incompatible, 2 the check could not run.
 """
 
@@ -14,11 +16,14 @@ import subprocess
 import sys
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 FIRST = "a2ea8f8c5bb4919a62007e2d256593fd05174512"
-RELEASES = (FIRST, "4904d4de0d9a7f30f86d7fab33fa0a9b6e510f0d")
+SECOND = "4904d4de0d9a7f30f86d7fab33fa0a9b6e510f0d"
+RELEASES = (FIRST, SECOND, "cf587d5fbc04cb9320eaa5fb37551ff99e67a269")
 # Short programs of the first release that depend on aliases. These are also linked and run.
 RUN = (
     "examples/embedded.cpp",
@@ -27,24 +32,69 @@ RUN = (
     "examples/docs/simulation.cpp",
     "examples/docs/adapters_asio.cpp",
 )
-# Examples that CMake links with a separately compiled service node.
-SEPARATE = ("examples/docs/recipes.cpp", "examples/docs/service.cpp", "examples/docs/tls.cpp")
-# Programs of later releases that CMake builds as one translation unit each.
-PROGRAMS = ("server", "proxy", "synod-log", "synod-quorum", "synod-ring")
+# Units that CMake links with a separately compiled node.
+SEPARATE = (
+    "examples/docs/coordination.cpp",
+    "examples/docs/recipes.cpp",
+    "examples/docs/service.cpp",
+    "examples/docs/sharding.cpp",
+    "examples/docs/tls.cpp",
+    "apps/etcd.cpp",
+)
+# Folders of examples/, later of apps/, that CMake builds as one translation unit each.
+PROGRAMS = ("daemon", "etcd", "server", "proxy", "synod-log", "synod-quorum", "synod-ring")
+FOLDERS = ("examples", "examples/custom_policies", "examples/docs", "test_package", "apps")
 
 
 class SetupError(Exception):
     """The check cannot run."""
 
 
+@dataclass(frozen=True)
+class Unit:
+    commit: str
+    tree: Path
+    name: str
+    is_edited: bool
+
+    @property
+    def label(self) -> str:
+        return f"{self.commit[:7]}:{self.name}"
+
+    @property
+    def runs(self) -> bool:
+        return self.commit == FIRST and self.name in RUN
+
+    def flags(self) -> list[str]:
+        if self.name == "apps/server.cpp":
+            return subprocess.check_output(["pkg-config", "--cflags", "lua5.1"], text=True).split()
+        return ["-DSYNOD_SEPARATE_COMPILATION"] if self.name in SEPARATE else []
+
+    def inputs(self) -> frozenset[tuple[Path, bytes]]:
+        """The file and all that it includes from the release. The library's headers are today's."""
+        found: dict[Path, bytes] = {}
+        pending = [self.tree / self.name]
+        while pending:
+            file = pending.pop().resolve()
+            if file in found or not file.is_file() or not file.is_relative_to(self.tree):
+                continue
+            found[file] = file.read_bytes()
+            for name in re.findall(rb'^\s*#\s*include\s*["<](.+?)[">]', found[file], re.MULTILINE):
+                pending += [file.parent / name.decode(), self.tree / name.decode()]
+        return frozenset((file.relative_to(self.tree), text) for file, text in found.items())
+
+
 def extract(commit: str, tree: Path) -> None:
     command = ["git", "-C", str(ROOT), "archive", commit, "examples", "include", "test_package"]
+    if commit not in (FIRST, SECOND):
+        command.append("apps")
     archive = subprocess.run(command, capture_output=True, check=False)
     if archive.returncode != 0:
         raise SetupError(
             f"cannot read release {commit[:7]} from git history; use a full clone or run "
             f"'git fetch --unshallow' ({archive.stderr.decode().strip()})"
         )
+    tree.mkdir()
     subprocess.run(["tar", "-xf", "-", "-C", str(tree)], input=archive.stdout, check=True)
 
 
@@ -70,73 +120,91 @@ def apply_upgrade_steps(tree: Path) -> set[str]:
 
 
 def write_program_units(tree: Path) -> None:
+    parent = tree / ("apps" if (tree / "apps").is_dir() else "examples")
     for program in PROGRAMS:
-        sources = sorted((tree / "examples" / program).glob("*.cpp"))
-        unit = "".join(f'#include "{source}"\n' for source in sources)
-        (tree / "examples" / f"{program}.cpp").write_text(unit, encoding="utf-8")
+        if sources := sorted((parent / program).glob("*.cpp")):
+            unit = "".join(f'#include "{source.relative_to(tree)}"\n' for source in sources)
+            (parent / f"{program}.cpp").write_text(unit, encoding="utf-8")
+    if (parent / "etcd").is_dir():
+        subprocess.run(["protoc", f"--cpp_out={tree}", "etcd.proto"], cwd=parent / "etcd", check=True)
 
 
-def units(tree: Path) -> list[str]:
-    folders = ("examples", "examples/docs", "test_package")
-    return [f"{folder}/{file.name}" for folder in folders for file in sorted((tree / folder).glob("*.cpp"))]
-
-
-def succeeds(command: list[str], tree: Path, timeout: int) -> bool:
-    try:
-        done = subprocess.run(command, cwd=tree, capture_output=True, text=True, timeout=timeout, check=False)
-    except subprocess.TimeoutExpired:
-        print(f"{shlex.join(command)}: timed out after {timeout} s")
-        return False
-    if done.returncode != 0:
-        print(f"{shlex.join(command)}: exit status {done.returncode}\n{done.stdout}{done.stderr}")
-    return done.returncode == 0
-
-
-def check_unit(tree: Path, name: str, run: bool) -> bool:
-    command = [*shlex.split(os.environ.get("CXX") or "c++"), "-std=c++20", "-w", f"-I{ROOT / 'include'}", "-I."]
-    command += [*shlex.split(os.environ.get("CXXFLAGS", "")), name]
-    if name in SEPARATE:
-        command.append("-DSYNOD_SEPARATE_COMPILATION")
-    if not run:
-        return succeeds([*command, "-fsyntax-only"], tree, 600)
-    command += ["-pthread", "-o", "program", *shlex.split(os.environ.get("LDFLAGS", ""))]
-    return succeeds(command, tree, 600) and succeeds(["./program"], tree, 120)
-
-
-def check_release(commit: str, tree: Path, only: str, programs: bool) -> list[bool]:
-    extract(commit, tree)
-    results = []
-    for header in missing_headers(tree):
-        print(f"FAILED {commit[:7]}:{header}: the include path no longer exists")
-        results.append(False)
+def prepare_units(commit: str, tree: Path, programs: bool) -> list[Unit]:
     edited: set[str] = set()
     if commit == FIRST:
         edited = apply_upgrade_steps(tree)
     elif programs:
         write_program_units(tree)
-    for name in units(tree):
-        label = f"{commit[:7]}:{name}"
-        if only not in label:
-            continue
-        run = commit == FIRST and name in RUN
-        started = time.monotonic()
-        results.append(check_unit(tree, name, run))
-        outcome = ("runs" if run else "compiles") if results[-1] else "FAILED"
-        source = "with upgrade steps" if name in edited else "unchanged"
-        print(f"{outcome} {label} ({source}, {time.monotonic() - started:.0f} s)", flush=True)
-    return results
+    names = [f"{folder}/{file.name}" for folder in FOLDERS for file in sorted((tree / folder).glob("*.cpp"))]
+    return [Unit(commit, tree, name, name in edited) for name in names]
+
+
+def without_duplicates(units: list[Unit]) -> list[Unit]:
+    """Keeps the earliest of identical units, which is the one that may also run."""
+    distinct: dict[frozenset[tuple[Path, bytes]], Unit] = {}
+    for unit in units:
+        if (earliest := distinct.setdefault(unit.inputs(), unit)) is not unit:
+            print(f"skipped {unit.label} (identical in {earliest.commit[:7]})")
+    return list(distinct.values())
+
+
+def failure_of(command: list[str], tree: Path, timeout: int) -> str:
+    """Empty if the command succeeds."""
+    try:
+        done = subprocess.run(command, cwd=tree, capture_output=True, text=True, timeout=timeout, check=False)
+    except subprocess.TimeoutExpired:
+        return f"{shlex.join(command)}: timed out after {timeout} s\n"
+    if done.returncode != 0:
+        return f"{shlex.join(command)}: exit status {done.returncode}\n{done.stdout}{done.stderr}\n"
+    return ""
+
+
+def check_unit(unit: Unit) -> bool:
+    started = time.monotonic()
+    command = [*shlex.split(os.environ.get("CXX") or "c++"), "-std=c++20", "-w", f"-I{ROOT / 'include'}", "-I."]
+    command += [*shlex.split(os.environ.get("CXXFLAGS", "")), *unit.flags(), unit.name]
+    if unit.runs:
+        program = str((unit.tree / unit.name).with_suffix(".out"))
+        command += ["-pthread", "-o", program, *shlex.split(os.environ.get("LDFLAGS", ""))]
+        failure = failure_of(command, unit.tree, 600) or failure_of([program], unit.tree, 120)
+    else:
+        failure = failure_of([*command, "-fsyntax-only"], unit.tree, 600)
+    outcome = "FAILED" if failure else "runs" if unit.runs else "compiles"
+    source = "with upgrade steps" if unit.is_edited else "unchanged"
+    # A single write, so that the reports of parallel checks do not mix.
+    print(f"{failure}{outcome} {unit.label} ({source}, {time.monotonic() - started:.0f} s)\n", end="", flush=True)
+    return not failure
+
+
+def parallel_level() -> int:
+    text = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or "2"
+    if not text.isdecimal() or int(text) == 0:
+        raise SetupError(f"CMAKE_BUILD_PARALLEL_LEVEL is '{text}', not a positive number")
+    return int(text)
+
+
+def check_releases(scratch: Path, only: str, programs: bool) -> list[bool]:
+    results = []
+    units = []
+    for commit in RELEASES:
+        tree = scratch / commit[:7]
+        extract(commit, tree)
+        for header in missing_headers(tree):
+            print(f"FAILED {commit[:7]}:{header}: the include path no longer exists")
+            results.append(False)
+        units += [unit for unit in prepare_units(commit, tree, programs) if only in unit.label]
+    with ThreadPoolExecutor(parallel_level()) as pool:
+        return results + list(pool.map(check_unit, without_duplicates(units)))
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("only", nargs="?", default="", help="compile only units whose COMMIT:PATH contains this")
-    parser.add_argument("--programs", action="store_true", help="also compile the released server, proxy and tools")
+    parser.add_argument("--programs", action="store_true", help="also compile the released servers, proxy and tools")
     options = parser.parse_args()
-    results = []
     try:
-        for commit in RELEASES:
-            with tempfile.TemporaryDirectory(prefix="synod-release-") as tree:
-                results += check_release(commit, Path(tree), options.only, options.programs)
+        with tempfile.TemporaryDirectory(prefix="synod-release-") as scratch:
+            results = check_releases(Path(scratch).resolve(), options.only, options.programs)
         if not results:
             raise SetupError(f"no unit matches '{options.only}'")
     except (SetupError, OSError, subprocess.CalledProcessError) as error:
