@@ -21,7 +21,7 @@ void describe(synod_daemon::node_flags& flags, server_options& o) {
       "--quota-mib", o.quota_mib, 0, 1024,
       "reject writes that add data once the database has this size; 0: only the built-in 1 GiB");
   flags.number("--max-value-bytes", o.max_value_bytes, 1, 1 << 20,
-               "maximum size of a key or value");
+               "maximum size of an argument, such as a value; keys are also limited to 4096 bytes");
   flags.number("--max-arguments", o.max_arguments, 8, 1 << 20, "maximum arguments per command");
   flags.number("--script-steps", o.batch.steps, 10'000, batch_limits::max_steps,
                "work limit for a script or transaction; a step is about one Lua instruction");
