@@ -152,7 +152,7 @@ extra:
   generator: false
   # The names that a page is about, linked under its title. One that the reference lacks fails the build.
   reference:
-    errors.md: [result, error, errc, contract_violation, set_contract_handler]
+    errors.md: [result, error, errc, call_status, service_error, failure_kind, contract_violation, set_contract_handler]
     rings.md: [hash_ring, basic_hash_ring, numbered_hash_ring, plan, ring_share, spread]
     placements.md: [placement, rendezvous, jump, jump_back, anchor, maglev]
     balance.md: [thinned_ring, token_ring, movement, totals]
@@ -166,6 +166,18 @@ extra:
     tls.md: [tls, service_options, client_options]
     service.md: [service, basic_service, service_options, service_tuning]
     calls.md: [replicated, reply, ordered, client, client_options]
+    typed-machines.md: [calls, context, part, cow_map, local_cluster]
+    leases.md: [lease, leased, lease_table, with_leases, fallible]
+    coordination.md: [coordination::machine, coordination::machine_with, coordination::atomic, call_options, cancellation]
+    locks.md: [coordination::mutex, coordination::shared_mutex, coordination::semaphore, coordination::lock_guard, coordination::fence, coordination::election, coordination::counter, coordination::registry]
+    store.md: [coordination::store, coordination::transaction, coordination::watcher, coordination::store_machine, coordination::sharded_store]
+    queues.md: [coordination::queue, coordination::producer, coordination::consumer, coordination::topic_settings, coordination::queue_machine]
+    backends.md: [etcd_client, etcd_options, redis_client, redis_options]
+    sharding.md: [sharded, sharded_service, sharded_client, sharded_cluster, sharded_options]
+    sharded-transactions.md: [sharded, transaction, keyed_call, transaction_limits]
+    sharding-operations.md: [shard_admin, cluster_status]
+    sharded-network.md: [sharded_client, sharded_options]
+    monitoring.md: [service_metrics, sharded_metrics]
     replica.md: [replica, replica_options, answer, outcome, replica_counters]
     reflection.md: [encode, decode, encode_frame, decode_frame, to_text, fingerprint, relabel]
     file-log.md: [adapters::file_log, adapters::file_log_options]

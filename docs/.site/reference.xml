@@ -5,7 +5,7 @@
     <tab type="user" url="../index.html" title="Guides"/>
     <tab type="mainpage" title="Reference"/>
     <tab type="modules" title="Modules"/>
-    <tab type="files" title="Headers"/>
+    <tab type="filelist" title="Headers"/>
   </navindex>
   <group>
     <briefdescription visible="yes"/>

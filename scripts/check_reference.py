@@ -1,0 +1,66 @@
+"""Checks the front page of the API reference: check_reference.py SITE
+
+Every link on it must resolve, every header that it names must exist, and it must lead to every
+module. Doxygen checks none of this. Called by ./dev docs on the built site.
+"""
+
+import html
+import re
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from urllib.parse import unquote, urlsplit
+
+ROOT = Path(__file__).resolve().parent.parent
+SOURCE = Path("docs/.site/reference.dox")
+
+
+def links_of(page: Path) -> list[str]:
+    found = re.findall(r'<a\s[^>]*href="([^"]*)"', page.read_text(encoding="utf-8"))
+    return [html.unescape(link) for link in found]
+
+
+def is_dead(link: str, page: Path) -> bool:
+    url = urlsplit(link)
+    if url.scheme or url.netloc:
+        return False
+    target = page.parent / unquote(url.path) if url.path else page
+    if not target.is_file():
+        return True
+    return bool(url.fragment) and f'id="{url.fragment}"' not in target.read_text(encoding="utf-8")
+
+
+def problems(front_page: Path) -> Iterator[str]:
+    source = (ROOT / SOURCE).read_text(encoding="utf-8")
+    links = set(links_of(front_page))
+    for link in sorted(links):
+        if is_dead(link, front_page):
+            yield f"dead link to {link}"
+    # Doxygen prints an unresolved \ref as plain text, so it is not among the links.
+    defined = set(re.findall(r"\\defgroup\s+(\w+)", source))
+    for module in sorted(set(re.findall(r"\\ref\s+(\w+)", source)) - defined):
+        yield f"\\ref {module} names no module"
+    for header in sorted(set(re.findall(r"synod/[\w/]+\.hpp", source))):
+        if not (ROOT / "include" / header).is_file():
+            yield f"{header} does not exist"
+    for link in sorted(set(links_of(front_page.with_name("modules.html"))) - links):
+        if link.startswith("group__"):
+            yield f"no link to {link}: list the module, or map its header in docs/.site/by-module"
+
+
+def main(arguments: list[str]) -> int:
+    if len(arguments) != 1:
+        print("usage: check_reference.py SITE", file=sys.stderr)
+        return 2
+    front_page = Path(arguments[0]) / "reference/index.html"
+    if not front_page.is_file():
+        print(f"{front_page} does not exist: run ./dev docs", file=sys.stderr)
+        return 2
+    found = list(problems(front_page))
+    for problem in found:
+        print(f"{SOURCE}: {problem}", file=sys.stderr)
+    return 1 if found else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
