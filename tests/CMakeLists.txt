@@ -91,11 +91,12 @@ set(parts_of_coordination local_cluster coordination_handles)
 set(parts_of_service local_cluster coordination_handles)
 set(parts_of_service_tcp node)
 set(parts_of_shard sharded coordination_handles)
-set(parts_of_shard_tcp sharded)
+set(parts_of_shard_tcp sharded coordination_handles)
 set(parts_of_tls node)
-# Files that share a further translation unit of their module, so that a change recompiles less.
+# Files that share a further translation unit of their program, so that a change recompiles less.
 set(units_of_shard STORE LOG)
-set(files_of_STORE "/kv_") # only these include coordination
+set(units_of_shard_tcp STORE)
+set(files_of_STORE "/(kv_|released_handshakes|stored_formats)") # only these include coordination
 set(files_of_LOG "/log_")
 
 # These take longest, and mostly wait: every other case runs in a second process.
@@ -107,7 +108,6 @@ function(synod_test)
   set(target ${program_of_${arg_NAME}})
   if(NOT TARGET ${target})
     add_executable(${target})
-    synod_test_unit(${target} UNIT)
     target_link_libraries(${target} PRIVATE synod-test-main ${library})
     target_precompile_headers(${target} REUSE_FROM synod-test-main)
   endif()
@@ -125,7 +125,6 @@ function(synod_test)
     set(apart ${arg_SOURCES})
     list(FILTER apart INCLUDE REGEX "${files_of_${unit}}")
     list(REMOVE_ITEM together ${apart})
-    synod_test_unit(${target} ${unit})
     synod_test_sources(${target} ${unit} ${apart})
   endforeach()
   synod_test_sources(${target} UNIT ${together})

@@ -1,11 +1,15 @@
 # Many files in one unit. Nearly all of a test's compile time goes into headers and templates that the other
 # files of its program want as well, and a unit compiles each of those once.
 
-# synod_test_unit(<target> <unit>): adds a translation unit, which synod_test_sources fills. In it all headers
+# synod_test_unit(<target> <unit>): adds a translation unit unless it exists. In it all headers
 # come first and every file is in a namespace of its own, so that no name meets another file's.
 function(synod_test_unit target unit)
   string(TOLOWER "${target}-${unit}.cpp" name)
   set(file "${CMAKE_CURRENT_BINARY_DIR}/units/${name}")
+  get_target_property(sources ${target} SOURCES)
+  if(file IN_LIST sources)
+    return()
+  endif()
   target_sources(${target} PRIVATE "${file}")
   set(includes "$<REMOVE_DUPLICATES:$<TARGET_PROPERTY:${target},${unit}_INCLUDES>>")
   set(bodies "$<TARGET_PROPERTY:${target},${unit}_BODIES>")
@@ -16,6 +20,7 @@ endfunction()
 # synod_test_sources(<target> <unit> <file> ...): the namespace of tests/zab/a_test.cpp is tests_zab_a_test_cpp. A
 # file that opens a namespace of the library, or chooses its headers, stays by itself.
 function(synod_test_sources target unit)
+  synod_test_unit(${target} ${unit})
   foreach(file IN LISTS ARGN)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${file}")
     file(STRINGS "${file}" special LIMIT_COUNT 1 REGEX "^(namespace synod|#define|#if __has_include)")
