@@ -22,14 +22,20 @@ foreach(part ranges rocksdb asio tls etcd-client redis-client)
   endif()
 endforeach()
 
-if(SYNOD_WITH_COMPILED)
-  install(TARGETS synod-compiled EXPORT synod-compiled ARCHIVE)
-  install(FILES "${SYNOD_LIBRARY_CHECK}" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/synod/base/detail")
+# An enclosing project builds the library if it links it, and may export the target that does.
+if(SYNOD_WITH_COMPILED OR (TARGET synod-compiled AND NOT PROJECT_IS_TOP_LEVEL))
+  set(if_built "")
+  if(NOT SYNOD_WITH_COMPILED)
+    set(if_built OPTIONAL)
+  endif()
+  install(TARGETS synod-compiled EXPORT synod-compiled ARCHIVE ${if_built})
+  install(FILES "${SYNOD_LIBRARY_CHECK}" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/synod/base/detail" ${if_built})
   install(EXPORT synod-compiled NAMESPACE synod:: FILE synod-compiled-targets.cmake DESTINATION "${synod_config_dir}")
 endif()
 
 configure_package_config_file(cmake/synod-config.cmake.in
-  "${PROJECT_BINARY_DIR}/synod-config.cmake" INSTALL_DESTINATION "${synod_config_dir}")
+  "${PROJECT_BINARY_DIR}/synod-config.cmake" INSTALL_DESTINATION "${synod_config_dir}"
+  PATH_VARS CMAKE_INSTALL_INCLUDEDIR)
 write_basic_package_version_file("${PROJECT_BINARY_DIR}/synod-config-version.cmake"
   COMPATIBILITY AnyNewerVersion ARCH_INDEPENDENT) # see docs/compatibility.md
 install(FILES

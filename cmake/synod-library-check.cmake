@@ -20,13 +20,14 @@ function(synod_write_settings_probe file)
     BOOST_ASIO_DISABLE_EPOLL BOOST_ASIO_DISABLE_EVENTFD BOOST_ASIO_DISABLE_KQUEUE BOOST_ASIO_DISABLE_THREADS
     BOOST_ASIO_DYN_LINK BOOST_ASIO_ENABLE_BUFFER_DEBUGGING BOOST_ASIO_ENABLE_HANDLER_TRACKING
     BOOST_ASIO_HAS_IO_URING BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_USE_TS_EXECUTOR_AS_DEFAULT)
-  list(TRANSFORM conditions REPLACE ".+" "defined(\\0)")
+  list(TRANSFORM conditions REPLACE ".+" "\\0: defined(\\0)")
   list(APPEND conditions
-    "defined(_GLIBCXX_USE_CXX11_ABI) && !_GLIBCXX_USE_CXX11_ABI"
-    "defined(__SANITIZE_ADDRESS__) || SYNOD_DETAIL_HAS(address_sanitizer)"
-    "defined(__SANITIZE_THREAD__) || SYNOD_DETAIL_HAS(thread_sanitizer)"
-    "SYNOD_DETAIL_HAS(memory_sanitizer)")
-  list(TRANSFORM conditions REPLACE ".+" "#if \\0\nSETTING(\"\\0\")\n#else\nSETTING(\"!(\\0)\")\n#endif")
+    "_GLIBCXX_USE_CXX11_ABI=0: defined(_GLIBCXX_USE_CXX11_ABI) && !_GLIBCXX_USE_CXX11_ABI"
+    "the address sanitizer: defined(__SANITIZE_ADDRESS__) || SYNOD_DETAIL_HAS(address_sanitizer)"
+    "the thread sanitizer: defined(__SANITIZE_THREAD__) || SYNOD_DETAIL_HAS(thread_sanitizer)"
+    "the memory sanitizer: SYNOD_DETAIL_HAS(memory_sanitizer)")
+  list(TRANSFORM conditions REPLACE "(.+): (.+)"
+    "#if \\2\nSETTING(\"with \\1: \\2\")\n#else\nSETTING(\"without \\1: !(\\2)\")\n#endif")
   list(JOIN conditions "\n" conditions)
   file(CONFIGURE OUTPUT "${file}" @ONLY CONTENT [[
 @synod_settings_prologue@
@@ -34,7 +35,7 @@ function(synod_write_settings_probe file)
 #define QUOTE(number) #number
 #define VALUE_OF(macro) QUOTE(macro)
 extern char const synod_settings[];
-char const synod_settings[] = SETTING("BOOST_VERSION == " VALUE_OF(BOOST_VERSION))
+char const synod_settings[] = SETTING("with Boost " BOOST_LIB_VERSION ": BOOST_VERSION == " VALUE_OF(BOOST_VERSION))
 @conditions@
 ;
 ]])
@@ -45,11 +46,12 @@ if(CMAKE_SCRIPT_MODE_FILE)
   if(NOT settings)
     message(FATAL_ERROR "synod: cannot read the library's settings from ${OBJECT}")
   endif()
-  list(TRANSFORM settings REPLACE "^synod setting: (.+)" "#elif !(\\1)
-#pragma message(\"synod: compiling header-only, because the compiled library needs \\1\")")
+  list(TRANSFORM settings REPLACE "^synod setting: (.+): (.+)" "#elif !(\\2)
+#pragma message(\"synod: compiling header-only, because the compiled library was built \\1\")")
   list(JOIN settings "\n" settings)
   file(WRITE "${HEADER}" "// Generated with the compiled library: whether this translation unit can use it.
 ${synod_settings_prologue}
+#undef SYNOD_SEPARATE_COMPILATION // a project that used the implementation headers may still define it
 #if 0
 ${settings}
 #else

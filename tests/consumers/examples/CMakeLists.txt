@@ -42,7 +42,7 @@ endforeach()
 add_library(plugin SHARED locks/lock_client.cpp uses_library.cpp)
 target_link_libraries(plugin PRIVATE synod::compiled)
 
-# Settings that differ from the library's make a translation unit header-only.
+# Settings that differ from the library's make a translation unit header-only, whatever it defines.
 add_library(other_settings OBJECT uses_library.cpp)
 target_link_libraries(other_settings PRIVATE synod::compiled)
-target_compile_definitions(other_settings PRIVATE BOOST_ASIO_DISABLE_EPOLL EXPECTS_HEADER_ONLY)
+target_compile_definitions(other_settings PRIVATE BOOST_ASIO_DISABLE_EPOLL SYNOD_SEPARATE_COMPILATION EXPECTS_HEADER_ONLY)
