@@ -20,6 +20,9 @@ from pathlib import Path
 BASELINE = "4904d4de0d9a7f30f86d7fab33fa0a9b6e510f0d"
 WORK = Path("build/lint")
 FILES_PER_UNIT = 50
+# Programs that link the compiled library. Without the library's code, clang-tidy has far less to visit.
+SEPARATE = ("apps/demo/sharded/", "apps/etcd/", "benchmarks/coordination/", "benchmarks/sharding/",
+            "benchmarks/snapshot.cpp", "examples/grpc/", "tests/backends/", "tests/sim/shard/search.cpp")
 PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "synod/clang-tidy")
 FLAGS = ["-std=c++20", f"-I{Path.cwd()}/include", f"-I{Path.cwd()}", *shlex.split(os.environ.get("CXXFLAGS", "")),
          "-isystem/usr/include/lua5.1", f"-isystem{Path.cwd() / WORK}",
@@ -84,7 +87,7 @@ def batches(files: Sequence[Path]) -> list[list[Path]]:
 
 
 def unit_text(files: Sequence[Path]) -> str:
-    includes, bodies = [], []
+    includes, bodies, folders = [], [], {file.parent for file in files}
     for number, file in enumerate(files):
         if len(files) > 1 and self_contained(file):
             for name in re.findall(r'^#include [<"](.+?)[>"]', file.read_text(), re.MULTILINE):
@@ -93,7 +96,8 @@ def unit_text(files: Sequence[Path]) -> str:
             bodies.append(f'namespace file{number} {{\n#include "{file}"\n}}')
         else:
             includes.append(f'#include "{file}"')
-    return "\n".join([*includes, *bodies, ""])
+    mode = ["#define SYNOD_SEPARATE_COMPILATION"] if str(files[-1]).startswith(SEPARATE) and len(folders) == 1 else []
+    return "\n".join([*mode, *includes, *bodies, ""])
 
 
 def tidy(files: Sequence[Path]) -> str:

@@ -61,8 +61,8 @@ struct two_hosts {
 
 TEST_CASE_METHOD(two_hosts, "peer sockets are close-on-exec and use keep-alive") {
   auto const before = stream_sockets();
-  node const one(io, identity(1), where, first);
-  node const two(io, identity(2), where, second);
+  peers::node const one(io, identity(1), where, first);
+  peers::node const two(io, identity(2), where, second);
   REQUIRE(connects());
   int kept_alive = 0;
   for (int const descriptor : stream_sockets()) {
@@ -76,15 +76,15 @@ TEST_CASE_METHOD(two_hosts, "peer sockets are close-on-exec and use keep-alive")
 TEST_CASE_METHOD(two_hosts, "dialing gets past addresses that refuse or never respond") {
   tcp::acceptor const mute{io, loopback(0)};
   resolve_to({loopback(free_port()), mute.local_endpoint(), loopback(where[1].at.port)});
-  node const one(io, identity(1), by_name, first, with_hello_timeout(milliseconds(300)));
-  node const two(io, identity(2), where, second);
+  peers::node const one(io, identity(1), by_name, first, with_hello_timeout(milliseconds(300)));
+  peers::node const two(io, identity(2), where, second);
   CHECK(connects());
 }
 
 TEST_CASE_METHOD(two_hosts, "dialing follows a name to its new address") {
   resolve_to({loopback(free_port())});
-  node const one(io, identity(1), by_name, first);
-  node const two(io, identity(2), where, second);
+  peers::node const one(io, identity(1), by_name, first);
+  peers::node const two(io, identity(2), where, second);
   REQUIRE(until(io, [&] { return first.count("?2") != 0; }));
   resolve_to({loopback(where[1].at.port)});
   CHECK(connects());
@@ -96,8 +96,8 @@ TEST_CASE_METHOD(two_hosts, "an address that drops packets does not hide the nex
   full.listen(0);
   stranger const queued{io, full.local_endpoint().port()};
   resolve_to({full.local_endpoint(), loopback(where[1].at.port)});
-  node const one(io, identity(1), by_name, first);
-  node const two(io, identity(2), where, second);
+  peers::node const one(io, identity(1), by_name, first);
+  peers::node const two(io, identity(2), where, second);
   CHECK(connects());
 }
 
@@ -110,8 +110,8 @@ TEST_CASE_METHOD(two_hosts, "a listener binds every usable address of its name")
     net::peer_acceptor acceptor{io};
     CHECK(acceptor.listen(by_name[1].at).value_or("").find("in use") != std::string::npos);
   }
-  node const one(io, identity(1), where, first);
-  node const two(io, identity(2), by_name, second);
+  peers::node const one(io, identity(1), where, first);
+  peers::node const two(io, identity(2), by_name, second);
   CHECK(connects());
 }
 #endif
@@ -148,8 +148,8 @@ TEST_CASE("a slow lookup delays neither other lookups nor shutdown") {
 
 #if !defined(SYNOD_TESTS_SANITIZED)  // UBSan needs free descriptors to check virtual calls
 TEST_CASE_METHOD(two_hosts, "a descriptor shortage is reported once, as local, and is survived") {
-  node const one(io, identity(1), where, first);
-  node const two(io, identity(2), where, second);
+  peers::node const one(io, identity(1), where, first);
+  peers::node const two(io, identity(2), where, second);
   stranger const pending{io, where[0].at.port};
   std::size_t handlers = 0;
   {
