@@ -12,6 +12,7 @@ import argparse
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -44,6 +45,7 @@ SEPARATE = (
 # Folders of examples/, later of apps/, that CMake builds as one translation unit each.
 PROGRAMS = ("daemon", "etcd", "server", "proxy", "synod-log", "synod-quorum", "synod-ring")
 FOLDERS = ("examples", "examples/custom_policies", "examples/docs", "test_package", "apps")
+LAUNCHER = ["ccache"] if shutil.which("ccache") and "ccache" not in os.environ.get("CXX", "") else []
 
 
 class SetupError(Exception):
@@ -161,14 +163,14 @@ def failure_of(command: list[str], tree: Path, timeout: int) -> str:
 
 def check_unit(unit: Unit) -> bool:
     started = time.monotonic()
-    command = [*shlex.split(os.environ.get("CXX") or "c++"), "-std=c++20", "-w", f"-I{ROOT / 'include'}", "-I."]
+    command = [*shlex.split(os.environ.get("CXX") or "c++"), "-std=c++20", "-w", "-I../current", "-I."]
     command += [*shlex.split(os.environ.get("CXXFLAGS", "")), *unit.flags(), unit.name]
     if unit.runs:
         program = str((unit.tree / unit.name).with_suffix(".out"))
         command += ["-pthread", "-o", program, *shlex.split(os.environ.get("LDFLAGS", ""))]
         failure = failure_of(command, unit.tree, 600) or failure_of([program], unit.tree, 120)
     else:
-        failure = failure_of([*command, "-fsyntax-only"], unit.tree, 600)
+        failure = failure_of([*LAUNCHER, *command, "-c", "-fsyntax-only"], unit.tree, 600)
     outcome = "FAILED" if failure else "runs" if unit.runs else "compiles"
     source = "with upgrade steps" if unit.is_edited else "unchanged"
     # A single write, so that the reports of parallel checks do not mix.
@@ -186,6 +188,7 @@ def parallel_level() -> int:
 def check_releases(scratch: Path, only: str, programs: bool) -> list[bool]:
     results = []
     units = []
+    (scratch / "current").symlink_to(ROOT / "include")  # a relative path lets clones share ccache's results
     for commit in RELEASES:
         tree = scratch / commit[:7]
         extract(commit, tree)
