@@ -36,13 +36,15 @@ foreach(source bank.cpp locks/lock_client.cpp locks/lock_node.cpp)
   cmake_path(GET source STEM name)
   add_executable(${name}_compiled ${source} uses_library.cpp)
   target_link_libraries(${name}_compiled PRIVATE synod::compiled)
+  target_compile_definitions(${name}_compiled PRIVATE EXPECTS_LIBRARY)
 endforeach()
 
 # The library is position-independent.
 add_library(plugin SHARED locks/lock_client.cpp uses_library.cpp)
 target_link_libraries(plugin PRIVATE synod::compiled)
+target_compile_definitions(plugin PRIVATE EXPECTS_LIBRARY)
 
 # Settings that differ from the library's make a translation unit header-only, whatever it defines.
 add_library(other_settings OBJECT uses_library.cpp)
 target_link_libraries(other_settings PRIVATE synod::compiled)
-target_compile_definitions(other_settings PRIVATE BOOST_ASIO_DISABLE_EPOLL SYNOD_SEPARATE_COMPILATION EXPECTS_HEADER_ONLY)
+target_compile_definitions(other_settings PRIVATE BOOST_ASIO_DISABLE_EPOLL SYNOD_SEPARATE_COMPILATION)

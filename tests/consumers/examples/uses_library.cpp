@@ -2,6 +2,6 @@
 // Falling back to header-only compilation must not hide a library that cannot be used.
 #include "synod/base/abi.hpp"
 
-#if defined(SYNOD_SEPARATE_COMPILATION) == defined(EXPECTS_HEADER_ONLY)
+#if defined(SYNOD_SEPARATE_COMPILATION) != defined(EXPECTS_LIBRARY)
 #error "this translation unit is compiled in the wrong mode"
 #endif
