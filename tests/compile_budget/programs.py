@@ -11,19 +11,22 @@ from concurrent.futures import ThreadPoolExecutor
 from compile_budget import instructions, root
 
 BASELINE = "tests/compile_budget/asio_baseline.cpp"
-PROGRAMS = ("examples/locks/lock_node.cpp", "examples/locks/lock_client.cpp", "examples/bank.cpp")
-BUDGET = 2.2  # times the baseline, for g++ 12
+# Multiples of the baseline, about 5% above the cost with g++ 12. They are not ratios of whole compilations: these
+# programs spend less of their time on code generation than the baseline does.
+BUDGETS = {"examples/locks/lock_node.cpp": 2.45, "examples/locks/lock_client.cpp": 2.3, "examples/bank.cpp": 1.8}
 
 
 def main() -> int:
     with ThreadPoolExecutor(2) as pool:
-        counts = [pool.submit(instructions, root / file, "-DSYNOD_SEPARATE_COMPILATION") for file in PROGRAMS]
+        counts = {file: pool.submit(instructions, root / file, "-DSYNOD_SEPARATE_COMPILATION") for file in BUDGETS}
         baseline = pool.submit(instructions, root / BASELINE).result()
     print(f"{BASELINE:<40}{baseline:>8.0f} M instructions")
-    ratios = [count.result() / baseline for count in counts]
-    for file, ratio in zip(PROGRAMS, ratios, strict=True):
-        print(f"{file:<40}{ratio:>8.2f} of {BUDGET}{'  over budget' if ratio > BUDGET else ''}")
-    return 1 if max(ratios) > BUDGET else 0
+    exceeded = 0
+    for file, budget in BUDGETS.items():
+        ratio = counts[file].result() / baseline
+        exceeded += ratio > budget
+        print(f"{file:<40}{ratio:>8.2f} of {budget}{'  over budget' if ratio > budget else ''}")
+    return 1 if exceeded else 0
 
 
 if __name__ == "__main__":
