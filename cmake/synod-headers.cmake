@@ -927,6 +927,7 @@ set(SYNOD_ETCD_HEADERS
   synod/adapters/etcd/messages.hpp
   synod/adapters/etcd/options.hpp
   synod/adapters/etcd/range_reader.hpp
+  synod/adapters/etcd/detail/restore_detector.hpp
   synod/adapters/etcd/store.hpp
   synod/adapters/etcd/txn_limits.hpp
   synod/adapters/etcd/watch_feed.hpp

@@ -44,9 +44,12 @@ class etcd_client {
     connection_ = std::make_shared<adapters::detail::etcd::connection>(std::move(options));
     store_ = std::make_shared<adapters::detail::etcd::remote_store>(connection_);
     leases_ = std::make_shared<adapters::detail::etcd::remote_leases>(connection_);
-    locks_ = std::make_shared<coordination::detail::store_locks>(store_, leases_);
+    auto const claims = std::make_shared<coordination::detail::granted_claims>(
+        store_, [to = connection_](lease_id id) { return to->history().is_stale(id); });
+    connection_->supervise(claims);
+    locks_ = std::make_shared<coordination::detail::store_locks>(store_, leases_, claims);
     counters_ = std::make_shared<coordination::detail::store_counters>(store_, max_calls);
-    registry_ = std::make_shared<coordination::detail::store_registry>(store_, leases_);
+    registry_ = std::make_shared<coordination::detail::store_registry>(store_, leases_, claims);
     thread_ = std::thread([shared = connection_] { shared->run(); });
   }
   etcd_client(etcd_client const&) = delete;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // What is specific to `etcd_client`: its connection, and the limits of etcd's API.
+#include <atomic>
 #include <chrono>
 #include <future>
 #include <optional>
@@ -286,6 +287,175 @@ TEST_CASE("etcd_client verifies the server and presents its certificate") {
   CHECK(with({mine.certificate, mine.key, ours.file()}).fails_with("TLS"));
   CHECK(with({mine.certificate, server.key, ours.file(), "localhost"}).fails_with("TLS"));
   CHECK(session{{servers.endpoints()}}.fails_with("TLS"));
+}
+
+/// `client` can be cut off while `admin` writes to the restored cluster.
+struct restorable {
+  restorable() { admin().db.put("k", "saved").value(); }
+  static etcd_options options_for(std::string const& endpoint) {
+    return {.endpoints = endpoint, .call_timeout = synod::test::hang_guard()};
+  }
+  session admin() const { return session{options_for(servers.endpoints())}; }
+  void restore_unseen(std::string const& token = "etcd-cluster") {
+    relay.set_partitioned(true);
+    servers.restore_snapshot(token);
+  }
+  /// Returns the last revision.
+  std::int64_t overtake() const {
+    session const writer = admin();
+    for (int i = 0; i < 5; ++i) writer.db.put("k", "new").value();
+    return writer.db.put("k", "new")->revision;
+  }
+  void reconnect() {
+    relay.set_partitioned(false);
+    client.db.get("other").value();
+  }
+
+  etcd_cluster servers{1, {"--heartbeat-interval=10", "--election-timeout=100", "--bcrypt-cost=4"}};
+  synod::test::tcp_relay relay{servers[0].port()};
+  session client{options_for(relay.endpoint())};
+};
+
+TEST_CASE("etcd_client ends its watches after a restore", "[restore][etcd_ignores_restore]") {
+  if (etcd_cluster::is_synod()) return;  // it has other snapshots
+  std::string const evidence =
+      GENERATE("revision went back", "revision 3 has changed", "cluster ID", "term");
+  CAPTURE(evidence);
+  restorable at;
+  co::store const& db = at.client.db;
+  at.servers.save_snapshot();
+  if (evidence == "term") at.servers[0].restart();
+  auto const paused = db.watch({"k"}, {.start_revision = 2, .max_buffer_bytes = 1}).value();
+  auto const changes = db.watch({"k"}, {.start_revision = 2}).value();
+  CHECK(next_key(changes) == "k");
+  at.admin().db.put("k", "old").value();
+  CHECK(next_key(changes) == "k");
+
+  at.restore_unseen(evidence == "cluster ID" ? "another" : "etcd-cluster");
+  bool const stays_behind = evidence == "revision went back";
+  if (!stays_behind) at.overtake();
+  at.reconnect();
+  REQUIRE(changes.next().status() == call_status::compacted);
+  CHECK(at.client.reports(evidence.c_str()));
+  CHECK(eventually([&] { return paused.next().status() == call_status::compacted; }));
+  if (stays_behind)
+    CHECK(db.watch({"k"}, {.start_revision = 4})->next().status() == call_status::compacted);
+  auto const again = db.watch({"k"}).value();
+  db.put("k", "last").value();
+  CHECK(again.next()->events.at(0).item.value == "last");
+}
+
+TEST_CASE("etcd_client gives up leases that a restore has kept", "[restore]") {
+  if (etcd_cluster::is_synod()) return;
+  std::atomic<bool> has_leader{false};
+  restorable at;
+  co::mutex const released{at.client.at, "released", {.ttl = 1h}};
+  co::election const primary{at.client.at, "primary", {.ttl = 1h}};
+  co::registry const caches{at.client.at, "cache", {.ttl = 1h}};
+  auto const observer =
+      primary.observe([&](synod::reply<co::leader_info> const& now) { has_leader = now.done(); });
+  auto const plain = at.client.at.lease(3s).value();
+  auto const guard = released.lock().value();
+  CHECK(primary.campaign("first")->resign().done());
+  auto const saved = caches.add({"a:1"}).value();
+  at.servers.save_snapshot();
+  CHECK(guard.unlock().done());
+  auto const unsaved = caches.add({"b:1"}).value();
+  auto const term = primary.campaign("second").value();
+  CHECK(eventually([&] { return has_leader.load(); }));
+
+  at.restore_unseen();
+  at.overtake();
+  at.reconnect();
+  REQUIRE_FALSE(term.is_held());
+  CHECK(eventually([&] { return !has_leader; }));
+  CHECK(eventually([&] { return released.try_lock().done(); }));
+  CHECK(eventually([&] { return caches.list()->instances.size() == 2; }));
+  CHECK(eventually([&] { return !plain.is_held(); }));
+  auto const next = primary.campaign("third").value();
+  CHECK(eventually([&] { return has_leader.load(); }));
+}
+
+TEST_CASE("etcd_client checks its locks when a compaction hides a restore", "[restore]") {
+  if (etcd_cluster::is_synod()) return;
+  restorable at;
+  co::mutex const lock{at.client.at, "job", {.ttl = 1h}};
+  CHECK(lock.lock().done());
+  auto const saved = co::mutex{at.client.at, "saved", {.ttl = 1h}}.lock().value();
+  at.servers.save_snapshot();
+  auto const unsaved = lock.lock().value();
+  at.restore_unseen();
+  at.admin().db.compact(at.overtake()).value();
+  at.reconnect();
+  CHECK(eventually([&] { return !unsaved.is_held(); }));
+  CHECK(saved.unlock().done());
+}
+
+TEST_CASE("etcd_client sees a registration that reuses a revision", "[restore]") {
+  if (etcd_cluster::is_synod()) return;
+  restorable at;
+  at.servers.save_snapshot();
+  auto const version_with = [&](std::string const& address) {
+    session const owner = at.admin();
+    auto const listed = co::registry{owner.at, "cache", {.ttl = 1h}}.add({address}).value();
+    return co::registry{at.client.at, "cache"}.list()->version;
+  };
+  auto const before = version_with("a:1");
+  at.servers.restore_snapshot();
+  CHECK(version_with("b:1") != before);
+}
+
+TEST_CASE("etcd_client detects a restore with permission for one key", "[restore]") {
+  if (etcd_cluster::is_synod()) return;
+  restorable at;
+  for (auto const& words :
+       std::vector<synod::test::arguments>{{"user", "add", "root:root"},
+                                           {"user", "add", "ann:secret"},
+                                           {"role", "add", "app"},
+                                           {"role", "grant-permission", "app", "read", "k"},
+                                           {"user", "grant-role", "ann", "app"},
+                                           {"auth", "enable"}})
+    at.servers.etcdctl(words);
+  at.servers.save_snapshot({"--user=root:root"});
+  at.servers.etcdctl({"--user=root:root", "put", "k", "old"});
+  session const idle{{at.servers.endpoints(), "ann", "secret"}};
+  session const reader{{at.servers.endpoints(), "ann", "secret"}};
+  reader.db.get("k").value();
+  std::vector const watches{idle.db.watch({"k"}).value(), reader.db.watch({"k"}).value()};
+  at.servers.restore_snapshot();
+  for (auto const& each : watches)
+    CHECK(each.next({.timeout = synod::test::hang_guard()}).status() == call_status::compacted);
+}
+
+TEST_CASE("etcd_client takes neither a restart nor a compaction for a restore", "[restore]") {
+  if (etcd_cluster::is_synod()) return;
+  restorable at;
+  auto const held = co::mutex{at.client.at, "job", {.ttl = 1h}}.lock().value();
+  for (bool const compacts : {false, true}) {
+    at.client.db.erase("k").value();
+    at.client.fill(200);
+    at.admin().db.execute(op::erase{co::prefix("k")}).value();
+    std::int64_t const last = at.overtake();
+    if (compacts) at.admin().db.compact(last).value();
+    at.servers[0].restart();
+    at.reconnect();
+  }
+  CHECK(held.unlock().done());
+}
+
+TEST_CASE("etcd_client takes neither lag nor reordering for a restore", "[restore]") {
+  int restores = 0;
+  synod::adapters::detail::etcd::restore_detector history{[&](std::string const&) { ++restores; }};
+  auto const early = history.known();
+  history.check(early, {.member = 1, .revision = 9, .term = 3}, true);
+  history.check(early, {.member = 1, .revision = 8, .term = 3}, true);
+  auto const late = history.known();
+  history.check(late, {.member = 2, .revision = 5, .term = 2}, false);
+  CHECK(history.is_in_doubt());
+  history.check(late, {.member = 2, .revision = 9, .term = 2}, true);
+  CHECK(restores == 0);
+  for (int i = 0; i < 2; ++i) history.check(late, {.member = 2, .revision = 8, .term = 2}, true);
+  CHECK(restores == 1);
 }
 
 }  // namespace etcd_client_test

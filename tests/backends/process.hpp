@@ -75,6 +75,7 @@ class child_process {
     return id_ != 0;
   }
   std::string const& program() const { return command_.front(); }
+  std::string const& directory() const { return home_.path(); }
   /// Standard output and standard error so far.
   std::string output() const {
     std::ostringstream text;

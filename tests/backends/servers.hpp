@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <filesystem>
 #include <string>
 #include <thread>
 
@@ -92,9 +93,26 @@ class etcd_cluster {
     while (tool.is_running()) std::this_thread::sleep_for(std::chrono::milliseconds(5));
     return tool.output();
   }
+  /// For a real etcd of one member.
+  void save_snapshot(arguments const& flags = {}) const {
+    etcdctl(joined(flags, {"snapshot", "save", snapshot_path()}));
+  }
+  /// The default `token` keeps the cluster ID.
+  void restore_snapshot(std::string const& token = "etcd-cluster") {
+    std::string const data = members_[0].directory() + "/data";
+    members_[0].kill();
+    std::filesystem::remove_all(data);
+    std::string const output =
+        etcdctl({"snapshot", "restore", snapshot_path(), "--name=1", "--data-dir=" + data,
+                 "--initial-cluster=" + peer_list("http://"), "--initial-cluster-token=" + token,
+                 "--initial-advertise-peer-urls=http://" + peers_[0]});
+    if (!std::filesystem::exists(data)) throw std::runtime_error("cannot restore:\n" + output);
+    members_[0].restart();
+  }
 
  private:
   static std::string program() { return from_environment("SYNOD_TEST_ETCD", "etcd"); }
+  std::string snapshot_path() const { return members_[0].directory() + "/snapshot"; }
   std::string peer_list(std::string const& scheme) const {
     std::string all;
     for (std::size_t i = 0; i < peers_.size(); ++i)

@@ -34,8 +34,8 @@ struct unary_request {
 class call_table {
  public:
   call_table(grpc_loop& loop, etcd_options const& options, error_log& errors,
-             member_selector& members)
-      : loop_(loop), options_(options), errors_(errors), members_(members) {}
+             restore_detector& history, member_selector& members)
+      : loop_(loop), options_(options), errors_(errors), history_(history), members_(members) {}
 
   bool empty() const noexcept { return calls_.empty(); }
   bool has_writes() const noexcept { return writes_ != 0; }
@@ -100,13 +100,17 @@ class call_table {
     if (one.kind == effect::renewal)
       one.attempt->set_deadline(to_timespan({(one.attempts + 1) * options_.failover_timeout.ns}));
     loop_.call(members_.current()->calls, one.attempt, one.method, one.body,
-               [this, id, link = members_.current(), token = members_.token()](
-                   grpc::Status const& status, std::string const& response) {
+               [this, id, link = members_.current(), token = members_.token(),
+                sent = history_.known()](grpc::Status const& status, std::string const& response) {
                  auto const found = calls_.find(id);
                  if (found == calls_.end()) return;
                  found->second.attempt.reset();
                  if (!status.ok())
                    return on_failure(id, found->second, members_.on_failure(link, token, status));
+                 // The response may come from the cluster that was replaced.
+                 if (sent.era != history_.era()) return on_failure(id, found->second, {});
+                 history_.check(sent, header_of(response),
+                                has_linearizable_header(found->second.method));
                  members_.on_success(link);
                  finish(id, response);
                });
@@ -149,6 +153,7 @@ class call_table {
   grpc_loop& loop_;
   etcd_options const& options_;
   error_log& errors_;
+  restore_detector& history_;
   member_selector& members_;
   std::map<call_id, call> calls_;
   std::set<call_id> unsent_;

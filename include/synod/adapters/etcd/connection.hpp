@@ -9,6 +9,7 @@
 
 #include "synod/adapters/etcd/watch_table.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/coordination/detail/store_claim.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::etcd {
 
@@ -20,6 +21,10 @@ class connection final : private member_selector::observer {
   etcd_options const& options() const noexcept { return options_; }
   grpc_loop& loop() noexcept { return loop_; }
   std::string last_error() const { return errors_.last(); }
+  /// For the loop's thread.
+  restore_detector& history() noexcept { return history_; }
+  /// Before `run`.
+  void supervise(coordination::detail::granted_claims_ptr const& claims) { claims_ = claims; }
 
   void run() {
     loop_.run([this] {
@@ -83,17 +88,26 @@ class connection final : private member_selector::observer {
     if (is_new_link) {
       calls_.on_new_link();
       watches_.on_new_link();
+      if (auto const claims = claims_.lock()) claims->verify();
     }
     calls_.send_waiting();
   }
   void on_login_failure(call_status status) override { calls_.fail_waiting(status); }
+  void on_restore(std::string const& evidence) {
+    errors_.report("the cluster was restored or replaced (" + evidence +
+                   "); earlier watches, leases and locks are lost");
+    if (auto const claims = claims_.lock()) claims->abandon_all();
+    watches_.on_restore();
+  }
 
   etcd_options const options_;
   grpc_loop loop_;
   error_log errors_{loop_, options_.events};
-  member_selector members_{loop_, options_, errors_, *this};
-  call_table calls_{loop_, options_, errors_, members_};
-  watch_table watches_{{loop_, options_, errors_, members_, calls_}};
+  std::weak_ptr<coordination::detail::granted_claims> claims_;
+  restore_detector history_{[this](std::string const& evidence) { on_restore(evidence); }};
+  member_selector members_{loop_, options_, errors_, history_, *this};
+  call_table calls_{loop_, options_, errors_, history_, members_};
+  watch_table watches_{{loop_, options_, errors_, history_, members_, calls_}};
 };
 using connection_ptr = std::shared_ptr<connection>;
 

@@ -23,21 +23,31 @@ class remote_leases final : public synod::detail::lease_backend {
     auto const whole = static_cast<std::int64_t>((ttl.ns - 1) / seconds(1).ns + 1);
     to_->call({"/etcdserverpb.Lease/LeaseGrant", field_writer{}.number(1, whole).finish()},
               read_lease, options,
-              [whole, done = std::move(then)](reply<lease_response> const& granted) {
+              [to = to_, whole, latest = clock().now() + duration{ttl.ns / 2},
+               done = std::move(then)](reply<lease_response> const& granted) {
                 if (!granted) return done(granted.status());
-                granted->ttl_seconds >= whole ? done(granted->id) : done(call_status::invalid_ttl);
+                if (granted->ttl_seconds < whole) return done(call_status::invalid_ttl);
+                // `start_lease` drops a slower grant without revoking it.
+                if (to->loop().now() <= latest) to->history().add_lease(granted->id);
+                done(granted->id);
               });
   }
   // On the wire, a stream of one request and one response is a unary call.
   void renew(lease_id id, call_options const& options, completion<void> then) const override {
     to_->call({"/etcdserverpb.Lease/LeaseKeepAlive", field_writer{}.number(1, id.value).finish(),
                effect::renewal},
-              read_lease, options, [done = std::move(then)](reply<lease_response> const& renewed) {
-                done(renewed && renewed->ttl_seconds <= 0 ? call_status::lease_expired
-                                                          : renewed.status());
+              read_lease, options,
+              [to = to_, id, done = std::move(then)](reply<lease_response> const& renewed) {
+                if (!renewed) return done(renewed.status());
+                bool const exists = renewed->ttl_seconds > 0;
+                if (exists && !to->history().is_stale(id)) return done(call_status::done);
+                done(call_status::lease_expired);  // before its locks can pass to others
+                exists ? remote_leases{to}.revoke(id, {}, [](reply<void>) {})
+                       : to->history().remove_lease(id);
               });
   }
   void revoke(lease_id id, call_options const& options, completion<void> then) const override {
+    to_->loop().after({}, [to = to_, id] { to->history().remove_lease(id); });
     to_->call({"/etcdserverpb.Lease/LeaseRevoke", field_writer{}.number(1, id.value).finish(),
                effect::revocation},
               read_header, options, [done = std::move(then)](reply<std::int64_t> const& revoked) {

@@ -11,7 +11,9 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "synod/adapters/etcd/detail/restore_detector.hpp"
 #include "synod/adapters/etcd/dialer.hpp"
 #include "synod/adapters/etcd/error_log.hpp"
 #include "synod/adapters/etcd/failures.hpp"
@@ -42,8 +44,14 @@ class member_selector {
     ~observer() = default;
   };
 
-  member_selector(grpc_loop& loop, etcd_options const& options, error_log& errors, observer& owner)
-      : loop_(loop), options_(options), errors_(errors), owner_(owner), dialer_(options) {}
+  member_selector(grpc_loop& loop, etcd_options const& options, error_log& errors,
+                  restore_detector& history, observer& owner)
+      : loop_(loop),
+        options_(options),
+        errors_(errors),
+        history_(history),
+        owner_(owner),
+        dialer_(options) {}
 
   link_ptr const& current() const noexcept { return current_; }
   std::string const& token() const noexcept { return token_; }
@@ -57,6 +65,7 @@ class member_selector {
 
   void on_success(link_ptr const& link) {
     if (link == current_) heard_ = loop_.now();
+    if (history_.is_in_doubt()) check();
   }
   /// `used`: the token that the request carried.
   failure on_failure(link_ptr const& link, std::string const& used, grpc::Status const& error) {
@@ -70,6 +79,7 @@ class member_selector {
       check();
     } else if (found.blames_member() && link == current_) {
       report(*link, error);
+      was_interrupted_ = true;
       check();
     }
     return found;
@@ -149,12 +159,14 @@ class member_selector {
   void probe(candidate one) {
     if (!one.link || !one.link->is_connected()) one.link = dialer_.dial(one.member);
     send(*one.link, make_context({}), range_method, encode(revision_query()),
-         [this, one, round = round_](grpc::Status const& status, std::string const&) {
+         [this, one, round = round_, sent = history_.known()](grpc::Status const& status,
+                                                              std::string const& response) {
            if (round != round_) return;
            if (!status.ok() && classify(status).status != call_status::permission_denied)
              return probe_again(one, status);
+           history_.check(sent, header_of(response), /*is_linearizable=*/true);
            bool const logs_in = !options_.user.empty() && (needs_login_ || one.link != current_);
-           logs_in ? log_in(one) : adopt(one);
+           logs_in ? log_in(one) : verify(one);
          });
   }
   void probe_again(candidate one, grpc::Status const& error) {
@@ -166,6 +178,7 @@ class member_selector {
             ? " (if this persists, check the TLS certificate, key, authorities and server_name)"
             : " (if this persists, check whether the member requires TLS)";
     report(*one.link, error, may_be_tls ? hint : "");
+    was_interrupted_ = true;
     check_others();
     duration const pause = next_pause(one.pause);
     // The connection may be dead, or a load balancer may have a better member.
@@ -181,7 +194,7 @@ class member_selector {
              return fail_login(one, status);
            token_ = decode(response, read_token).value_or("");
            needs_login_ = false;
-           adopt(one);
+           verify(one);
          });
   }
   void fail_login(candidate const& one, grpc::Status const& error) {
@@ -193,7 +206,38 @@ class member_selector {
       if (is_needed()) check();
     });
   }
+  /// A restored cluster may have passed the old revision already, but with other changes.
+  void verify(candidate const& one) {
+    bool const may_be_restored = one.link != current_ || was_interrupted_ || history_.is_in_doubt();
+    may_be_restored ? reread(one, history_.changes()) : adopt(one);
+  }
+  void reread(candidate const& one, std::vector<known_change> changes) {
+    if (changes.empty()) return adopt(one);
+    send(*one.link, make_context(), range_method, encode(changes.back().query()),
+         [this, one, changes, round = round_, sent = history_.known()](
+             grpc::Status const& status, std::string const& response) mutable {
+           if (round != round_) return;
+           if (status.ok()) {
+             history_.check(sent, header_of(response), /*is_linearizable=*/true);
+             if (auto const found = decode(response, read_range))
+               history_.check(sent, changes.back(), *found);
+           } else if (failure const error = classify(status);
+                      error.blames_member() ||
+                      (error.why == failure::cause::token && !options_.user.empty())) {
+             needs_login_ = true;
+             return probe_again(one, status);
+           } else if (error.why == failure::cause::data && changes.back().is_readable &&
+                      sent.era == history_.era()) {
+             changes.back().is_readable = false;
+             return reread(one, changes);
+           }
+           changes.pop_back();
+           sent.era == history_.era() ? reread(one, changes) : adopt(one);
+         });
+  }
   void adopt(candidate const& one) {
+    was_interrupted_ = false;
+    history_.end_doubt();
     enter(state::ready);
     preferred_ = one.member;
     heard_ = loop_.now();
@@ -211,6 +255,7 @@ class member_selector {
   grpc_loop& loop_;
   etcd_options const& options_;
   error_log& errors_;
+  restore_detector& history_;
   observer& owner_;
   dialer dialer_;
   state state_ = state::unchecked;
@@ -220,6 +265,7 @@ class member_selector {
   instant heard_;
   std::string token_;
   bool needs_login_ = false;
+  bool was_interrupted_ = false;  // a link through a proxy can outlast a restore
   bool is_monitoring_ = false;
 };
 

@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <sstream>
 #include <string>
@@ -28,6 +29,13 @@ using coordination::watch_event;
 
 inline constexpr int max_txn_depth = 32;
 inline constexpr char const* range_method = "/etcdserverpb.KV/Range";
+inline constexpr char const* put_method = "/etcdserverpb.KV/Put";
+inline constexpr char const* erase_method = "/etcdserverpb.KV/DeleteRange";
+
+/// Whether the response's header is always up to date. That of a txn without operations is not.
+inline bool has_linearizable_header(std::string_view method) {
+  return method == range_method || method == put_method || method == erase_method;
+}
 
 /// The cheapest linearizable read.
 inline api::range revision_query(std::string key = {}) {
@@ -148,6 +156,27 @@ inline store_result read_nested_txn(field_reader const& in, std::int64_t revisio
 }
 inline store_result read_txn(field_reader const& in) {
   return read_nested_txn(in, read_header(in), 1);
+}
+
+/// Zero means unknown.
+struct response_header {
+  std::int64_t cluster = 0;
+  std::int64_t member = 0;
+  std::int64_t revision = 0;
+  std::uint64_t term = 0;
+};
+inline response_header read_whole_header(field_reader const& in) {
+  field_reader const header = in.message(1);
+  return {header.number(1), header.number(2), read_revision(header, 3),
+          static_cast<std::uint64_t>(header.number(4))};
+}
+/// Of any response. The rest is not parsed if the header comes first, as it does in practice.
+inline response_header header_of(std::string_view response) {
+  if (response.size() > 2 && response[0] == '\x0a') {
+    std::size_t const length = static_cast<unsigned char>(response[1]);
+    if (length < 0x80) response = response.substr(0, 2 + length);
+  }
+  return decode(response, read_whole_header).value_or(response_header{});
 }
 
 struct watch_response {

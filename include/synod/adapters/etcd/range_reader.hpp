@@ -27,7 +27,15 @@ struct range_reader {
   mvcc::call_deadline deadline;
 
   void fetch(api::range const& request, completion<store_result> then) {
-    from->call({range_method, encode(request)}, read_range, deadline.remaining(), std::move(then));
+    from->call({range_method, encode(request)}, read_range, deadline.remaining(),
+               [to = from, has_values = !request.keys_only,
+                done = std::move(then)](reply<store_result> response) {
+                 if (response && !response->items.empty())
+                   to->history().note_item(
+                       *std::max_element(response->items.begin(), response->items.end(), is_older),
+                       has_values);
+                 done(std::move(response));
+               });
   }
 
   /// etcd limits a page by keys, not by bytes, and visits the rest of the range for each page. So
@@ -88,6 +96,9 @@ struct range_reader {
   }
 
  private:
+  static bool is_older(key_value const& a, key_value const& b) {
+    return a.mod_revision < b.mod_revision;
+  }
   std::uint32_t next_page_keys(store_result const& found) const {
     std::size_t bytes = 0;
     for (auto const& each : found.items)

@@ -37,7 +37,11 @@ class remote_store final : public mvcc::store_backend {
     } else {
       rest.keys.key = call.after + '\0';
     }
-    reader(options).read_page(rest, call.rest.index, then);
+    reader(options).read_page(rest, call.rest.index, [then](reply<store_result> response) {
+      // The first page was read at this revision, so a restore has discarded it.
+      if (response.status() == call_status::future_revision) return then(call_status::compacted);
+      then(std::move(response));
+    });
   }
   void send(api::compact const& call, call_options const& options,
             completion<store_status> then) const override {
@@ -96,6 +100,13 @@ class remote_store final : public mvcc::store_backend {
  private:
   static api::range count_all() { return {.keys = coordination::prefix(""), .count_only = true}; }
   range_reader reader(call_options const& options) const { return {to_, {*this, options}}; }
+  completion<store_result> noting(api::operation write,
+                                  completion<store_result> const& then) const {
+    return [to = to_, request = std::move(write), then](reply<store_result> response) {
+      if (response) to->history().note_write(request, *response);
+      then(std::move(response));
+    };
+  }
 
   void execute(api::range const& request, call_options const& options,
                completion<store_result> const& then) const {
@@ -106,12 +117,13 @@ class remote_store final : public mvcc::store_backend {
   }
   void execute(api::put const& request, call_options const& options,
                completion<store_result> const& then) const {
-    to_->call({"/etcdserverpb.KV/Put", encode(request), effect::write}, read_put, options, then);
+    to_->call({put_method, encode(request), effect::write}, read_put, options,
+              noting(request, then));
   }
   void execute(api::erase const& request, call_options const& options,
                completion<store_result> const& then) const {
-    to_->call({"/etcdserverpb.KV/DeleteRange", encode(request), effect::write}, read_erase, options,
-              then);
+    to_->call({erase_method, encode(request), effect::write}, read_erase, options,
+              noting(request, then));
   }
   void execute(api::txn const& request, call_options const& options,
                completion<store_result> const& then) const {
@@ -119,7 +131,7 @@ class remote_store final : public mvcc::store_backend {
       return to_->reject(status, then);
     bool const writes = mvcc::has_leaf<api::put>(request) || mvcc::has_leaf<api::erase>(request);
     to_->call({"/etcdserverpb.KV/Txn", encode(request), writes ? effect::write : effect::none},
-              read_txn, options, then);
+              read_txn, options, writes ? noting(request, then) : then);
   }
 
   connection_ptr to_;

@@ -24,6 +24,7 @@ struct watch_environment {
   grpc_loop& loop;
   etcd_options const& options;
   error_log& errors;
+  restore_detector& history;
   member_selector& members;
   call_table& calls;
 };
@@ -47,12 +48,21 @@ class watch_feed {
     if (mode == api::watch_mode::poll || next_ == 0) {
       synchronize();
     } else if (is_first) {
-      in_.members.prepare() ? open() : synchronize();
+      in_.members.prepare() && !in_.history.is_lost(next_ - 1) ? open() : synchronize();
     }
     serve();
   }
   void on_new_link() {
     if (stream_) reconnect();
+  }
+  void on_restore() {
+    if (has_failed()) return;
+    revision_ = target_ = 0;
+    if (next_ == 0) return reconnect();  // it has no position in the old history
+    events_.clear();
+    compact_revision_ = in_.history.compact_revision();
+    disconnect();
+    serve();
   }
   void fail(call_status status) {
     failure_ = status;
@@ -77,6 +87,7 @@ class watch_feed {
                       if (!response) return fail(response.status());
                       auto const current = decode(*response, read_header);
                       if (!current) return fail(call_status::answer_unreadable);
+                      if (in_.history.is_lost(next_ - 1)) return on_restore();
                       target_ = *current;
                       revision_ = std::max(revision_, target_);
                       stream_ ? request_progress() : open();
@@ -131,6 +142,7 @@ class watch_feed {
 
   void accept(watch_response response) {
     revision_ = std::max(revision_, response.revision);
+    in_.history.note_revision(response.revision);
     if (response.compact_revision != 0) {
       compact_revision_ = response.compact_revision;
       return disconnect();
@@ -161,6 +173,7 @@ class watch_feed {
     if (!response.is_fragment && !partial_.empty()) end_revision();
   }
   void end_revision() {
+    in_.history.note_item(partial_.back().item, /*has_value=*/true);
     next_ = partial_.back().item.mod_revision + 1;
     std::move(partial_.begin(), partial_.end(), std::back_inserter(events_));
     partial_.clear();
@@ -205,7 +218,10 @@ class watch_feed {
       std::int64_t const known = mode_ == api::watch_mode::poll
                                      ? std::max(target_, std::min(revision_, position() - 1))
                                      : revision_;
-      return complete(api::watch_page{std::exchange(events_, {}), {position()}, known});
+      return complete(api::watch_page{.events = std::exchange(events_, {}),
+                                      .next = {position()},
+                                      .revision = known,
+                                      .previous_after = in_.history.era()});
     }
     if (compact_revision_ != 0)
       return complete(api::watch_page{{}, {position()}, revision_, compact_revision_});

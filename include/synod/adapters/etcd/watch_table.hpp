@@ -26,6 +26,10 @@ class watch_table {
     if (request.from.revision < (is_new ? 0 : 1) || request.from.index != 0 ||
         !request.keys.contains(request.keys.key))
       return then(call_status::invalid_argument);
+    // A paused watcher has no feed. It echoes `previous_after`, in which pages carry their era.
+    if (request.previous_after != 0 && request.previous_after != in_.history.era())
+      return then(api::watch_page{.next = request.from,
+                                  .compact_revision = in_.history.compact_revision()});
     auto const at = find_or_add(request);
     if (at == feeds_.end()) {
       in_.errors.report("too many watches; raise max_watches");
@@ -42,6 +46,9 @@ class watch_table {
   }
   void on_new_link() {
     for (entry& each : feeds_) each.feed.on_new_link();
+  }
+  void on_restore() {
+    for (entry& each : feeds_) each.feed.on_restore();
   }
   void close() {
     for (entry& each : feeds_) each.feed.fail(call_status::not_running);

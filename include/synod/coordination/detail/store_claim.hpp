@@ -4,8 +4,12 @@
 
 #include <array>
 #include <charconv>
+#include <compare>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -30,15 +34,104 @@ inline std::string claim_suffix(lease_id id, std::uint64_t request) {
   return suffix;
 }
 
+/// The locks and registrations that a client holds. A restore can remove their keys while their
+/// leases still renew. The loss is reported by abandoning the lease. `remove` is thread-safe; the
+/// rest is for the client's thread.
+class granted_claims : public std::enable_shared_from_this<granted_claims> {
+ public:
+  /// What a release specifies.
+  struct claim_id {
+    std::uint64_t owner = 0;
+    std::uint64_t token = 0;    ///< of a lock
+    std::uint64_t request = 0;  ///< of a registration
+
+    auto operator<=>(claim_id const&) const = default;
+  };
+
+  /// `is_stale`: whether a lease is older than a restore.
+  granted_claims(mvcc::backend_ptr store, std::function<bool(lease_id)> is_stale)
+      : store_(std::move(store)), is_stale_(std::move(is_stale)) {}
+
+  void abandon_if_stale(lease const& owner) const {
+    if (is_stale_(owner.id())) owner.abandon();
+  }
+  void add(claim_id const& id, lease const& owner, std::string const& key) {
+    auto const added = std::make_shared<entry>(entry{id, owner, key});
+    {
+      std::lock_guard const lock(mutex_);
+      entries_.emplace(id, added);
+    }
+    added->on_loss = owner.on_lost([weak = weak_from_this(), id] {
+      if (auto const self = weak.lock()) self->remove(id);
+    });
+  }
+  void remove(claim_id const& id) { take(id); }
+  void abandon_all() {
+    while (auto const first = after({})) abandon(first->id);
+  }
+  /// Reads the keys, one at a time. Claims never reuse a key, so it only needs to exist.
+  void verify() { verify_after({}, ++round_); }
+
+ private:
+  struct entry {
+    claim_id id;
+    lease owner;
+    std::string key;
+    subscription on_loss{};
+  };
+
+  // Entries are destroyed after unlocking, as that can run callbacks.
+  std::shared_ptr<entry> take(claim_id const& id) {
+    std::lock_guard const lock(mutex_);
+    auto found = entries_.extract(id);
+    return found ? std::move(found.mapped()) : nullptr;
+  }
+  std::shared_ptr<entry> after(claim_id const& id) {
+    std::lock_guard const lock(mutex_);
+    auto const found = entries_.upper_bound(id);
+    return found != entries_.end() ? found->second : nullptr;
+  }
+  void abandon(claim_id const& id) {
+    if (auto const lost = take(id)) lost->owner.abandon();
+  }
+  void verify_after(claim_id const& last, std::uint64_t round) {
+    auto const next = after(last);
+    if (!next || round != round_) return;
+    store_->send(
+        store_calls::range{.keys = {next->key}, .count_only = true}, {no_timeout},
+        [self = shared_from_this(), last, id = next->id, round](reply<store_result> const& found) {
+          if (found.status() == call_status::not_running) return;
+          if (found.status() == call_status::overloaded) return self->retry(last, round);
+          if (found && found->count == 0) self->abandon(id);
+          self->verify_after(id, round);
+        });
+  }
+  void retry(claim_id const& last, std::uint64_t round) {
+    store_->clock().start_timer(store_->clock().now() + milliseconds(100),
+                                [self = shared_from_this(), last, round](bool is_due) {
+                                  if (is_due) self->verify_after(last, round);
+                                });
+  }
+
+  mvcc::backend_ptr store_;
+  std::function<bool(lease_id)> is_stale_;
+  std::uint64_t round_ = 0;
+  std::mutex mutex_;
+  std::map<claim_id, std::shared_ptr<entry>> entries_;
+};
+using granted_claims_ptr = std::shared_ptr<granted_claims>;
+
 /// A put without a response may still arrive after its claim has ended, and would then block others
 /// for as long as the lease is renewed. So each put is conditional on the revision of a barrier
 /// key, which is written after a lost response. There is at most one per name and lease.
 class store_claim : public std::enable_shared_from_this<store_claim> {
  public:
   /// `then` receives the key's create revision. A failure is never `unknown`.
-  store_claim(mvcc::backend_ptr store, lease const& owner, std::string const& name,
-              store_calls::put claim, call_options const& options, completion<std::uint64_t> then)
+  store_claim(mvcc::backend_ptr store, granted_claims_ptr granted, lease const& owner,
+              std::string const& name, store_calls::put claim, call_options const& options,
+              completion<std::uint64_t> then)
       : limits_(std::move(store), {options.timeout, cancellation{}}),
+        granted_(std::move(granted)),
         owner_(owner),
         put_(std::move(claim)),
         barrier_{reserved_key(name, "barriers/" + lease_in_hex(owner.id()))},
@@ -71,7 +164,14 @@ class store_claim : public std::enable_shared_from_this<store_claim> {
         },
         [self, next] { self->resolve(next); });
   }
-  void grant() { finish(static_cast<std::uint64_t>(revision_)); }
+  /// A registration passes its `request`; a lock is identified by its token.
+  void grant(std::uint64_t request = 0) {
+    auto const token = static_cast<std::uint64_t>(revision_);
+    granted_->abandon_if_stale(*owner_);
+    if (owner_->is_held())
+      granted_->add({owner_->id().value, request == 0 ? token : 0, request}, *owner_, key());
+    finish(token);
+  }
   void withdraw(call_status why) {
     if ((revision_ == 0 && !is_in_doubt_) || why == call_status::lease_expired ||
         !owner_->is_held())
@@ -86,6 +186,7 @@ class store_claim : public std::enable_shared_from_this<store_claim> {
   store_calls::put raise_barrier() const { return {barrier_.key, {}, put_.lease}; }
   void created(std::int64_t at, std::function<void()> const& next) {
     revision_ = at;
+    granted_->abandon_if_stale(*owner_);  // it could wait for a claim that it has released
     next();
   }
   void resolve(std::function<void()> const& next) {
@@ -122,6 +223,7 @@ class store_claim : public std::enable_shared_from_this<store_claim> {
   }
 
   store_steps limits_;
+  granted_claims_ptr granted_;
   std::optional<lease> owner_;
   store_calls::put put_;
   key_value barrier_;

@@ -79,8 +79,11 @@ class store_addition : public std::enable_shared_from_this<store_addition> {
   }
   void replace(key_value const& seen, std::int64_t revision) {
     auto const self = shared_from_this();
+    // After a restore, another value can have the same revision.
     store_calls::txn const request{
-        {store_calls::is_unchanged(seen)}, {store_calls::put{key_, new_value()}}, {lookup()}};
+        {store_calls::is_unchanged(seen), store_calls::has_value(key_, seen.value)},
+        {store_calls::put{key_, new_value()}},
+        {lookup()}};
     sent_ = steps_.store->clock().now();
     steps_.send_or_resolve(
         request,

@@ -20,8 +20,11 @@ namespace synod::inline SYNOD_ABI::coordination::detail {
 
 class store_locks final : public election_backend {
  public:
-  store_locks(mvcc::backend_ptr store, std::shared_ptr<lease_backend const> table)
-      : election_backend(std::move(table)), store_(std::move(store)) {}
+  store_locks(mvcc::backend_ptr store, std::shared_ptr<lease_backend const> table,
+              granted_claims_ptr granted)
+      : election_backend(std::move(table)),
+        store_(std::move(store)),
+        granted_(std::move(granted)) {}
 
   void acquire(lease const& owner, lock_calls::acquire const& call, call_options const& options,
                completion<std::uint64_t> then) const override {
@@ -31,12 +34,14 @@ class store_locks final : public election_backend {
     if (waits && !chosen.timeout) chosen.timeout = no_timeout;
     store_calls::put const key{call.name + "/" + claim_suffix(call.lease, call.request), call.value,
                                call.lease};
-    waiter{std::make_shared<store_claim>(store_, owner, call.name, key, chosen, std::move(then)),
+    waiter{std::make_shared<store_claim>(store_, granted_, owner, call.name, key, chosen,
+                                         std::move(then)),
            call.name, waits}
         .enqueue();
   }
   void release(lock_calls::release const& call, call_options const& options,
                completion<void> then) const override {
+    granted_->remove({.owner = call.lease.value, .token = call.token.value});
     holder const held{{store_, options, std::move(then)}, leases, call};
     held.find([steps = held.steps](key_value const& mine) {
       steps.write(store_calls::erase{{mine.key}}, steps.succeed());
@@ -162,6 +167,7 @@ class store_locks final : public election_backend {
   }
 
   mvcc::backend_ptr store_;
+  granted_claims_ptr granted_;
   lock_machine limits_;
 };
 

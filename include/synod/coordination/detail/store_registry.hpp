@@ -43,20 +43,24 @@ inline std::optional<instance> parse_instance(std::string const& service,
 
 class store_registry final : public registry_backend {
  public:
-  store_registry(mvcc::backend_ptr store, std::shared_ptr<lease_backend const> table)
-      : registry_backend(std::move(table)), store_(std::move(store)) {}
+  store_registry(mvcc::backend_ptr store, std::shared_ptr<lease_backend const> table,
+                 granted_claims_ptr granted)
+      : registry_backend(std::move(table)),
+        store_(std::move(store)),
+        granted_(std::move(granted)) {}
 
   void add(lease const& owner, registry_calls::add const& call, call_options const& options,
            completion<void> then) const override {
     if (!store_steps{store_, options, then}.accepts(limits_.validate(call))) return;
     auto const claim = std::make_shared<store_claim>(
-        store_, owner, call.service,
+        store_, granted_, owner, call.service,
         store_calls::put{key_of(call), format_instance(call.details), call.lease}, options,
         [then](reply<std::uint64_t> const& created) { then(created.status()); });
-    claim->create([claim] { claim->grant(); });
+    claim->create([claim, request = call.request] { claim->grant(request); });
   }
   void remove(registry_calls::add const& added, call_options const& options,
               completion<void> then) const override {
+    granted_->remove({.owner = added.lease.value, .request = added.request});
     store_steps const steps{store_, options, std::move(then)};
     steps.write(store_calls::erase{{key_of(added)}}, steps.succeed());
   }
@@ -83,7 +87,7 @@ class store_registry final : public registry_backend {
                         [=](watch_event const*) { read(steps, call, then); });
     });
   }
-  /// The version is a hash of the registrations' revisions.
+  /// The version is a hash of the registrations' revisions and keys: a restore repeats revisions.
   static instance_list list_of(std::string const& service, store_result const& found) {
     instance_list all;
     std::size_t const suffix = keys_of(service).key.size();
@@ -91,7 +95,9 @@ class store_registry final : public registry_backend {
     for (key_value const& each : found.items) {
       auto const details = parse_instance(service, each.value);
       if (!details || each.key.find('/', suffix) != std::string::npos) continue;
-      all.version += mix64(static_cast<std::uint64_t>(each.mod_revision));
+      auto hash = static_cast<std::uint64_t>(each.mod_revision);
+      for (char const c : each.key) hash = mix64(hash) + static_cast<unsigned char>(c);
+      all.version += mix64(hash);
       auto& listed = newest[details->address];
       if (each.mod_revision > listed.first) listed = {each.mod_revision, *details};
     }
@@ -100,6 +106,7 @@ class store_registry final : public registry_backend {
   }
 
   mvcc::backend_ptr store_;
+  granted_claims_ptr granted_;
   registry_machine limits_;
 };
 
