@@ -425,15 +425,19 @@ set(SYNOD_HEADERS
   synod/sim/detail/client_connection.hpp
   synod/sim/detail/machine_coverage.hpp
   synod/sim/detail/node_call_oracle.hpp
+  synod/sim/detail/node_client.hpp
+  synod/sim/detail/node_deployment.hpp
   synod/sim/detail/node_disk.hpp
   synod/sim/detail/node_facts.hpp
   synod/sim/detail/node_group.hpp
   synod/sim/detail/node_identity_oracle.hpp
   synod/sim/detail/node_machine.hpp
   synod/sim/detail/node_network.hpp
+  synod/sim/detail/node_number_oracle.hpp
   synod/sim/detail/node_operator.hpp
   synod/sim/detail/node_process.hpp
   synod/sim/detail/node_progress_oracle.hpp
+  synod/sim/detail/node_recovery.hpp
   synod/sim/detail/node_service.hpp
   synod/sim/detail/node_service_host.hpp
   synod/sim/detail/node_simulation.hpp
@@ -443,6 +447,17 @@ set(SYNOD_HEADERS
   synod/sim/simulate_options.hpp
   synod/store/backup_info.hpp
   synod/store/detail/backup_format.hpp
+  synod/coordination/detail/queue_offsets.hpp
+  synod/machine/detail/history_commands.hpp
+  synod/machine/detail/session_history.hpp
+  synod/machine/era.hpp
+  synod/machine/limit_visitor.hpp
+  synod/node/detail/initial_state_check.hpp
+  synod/replica/detail/history_entries.hpp
+  synod/service/era_options.hpp
+  synod/service/limits.hpp
+  synod/machine/detail/known_version.hpp
+  synod/node/detail/history_watch.hpp
   synod/machine/detail/execution.hpp
   synod/machine/detail/lease_table.ipp
   synod/machine/fallible.hpp
@@ -451,6 +466,7 @@ set(SYNOD_HEADERS
   synod/service/detail/channel.hpp
   synod/service/detail/enrollment.hpp
   synod/service/detail/erased_machine.hpp
+  synod/service/detail/fill_from_backup.hpp
   synod/service/detail/lease_keeper.hpp
   synod/service/detail/lease_keeper.ipp
   synod/service/detail/lease.ipp
@@ -594,6 +610,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/running_transaction.hpp
   synod/shard/detail/shard_calls.hpp
   synod/shard/detail/shard_key.hpp
+  synod/shard/detail/shard_limits.hpp
   synod/shard/detail/shard_machine.hpp
   synod/shard/detail/shard_map.hpp
   synod/shard/detail/shard_node.hpp

@@ -87,7 +87,7 @@ synod_group(shards shard shard_tcp)
 
 # The parts of the compiled library that a module uses. The others are header-only.
 set(parts_of_backends node local_cluster coordination)
-set(parts_of_coordination local_cluster coordination_handles)
+set(parts_of_coordination local_cluster coordination)
 set(parts_of_service local_cluster coordination_handles)
 set(parts_of_service_tcp node)
 set(parts_of_shard sharded coordination_handles)
@@ -312,6 +312,7 @@ if(SYNOD_TESTS_MUTANTS)
   endif()
   if(TEST service_tcp)
     synod_mutants(NAME service_tcp MUTANTS
+      recovery_begins_no_era era_skips_hooks
       OM07 appends_when_cut_off clients_of_any_machine compacts_at_every_start forgets_disks_of_newcomers
       founds_before_listening old_copies_start_again
       old_programs_join newcomers_get_retired_calls newcomers_start_once refusals_keep_the_address
@@ -330,6 +331,7 @@ if(SYNOD_TESTS_MUTANTS)
       proxy_repeats_everything proxy_repeats_what_is_late proxy_avoids_the_recovered)
   endif()
   synod_mutants(NAME coordination MUTANTS
+    queue_reuses_offsets leases_outlive_their_era
     anyone_may_unlock atomic_ignores_compares atomic_ignores_tokens counter_forgets_previous
     counter_ignores_version dead_waiter_gets_lock ended_lease_is_accepted failed_unlock_is_forgotten
     fence_admits_old_tokens guard_exits_before_release guard_ignores_loss instance_outlives_lease
@@ -350,6 +352,7 @@ if(SYNOD_TESTS_MUTANTS)
     synod_mutants(NAME backends MUTANTS
       claims_share_a_key deleted_waiter_gets_lock late_claim_is_accepted lost_addition_is_repeated
       nested_names_share_a_lock etcd_pages_read_latest etcd_repeats_lost_write etcd_watch_resumes_late
+      etcd_ignores_restore
       redis_never_reclaims redis_resends_as_new redis_resends_without_session redis_waiter_never_withdraws)
     set_property(TEST backends.mutants APPEND PROPERTY LABELS extra)
   endif()
@@ -370,7 +373,9 @@ if(SYNOD_TESTS_MUTANTS)
       stuck_shard_takes_all_calls tombstone_is_ignored txn_collects_unacknowledged txn_commits_without_record
       txn_expiry_ignores_locks txn_forgets_outcome_early txn_ignores_locks txn_prepared_times_out
       txn_query_ignores_locks txn_resolve_does_not_fence txn_skips_read_validation txn_snapshot_drops_locks
-      txn_unknown_is_aborted)
+      txn_unknown_is_aborted
+      mesh_admits_older_program partial_limit_is_done shard_initial_state_is_local shard_load_keeps_sessions
+      shard_load_skips_hooks shard_load_wakes_nobody sharded_restore_ignores_clock shards_upgrade_early)
   endif()
   synod_mutants(NAME store MUTANTS R24)
   synod_mutants(NAME file_log MUTANTS
@@ -383,6 +388,7 @@ if(SYNOD_TESTS_MUTANTS)
     lin_open_never_happens lin_orders_ties lin_repeats_are_one lin_settles_untold
     lin_writes_only_look)
   synod_mutants(NAME machine MUTANTS
+    initial_state_is_ignored era_keeps_sessions era_repeats_indexes upgrade_keeps_first_entries
     client_forgets_attempts client_leaves_late_copies
     frozen_deadlines_change frozen_tables_change frozen_values_change kv_refuses_ended_keys
     kv_compares_nothing kv_ends_one_command_late kv_keeps_what_has_no_life kv_keepttl_forgotten

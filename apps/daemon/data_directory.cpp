@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "apps/daemon/failure.hpp"
+#include "apps/tool/era_flags.hpp"
 #include "synod/adapters/detail/private_directory.hpp"
 #include "synod/adapters/files/file_log.hpp"
 #include "synod/adapters/random_bits.hpp"
@@ -122,13 +123,14 @@ void leave_alone(node_options const& options, event_log& out) {
   }
   synod::any_log log = open_data_directory(options, {}).log;
   std::string const at = to_text(options.own_address());
-  auto const wrong =
-      synod::go_on_alone(log, synod::node_id{options.id}, at, synod::adapters::random_bits());
+  auto const wrong = synod::go_on_alone(log, synod::node_id{options.id}, at,
+                                        synod::adapters::random_bits(), options.next_era);
   if (wrong.code != synod::errc::ok) {
     throw failure{exit_data, text_of(options.data, ": ", to_text(wrong), " ", log.last_error())};
   }
   out.info(text_of("from now on node ", options.id, " is a single-node cluster, at ", at,
                    ". Start it without --alone, and never start the others again"));
+  out.info(tool::era_report(options.next_era));
 }
 
 }  // namespace synod_daemon

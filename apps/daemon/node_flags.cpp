@@ -6,6 +6,7 @@
 #include <utility>
 #include "apps/tool/command_line.hpp"
 #include "apps/tool/decimal_options.hpp"
+#include "apps/tool/era_flags.hpp"
 #include "synod/version.hpp"
 
 namespace synod_daemon {
@@ -107,8 +108,10 @@ void describe_operation(CLI::App& line, node_options& o) {
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{65535}));
   tool::add_choice(line, "--store", o.store, "storage engine for a new log",
                    {{"files", store_kind::files}, {"rocksdb", store_kind::rocksdb}});
-  line.add_flag("--alone", o.alone,
-                "force a single-node cluster and exit; may lose acknowledged writes");
+  tool::add_era_flags(
+      line, o.next_era,
+      line.add_flag("--alone", o.alone,
+                    "force a single-node cluster and exit; may lose acknowledged writes"));
   line.add_option("--cluster", o.cluster, "cluster name; peers with another name are rejected")
       ->check([](std::string const& name) {
         bool const fits =

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 #include "apps/daemon/log.hpp"
+#include "synod/service/era_options.hpp"
 #include "synod/service/service_options.hpp"
 #include "synod/wire/peer_address.hpp"
 
@@ -44,6 +45,7 @@ struct node_options {
   bool joins = false;
   std::uint64_t replaces = 0;
   bool alone = false;
+  synod::era_options next_era;
   std::string cluster = "synod";
   log_level least = log_level::info;
   std::uint32_t election_timeout_ms = 1000;

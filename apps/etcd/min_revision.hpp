@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// --min-revision: keeps a restored cluster from issuing a revision twice.
+// --min-revision: advances the revision before clients are served.
 #pragma once
 
 #include <chrono>

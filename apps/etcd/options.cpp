@@ -114,7 +114,7 @@ std::optional<synod_daemon::exit_code> parse_options(int count, char const* cons
   flags.text("--auto-compaction-retention", kept, "AMOUNT",
              "history to keep: a period such as 30m, or a number of revisions; by default all");
   flags.text("--min-revision", min_revision, "NUMBER",
-             "after a restore: advance a lower revision to this one before serving clients; "
+             "advance a lower revision to this one before serving clients; "
              "keeps the keys, but discards the cluster's history");
   describe_limits(flags, into);
   flags.number("--client-timeout-ms", client_timeout_ms, 10, 86'400'000,

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "apps/tool/command_line.hpp"
+#include "apps/tool/era_flags.hpp"
 
 namespace synod_log {
 
@@ -24,6 +25,7 @@ class backup_commands {
   std::string directory_;
   std::string node_;
   std::string cluster_ = "synod";
+  synod::era_options era_;
   bool is_service_ = false;
   bool is_etcd_ = false;
 };

@@ -45,6 +45,7 @@ struct wishes {
   player plays = replay<raft::with<any_storage>>;
   std::string directory;
   std::string address;
+  era_options next_era;
   std::uint64_t from = 0;
   std::uint64_t most = 0;
   table::format how = table::format::text;
@@ -163,12 +164,14 @@ void leave_alone(wishes const& wanted) {
   any_log log = adapters::open_data(wanted.directory,
                                     {owner.cluster, owner.node, adapters::random_bits(), {}}, why);
   if (!log) throw bad_input{why};
-  if (error const wrong = go_on_alone(log, owner.node, wanted.address, adapters::random_bits());
+  if (error const wrong =
+          go_on_alone(log, owner.node, wanted.address, adapters::random_bits(), wanted.next_era);
       wrong.code != errc::ok) {
     throw bad_input{wanted.directory + ": " + to_text(wrong)};
   }
   std::cout << ::text::escaped(to_text(owner)) << " is now a single-node cluster, at "
-            << ::text::escaped(wanted.address) << ". Never start the others again.\n";
+            << ::text::escaped(wanted.address) << ". Never start the others again.\n"
+            << tool::era_report(wanted.next_era) << '\n';
 }
 
 void play_trace(wishes const& wanted) {
@@ -209,6 +212,7 @@ int main(int count, char** words) {
   tool::add_format(entries, wanted.how);
   alone.add_option("ADDRESS", wanted.address, "HOST:PORT on which the node listens for peers")
       ->required();
+  tool::add_era_flags(alone, wanted.next_era);
   auto& again = *command_line.add_subcommand("replay", "replay a node's trace on a consensus core");
   again.add_option("FILE", wanted.trace, "trace from synod-server --trace")->required();
   tool::add_choice(again, "--protocol", wanted.plays, "the node's consensus protocol",

@@ -22,6 +22,7 @@
 #include "synod/service/call_type.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "synod/service/future.hpp"
+#include "synod/service/limits.hpp"
 #include "synod/service/replicated.hpp"
 #include "synod/service/service_options.hpp"
 

@@ -23,6 +23,7 @@
 #include "synod/service/byte_calls.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "synod/service/future.hpp"
+#include "synod/service/limits.hpp"
 #include "synod/service/metrics.hpp"
 #include "synod/service/raft_on_any_log.hpp"
 #include "synod/service/replicated.hpp"
@@ -108,7 +109,7 @@ class basic_service : protected adapters::running_host {
 template <class Machine, class Core = raft::core<raft_on_any_log>>
 class service : public basic_service<detail::any_typed_machine>, public replicated<Machine> {
  public:
-  /// Runs in a thread of its own. `initial` is the same on all nodes. Throws `service_error`.
+  /// Runs in a thread of its own. `initial` only bootstraps a new cluster. Throws `service_error`.
   explicit service(service_options const& options, Machine initial = {})
       : basic_service(
             starts<Machine, Core>(options, {}, detail::erase_type<Machine>(std::move(initial)))),

@@ -29,8 +29,8 @@ namespace synod::inline SYNOD_ABI {
 template <class Machine>
 class sharded_service : private adapters::running_host, public sharded<Machine> {
  public:
-  /// Runs in its own thread. Every shard starts as a copy of `initial`, which must be the same on
-  /// all nodes. Throws `service_error`.
+  /// Runs in its own thread. Each shard of a new service starts as a copy of its first leader's
+  /// `initial`, so pass the same on all nodes. Throws `service_error`.
   explicit sharded_service(sharded_options const& options, Machine initial = {})
       : running_host(starter(options, initial)), sharded<Machine>(node_in(host()).router()) {}
 

@@ -110,12 +110,12 @@ TEST_CASE("Another version of the protocol is told so, however its hello goes on
   ear second;
   node two(io, identity(2), where, second);
   stranger s(io, where[1].at.port);
-  s.say(frame_kind::hello, std::uint32_t{9}, std::string("something new"));
+  s.say(frame_kind::hello, std::uint32_t{99}, std::string("something new"));
   REQUIRE(until(io, [&] { return s.first_kind() == frame_kind::refusal; }));
   auto const why = decode<peer_refusal>(scan_frame(s.heard, max_hello_bytes)->body);
   REQUIRE(why);
   CHECK(to_text(*why) ==
-        "another protocol version (9 instead of " + std::to_string(protocol_version) + ")");
+        "another protocol version (99 instead of " + std::to_string(protocol_version) + ")");
   CHECK(until(io, [&] { return s.is_closed(); }));
 }
 

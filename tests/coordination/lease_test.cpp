@@ -135,3 +135,14 @@ TEST_CASE("lease: limits, and a client that stops first") {
 }
 
 }  // namespace
+
+TEST_CASE("a lease of an earlier era lasts one more TTL", "[leases_outlive_their_era]") {
+  synod::lease_table table;
+  synod::grant_lease const grant{synod::seconds(10)};
+  auto const old = table.apply({}, grant).value();
+  synod::context const later{{5000}, synod::instant{} + synod::seconds(9), {}};
+  table.era_began(later, {5000});
+  CHECK_FALSE(table.apply(later, synod::renew_lease{old}));
+  CHECK((*table.apply(later, synod::remaining_ttl{old}) == grant.ttl));
+  CHECK(table.apply(later, synod::renew_lease{*table.apply(later, grant)}));
+}

@@ -34,21 +34,30 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   std::vector<std::byte> answer(one.max_response_bytes());
   std::vector<std::byte> other_answer(answer.size());
 
+  bool has_other_limits = false;  // set by the log
   auto log = std::as_bytes(std::span{data, size});
   for (std::uint64_t index = 1; !log.empty(); ++index) {
     auto const length = std::min(std::to_integer<std::size_t>(log.front()), log.size() - 1);
     auto const entry = log.subspan(1, length);
     log = log.subspan(1 + length);
     std::size_t const said = one.apply({index}, entry, answer);
-    check(said <= answer.size());
     check(other.apply({index}, entry, other_answer) == said);
+    if (one.max_response_bytes() > 2 << 20) return 0;
+    has_other_limits = has_other_limits || one.limits() != few || one.inner().limits() != limits;
+    check(said <= answer.size());
     check(std::equal(answer.data(), answer.data() + said, other_answer.data()));
-    check(one.inner().size() <= limits.max_keys && one.inner().bytes() <= limits.max_bytes);
+    answer.resize(one.max_response_bytes());
+    other_answer.resize(answer.size());
+    check(has_other_limits ||
+          (one.inner().size() <= limits.max_keys && one.inner().bytes() <= limits.max_bytes));
     check(one.halted().code == other.halted().code);
     if (one.halted().code != synod::errc::ok) return 0;  // the log of a newer program: a node stops
   }
   check(one == other && one.fingerprint() == other.fingerprint());
   check(one.next_deadline() == other.next_deadline());
+  auto const& history = sessions<kv>::history_access::of(one);
+  // The snapshot for older members has no settings.
+  if (!history.has_limits && (has_other_limits || history.initial_hash != 0)) return 0;
   std::vector<std::byte> saved;
   one.save(saved);
   check(other.restored(saved).value() == one);

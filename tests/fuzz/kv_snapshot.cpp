@@ -23,7 +23,11 @@ void refused_or_as_saved(M const& blank, std::span<std::byte const> bytes) {
   if (!read) return check(read.error().place <= bytes.size());
   std::vector<std::byte> again;
   read->save(again);
-  check(std::equal(again.begin(), again.end(), bytes.begin(), bytes.end()));
+  bool has_limits = false;  // which may be those of another program
+  if constexpr (requires { typename M::history_access; })
+    has_limits = M::history_access::of(*read).has_limits;
+  check(has_limits || std::equal(again.begin(), again.end(), bytes.begin(), bytes.end()));
+  if (read->max_response_bytes() > 2 << 20) return;
   M one = *read;
   M other = blank.restored(again).value();
   check(one == other && one.fingerprint() == other.fingerprint());

@@ -27,9 +27,10 @@ class Backups(ServerTest):
         subprocess.run(["tar", "-xzf", archive], cwd=self.folder, check=True)
         return "server.backup"
 
-    def restore(self, backup: object, name: str, *options: str) -> tuple[Server, str]:
+    def restore(self, backup: object, name: str, *options: str, floor: int = 0) -> tuple[Server, str]:
         peers = f"7=127.0.0.1:{free_ports(1)[0]}"
-        self.assertEqual(self.tool("restore", backup, f"{name}/data", peers).stderr, "")
+        era = ["--era-floor", str(floor)] if floor else []
+        self.assertEqual(self.tool("restore", backup, f"{name}/data", peers, *era).stderr, "")
         server = Server(self.folder / name, ["--id", "7", "--peers", peers, *options])
         self.addCleanup(server.wait)
         self.addCleanup(server.kill)
@@ -70,6 +71,36 @@ class Backups(ServerTest):
         server, _ = self.restore(self.fixture(1), "old")
         self.assertEqual(server.call("MGET", "in-snapshot", "in-log"), [b"1", b"2"])
 
+    def test_format_3_is_restored_with_its_era_and_limits(self) -> None:
+        server, _ = self.restore(self.fixture(3), "new", floor=4 * 10**15)
+        self.assertEqual(server.call("MGET", "in-snapshot", "in-log"), [b"1", b"2"])
+
+    def test_the_documented_fencing_token_rises_after_a_restore(self) -> None:
+        script = re.search(r'eval "(.*?)"', (ROOT / "docs/everyday-lock.md").read_text(), re.S)[1]
+        tokens = []
+        for name in "ab":
+            server, _ = self.restore(self.fixture(), name)
+            tokens += [int(server.call("EVAL", script, "2", lock, "token", "owner")) for lock in "xy"]
+            self.assertIsNone(server.call("EVAL", script, "2", "x", "token", "rival"))
+        self.assertEqual(tokens, sorted(set(tokens)))
+
+    def test_a_clock_behind_the_data_changes_nothing(self) -> None:
+        future = 8 * 10**15
+        server, peers = self.restore(self.fixture(), "future", "--backup-dir", self.folder, floor=future)
+        self.assertGreater(int(server.call("SYNOD", "SESSION", "OPEN", "60000")), future)
+        server.call("SYNOD", "BACKUP", "future")
+        server.kill()
+        server.wait()
+        before = self.tool("entries", "future/data").stdout
+        for command in (("restore", "future.backup", "data", peers), ("alone", "future/data", "127.0.0.1:1")):
+            self.assertIn("the clock is earlier", self.tool(*command).stderr)
+            self.assertIn("too low", self.tool(*command, "--era-floor", str(future)).stderr)
+            for bad in ("0", "-1", "1e3", str(2**53)):
+                self.assertIn("--era-floor", self.tool(*command, "--era-floor", bad).stderr)
+            self.assertEqual(self.tool("entries", "future/data").stdout, before)
+            self.assertFalse((self.folder / "data").exists())
+        self.restore("future.backup", "later", floor=future + 10**9)
+
     def test_a_backup_is_not_restored_for_another_program(self) -> None:
         for flag in ("--etcd", "--service"):
             done = self.tool("restore", flag, self.fixture(), "data", "1=127.0.0.1:1")
@@ -96,7 +127,7 @@ class Backups(ServerTest):
         trace = ["strace", "-f", "-o", "trace"]
         if not shutil.which("strace") or self.tool("--help", under=trace).returncode != 0:
             self.skipTest("strace does not work here")
-        restore = ("restore", self.fixture(), "data", "1=127.0.0.1:1")
+        restore = ("restore", self.fixture(), "data", "1=127.0.0.1:1", "--era-floor", "1000000")
         self.tool(*restore)
         complete = self.tool("entries", "data").stdout
         for call in ("flock", "getdents64", "fsync", "fdatasync", "pwrite64"):

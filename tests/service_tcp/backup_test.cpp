@@ -92,7 +92,7 @@ TEST_CASE("a backup without a quorum fails and leaves no file, also if the servi
 }
 
 TEST_CASE("a backup with any byte changed, missing or added is rejected") {
-  test::stored_fixture const here(GENERATE(as<char const*>{}, "backup-1", "backup-2"));
+  test::stored_fixture const here(GENERATE(as<char const*>{}, "backup-1", "backup-2", "backup-3"));
   std::string const intact = test::file_contents(here / "server.backup");
   auto const accepts = [](std::string const& bytes) {
     auto read = [&](std::uint64_t offset, std::span<std::byte> to) {

@@ -46,6 +46,13 @@ struct table {
     return {call.count};
   }
 };
+/// The same layout as `table`.
+struct faulty_table {
+  using calls = synod::calls<fill>;
+  std::unordered_map<int, int> held;
+
+  receipt apply(fill const& call) { return --held[0], receipt{call.count}; }
+};
 /// Has another member, a longer response and another iteration order.
 struct upgraded_table {
   using calls = synod::calls<fill>;
@@ -94,19 +101,19 @@ service_options abstaining(test::three_nodes const& three) {
   options.state_check_percent = 0;
   return options;
 }
-table holding(int value) { return {{{0, value}}}; }
 
 }  // namespace
 
 TEST_CASE("a diverged node stops, names the index, and starts again only by force") {
   test::three_nodes three;
   {
-    service<table> first{three.options(1), holding(1)};
+    service<faulty_table> first{three.options(1)};
     service<table> second{three.options(2)};
     auto third = std::make_unique<service<table>>(abstaining(three));
     auto const is_current = [](auto& node) { return node.metrics().protocol == protocol_version; };
     REQUIRE(eventually([&] { return is_current(first) && is_current(second); }));
     third.reset();
+    REQUIRE(second.call(fill{1}));
     REQUIRE(eventually([&] { return second.metrics().state_diverged != log_index{}; }));
     CHECK(second.call(fill{1}));  // an alarm does not stop calls
 

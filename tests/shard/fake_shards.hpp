@@ -155,12 +155,17 @@ class fake_world final : public synod::detail::scheduler,
       return;
     }
     std::size_t size = 0;
-    if (one->is_query) {
+    if (std::ranges::equal(one->bytes, sharding::limits_query)) {
+      size = synod::detail::respond(synod::machine::session_response{}, buffer());
+    } else if (one->is_query) {
       one->awaited = keys_of([&] { size = states_[g]->query(one->bytes, buffer()); });
       if (size == synod::no_answer_yet) return parked_[g].push_back(one);
     } else {
       ++entries;
+      synod::detail::has_history_rules = true;
       change(g, [&] { size = states_[g]->apply({{++index_}, now_, {1}}, one->bytes, buffer()); });
+      synod::detail::has_history_rules = false;
+      index_ = std::max(index_, states_[g]->loaded_era());
     }
     if (size > buffer().size()) return reject(one, call_status::response_too_large);
     after(delay(),

@@ -80,6 +80,8 @@ class world final : adapters::detail::node_driver {
       net.response_bytes = what.response.size();
     }
     void on_elected(group_id) override { ++net.elections; }
+    bool has_older_peers() const override { return false; }
+    void check_initial_state(group_id, group_sessions const&) override {}
     void on_change(group_id) override {}
     void report(std::string const& event) override { events.push_back(event); }
     void on_failure(failure_kind, std::string const& why) override { failure = why; }

@@ -104,7 +104,7 @@ TEST_CASE_METHOD(backed_up, "sharded restore: rejects the wrong service") {
   CHECK(restore_error(other).ends_with("another state machine, or of a newer version of it"));
   fake_store used;
   used.db.put(key(2), "mine").value();
-  CHECK(restore_error(used.service).ends_with("executed commands or been restored"));
+  CHECK(restore_error(used.service).ends_with("started with awaits_restore"));
   CHECK(used.contents() == values{{key(2), "mine"}});
 }
 

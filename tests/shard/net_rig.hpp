@@ -39,6 +39,7 @@ class net_rig {
   struct host {
     sharded_options options;
     std::uint64_t machine = 1;
+    state_factory make_state = shard_factory<flag_board>();
     std::unique_ptr<memory_storage> disk;
     shard_process* process = nullptr;
     std::string failure;
@@ -57,7 +58,7 @@ class net_rig {
     }
   }
   ~net_rig() {
-    for (shard_process& each : processes_) each.kill(false);
+    kill_all();
     CHECK(world.outcome().violation == "");
   }
 
@@ -67,10 +68,10 @@ class net_rig {
       host& one = hosts[id];
       shard_process& process = processes_.emplace_back(world, net, id);
       one.process = &process;
-      process.node = make_shard_node(
-          {process.alarms(), process, *one.disk, one.machine, shard_factory<flag_board>(),
-           [&one](service_error const& why) { one.failure = why.what(); }},
-          one.options);
+      process.node =
+          make_shard_node({process.alarms(), process, *one.disk, one.machine, one.make_state,
+                           [&one](service_error const& why) { one.failure = why.what(); }},
+                          one.options);
       auto const failed = process.node->start();
       one.failure = failed ? failed->what() : "";
     }
@@ -96,6 +97,9 @@ class net_rig {
     process.client = std::make_unique<remote_client>(process.alarms(), process, options, machine);
     REQUIRE(!process.client->start());
     return clients_.emplace_back(process.calls());
+  }
+  void kill_all() {
+    for (shard_process& each : processes_) each.kill(false);
   }
   void kill_newest() { processes_.back().kill(true); }
 

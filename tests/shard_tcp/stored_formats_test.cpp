@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// The directories and the backup that cf587d5 wrote in compatibility/fixtures/write_sharded.cpp.
+// The directories and the backup that cf587d5 and 0.2.0 wrote in
+// compatibility/fixtures/write_sharded.cpp.
 #include <cstdint>
 #include <filesystem>
 #include <memory>
@@ -112,8 +113,9 @@ synod::sharded_options node_options(std::uint64_t id, std::string const& peers,
 
 }  // namespace
 
-TEST_CASE("cf587d5: a sharded cluster continues from its directories") {
-  synod::test::stored_fixture const stored{"cf587d5-sharded"};
+TEST_CASE("a sharded cluster continues from its directories") {
+  synod::test::stored_fixture const stored{
+      GENERATE(as<char const*>{}, "cf587d5-sharded", "sharded-protocol-9")};
   REQUIRE(std::filesystem::exists(stored / "1/group-snapshot-1"));
   std::string const peers = peer_list(4);
   // Without node 1, shards 1 and 3 need the replicas that were moved to node 4.
@@ -134,8 +136,9 @@ TEST_CASE("cf587d5: a sharded cluster continues from its directories") {
   }
 }
 
-TEST_CASE("cf587d5: a sharded backup is restored") {
-  synod::test::stored_fixture const stored{"cf587d5-sharded"};
+TEST_CASE("a stored sharded backup is restored") {
+  synod::test::stored_fixture const stored{
+      GENERATE(as<char const*>{}, "cf587d5-sharded", "sharded-protocol-9")};
   synod::sharded_options options = node_options(1, peer_list(1), stored / "restored");
   options.replicas = 1;
   for (int const start : {1, 2}) {

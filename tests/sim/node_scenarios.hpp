@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "synod/service/go_on_alone.hpp"
 #include "synod/sim/detail/node_group.hpp"
+#include "synod/sim/detail/node_recovery.hpp"
 
 namespace synod::test {
 
@@ -39,10 +39,8 @@ class scripted_group {
     sim_.run_for(seconds(1));
     kill(1);
     kill(2);
-    auto const store = group_.slots[1].disk->store;
-    any_log log{store};
-    if (go_on_alone(log, {1}, "h:101", 77).code != errc::ok) return sim_.fail("recovery failed");
-    store->power_off(0);
+    if (node_sim::recover_by_force(sim_, *group_.slots[1].disk, "h:101").code != errc::ok)
+      return sim_.fail("recovery failed");
     for (int start = 0; start < 2; ++start) {
       restart(1);
       await("the recovered node to lead", [&] { return leads(1); });

@@ -46,6 +46,20 @@ constexpr char const* mutants[] = {"histories_mix",
                                    "calls_forget_attempts",
                                    "session_executes_again"};
 
+struct mutant_with_symptom {
+  char const* name;
+  char const* symptom;
+};
+/// These must cause a particular violation.
+constexpr mutant_with_symptom history_mutants[] = {
+    {"initial_state_is_ignored", "changes its outcome"},
+    {"recovery_begins_no_era", "after a restore"},
+    {"recovery_begins_no_era", "after a forced recovery"},
+    {"era_repeats_indexes", "`context::index`"},
+    {"era_repeats_indexes", "the session ID"},
+    {"era_skips_hooks", "the counter"},
+    {"era_keeps_sessions", "both the lost history and the new era"}};
+
 /// These must fail a script.
 constexpr char const* script_mutants[] = {
     "reused_ids_lead_early",          "recovered_joiner_never_leads",
@@ -54,40 +68,59 @@ constexpr char const* script_mutants[] = {
     "lagging_peers_fence_reused_ids", "joiners_elect_obsolete_nodes"};
 
 constexpr std::string_view required_coverage[] = {"bootstrap: all",
+                                                  "bootstrap: differing initial states",
                                                   "bootstrap: majority",
                                                   "bootstrap: never, after the first start",
                                                   "calls: done",
+                                                  "calls: done across a recovery",
                                                   "calls: done, ordered",
                                                   "calls: not done",
                                                   "calls: unknown",
+                                                  "change: a removed ID joins again",
                                                   "change: join",
                                                   "change: remove",
                                                   "change: replace",
-                                                  "change: a removed ID joins again",
+                                                  "change: set_limit",
                                                   "fault: broken link",
                                                   "fault: crash",
+                                                  "fault: forced recovery",
                                                   "fault: forgotten --join",
                                                   "fault: full disk",
                                                   "fault: late initial member",
                                                   "fault: nearly full disk",
                                                   "fault: partition",
                                                   "fault: restart",
+                                                  "fault: restart with another initial state",
+                                                  "fault: restore",
+                                                  "fault: restore of the same backup",
                                                   "fault: reverted disk",
                                                   "fault: slow link",
                                                   "fault: wiped disk",
                                                   "runs with two groups",
                                                   "seen: `never` rejects an empty disk",
+                                                  "seen: a backup",
                                                   "seen: a cluster with an ID outlasts a stray",
                                                   "seen: a command at a leader without a quorum",
+                                                  "seen: a command under a changed limit",
                                                   "seen: a fenced disk does not start",
+                                                  "seen: a joined node adopts the initial state",
                                                   "seen: a joined node serves",
                                                   "seen: a loss that no peer could know",
+                                                  "seen: a lost command ends as unknown",
+                                                  "seen: a member adopts the initial state",
+                                                  "seen: a node joins a recovered cluster",
                                                   "seen: a provisional history stops",
+                                                  "seen: a recovered node serves",
+                                                  "seen: a restore with a snapshot",
+                                                  "seen: a restore without a snapshot",
                                                   "seen: a snapshot installed",
                                                   "seen: a write rejected by the disk reserve",
+                                                  "seen: an initial state of several chunks",
                                                   "seen: fenced after losing acknowledged state",
                                                   "seen: fenced on a wiped disk",
                                                   "seen: fenced without --join",
+                                                  "seen: forced recovery rejects a non-member",
+                                                  "seen: numbers rise across a recovery",
                                                   "seen: progress after healing",
                                                   "seen: stopped by a full disk",
                                                   "seen: stopped by its removal",
@@ -157,8 +190,12 @@ int main(int argc, char** argv) {
   for (char const* name : script_mutants) {
     if (!fails_a_script(name)) status = 1;
   }
+  std::uint64_t const seeds = asked->seeds.value_or(50'000);
+  for (auto const& [name, symptom] : history_mutants) {
+    if (!nodes.find_mutant(name, asked->first, seeds, symptom)) status = 1;
+  }
   for (char const* name : mutants) {
-    if (!nodes.find_mutant(name, asked->first, asked->seeds.value_or(50'000))) status = 1;
+    if (!nodes.find_mutant(name, asked->first, seeds)) status = 1;
   }
   return status;
 }

@@ -118,13 +118,15 @@ struct simulator {
     return status;
   }
 
-  /// A seed counts only if it passes without the mutant.
-  bool find_mutant(char const* name, std::uint64_t first, std::uint64_t seeds) const {
+  /// A seed counts only if it passes without the mutant, and its violation contains `symptom`.
+  bool find_mutant(char const* name, std::uint64_t first, std::uint64_t seeds,
+                   std::string_view symptom = {}) const {
     std::cout << name << ": ";
     for (std::uint64_t seed = first; seed - first < seeds; ++seed) {
       mutant::chosen = mutant::id(name);
       std::string const violation = run(seed, {}).violation;
       mutant::chosen = 0;
+      if (violation.find(symptom) == std::string::npos) continue;
       if (violation.empty() || !run(seed, {}).violation.empty()) continue;
       print_verdict(seed, violation);
       return true;

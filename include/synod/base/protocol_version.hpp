@@ -9,7 +9,7 @@
 namespace synod::inline SYNOD_ABI {
 
 /// Of this program. It rises with everything new in messages, logs and snapshots.
-inline constexpr std::uint32_t protocol_version = 8;
+inline constexpr std::uint32_t protocol_version = 9;
 /// The programs of that version and of later ones work together with this one, so that a cluster
 /// can be upgraded node by node.
 inline constexpr std::uint32_t oldest_protocol_version = 5;
@@ -20,5 +20,7 @@ inline constexpr std::uint32_t amended_nodes_version = 6;
 inline constexpr std::uint32_t long_responses_version = 7;
 /// The first version with cluster IDs and the history checks of the handshake.
 inline constexpr std::uint32_t cluster_id_version = 8;
+/// The first version with limits in snapshots, `set_limit` and eras.
+inline constexpr std::uint32_t history_version = 9;
 
 }  // namespace synod::inline SYNOD_ABI

@@ -67,6 +67,8 @@ enum class call_status : std::uint8_t {
   too_few_zones,
   not_supported,
   permission_denied,
+  unknown_limit,
+  limit_out_of_range,
 };
 
 constexpr char const* name_of(call_status status) noexcept {
@@ -86,33 +88,44 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::query_threw: return "not done: the machine's query threw an exception";
     case call_status::out_of_order: return "not done: the call order could not be preserved";
     case call_status::over_quota:
-      return "not done: the state has reached its quota; delete data or raise quota_bytes";
+      return "not done: the state has reached its quota; delete data or raise quota_bytes on every "
+             "node";
     case call_status::disk_full:
       return "not done: a node's disk is nearly full (disk_reserve_bytes); delete data or add "
              "space";
     case call_status::too_many_clients:
       return "not done: too many connections; raise the service's max_clients or its ulimit -n";
     case call_status::too_many_sessions:
-      return "not done: too many sessions; raise the service's max_sessions";
+      return "not done: too many sessions; raise the service's max_sessions, and "
+             "sessions.max_sessions with set_limit if that is lower";
     case call_status::lease_expired: return "not done: the lease has expired or was revoked";
     case call_status::too_many_leases:
-      return "not done: too many leases; raise the lease table's max_leases";
+      return "not done: too many leases; raise leases.max_leases with set_limit";
     case call_status::invalid_ttl:
-      return "not done: the TTL is zero or above the lease table's max_ttl";
+      return "not done: the TTL is zero or too long; raise leases.max_ttl_ms with set_limit";
     case call_status::invalid_argument:
-      return "not done: an argument is empty, out of range or contradicts another";
+      return "not done: an argument is empty, out of range or contradicts another; set_limit "
+             "raises ranges such as locks.max_lock_delay_ms and services.max_weight";
     case call_status::not_found: return "not done: no such key, topic, group or name";
     case call_status::already_exists:
       return "not done: it already exists, or has different settings";
-    case call_status::name_too_long: return "not done: a name is longer than max_name_bytes";
+    case call_status::name_too_long:
+      return "not done: a name is too long; raise {locks,queues,counters,services}.max_name_bytes "
+             "with set_limit";
     case call_status::value_too_large:
-      return "not done: a key, value or message is longer than max_value_bytes";
+      return "not done: a key, value or message is too long; raise "
+             "{store,locks,queues,services}.max_value_bytes with set_limit, or split the data if "
+             "that is at its maximum";
     case call_status::too_many_operations:
-      return "not done: a transaction or batch exceeds max_operations or max_depth";
+      return "not done: a transaction or batch is too large; raise "
+             "{store,queues,transactions}.max_operations "
+             "or store.max_depth with set_limit";
     case call_status::too_many_keys:
-      return "not done: a command touches more keys than max_keys_per_command";
+      return "not done: a command touches too many keys; raise store.max_keys_per_command with "
+             "set_limit";
     case call_status::result_too_large:
-      return "not done: the result would exceed max_result_bytes; request less";
+      return "not done: the result would exceed max_result_bytes; request less, or raise that with "
+             "set_limit if it is below its maximum";
     case call_status::duplicate_key: return "not done: a transaction writes a key twice";
     case call_status::compacted:
       return "not done: the revision has been compacted; read the current state and continue from "
@@ -125,12 +138,14 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::stale_token:
       return "not done: the fencing token does not belong to a current holder";
     case call_status::too_many_waiters:
-      return "not done: too many holders and waiters; raise max_waiters";
+      return "not done: too many holders and waiters; raise {locks,queues}.max_waiters with "
+             "set_limit";
     case call_status::too_many_names:
-      return "not done: too many counters, topics, groups or instances; raise max_names or "
-             "max_groups";
+      return "not done: too many counters, topics, groups or instances; raise "
+             "{counters,queues,services}.max_names or queues.max_groups with set_limit";
     case call_status::queue_full:
-      return "not done: the topic is full; consume messages, or raise max_messages or max_bytes";
+      return "not done: the topic is full; consume messages, or raise its max_messages or "
+             "max_bytes with queue::configure";
     case call_status::stale_receipt:
       return "not done: the message was already acknowledged, or its delivery has expired";
     case call_status::sequence_gap:
@@ -138,12 +153,13 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::stale_producer:
       return "not done: the producer has expired or was replaced, or the retry is too old";
     case call_status::too_many_producers:
-      return "not done: too many producers; raise max_producers";
+      return "not done: too many producers; raise queues.max_producers with set_limit";
     case call_status::aborted: return "not done: a participant rejected the transaction";
     case call_status::shard_unavailable:
-      return "not done: a shard of the transaction did not respond in time";
+      return "not done: a shard of the transaction did not respond in time, or awaits a restore";
     case call_status::too_many_transactions:
-      return "not done: a shard has too many open transactions; raise max_transactions";
+      return "not done: a shard has too many open transactions; raise "
+             "transactions.max_transactions with set_limit";
     case call_status::wrong_shard:
       return "not done: the service has a different number of shards, or the key is in another "
              "shard";
@@ -154,6 +170,9 @@ constexpr char const* name_of(call_status status) noexcept {
       return "not done: this backend or state machine does not support the operation";
     case call_status::permission_denied:
       return "not done: wrong user or password, or the user lacks a permission";
+    case call_status::unknown_limit: return "not done: no such limit; list_limits has the names";
+    case call_status::limit_out_of_range:
+      return "not done: the value is outside the limit's range; list_limits has the ranges";
   }
   return "?";
 }

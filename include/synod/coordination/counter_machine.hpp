@@ -12,6 +12,8 @@
 #include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/name_rule.hpp"
 #include "synod/machine/cow_map.hpp"
+#include "synod/machine/era.hpp"
+#include "synod/machine/limit_visitor.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -57,6 +59,9 @@ struct counter_machine {
   SYNOD_LAZY fallible<counter_change> apply(counter_calls::add const& call);
   SYNOD_LAZY fallible<> apply(counter_calls::erase const& call);
   SYNOD_LAZY fallible<counter_value> query(counter_calls::get const& call) const;
+
+  SYNOD_LAZY void visit_limits(limit_visitor const& visit);
+  SYNOD_LAZY void era_began(context const& in, era const& begun);
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination

@@ -14,7 +14,9 @@
 #include "synod/coordination/lock_calls.hpp"
 #include "synod/machine/blocking.hpp"
 #include "synod/machine/cow_map.hpp"
+#include "synod/machine/era.hpp"
 #include "synod/machine/lease_table.hpp"
+#include "synod/machine/limit_visitor.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -80,6 +82,9 @@ struct lock_machine {
   SYNOD_LAZY void lease_ended(context const& in, lease_id ended);
   SYNOD_LAZY std::optional<instant> next_deadline() const;
   SYNOD_LAZY void expire(context const& in);
+
+  SYNOD_LAZY void visit_limits(limit_visitor const& visit);
+  SYNOD_LAZY void era_began(context const& in, era const& begun);
 
  private:
   using phase = detail::lock_phase;

@@ -18,11 +18,14 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/coordination/detail/queue_offsets.hpp"
 #include "synod/coordination/detail/queue_producers.hpp"
 #include "synod/coordination/detail/queue_topic.hpp"
 #include "synod/coordination/queue_calls.hpp"
 #include "synod/machine/blocking.hpp"
+#include "synod/machine/era.hpp"
 #include "synod/machine/lease_table.hpp"
+#include "synod/machine/limit_visitor.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -53,6 +56,8 @@ struct queue_machine {
   cow_map<std::pair<std::uint64_t, std::string>, bool> deadlines{};  ///< nanoseconds, then topic
   synod::detail::queue_receives receives{};
   synod::detail::queue_producers producers{};
+  static constexpr std::size_t synod_negotiated_members = 14;  ///< the rest waits for protocol 9
+  synod::detail::queue_offset_gaps<> offset_gaps{};
 
   // --- producing ---
 
@@ -96,6 +101,9 @@ struct queue_machine {
   SYNOD_LAZY std::optional<instant> next_deadline() const;
   SYNOD_LAZY void expire(context const& in);
 
+  SYNOD_LAZY void visit_limits(limit_visitor const& visit);
+  SYNOD_LAZY void era_began(context const& in, era const& begun);
+
  private:
   using topic_state = synod::detail::queue_topic;
   using group_state = synod::detail::queue_group;
@@ -131,10 +139,7 @@ struct queue_machine {
     sum.bytes += synod::detail::queued_bytes(one);
   }
 
-  topic_state& open_topic(std::string const& name) {
-    if (!topics.contains(name)) topics[name].settings = defaults;
-    return topics[name];
-  }
+  SYNOD_LAZY topic_state& open_topic(std::string const& name);
   SYNOD_LAZY std::vector<std::uint64_t> append(context const& in, std::span<outgoing const> all);
   template <class Action>
   fallible<> for_each_receipt(context const& in, std::vector<receipt> const& all, Action action) {

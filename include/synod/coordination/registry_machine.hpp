@@ -16,7 +16,9 @@
 #include "synod/coordination/detail/name_rule.hpp"
 #include "synod/machine/blocking.hpp"
 #include "synod/machine/cow_map.hpp"
+#include "synod/machine/era.hpp"
 #include "synod/machine/lease_table.hpp"
+#include "synod/machine/limit_visitor.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -87,6 +89,9 @@ struct registry_machine {
   SYNOD_LAZY void lease_ended(context const& in, lease_id ended);
   /// Checks the arguments against the limits, regardless of the state.
   SYNOD_LAZY fallible<> validate(registry_calls::add const& call) const;
+
+  SYNOD_LAZY void visit_limits(limit_visitor const& visit);
+  SYNOD_LAZY void era_began(context const& in, era const& begun);
 
  private:
   static constexpr wake_key observers{"synod.registry"};

@@ -18,7 +18,9 @@
 #include "synod/coordination/detail/store_versions.hpp"
 #include "synod/coordination/store_calls.hpp"
 #include "synod/machine/blocking.hpp"
+#include "synod/machine/era.hpp"
 #include "synod/machine/lease_table.hpp"
+#include "synod/machine/limit_visitor.hpp"
 #include "synod/machine/page.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::mvcc {
@@ -127,6 +129,9 @@ struct store_machine {
   SYNOD_LAZY void lease_ended(context const& in, lease_id ended);
   SYNOD_LAZY std::optional<instant> next_deadline() const;
   SYNOD_LAZY void expire(context const& in);
+
+  SYNOD_LAZY void visit_limits(limit_visitor const& visit);
+  SYNOD_LAZY void era_began(context const& in, era const& begun);
 
  private:
   static constexpr wake_key key_space{"store"};

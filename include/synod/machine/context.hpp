@@ -52,12 +52,16 @@ struct lease_lookup {
 // and encode a context, and queries have none.
 inline thread_local wake_sink* current_wake_sink = nullptr;
 inline thread_local lease_lookup const* current_leases = nullptr;
+// Whether all nodes apply the current command by the rules of `history_version`.
+inline thread_local bool has_history_rules = false;
 
 }  // namespace detail
 
 /// What a command may depend on beside itself and the machine's state; the same on all nodes.
 struct context {
-  log_index index;    ///< of the command in the log; it only grows, so it serves as a fencing token
+  /// Of the command in the log, plus the offset of the `era`. It only grows, so it serves as a
+  /// fencing token.
+  log_index index;
   instant now;        ///< replicated time: a leader's clock, never going back
   log_index session;  ///< who asks; 0: nobody with a session
   /// Of the machine: the highest that the programs of all nodes know (docs/upgrading.md).

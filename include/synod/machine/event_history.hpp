@@ -9,6 +9,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/blocking.hpp"
+#include "synod/machine/era.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -35,6 +36,8 @@ struct event_batch {
 ///     auto query(synod::events_after<change> const& e) const { return changes.query(e); }
 template <class Event>
 struct event_history {
+  using event_history_tag = void;
+
   std::uint64_t capacity = 1000;  ///< so many are kept, but at least one
   std::uint64_t last = 0;         ///< the index of the newest; 0: there was none
   std::deque<Event> kept{};
@@ -44,6 +47,12 @@ struct event_history {
     kept.push_back(std::move(event));
     ++last;
     while (kept.size() > capacity && kept.size() > 1) kept.pop_front();
+  }
+
+  /// Renumbers the kept events, so that every watch reports a gap. It runs automatically for a
+  /// direct member of a machine or part; call it from your own hook for any other history.
+  void era_began(context const&, era const& begun) {
+    if (last < begun.floor) last = begun.floor + kept.size();
   }
 
   /// Begins with the oldest that is kept, where those that were asked for are gone.

@@ -20,6 +20,7 @@
 #include "synod/machine/glob.hpp"
 #include "synod/machine/kv_commands.hpp"
 #include "synod/machine/kv_limits.hpp"
+#include "synod/machine/limit_visitor.hpp"
 #include "synod/machine/respond.hpp"
 #include "synod/machine/state_machine.hpp"
 #include "synod/reflect/fingerprint.hpp"
@@ -140,6 +141,16 @@ class kv {
   }
 
   kv_limits const& limits() const noexcept { return limits_; }
+  /// The sizes of a key and of a value can only be raised, so that stored data stays readable.
+  void visit_limits(limit_visitor const& visit) {
+    auto const raise = [&](char const* name, std::uint32_t& value) {
+      visit(name, value, value, value < 1U << 20 ? 1U << 20 : value);
+    };
+    visit("kv.max_keys", limits_.max_keys, 1, INT32_MAX);
+    visit("kv.max_bytes", limits_.max_bytes);
+    raise("kv.max_key_bytes", limits_.max_key_bytes);
+    raise("kv.max_value_bytes", limits_.max_value_bytes);
+  }
   /// How many keys there are.
   std::uint32_t size() const noexcept { return table_.size(); }
   /// Of all keys and values.

@@ -16,7 +16,9 @@
 #include "synod/machine/cow_map.hpp"
 #include "synod/machine/detail/execution.hpp"
 #include "synod/machine/detail/frozen_copy.hpp"
+#include "synod/machine/era.hpp"
 #include "synod/machine/fallible.hpp"
+#include "synod/machine/limit_visitor.hpp"
 #include "synod/machine/page.hpp"
 #include "synod/machine/part.hpp"
 #include "synod/reflect/time_types.hpp"
@@ -69,7 +71,8 @@ struct lease_table {
   std::uint64_t max_leases = 1'000'000;
   duration max_ttl = seconds(9'000'000'000);
   cow_map<lease_id, lease_info> live{};
-  cow_map<std::pair<std::uint64_t, std::uint64_t>, bool> by_deadline{};  ///< nanoseconds, then ID
+  /// By nanoseconds, then ID: whether the lease can be renewed.
+  cow_map<std::pair<std::uint64_t, std::uint64_t>, bool> by_deadline{};
   std::vector<lease_id> ended{};  ///< waiting for their hooks; empty between entries
 
   SYNOD_LAZY bool contains(lease_id id) const;
@@ -84,6 +87,11 @@ struct lease_table {
 
   SYNOD_LAZY std::optional<instant> next_deadline() const;
   SYNOD_LAZY void expire(context const& in);
+
+  SYNOD_LAZY void visit_limits(limit_visitor const& visit);
+  /// Every lease runs for one more TTL and cannot be renewed: its client may have acquired or
+  /// released anything in the lost history, and learns of that only by losing the lease.
+  SYNOD_LAZY void era_began(context const& in, era const& begun);
 
  private:
   SYNOD_LAZY void start(lease_id id, duration ttl, instant now);

@@ -22,17 +22,25 @@ enum class session_verb : std::uint8_t {
   protocol,
   amend_nodes,
   cluster_id,
+  // See detail/history_commands.hpp.
+  initial_state,
+  settings,
+  era,
+  set_limit,
+  list_limits,
 };
-constexpr session_verb last_value(session_verb) noexcept { return session_verb::cluster_id; }
+constexpr session_verb last_value(session_verb) noexcept { return session_verb::list_limits; }
 constexpr char const* name_of(session_verb what) noexcept {
-  constexpr char const* names[] = {"open",   "request", "keep_alive", "close",       "advance",
-                                   "direct", "nodes",   "protocol",   "amend_nodes", "cluster_id"};
+  constexpr char const* names[] = {"open",        "request",    "keep_alive",    "close",
+                                   "advance",     "direct",     "nodes",         "protocol",
+                                   "amend_nodes", "cluster_id", "initial_state", "settings",
+                                   "era",         "set_limit",  "list_limits"};
   return names[static_cast<int>(what)];
 }
 using synod::operator<<;
 
-/// Opens a session, whose id is the log index of this command. It ends when so much replicated time
-/// passes without a command of its own.
+/// Opens a session, whose id is the `context::index` of this command. It ends when so much
+/// replicated time passes without a command of its own.
 struct session_open {
   static constexpr session_verb verb = session_verb::open;
   duration timeout;

@@ -46,6 +46,17 @@ struct session_cluster_id {
   std::uint64_t expected = 0;
 };
 
+namespace detail {
+
+/// Begins an `era`; `stale` unless the floor rises. A `bad_command` until `history_version` is in
+/// force.
+struct session_era {
+  static constexpr session_verb verb = session_verb::era;
+  std::uint64_t floor = 0;
+};
+
+}  // namespace detail
+
 /// A command as one entry of a log.
 template <class Command>
 std::vector<std::byte> framed_command(Command const& command) {
@@ -62,3 +73,4 @@ BOOST_HANA_ADAPT_STRUCT(synod::machine::session_nodes, list);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::session_amend_nodes, list, instead_of);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::session_protocol, version);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::session_cluster_id, id, expected);
+BOOST_HANA_ADAPT_STRUCT(synod::machine::detail::session_era, floor);

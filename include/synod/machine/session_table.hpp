@@ -104,7 +104,7 @@ class session {
     }
   }
 
-  void add_to(synod::detail::fingerprint_fold& fold) const noexcept {
+  void add_to(auto& fold) const noexcept {
     fold.add(id_);
     fold.add(timeout_);
     fold.add(deadline_);

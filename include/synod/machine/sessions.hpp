@@ -9,6 +9,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/protocol_version.hpp"
 #include "synod/base/result.hpp"
+#include "synod/machine/detail/history_commands.hpp"
 #include "synod/machine/detail/session_snapshot.hpp"
 #include "synod/machine/respond.hpp"
 #include "synod/machine/session_commands.hpp"
@@ -57,6 +58,9 @@ concept bounds_its_responses = requires(M const& m) {
 template <state_machine Inner>
 class sessions {
  public:
+  /// For synod's replicas and nodes.
+  using history_access = detail::history_commands<sessions>;
+
   /// The default limits, around a default machine.
   sessions() = default;
 
@@ -74,9 +78,13 @@ class sessions {
 
   std::size_t apply(log_index index, std::span<std::byte const> command,
                     std::span<std::byte> out) noexcept {
+    if (progress_.has_new_limits) progress_.require_snapshot(index);
+    index.value += history_.index_offset;
     if (!command.empty() && command.front() == static_cast<std::byte>(session_verb::direct)) {
       return direct(index, command.subspan(1), out);
     }
+    if (command.size() == 1 && command.front() == static_cast<std::byte>(session_verb::list_limits))
+      return history_access::list_limits(*this, out);
     session_response const said = answer(index, command, out);
     bool const is_in_place = said.status != session_status::ok && !said.response.empty();
     return is_in_place ? respond_around(said, out) : synod::detail::respond(said, out);
@@ -96,6 +104,7 @@ class sessions {
     if (!nodes_.empty()) fold.add(nodes_);
     if (protocol_ != 0) fold.number(protocol_);
     if (cluster_id_ != 0) fold.number(cluster_id_);
+    if (history_.era_floor != 0) fold.number(history_.era_floor);
     fold.number(open_.size());
     open_.for_each([&](session const& each) { each.add_to(fold); });
     return fold.value();
@@ -105,7 +114,7 @@ class sessions {
   void save(std::vector<std::byte>& out) const
     requires saveable<Inner>
   {
-    detail::save(now_, nodes_, protocol_, cluster_id_, open_, out);
+    save_own(out);
     inner_.save(out);
   }
   /// Linear in the sessions and their responses, which are saved at once.
@@ -113,24 +122,31 @@ class sessions {
     requires freezable<Inner>
   {
     detail::frozen_sessions<decltype(inner_.freeze())> view{{}, inner_.freeze()};
-    detail::save(now_, nodes_, protocol_, cluster_id_, open_, view.own);
+    save_own(view.own);
     return view;
   }
-  /// What was saved, under the limits of this one. Errors, the place an offset into `bytes`:
-  /// `bad_input` (no snapshot, cut short, out of order), `too_large` (beyond a limit), and those of
-  /// `Inner`.
+  /// What was saved, under the limits of this one unless the log has recorded them. Errors, the
+  /// place an offset into `bytes`: `bad_input` (no snapshot, cut short, out of order), `too_large`
+  /// (beyond a limit), and those of `Inner`.
   result<sessions> restored(std::span<std::byte const> bytes) const
     requires saveable<Inner>
   {
-    auto read = detail::session_snapshot_reader{bytes, limits_}.read();
+    auto read =
+        detail::session_snapshot_reader<typename history_access::reader>{bytes, limits_}.read();
     if (!read) return read.error();
-    auto inner = inner_.restored(bytes.subspan(read->size));
+    auto inner =
+        detail::restored_with_limits(inner_, bytes.subspan(read->size), read->settings.limits);
     if (!inner) {
       error inside = inner.error();
       inside.place += read->size;
       return inside;
     }
     sessions whole{limits_, std::move(*inner)};
+    whole.limits_ = read->settings.sessions;
+    whole.history_ = read->history;
+    whole.progress_.is_unused = false;
+    whole.progress_.has_new_limits =
+        read->history.has_limits && !detail::load_limits(whole.inner_, read->settings.limits);
     whole.now_ = read->now;
     whole.nodes_ = std::move(read->nodes);
     whole.protocol_ = read->protocol;
@@ -141,6 +157,8 @@ class sessions {
 
   Inner const& inner() const noexcept { return inner_; }
   session_limits const& limits() const noexcept { return limits_; }
+  /// Its own, and those of `Inner`.
+  void visit_limits(limit_visitor const& visit) { history_access::visit_limits(*this, visit); }
   std::size_t open_sessions() const noexcept { return open_.size(); }
   /// Whether this request was executed, and a retry would get the stored response.
   bool has_reply(session_request const& request) const noexcept {
@@ -169,6 +187,7 @@ class sessions {
     if (SYNOD_MUTANT(old_program_goes_on, protocol_ > limits_.known_protocol, false)) {
       return detail::newer_program;
     }
+    if (progress_.halt.code != errc::ok) return progress_.halt;
     if constexpr (may_halt<Inner>) return inner_.halted();
     return {};
   }
@@ -180,6 +199,8 @@ class sessions {
   /// become.
   std::size_t max_response_bytes() const noexcept {
     std::size_t largest = limits_.max_reply_bytes;
+    if (history_access::is_in_force(*this) && largest < detail::limit_list_bytes)
+      largest = detail::limit_list_bytes;
     if constexpr (bounds_its_responses<Inner>) {
       std::size_t const inner = inner_.max_response_bytes();
       if (inner > largest) largest = inner;
@@ -190,6 +211,8 @@ class sessions {
   friend bool operator==(sessions const&, sessions const&) = default;
 
  private:
+  friend history_access;
+
   // Where the machine inside writes what may be kept. No state: all are equal.
   struct scratch {
     std::vector<std::byte> bytes;
@@ -200,6 +223,16 @@ class sessions {
   static constexpr bool has_buffer = requires(Inner const& m) { m.response_buffer(); };
 
   sessions(session_limits limits, Inner inner) : limits_(limits), inner_(std::move(inner)) {}
+
+  void save_own(std::vector<std::byte>& out) const {
+    std::vector<std::byte> history;
+    if (history_.has_limits || history_.era_floor != 0) {
+      detail::append(history, history_.era_floor, history_.era_index, history_.index_offset,
+                     history_.has_limits);
+    }
+    if (history_.has_limits) history_access::save_settings(*this, history);
+    detail::save(now_, nodes_, protocol_, cluster_id_, history, open_, out);
+  }
 
   static session_response answered(session_status status, log_index session = {}) noexcept {
     session_response response;
@@ -212,7 +245,8 @@ class sessions {
                           std::span<std::byte> out) noexcept {
     if (command.empty()) return answered(session_status::bad_command);
     auto const body = command.subspan(1);
-    switch (static_cast<session_verb>(command.front())) {
+    auto const verb = static_cast<session_verb>(command.front());
+    switch (verb) {
       case session_verb::open: return on<session_open>(index, body);
       case session_verb::request: return on<session_request>(index, body, out);
       case session_verb::keep_alive: return on<session_keep_alive>(index, body);
@@ -222,7 +256,13 @@ class sessions {
       case session_verb::amend_nodes: return take_nodes(body, true);
       case session_verb::protocol: return take_protocol(body);
       case session_verb::cluster_id: return answered(take_cluster_id(body));
-      case session_verb::direct: break;  // `direct` below
+      case session_verb::initial_state:
+      case session_verb::settings:
+      case session_verb::era:
+      case session_verb::set_limit:
+        return answered(history_access::apply(*this, index, verb, body));
+      case session_verb::list_limits:
+      case session_verb::direct: break;  // see `apply`
     }
     return answered(session_status::bad_command);
   }
@@ -234,6 +274,7 @@ class sessions {
   }
 
   session_response run(log_index index, session_open const& command) noexcept {
+    progress_.is_unused = false;
     if (command.timeout == duration{} || command.timeout > limits_.max_timeout) {
       return answered(session_status::bad_timeout);
     }
@@ -309,6 +350,8 @@ class sessions {
     auto const version = decode<std::uint32_t>(body);
     if (!version) return answered(session_status::bad_command);
     if (SYNOD_MUTANT(protocol_falls, *version > protocol_, true)) protocol_ = *version;
+    // An initial member has arrived late, with a program that reads only the earlier snapshots.
+    if (protocol_ != 0 && protocol_ < history_version) history_.has_limits = false;
     return answered(session_status::ok);
   }
   session_status take_cluster_id(std::span<std::byte const> body) noexcept {
@@ -336,9 +379,7 @@ class sessions {
     if (!is_read || from.at() != body.size() || list.empty() || list.size() > max_node_list_bytes) {
       return answered(session_status::bad_command);
     }
-    bool is_same = instead_of.size() == nodes_.size();
-    for (std::size_t i = 0; is_same && i < nodes_.size(); ++i) is_same = instead_of[i] == nodes_[i];
-    if (SYNOD_MUTANT(amends_any_list, compares && !is_same, false))
+    if (SYNOD_MUTANT(amends_any_list, compares && !detail::are_equal(instead_of, nodes_), false))
       return answered(session_status::stale);
     nodes_.assign(list.begin(), list.end());
     return answered(session_status::ok);
@@ -373,6 +414,7 @@ class sessions {
     bool const has_more =
         (has_buffer || protocol_ >= long_responses_version) && out.size() > response_head + most;
     if constexpr (has_buffer) SYNOD_EXPECTS(has_more, "sessions: the response buffer is too small");
+    if (!has_more) scratch_.bytes.resize(most);  // the log may have changed the limit
     auto const room = has_more ? out.subspan(response_head) : std::span{scratch_.bytes};
     std::size_t const size = apply_inner({index, now_, request.session}, request.command, room);
     reply.sequence = request.sequence;
@@ -383,8 +425,12 @@ class sessions {
 
   std::size_t apply_inner(context const& in, std::span<std::byte const> command,
                           std::span<std::byte> out) noexcept {
+    progress_.is_unused = false;
     if constexpr (applies_in_context<Inner>) {
-      return inner_.apply(in, command, out);
+      synod::detail::has_history_rules = history_access::is_in_force(*this);
+      std::size_t const size = inner_.apply(in, command, out);
+      synod::detail::has_history_rules = false;
+      return size;
     } else {
       return inner_.apply(in.index, command, out);
     }
@@ -420,6 +466,8 @@ class sessions {
   std::vector<std::byte> nodes_;
   std::uint32_t protocol_ = 0;
   std::uint64_t cluster_id_ = 0;
+  detail::session_history history_;
+  detail::history_progress progress_;
   session_table open_;
   Inner inner_{};
   scratch scratch_{std::vector<std::byte>(has_buffer ? 0 : limits_.max_reply_bytes)};

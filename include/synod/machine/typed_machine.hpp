@@ -26,7 +26,9 @@
 #include "synod/machine/detail/append.hpp"
 #include "synod/machine/detail/execution.hpp"
 #include "synod/machine/detail/frozen_copy.hpp"
+#include "synod/machine/detail/known_version.hpp"
 #include "synod/machine/detail/typed_checks.hpp"
+#include "synod/machine/limit_visitor.hpp"
 #include "synod/machine/part.hpp"
 #include "synod/machine/state_machine.hpp"
 #include "synod/reflect/encoding_budget.hpp"
@@ -36,34 +38,6 @@
 namespace synod::inline SYNOD_ABI {
 
 namespace detail {
-
-/// A `struct_layout` as a constant, so that it needs no function for each type.
-struct constant_layout {
-  bool is_retired = false;
-  std::span<std::uint32_t const> members{};
-
-  struct_layout copy() const { return {is_retired, {members.begin(), members.end()}}; }
-};
-template <class T>
-inline constexpr auto layout_numbers_of = member_layouts<T>();
-template <class T>
-inline constexpr constant_layout layout_of{false, layout_numbers_of<T>};
-template <>
-inline constexpr constant_layout layout_of<retired>{true};
-
-template <class... Calls>
-std::vector<struct_layout> layouts_of(calls<Calls...>) {
-  static constexpr std::array<constant_layout, sizeof...(Calls)> layouts{layout_of<Calls>...};
-  std::vector<struct_layout> all;
-  all.reserve(layouts.size());
-  for (constant_layout const& each : layouts) all.push_back(each.copy());
-  return all;
-}
-
-template <class Machine, class List>
-machine_version version_known(List list) {
-  return {declared_version<Machine>, layout_of<Machine>.copy(), layouts_of(list)};
-}
 
 // The numbers of the calls of the n-th part begin at n times this; those of the machine at 0.
 inline constexpr std::size_t numbers_per_list = 2048;
@@ -220,6 +194,14 @@ class typed_machine {
     requires detail::has_deadlines<Machine>
   {
     detail::run_expiry(machine_, with_version({index, now, {}}));
+  }
+
+  void era_began(context const& in, era const& begun) noexcept {
+    detail::run_era_hooks(machine_, with_version(in), begun);
+  }
+  void visit_limits(limit_visitor const& visit) {
+    detail::for_each_part(machine_, [&](auto& one) { detail::visit_limits_of(one.state, visit); });
+    detail::visit_limits_of(machine_, visit);
   }
 
   /// An error where this program would decide otherwise than those of other nodes did: it does not

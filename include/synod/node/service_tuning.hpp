@@ -22,7 +22,7 @@ struct service_tuning {
   /// Bytes that stand around a call in a message at most: its session, and the time.
   static constexpr std::size_t overhead = outstanding_calls::proposal_overhead + 64;
 
-  /// The same on all nodes, for all time: they decide what the machine refuses.
+  /// For a new cluster; afterwards the log has them, and `set_limit` changes them.
   machine::session_limits limits = {.max_sessions = 4096,
                                     .max_outstanding = machine::session_client::max_window,
                                     .max_reply_bytes = std::uint32_t{1} << 20};

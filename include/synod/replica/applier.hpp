@@ -25,6 +25,7 @@
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/state_machine.hpp"
 #include "synod/replica/answer.hpp"
+#include "synod/replica/detail/history_entries.hpp"
 #include "synod/replica/options.hpp"
 #include "synod/replica/parts.hpp"
 #include "synod/replica/snapshots.hpp"
@@ -49,12 +50,20 @@ class applier {
       : machine_(std::move(initial)),
         response_(make_buffer(machine_, o)),
         in_place_bytes_(o.snapshot_in_place_bytes),
+        logs_history_(o.logs_initial_state),
         snapshots_(detail::make_part<decltype(snapshots_)>(o)) {}
 
   Machine const& machine() const noexcept { return machine_; }
   log_index applied() const noexcept { return applied_; }
   /// The number of commands applied from the log, excluding those covered by a restored snapshot.
   std::uint64_t commands() const noexcept { return commands_; }
+  /// Whether the machine is still the constructor's argument, which the log is going to replace.
+  bool awaits_initial_state() const noexcept {
+    if constexpr (detail::keeps_history<Machine>) {
+      return logs_history_ && Machine::history_access::awaits_initial_state(machine_);
+    }
+    return false;
+  }
   waiting_list<requester>& waiting() noexcept { return waiting_; }
 
   /// Applies stored entries up to `upto`. Returns an error if the machine has halted, or could not
@@ -86,6 +95,7 @@ class applier {
         }
       }
       applied_ = piece.last;
+      fit_buffer();
     }
     return {};
   }
@@ -114,8 +124,10 @@ class applier {
   bool snapshot_is_due(bool sending, Store const& store) const noexcept
     requires takes_snapshots
   {
-    if (hold_.keeps_snapshot) return false;
-    return snapshots_.due(applied_, sending && !has_hold_) && applied_ >= store.base().index;
+    if (hold_.keeps_snapshot || awaits_initial_state()) return false;
+    bool const is_needed = snapshots_.at() < last_unrepeatable() && !snapshots_.in_progress();
+    return (is_needed || snapshots_.due(applied_, sending && !has_hold_)) &&
+           applied_ >= store.base().index;
   }
   /// Whether the machine is small enough to be saved in the replica's thread. A `freezable` machine
   /// is cheap to save in another thread, so its size estimate also includes the commands applied
@@ -135,6 +147,7 @@ class applier {
   {
     compact(store);
     if (snapshots_.in_progress() || (applied_ == snapshots_.at() && !has_failed_)) return false;
+    if (awaits_initial_state()) return false;
     if (applied_ < store.base().index) return false;  // a snapshot waits to be installed
     has_failed_ = false;
     snapshots_.began(info_of(applied_, store));
@@ -179,6 +192,7 @@ class applier {
   void compact(Store& store) noexcept
     requires takes_snapshots
   {
+    compact_unrepeatable(store);
     if (!snapshots_.in_progress()) return;
     std::optional<snapshot_info> const newest = store.snapshot();
     if (!newest || newest->at.index < snapshots_.at()) return;
@@ -205,6 +219,7 @@ class applier {
     requires takes_snapshots
   {
     std::swap(machine_, saved);
+    fit_buffer();
     applied_ = info.at.index;
     ++installed_;
     has_failed_ = false;
@@ -236,6 +251,28 @@ class applier {
     }
   }
 
+  /// The log may raise the machine's limits.
+  void fit_buffer() {
+    if constexpr (detail::keeps_history<Machine> && !shares_buffer) {
+      if (logs_history_ && response_.size() < machine_.max_response_bytes())
+        response_.resize(machine_.max_response_bytes());
+    }
+  }
+
+  log_index last_unrepeatable() const noexcept {
+    if constexpr (detail::keeps_history<Machine>) {
+      if (logs_history_) return Machine::history_access::last_unrepeatable(machine_);
+    }
+    return {};
+  }
+  void compact_unrepeatable(Store& store) noexcept
+    requires takes_snapshots
+  {
+    log_index const last = last_unrepeatable();
+    if (last == log_index{} || last <= store.base().index) return;
+    std::optional<snapshot_info> const newest = store.snapshot();
+    if (newest && last <= newest->at.index) store.compact(last);
+  }
   void compact_unheld(Store& store) noexcept
     requires takes_snapshots
   {
@@ -348,6 +385,7 @@ class applier {
   std::uint64_t failed_ = 0;
   std::uint64_t abandoned_ = 0;
   std::uint64_t in_place_bytes_;
+  bool logs_history_;
   log_hold hold_;
   log_index compact_to_;     // of a compaction that the hold delays; otherwise 0
   bool has_hold_ = false;    // `hold_log` is in use

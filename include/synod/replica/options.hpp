@@ -69,6 +69,9 @@ struct replica_options {
   /// Whether a leader sends every new commit index to all members immediately, so that they apply
   /// it without delay. All nodes, and the transport, must know `forwarded_type::commit_index`.
   bool broadcasts_commits = false;
+  /// For a `machine::sessions`: the first leader logs the initial state and the limits, and every
+  /// replica adopts them. A log that began without them is compacted once. Services set this.
+  bool logs_initial_state = false;
 
   friend constexpr bool operator==(replica_options const&, replica_options const&) = default;
 };

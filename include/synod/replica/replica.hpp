@@ -36,6 +36,7 @@
 #include "synod/replica/counters.hpp"
 #include "synod/replica/detail/commit_notices.hpp"
 #include "synod/replica/detail/follower_round.hpp"
+#include "synod/replica/detail/history_entries.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/replica/forwarding.hpp"
 #include "synod/replica/options.hpp"
@@ -408,6 +409,7 @@ class replica {
   }
 
  private:
+  static constexpr bool logs_history = collects && detail::keeps_history<Machine>;
   // Used instead of an empty optional, which g++ copies slowly (a store-forwarding stall).
   static constexpr instant never{~std::uint64_t{0}};
   // A core allows 64 outstanding writes, and a command batch with its time entry may need two. A
@@ -477,6 +479,9 @@ class replica {
     }
     do apply();
     while (backlog_ != 0);
+    if constexpr (logs_history) {
+      if (applier_.awaits_initial_state()) history_.save_initial_state(machine());
+    }
     return stopped();
   }
 
@@ -540,6 +545,7 @@ class replica {
           if (leads_) time_.clock.observe(machine().now(), now);
         }
         batcher_.applied(applied(), now);
+        if constexpr (logs_history) more |= log_history(now);
         if (batcher_.ready(now)) {
           flush(now);
           more = true;
@@ -570,6 +576,25 @@ class replica {
       if (!leads_) queries_.ask_again();
     }
     if constexpr (supports_follower_reads) notices_.clear();
+    if constexpr (logs_history) history_.begin_term();
+  }
+
+  /// Returns whether it appended an entry.
+  bool log_history(instant now) noexcept
+    requires logs_history
+  {
+    history_.free_if_adopted(machine());
+    if (!leads_ || !settings_.logs_initial_state ||
+        !history_.is_due(machine(), batcher_.under_way()))
+      return false;
+    bool has_older_peers = false;
+    if constexpr (requires { handler_->has_older_peers(); })
+      has_older_peers = handler_->has_older_peers();
+    auto const entry = history_.next(machine(), max_batch_bytes_, has_older_peers);
+    std::uint64_t const before = counters_.batches;
+    propose_to_core({{}, {entry, 1}}, now);
+    if (counters_.batches != before) history_.appended();
+    return counters_.batches != before;
   }
 
   // --- commands ---
@@ -584,6 +609,12 @@ class replica {
     }
     if (forward_unless_leader(forwarded_type::propose, who, entries.entries, entries.bytes, now)) {
       return;
+    }
+    if constexpr (logs_history) {
+      if (applier_.awaits_initial_state()) {
+        settle(now);
+        if (history_.blocks_commands(machine())) return refuse(who, refusal::full);
+      }
     }
     if constexpr (collects) {
       if (!batcher_.may_bypass(now)) {
@@ -748,7 +779,7 @@ class replica {
     });
     queries_.release(now, [&](requester const& who) { tell(who, no_answer()); });
     queries_.release_if_stale([&](requester const& who) { refuse(who, refusal::not_leader); });
-    if (!queries_.wants_round()) return false;
+    if (!queries_.wants_round() || (leads_ && applier_.awaits_initial_state())) return false;
     ++counters_.read_rounds;
     if constexpr (supports_follower_reads) {
       if (reads_as_follower()) {
@@ -970,6 +1001,7 @@ class replica {
   [[no_unique_address]] detail::part_if<supports_follower_reads, detail::follower_round>
       follower_round_;
   [[no_unique_address]] detail::part_if<supports_follower_reads, detail::commit_notices> notices_;
+  [[no_unique_address]] detail::part_if<logs_history, detail::history_entries<Machine>> history_;
   std::optional<node_id> subscribed_to_;  // for commit notices
   std::uint64_t installs_seen_ = 0;
 };

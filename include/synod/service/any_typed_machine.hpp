@@ -44,6 +44,8 @@ class any_typed_machine {
   }
   std::optional<instant> next_deadline() const noexcept { return held_->next_deadline(); }
   void expire(instant now, log_index index = {}) noexcept { held_->expire(now, index); }
+  void era_began(context const& in, era const& begun) noexcept { held_->era_began(in, begun); }
+  void visit_limits(limit_visitor const& visit) { held_->visit_limits(visit); }
   error halted() const noexcept { return held_->halted(); }
   std::uint64_t fingerprint() const noexcept { return held_->fingerprint(); }
   void save(std::vector<std::byte>& out) const { held_->save(out); }
@@ -87,6 +89,8 @@ class any_typed_machine {
     virtual std::size_t query(std::span<std::byte const>, std::span<std::byte>) const noexcept = 0;
     virtual std::optional<instant> next_deadline() const noexcept = 0;
     virtual void expire(instant, log_index) noexcept = 0;
+    virtual void era_began(context const&, era const&) noexcept = 0;
+    virtual void visit_limits(limit_visitor const&) = 0;
     virtual error halted() const noexcept = 0;
     virtual std::uint64_t fingerprint() const noexcept = 0;
     virtual void save(std::vector<std::byte>&) const = 0;
@@ -125,6 +129,10 @@ struct any_typed_machine::holder final : base {
   void expire([[maybe_unused]] instant now, [[maybe_unused]] log_index index) noexcept override {
     if constexpr (has_deadlines<Machine>) value.expire(now, index);
   }
+  void era_began(context const& in, era const& begun) noexcept override {
+    value.era_began(in, begun);
+  }
+  void visit_limits(limit_visitor const& visit) override { value.visit_limits(visit); }
   error halted() const noexcept override { return value.halted(); }
   std::uint64_t fingerprint() const noexcept override { return value.fingerprint(); }
   void save(std::vector<std::byte>& out) const override { value.save(out); }

@@ -14,6 +14,7 @@
 #include "synod/machine/typed_machine.hpp"
 #include "synod/reflect/encode.hpp"
 #include "synod/service/call_target.hpp"
+#include "synod/service/outstanding_call.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -42,7 +43,16 @@ struct call_type {
   void (*tell)(call_listener const& to, std::span<std::byte const> answer) = nullptr;
   call_number number = 0;  ///< its first two bytes
   bool allowed_when_full = false;
+  delivery command_delivery = delivery::exactly_once;
+
+  delivery how() const noexcept { return is_question ? delivery::question : command_delivery; }
 };
+
+/// `table` has the calls of the target's machine.
+inline call_type const& type_in(std::span<call_type const> table,
+                                untyped_call const& call) noexcept {
+  return call.type != nullptr ? *call.type : table[call.number];
+}
 
 template <class Call>
 consteval bool is_allowed_when_full() {

@@ -2,6 +2,7 @@
 // Forced recovery: a group has lost the disks of a majority, and one node goes on alone.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -21,6 +22,7 @@
 #include "synod/raft/core.hpp"
 #include "synod/service/any_log.hpp"
 #include "synod/service/detail/divergence_note.hpp"
+#include "synod/service/era_options.hpp"
 #include "synod/service/raft_on_any_log.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -37,11 +39,14 @@ inline bool keeps_term_and_vote(std::string_view protocol) noexcept {
 /// majority of them could still agree among themselves: never start them again.
 /// `entropy`: 64 random bits, so that each recovery of one backup is a cluster of its own.
 /// `Core` is the protocol of the log; the default also serves Paxos and Zab, which keep the same.
+/// It begins an `era`, so that no number of the lost history is issued again.
 ///
-/// Errors: `bad_option`, the log is of another protocol; `empty`, the log was never founded;
-/// `removed`, this node is not in its group; and those of the log.
+/// Errors: `bad_option`, the log is of another protocol, or the era's floor is out of range;
+/// `empty`, the log was never founded; `removed`, this node is not in its group; and those of the
+/// log.
 template <recoverable_by_force Core = raft::core<raft_on_any_log>>
-error go_on_alone(any_log& log, node_id self, std::string_view address, std::uint64_t entropy) {
+error go_on_alone(any_log& log, node_id self, std::string_view address, std::uint64_t entropy,
+                  era_options const& next_era) {
   std::string const own = name_of_protocol<Core>();
   std::string const noted = log.note(protocol_note).value_or(own);
   if (noted != own && !(keeps_term_and_vote(noted) && keeps_term_and_vote(own))) {
@@ -61,6 +66,9 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
   // A new ballot: the others may have other entries where these stand.
   entered_ballot const fresh = Core::next_ballot(held->hard);
   log_index end = held->runs.empty() ? held->base.index : held->runs.back().last;
+  auto const floor =
+      detail::choose_era_floor(next_era, std::max(detail::noted_era(log), end.value));
+  if (!floor) return floor.error();
   write_id number{held->life, 0};
   auto const append = [&](entry_kind kind, std::optional<membership> const& who, payload bytes) {
     end = next(end);
@@ -71,6 +79,14 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
     b.who = who;
     log.write(b, bytes, number);
   };
+
+  // First, so that an interrupted recovery cannot leave a single node without a new era.
+  if (SYNOD_MUTANT(recovery_begins_no_era, *floor != 0, false)) {
+    for (auto const& entry : {machine::framed_command(machine::session_protocol{history_version}),
+                              machine::framed_command(machine::detail::session_era{*floor})})
+      append(entry_kind::payload, {}, {entry, 1});
+    detail::note_era(log, *floor);
+  }
 
   membership alone;
   alone.add_voter(self);
@@ -92,6 +108,12 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
   if (log.note(detail::divergence_note)) log.put_note(detail::divergence_note, "");
   log.put_note(detail::history_note, std::to_string(entropy == 0 ? 1 : entropy));
   return log.sync();
+}
+
+/// Takes the era's floor from the system clock.
+template <recoverable_by_force Core = raft::core<raft_on_any_log>>
+error go_on_alone(any_log& log, node_id self, std::string_view address, std::uint64_t entropy) {
+  return go_on_alone<Core>(log, self, address, entropy, {});
 }
 
 }  // namespace synod::inline SYNOD_ABI

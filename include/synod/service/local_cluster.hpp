@@ -20,6 +20,7 @@
 #include "synod/service/detail/erased_machine.hpp"
 #include "synod/service/detail/local_nodes.hpp"
 #include "synod/service/exactly_once_client.hpp"  // released code may rely on this include
+#include "synod/service/limits.hpp"
 #include "synod/service/replicated.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -62,6 +62,8 @@ struct call_for_token;
 
 template <class Interface>
 class channel;
+template <class Machine>
+class limit_calls;
 
 template <class T>
 concept is_complete = requires { sizeof(T); };
@@ -162,6 +164,7 @@ class replicated {
  private:
   friend cancellable<Machine>;
   friend ordered<Machine>;
+  friend detail::limit_calls<Machine>;
   template <class Interface>
   friend class detail::channel;
 

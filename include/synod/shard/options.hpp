@@ -42,7 +42,7 @@ struct sharded_options {
   bootstrap_policy bootstrap = bootstrap_policy::majority;
   std::string peer_listen = {};
   std::uint32_t max_clients = 10'000;
-  /// For each shard. Fixed like `shards`.
+  /// For each shard of a new service, and the same on its initial nodes. `set_limit` changes it.
   std::uint32_t max_sessions = 32'768;
   /// A shard without requests stops its heartbeats after this time.
   clamped_duration sleep_after = seconds(2);
@@ -56,8 +56,11 @@ struct sharded_options {
   std::uint64_t snapshot_in_place_bytes = std::uint64_t{1} << 20;
   /// The nodes finish a transaction whose client has been silent for this long.
   clamped_duration abandon_after = seconds(3);
-  /// Fixed like `shards`.
+  /// For a new service, like `max_sessions`.
   transaction_limits transactions = {};
+  /// For the initial nodes of a service that a backup will be restored into: until then, commands
+  /// are rejected and queries wait. Otherwise the old service's clients would use the empty shards.
+  bool awaits_restore = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI

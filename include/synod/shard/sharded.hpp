@@ -5,10 +5,12 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <atomic>
+#include <concepts>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <source_location>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -18,6 +20,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/service/operation.hpp"
+#include "synod/shard/detail/shard_limits.hpp"
 #include "synod/shard/detail/shard_target.hpp"
 #include "synod/shard/detail/typed_participants.hpp"
 #include "synod/shard/shard_admin.hpp"
@@ -213,6 +216,26 @@ class sharded : public shard_admin {
   mutable std::map<std::uint32_t, std::unique_ptr<shard_handle>> handles_;
   mutable std::map<std::string, std::unique_ptr<shard_handle>> early_handles_;
 };
+
+/// The limits of each shard, with the lowest value where shards differ. Blocks. `not_understood`
+/// during a rolling upgrade.
+template <class Machine>
+reply<std::vector<limit_info>> list_limits(
+    sharded<Machine> const& service, call_options const& options = {},
+    std::source_location by = std::source_location::current()) {
+  return detail::sharding::shard_limits<>{detail::sharding::runner_of(service), options, by}.list();
+}
+
+/// Changes a limit by one log entry in each shard. Blocks, with the timeout for each of two steps.
+/// A rejection changes nothing. After `unknown`, only some shards may have the value: repeat it.
+template <class Machine, std::integral Number>
+reply<void> set_limit(sharded<Machine> const& service, std::string_view name, Number value,
+                      call_options const& options = {},
+                      std::source_location by = std::source_location::current()) {
+  if (std::cmp_less(value, 0)) return call_status::limit_out_of_range;
+  return detail::sharding::shard_limits<>{detail::sharding::runner_of(service), options, by}.set(
+      name, static_cast<std::uint64_t>(value));
+}
 
 }  // namespace synod::inline SYNOD_ABI
 

@@ -36,7 +36,7 @@ keyed_call<Call> on(std::string_view key, Call call) {
   return {std::string{key}, std::move(call)};
 }
 
-/// Per shard. They must be the same on all nodes.
+/// Per shard. `set_limit` changes them, as "transactions.max_transactions" and so on.
 struct transaction_limits {
   /// Transactions and calls that hold or await locks; separately, uncollected outcome records.
   std::uint32_t max_transactions = 16384;

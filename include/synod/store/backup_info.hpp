@@ -18,6 +18,9 @@ struct backup_info {
   std::string protocol;          ///< raft, paxos or zab
   std::uint64_t bytes = 0;       ///< the size of the file
   std::string program{};         ///< `service_tuning::program` of the source; empty in format 1
+  /// The era of a restore must begin above this: the time of the backup in microseconds since 1970,
+  /// or its `context::index` if that is higher. 0 before format 3.
+  std::uint64_t era_bound = 0;
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -28,15 +28,18 @@ using connection = synod::client<co::machine>;
 
 void print(auto const&... words) { ((std::cout << words << ' '), ...) << std::endl; }
 
-// Ends when the test closes its input.
+// Ends when the test closes its input. A line that is not empty names a backup to take.
 void node(std::vector<std::string> const& arguments) {
-  synod::service<co::machine> const running{{.id = std::stoull(arguments.at(1)),
-                                             .peers = arguments.at(2),
-                                             .data = arguments.at(4),
-                                             .clients = arguments.at(3),
-                                             .snapshot_entries = 100,
-                                             .events = {}}};
-  for (std::string line; std::getline(std::cin, line);) print(running.metrics().who_leads.leads);
+  synod::service<co::machine> running{{.id = std::stoull(arguments.at(1)),
+                                       .peers = arguments.at(2),
+                                       .data = arguments.at(4),
+                                       .clients = arguments.at(3),
+                                       .snapshot_entries = 100,
+                                       .events = {}}};
+  for (std::string line; std::getline(std::cin, line);) {
+    if (!line.empty()) running.backup(line);
+    print(running.metrics().who_leads.leads);
+  }
 }
 
 void restore(std::vector<std::string> const& arguments) {
@@ -129,6 +132,35 @@ void threads(connection& cluster) {
   for (std::thread& each : others) each.join();
 }
 
+// Outlives a restore. The first line of input follows the backup, and the second the restore.
+void survivor(connection& cluster) {
+  auto const owner = cluster.lease(1h).value();
+  co::queue const queues{cluster, {.lease = owner}};
+  co::store const data{cluster};
+  auto const source = queues.producer("source").value();
+  auto const jobs = queues.consumer("jobs", "workers");
+  auto const changes = data.watch(co::prefix("watched")).value();
+  print("ready");
+  std::cin.ignore();
+  auto const guard = co::mutex{cluster, "lost", {.lease = owner}}.lock().value();
+  source.produce(0, {"jobs", "", "lost"}).value();
+  auto const job = jobs.receive().value();
+  data.put("watched", "lost").value();
+  changes.next().value();
+  print("ready");
+  std::cin.ignore();
+  data.status().value();
+  data.put("watched", "new").value();
+  using synod::call_status;
+  print(
+      changes.next().status() == call_status::compacted,
+      cluster.call(synod::describe_lease{owner.id()}).done(),
+      cluster.call(synod::renew_lease{owner.id()}).status() == call_status::lease_expired,
+      cluster.call(co::lock_calls::check_token{guard.token()}).status() == call_status::stale_token,
+      jobs.acknowledge(job).status() == call_status::stale_receipt,
+      source.produce(1, {"jobs", "", "new"}).status() == call_status::stale_producer);
+}
+
 // Leaves state of every kind, before and after a snapshot, as in the fixture coordination-1.
 [[noreturn]] void fill(connection& cluster) {
   auto const owner = cluster.lease(1000h).value();
@@ -172,6 +204,7 @@ int main(int count, char** words) {
                                                            {"keys", keys},
                                                            {"threads", threads},
                                                            {"fill", fill},
+                                                           {"survivor", survivor},
                                                            {"describe", describe},
                                                            {"contents", stored_state::contents},
                                                            {"history", stored_state::history},

@@ -162,5 +162,42 @@ class Coordination(unittest.TestCase):
         for name, value in numbers(self.output("numbers")).items():
             self.assertGreaterEqual(value, NEXT_NUMBERS[name], name)
 
+    def test_protocol_9_keeps_its_limits_and_offsets(self):
+        """The topic had offsets 1 and 2 before its deletion. A limit had rejected one more message."""
+        self.unpack("protocol-9")
+        for folder in ("log", "snapshot"):
+            peer, self.servers = (f"127.0.0.1:{port}" for port in free_ports(2))
+            self.spawn("node", "1", f"1={peer}", self.servers, f"{self.data}/{folder}")
+            self.assertEqual(numbers(self.output("numbers"))["offset"], 3)
+
+    def restore(self, backup, name):
+        """Replaces the only node."""
+        self.nodes[1].kill()
+        self.nodes[1].wait()
+        peers, data = f"1=127.0.0.1:{free_ports(1)[0]}", f"{self.data}/{name}"
+        subprocess.run([PROGRAM, "restore", "1", peers, backup, data], check=True)
+        self.nodes[1] = self.spawn("node", "1", peers, self.servers, data)
+
+    def test_no_restore_repeats_a_number(self):
+        self.start_cluster(1)
+        ask(self.nodes[1], f"{self.data}/empty")
+        self.output("numbers")
+        ask(self.nodes[1], f"{self.data}/used")
+        issued = numbers(self.output("numbers"))
+        for n, backup in enumerate(("used", "used", "empty")):
+            self.restore(f"{self.data}/{backup}", f"restored-{n}")
+            before, issued = issued, numbers(self.output("numbers"))
+            for name in NEXT_NUMBERS:
+                self.assertGreater(issued[name], before[name], name)
+
+    def test_a_client_that_outlives_a_restore_is_notified(self):
+        self.start_cluster(1)
+        client = self.spawn("survivor", self.servers)
+        self.assertEqual(client.stdout.readline().strip(), "ready")
+        ask(self.nodes[1], f"{self.data}/backup")
+        self.assertEqual(ask(client), "ready")
+        self.restore(f"{self.data}/backup", "restored")
+        self.assertEqual(ask(client), "1 1 1 1 1 1")
+
 
 unittest.main()

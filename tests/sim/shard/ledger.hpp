@@ -40,6 +40,7 @@ struct ledger {
   bool has_expired = false;
   bool has_expired_under_lock = false;
   bool has_unpaired_hook = false;
+  std::uint64_t initial_variant = 0;  ///< all replicas must adopt the same
 
   /// Responds with the state before the change.
   fallible<account_state> apply(change_account const& change) {

@@ -36,7 +36,7 @@ constexpr char const* mutants[] = {
     "txn_forgets_outcome_early", "txn_resolve_does_not_fence",  "txn_commits_without_record",
     "txn_skips_read_validation", "txn_unknown_is_aborted",      "txn_snapshot_drops_locks",
     "txn_expiry_ignores_locks",  "sleep_stops_replicated_time", "follower_deletes_unknown_replica",
-    "move_reuses_generation"};
+    "move_reuses_generation",    "shard_initial_state_is_local"};
 
 std::vector<std::string> required_coverage() {
   std::vector<std::string> all{"change: add",
@@ -50,6 +50,7 @@ std::vector<std::string> required_coverage() {
                                "done: write",
                                "fault: a node is lost for good",
                                "fault: all nodes crash",
+                               "fault: another initial state",
                                "fault: client crash",
                                "fault: clock skew",
                                "fault: delayed request",
@@ -103,8 +104,16 @@ struct script {
   run_result (scripted_run::*body)();
   sharded_cluster_options shape;
   std::vector<char const*> mutants{};  ///< each must fail it
+  std::uint64_t seeds = 1;             ///< more, if the timing decides whether it reaches its case
 
-  run_result run() const { return (scripted_run{shape, {}}.*body)(); }
+  run_result run() const {
+    for (sharded_cluster_options seeded = shape;; ++seeded.seed) {
+      run_result outcome = (scripted_run{seeded, {}}.*body)();
+      if (!outcome.violation.empty())
+        outcome.violation += " (seed " + std::to_string(seeded.seed) + ")";
+      if (!outcome.violation.empty() || seeded.seed >= seeds) return outcome;
+    }
+  }
 };
 std::vector<script> scripts() {
   sharded_cluster_options const zoned{.nodes = 12, .shards = 32, .zones = 4};
@@ -127,7 +136,8 @@ std::vector<script> scripts() {
           {"delayed moves",
            &scripted_run::delay_moves,
            patient,
-           {"move_promotes_before_catch_up", "tombstone_is_ignored"}}};
+           {"move_promotes_before_catch_up", "tombstone_is_ignored"},
+           12}};
 }
 bool scripts_find_mutants() {
   bool are_all_found = true;

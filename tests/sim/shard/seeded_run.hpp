@@ -58,14 +58,22 @@ class seeded_run final : private state_observer {
     world_.trace(std::to_string(shape.nodes) + " nodes, " + std::to_string(shape.shards) +
                  " shards, " + std::to_string(setup.options.replicas) + " replicas");
     setup.latency = world_.up_to(milliseconds(15));
-    setup.make_state = [this, plain = setup.make_state](group_id shard, std::uint32_t shards) {
+    setup.make_state = [this](group_id shard, std::uint32_t shards) {
       // Before and after, since a replica that should not exist is soon deleted again.
       if (is_sampling_) oracle_.sample();
       world_.after({}, [this] { oracle_.sample(); });
-      return std::make_unique<tapped_state>(*plain(shard, shards), shard,
-                                            static_cast<state_observer&>(*this));
+      return std::make_unique<tapped_state>(*shard_factory(random_initial_state())(shard, shards),
+                                            shard, static_cast<state_observer&>(*this));
     };
     return setup;
+  }
+  /// For each start of a replica.
+  ledger random_initial_state() {
+    ledger initial;
+    if (!is_sampling_ || !world_.one_in(3)) return initial;
+    world_.count("fault: another initial state");
+    initial.initial_variant = world_.bits();
+    return initial;
   }
   void randomize(sharded_options& options) {
     options.election_timeout = milliseconds(500 + world_.below(500));

@@ -95,7 +95,7 @@ class call_host : public synod::detail::call_target,
 
   void submit(synod::detail::untyped_call const& call,
               synod::detail::call_listener listener) override {
-    synod::detail::call_type const& type = call.type != nullptr ? *call.type : types_[call.number];
+    synod::detail::call_type const& type = type_in(types_, call);
     std::size_t size = type.size(call.call);
     // Waiting queries must not lock out lease renewals and releases.
     call_status refused = why_refused(size, waiting_++, type.allowed_when_full ? 2 : 1);
@@ -116,9 +116,8 @@ class call_host : public synod::detail::call_target,
           if (call.scope->is_cancelled) refused = call_status::cancelled;
           scope = call.scope->id;
         }
-        delivery const how = type.is_question ? delivery::question : delivery::exactly_once;
         submitted_.push(std::span{bytes}.first(size),
-                        outstanding_call{how, {}, call.order, scope, size, listener, &type},
+                        outstanding_call{type.how(), {}, call.order, scope, size, listener, &type},
                         refused, call.timeout.value_or(limits_.timeout));
       }
     }

@@ -66,7 +66,8 @@ class client_host final : public call_host {
     what.type = forwarded_type::propose;
     what.number = id.value;
     what.entries = entries.entries;
-    ask(id, what, entries.bytes);
+    node_version_ >= history_version ? ask(id, what, entries.bytes)
+                                     : ask(id, what, for_older_node(entries));
   }
   void query(ticket id, std::span<std::byte const> question) noexcept override {
     forwarded_request what;
@@ -99,7 +100,8 @@ class client_host final : public call_host {
     bool const is_open = c.stage == detail::link_stage::open;
     if (kind == frame_kind::ready && !is_open) {
       c.open();
-      node_holds_queries_ = !body.empty();
+      auto const version = decode_prefix<std::uint32_t>(body);
+      node_version_ = version ? version->first : 0;
       calls_.set_connection_rejected(false);
       servers_[current_]->pause().reset();
       answered_at_ = now();
@@ -159,8 +161,23 @@ class client_host final : public call_host {
     calls_.on_answer(id, refused(refusal::not_leader));
   }
 
+  /// An older node disconnects a client that sends an entry about limits. As a malformed
+  /// keep-alive, the entry keeps its place in the proposal and gets the response `bad_command`.
+  static std::vector<std::byte> for_older_node(payload entries) {
+    std::vector<std::byte> bytes(entries.bytes.begin(), entries.bytes.end());
+    for (payload_reader each{entries}; !each.done();) {
+      auto const entry = each.next();
+      if (entry.empty() ||
+          static_cast<machine::session_verb>(entry[0]) < machine::session_verb::set_limit)
+        continue;
+      bytes[static_cast<std::size_t>(entry.data() - entries.bytes.data())] =
+          static_cast<std::byte>(machine::session_verb::keep_alive);
+    }
+    return bytes;
+  }
+
   bool send_if_supported(forwarded_type type, ticket id) noexcept {
-    if (!is_connected() || !node_holds_queries_) return true;
+    if (!is_connected() || node_version_ == 0) return true;
     forwarded_request what;
     what.type = type;
     what.number = id.value;
@@ -227,7 +244,7 @@ class client_host final : public call_host {
   bool has_asked_ = false;  // something waited already in the last turn
   instant answered_at_;     // or asked after a rest
   instant next_check_;
-  bool node_holds_queries_ = false;
+  std::uint32_t node_version_ = 0;  // from its `ready` frame; 0: it holds no queries
   bool is_in_trouble_ = false;
   report_once reports_;
 };

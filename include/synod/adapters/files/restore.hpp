@@ -7,6 +7,7 @@
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
+#include <algorithm>
 #include <string>
 
 #include "synod/adapters/detail/backup_file.hpp"
@@ -16,7 +17,7 @@
 #include "synod/node/checked_options.hpp"
 #include "synod/node/node_notes.hpp"
 #include "synod/node/service_tuning.hpp"
-#include "synod/raft/hard_state.hpp"
+#include "synod/service/detail/fill_from_backup.hpp"
 #include "synod/service/go_on_alone.hpp"
 #include "synod/service/service_options.hpp"
 #include "synod/store/backup_info.hpp"
@@ -42,45 +43,31 @@ inline void require_empty_directory(std::string const& path) {
   if (!names->empty()) adapters::detail::throw_backup_error(path, "the directory is not empty");
 }
 
-// `check(error)` throws on failure.
-backup_info fill_from_backup(any_log& log, std::string const& path, node_id self,
-                             auto const& check) {
-  membership alone;
-  alone.add_voter(self);
-  check(log.bootstrap(alone).error());
-  check(log.recover().error());
-  write_id id{log.current_life(), 0};
-  return adapters::detail::read_backup(path, [&](log_batch batch, payload bytes) {
-    ballot const term = batch.chunk ? batch.chunk->at.ballot : batch.entries->first.ballot;
-    batch.hard = raft::term_and_vote{term, {}}.to_hard_state();
-    if (batch.chunk) batch.who = alone;
-    ++id.sequence;
-    log.write(batch, bytes, id);
-    if (id.sequence % 16 != 0) return;
-    check(log.sync());  // limits memory
-    while (log.poll({})) continue;
-  });
-}
-
 }  // namespace detail
 
 /// Creates the first node of a new cluster, with a new cluster ID, from a backup. Pass the options
 /// that the node will start with: `data` is a missing or empty directory, and `peers` names this
 /// node only. Its ID, address and cluster name are free to choose. Throws `service_error`; nothing
-/// is written if the backup is damaged or from another `program`.
+/// is written if the backup is damaged or from another `program`, or if the clock is earlier than
+/// the backup.
 inline backup_info restore_backup(std::string const& path, service_options const& options,
-                                  std::string const& program = service_tuning{}.program) {
+                                  std::string const& program = service_tuning{}.program,
+                                  era_options next_era = {}) {
   namespace checked = adapters::detail;
   auto const nodes = checked::check(options);
   if (nodes.size() != 1)
     checked::refuse("peers", "a restore creates one node; the others join it afterwards");
   if (options.data.empty() || options.open_log)
     checked::refuse("data", "a restore needs a directory, and no `open_log`");
-  if (std::string const source = verify_backup(path).program;
-      !source.empty() && source != program) {
+  backup_info const verified = verify_backup(path);
+  if (std::string const& source = verified.program; !source.empty() && source != program) {
     checked::throw_backup_error(path, "this is a backup of '" + source + "', not of '" + program +
                                           "'; see --etcd and --service of `synod-log restore`");
   }
+  auto const floor =
+      detail::choose_era_floor(next_era, std::max(verified.era_bound, verified.index.value));
+  if (!floor) checked::throw_backup_error(path, detail::era_error_text(floor.error()));
+  next_era.floor = *floor;
   detail::require_empty_directory(options.data);
 
   node_id const self{options.id};
@@ -93,9 +80,10 @@ inline backup_info restore_backup(std::string const& path, service_options const
     checked::throw_backup_error(options.data, log.failure() ? log.last_error() : outcome.what);
   };
   log.put_note(wal::restoring_note, "1");
-  backup_info info = detail::fill_from_backup(log, path, self, check);
+  auto const read = [&](auto const& write) { return checked::read_backup(path, write); };
+  backup_info info = detail::fill_from_backup(log, self, read, check);
   log.put_note(protocol_note, info.protocol);
-  check(go_on_alone(log, self, to_text(nodes.front().at), adapters::random_bits()));
+  check(go_on_alone(log, self, to_text(nodes.front().at), adapters::random_bits(), next_era));
   log.committed({max_index});  // all of it, so that the old list of nodes is never acted on
   check(adapters::write_note(log, wal::restoring_note, ""));
   return info;

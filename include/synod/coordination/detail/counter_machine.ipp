@@ -29,10 +29,19 @@ SYNOD_LAZY_INLINE fallible<> counter_machine::apply(counter_calls::erase const& 
 
 SYNOD_LAZY_INLINE fallible<counter_value> counter_machine::query(
     counter_calls::get const& call) const {
+  if (auto const found = counters.find(call.name); found != counters.end()) return found->second;
   if (auto const valid = detail::accept_name(call.name, max_name_bytes); !valid)
     return valid.status();
-  auto const found = counters.find(call.name);
-  return found != counters.end() ? found->second : counter_value{};
+  return counter_value{};
+}
+
+SYNOD_LAZY_INLINE void counter_machine::visit_limits(limit_visitor const& visit) {
+  visit("counters.max_names", max_names);
+  visit("counters.max_name_bytes", max_name_bytes, 1, 16'384);
+}
+
+SYNOD_LAZY_INLINE void counter_machine::era_began(context const&, era const& begun) {
+  last_version = begun.advance(last_version);
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination

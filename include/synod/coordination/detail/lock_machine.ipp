@@ -66,7 +66,8 @@ SYNOD_LAZY_INLINE blocking<fallible<std::uint64_t>> lock_machine::query(
 
 SYNOD_LAZY_INLINE blocking<fallible<std::optional<leader_info>>> lock_machine::query(
     lock_calls::get_holder const& call) const {
-  if (auto const valid = detail::accept_name(call.name, max_name_bytes); !valid)
+  if (auto const valid = detail::accept_name(call.name, max_name_bytes);
+      !valid && !locks.contains(call.name))
     return valid.status();
   std::optional<leader_info> holder = oldest_holder(call.name);
   if (call.waits && holder == call.known) return wait_on(observers, call.name);
@@ -207,6 +208,17 @@ SYNOD_LAZY_INLINE void lock_machine::remove(context const& in, claim_key const& 
   claims.erase(key);
   grant_waiters(in, name);
   if (claim_after(name, 0) == nullptr) locks.erase(name);
+}
+
+SYNOD_LAZY_INLINE void lock_machine::visit_limits(limit_visitor const& visit) {
+  visit("locks.max_waiters", max_waiters);
+  visit("locks.max_name_bytes", max_name_bytes, 1, 16'384);
+  visit("locks.max_value_bytes", max_value_bytes, 0, 1'000'000);
+  visit("locks.max_lock_delay_ms", max_lock_delay, 0);
+}
+
+SYNOD_LAZY_INLINE void lock_machine::era_began(context const&, era const& begun) {
+  last_token = begun.advance(last_token);
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination

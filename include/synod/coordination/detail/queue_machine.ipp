@@ -25,9 +25,10 @@ SYNOD_LAZY_INLINE fallible<std::vector<std::uint64_t>> queue_machine::apply(
 
 SYNOD_LAZY_INLINE fallible<queue_calls::producer_position> queue_machine::apply(
     context const& in, queue_calls::open_producer const& call) {
-  if (auto const valid = check_name(call.name); !valid) return valid.status();
-  if (producers.by_name.size() >= max_producers && !producers.by_name.contains(call.name))
-    return call_status::too_many_producers;
+  if (!producers.by_name.contains(call.name)) {
+    if (auto const valid = check_name(call.name); !valid) return valid.status();
+    if (producers.by_name.size() >= max_producers) return call_status::too_many_producers;
+  }
   auto& opened = producers.keep_until(call.name, in.now + producer_ttl);
   opened.epoch = SYNOD_MUTANT(queue_reuses_epochs, ++producers.last_epoch, opened.epoch + 1);
   return queue_calls::producer_position{opened.epoch, opened.next_sequence};
@@ -169,7 +170,7 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::apply(queue_calls::create_group cons
   if (auto const valid = check_topic(call.topic, settings_of(topic)); !valid) return valid;
   if ((topic != nullptr ? topic->groups.size() : 0) >= max_groups)
     return call_status::too_many_names;
-  open_topic(call.topic).add_group(call.group);
+  open_topic(call.topic).add_group(call.group, offset_gaps.skipped_in(call.topic));
   return {};
 }
 
@@ -192,6 +193,8 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
   topic_state& topic = topics[call.topic];
   for (auto& each : topic.groups) each.second.end_receives(in, receives);
   deadlines.erase({topic.scheduled, call.topic});
+  if (SYNOD_MUTANT(queue_reuses_offsets, synod::detail::has_history_rules, false))
+    offset_gaps.erase(call.topic, topic.produced);
   topics.erase(call.topic);
   return {};
 }
@@ -200,7 +203,7 @@ SYNOD_LAZY_INLINE fallible<topic_statistics> queue_machine::query(
     queue_calls::describe_topic const& call) const {
   topic_state const* const topic = find_topic(call.topic);
   if (topic == nullptr) return call_status::not_found;
-  return topic->statistics();
+  return topic->statistics(offset_gaps.skipped_in(call.topic));
 }
 
 SYNOD_LAZY_INLINE std::vector<std::string> queue_machine::query(
@@ -252,6 +255,16 @@ SYNOD_LAZY_INLINE topic_settings const& queue_machine::settings_of(topic_state c
   return topic != nullptr ? topic->settings : defaults;
 }
 
+SYNOD_LAZY_INLINE auto queue_machine::open_topic(std::string const& name) -> topic_state& {
+  bool const is_new = !topics.contains(name);
+  topic_state& topic = topics[name];
+  if (is_new) {
+    topic.settings = defaults;
+    offset_gaps.create(name, topic.produced);
+  }
+  return topic;
+}
+
 SYNOD_LAZY_INLINE auto queue_machine::find_topic(std::string const& name) const
     -> topic_state const* {
   auto const found = topics.find(name);
@@ -284,7 +297,8 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::check_topic(std::string const& name,
   if (with.max_messages == 0 || with.max_bytes == 0 || with.visibility_timeout.count() <= 0 ||
       with.min_age.count() < 0 || (with.max_age.count() != 0 && with.max_age < with.min_age))
     return call_status::invalid_argument;
-  if (topics.size() >= max_names && !topics.contains(name)) return call_status::too_many_names;
+  if (topics.contains(name)) return {};
+  if (topics.size() >= max_names) return call_status::too_many_names;
   return check_name(name);
 }
 
@@ -415,6 +429,35 @@ SYNOD_LAZY_INLINE void queue_machine::dispatch(context const& in, std::string co
   if (due == topic.scheduled) return;
   deadlines.erase({std::exchange(topic.scheduled, due), name});
   if (due != topic_state::none) deadlines.insert({{due, name}, true});
+}
+
+SYNOD_LAZY_INLINE void queue_machine::visit_limits(limit_visitor const& visit) {
+  visit("queues.max_names", max_names);
+  visit("queues.max_groups", max_groups, 1, 4096);
+  visit("queues.max_name_bytes", max_name_bytes, 1, 16'384);
+  visit("queues.max_value_bytes", max_value_bytes, 1, largest_response);
+  visit("queues.max_operations", max_operations, 1, 100'000);
+  visit("queues.max_result_bytes", max_result_bytes, 1, largest_response);
+  visit("queues.max_waiters", max_waiters);
+  visit("queues.max_producers", max_producers);
+  visit("queues.producer_ttl_ms", producer_ttl);
+  visit("queues.defaults.max_messages", defaults.max_messages);
+  visit("queues.defaults.max_bytes", defaults.max_bytes);
+  visit("queues.defaults.max_deliveries", defaults.max_deliveries, 0);
+}
+
+SYNOD_LAZY_INLINE void queue_machine::era_began(context const&, era const& begun) {
+  offset_gaps.begin_era(begun);
+  for (auto const& each : decltype(topics){topics}) {
+    topic_state& topic = topics[each.first];
+    offset_gaps.skip(each.first, topic.produced, begun.advance(topic.produced));
+  }
+  receives.last_ticket = begun.advance(receives.last_ticket);
+  // A producer may have been replaced, or its latest messages lost. It learns that by opening
+  // again.
+  producers.last_epoch = begun.advance(producers.last_epoch);
+  for (auto const& each : decltype(producers.by_name){producers.by_name})
+    producers.by_name[each.first].epoch = producers.last_epoch;
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination

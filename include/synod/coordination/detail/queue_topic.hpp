@@ -45,8 +45,8 @@ struct queue_topic {
   coordination::topic_settings settings{};
   cow_map<std::uint64_t, queue_record> records{};
   std::map<std::string, queue_group> groups{};
-  queue_backlog unread{};  // of all records; a new group copies it instead of scanning them
-  std::uint64_t produced = 0;
+  queue_backlog unread{};      // of all records; a new group copies it instead of scanning them
+  std::uint64_t produced = 0;  // the last offset, including any that were skipped
   std::uint64_t bytes = 0;
   std::uint64_t dropped = 0;
   std::uint64_t sweep_from = none;  // records from here on may be acknowledged by all groups
@@ -57,7 +57,7 @@ struct queue_topic {
   /// Whether this group's acknowledgement would remove the record.
   SYNOD_LAZY bool is_freed_by(queue_group const& group, std::uint64_t offset, instant now) const;
 
-  SYNOD_LAZY void add_group(std::string const& name);
+  SYNOD_LAZY void add_group(std::string const& name, std::uint64_t skipped);
   SYNOD_LAZY std::uint64_t append(queue_receives& receives, coordination::outgoing const& one,
                                   instant now);
   /// Gives ready messages to a receive that holds none.
@@ -73,7 +73,7 @@ struct queue_topic {
   /// Handles at most `budget` messages, and subtracts them from it.
   SYNOD_LAZY void expire(queue_receives& receives, instant now, std::uint64_t& budget);
 
-  SYNOD_LAZY coordination::topic_statistics statistics() const;
+  SYNOD_LAZY coordination::topic_statistics statistics(std::uint64_t skipped) const;
 
  private:
   SYNOD_LAZY bool is_done(std::uint64_t offset, queue_group const* except = nullptr) const;

@@ -28,8 +28,8 @@ SYNOD_LAZY_INLINE bool queue_topic::is_freed_by(queue_group const& group, std::u
          (settings.min_age.count() == 0 || record(offset).produced_at + settings.min_age <= now);
 }
 
-SYNOD_LAZY_INLINE void queue_topic::add_group(std::string const& name) {
-  groups[name] = {unread, dropped, produced - records.size() - dropped};
+SYNOD_LAZY_INLINE void queue_topic::add_group(std::string const& name, std::uint64_t skipped) {
+  groups[name] = {unread, dropped, produced - skipped - records.size() - dropped};
 }
 
 SYNOD_LAZY_INLINE std::uint64_t queue_topic::append(queue_receives& receives,
@@ -106,8 +106,9 @@ SYNOD_LAZY_INLINE void queue_topic::expire(queue_receives& receives, instant now
   }
 }
 
-SYNOD_LAZY_INLINE coordination::topic_statistics queue_topic::statistics() const {
-  coordination::topic_statistics all{settings, produced, records.size(), bytes, dropped};
+SYNOD_LAZY_INLINE coordination::topic_statistics queue_topic::statistics(
+    std::uint64_t skipped) const {
+  coordination::topic_statistics all{settings, produced - skipped, records.size(), bytes, dropped};
   for (auto const& [name, group] : groups) {
     std::uint64_t const active = group.backlog.ready.size() + group.holds.size();
     all.groups[name] = {.ready = group.backlog.ready.size(),

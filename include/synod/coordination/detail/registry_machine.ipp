@@ -34,7 +34,8 @@ SYNOD_LAZY_INLINE void registry_machine::apply(context const& in,
 
 SYNOD_LAZY_INLINE blocking<fallible<instance_list>> registry_machine::query(
     registry_calls::list const& call) const {
-  if (auto const valid = detail::accept_name(call.service, max_name_bytes); !valid)
+  if (auto const valid = detail::accept_name(call.service, max_name_bytes);
+      !valid && !services.contains(call.service))
     return valid.status();
   instance_list all{.version = summary_of(call.service).version};
   if (call.known_version == all.version) return wait_on(observers, call.service);
@@ -82,6 +83,18 @@ SYNOD_LAZY_INLINE void registry_machine::record_change(context const& in,
   services[service] = {++last_version, bytes};
   if (bytes == 0) services.erase(service);
   in.wake(observers, service);
+}
+
+SYNOD_LAZY_INLINE void registry_machine::visit_limits(limit_visitor const& visit) {
+  visit("services.max_names", max_names);
+  visit("services.max_name_bytes", max_name_bytes, 1, 16'384);
+  visit("services.max_value_bytes", max_value_bytes, 0, 900'000);
+  visit("services.max_result_bytes", max_result_bytes, 1, 1'000'000);
+  visit("services.max_weight", max_weight, 1, 10'000);
+}
+
+SYNOD_LAZY_INLINE void registry_machine::era_began(context const&, era const& begun) {
+  last_version = begun.advance(last_version);
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination

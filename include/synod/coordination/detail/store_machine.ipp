@@ -94,7 +94,7 @@ SYNOD_LAZY_INLINE fallible<store_status> store_machine::apply(context const& in,
 
 SYNOD_LAZY_INLINE bool store_machine::query(store_calls::changed_since const& request) const {
   if (request.revision >= data.revision()) return false;
-  return request.revision < compacted.retained ||
+  return request.revision < std::max(compacted.retained, imported_revision) ||
          std::any_of(
              request.keys.begin(), request.keys.end(),
              [&](std::string const& key) {
@@ -117,7 +117,8 @@ SYNOD_LAZY_INLINE fallible<store_result> store_machine::query(
     store_calls::next_page const& call) const {
   if (is_importing) return call_status::busy;
   if (call.rest > data.next) return call_status::future_revision;
-  if (call.rest.revision <= compacted.retained) return call_status::compacted;
+  if (call.rest.revision <= std::max(compacted.retained, imported_revision))
+    return call_status::compacted;
   if (!call.after.empty() &&
       (!call.request.keys.contains(call.after) || data.find(call.after, call.rest) == nullptr))
     return call_status::invalid_argument;
@@ -234,6 +235,22 @@ SYNOD_LAZY_INLINE not_yet_type store_machine::wait_for_change(key_range const& k
   if (keys.end.empty()) return wait_on(key_space, keys.key);
   return wait_on_range(key_space, keys.key,
                        keys.is_unbounded() ? std::string_view{} : std::string_view{keys.end});
+}
+
+SYNOD_LAZY_INLINE void store_machine::visit_limits(limit_visitor const& visit) {
+  visit("store.max_value_bytes", max_value_bytes, 1, 520'000);
+  visit("store.max_operations", max_operations, 1, 65'536);
+  visit("store.max_depth", max_depth, 1, 30);
+  visit("store.max_keys_per_command", max_keys_per_command);
+  visit("store.max_result_bytes", max_result_bytes, 1, 1'000'000);
+  visit("store.retained_revisions", retained_revisions, 0);
+  visit("store.retained_bytes", retained_bytes, 0);
+  visit("store.compaction_grace_ms", compaction_grace, 0);
+}
+
+SYNOD_LAZY_INLINE void store_machine::era_began(context const& in, era const& begun) {
+  advance_to(in,
+             static_cast<std::int64_t>(begun.advance(static_cast<std::uint64_t>(data.revision()))));
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination

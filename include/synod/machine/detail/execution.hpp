@@ -12,6 +12,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/machine/detail/typed_checks.hpp"
+#include "synod/machine/era.hpp"
 #include "synod/machine/fallible.hpp"
 #include "synod/machine/part.hpp"
 
@@ -143,6 +144,24 @@ decltype(auto) run_query(Machine const& machine, Call const& call) {
   } else {
     return receiver.query(call);
   }
+}
+
+/// Runs the hooks of the parts and of the machine, and of each `event_history` among their members.
+template <class Machine>
+void run_era_hooks(Machine& machine, context const& in, era const& begun) {
+  lease_scope const scope{machine};
+  for_each_in_context(machine, in, [&]<class State>(State& one, context const& own) {
+    if constexpr (is_open<State>) {
+      members_of<State>::all_of(one,
+                                [&]<class Member>(char const*, [[maybe_unused]] Member& member) {
+                                  if constexpr (requires { typename Member::event_history_tag; })
+                                    member.era_began(own, begun);
+                                  return true;
+                                });
+    }
+    detail::run_era_hook(one, own, begun);
+  });
+  detail::run_lease_hooks(machine, in);
 }
 
 /// Leases end first, so that no part hands something to a client whose lease is also due.

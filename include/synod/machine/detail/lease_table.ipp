@@ -27,7 +27,11 @@ SYNOD_LAZY_INLINE fallible<duration> lease_table::apply(context const& in,
                                                         renew_lease const& request) {
   if (!contains(request.id)) return call_status::lease_expired;
   lease_info const old = live[request.id];
-  by_deadline.erase({old.deadline.ns, request.id.value});
+  auto const scheduled = by_deadline.find({old.deadline.ns, request.id.value});
+  if (scheduled != by_deadline.end()) {
+    if (!scheduled->second) return call_status::lease_expired;
+    by_deadline.erase(scheduled);
+  }
   start(request.id, old.ttl, SYNOD_MUTANT(renewals_accumulate, in.now, old.deadline));
   return old.ttl;
 }
@@ -76,6 +80,20 @@ SYNOD_LAZY_INLINE void lease_table::end(context const& in, lease_id id) {
   live.erase(id);
   ended.push_back(id);
   in.wake(detail::ended_leases, id);
+}
+
+SYNOD_LAZY_INLINE void lease_table::visit_limits(limit_visitor const& visit) {
+  visit("leases.max_leases", max_leases);
+  visit("leases.max_ttl_ms", max_ttl);
+}
+
+SYNOD_LAZY_INLINE void lease_table::era_began(context const& in, era const&) {
+  by_deadline = {};
+  for (auto const& [id, info] : std::exchange(live, {})) {
+    start(id, info.ttl, in.now);
+    by_deadline[{(in.now + info.ttl).ns, id.value}] =
+        SYNOD_MUTANT(leases_outlive_their_era, false, true);
+  }
 }
 
 }  // namespace synod::inline SYNOD_ABI

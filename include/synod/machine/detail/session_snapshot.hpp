@@ -9,6 +9,7 @@
 #include "synod/base/protocol_version.hpp"
 #include "synod/base/result.hpp"
 #include "synod/machine/detail/append.hpp"
+#include "synod/machine/detail/session_history.hpp"
 #include "synod/machine/session_table.hpp"
 #include "synod/reflect/decode.hpp"
 
@@ -20,13 +21,14 @@ inline constexpr error newer_program{
     "sessions: the cluster has been upgraded past this version; run the newer program", 0};
 
 /// A snapshot is this, in the later formats the list of nodes and the protocol's version,
-/// the cluster ID (from protocol 8 on),
+/// the cluster ID (from protocol 8 on), the `session_history` with its settings,
 /// `sessions` sessions by their ids, each followed by its replies by their sequence, and the
 /// snapshot of the machine inside.
 struct session_snapshot_head {
   static constexpr std::uint8_t plain = 1;  // as long as the log has said nothing of either
   static constexpr std::uint8_t with_nodes = 2;
   static constexpr std::uint8_t with_protocol = 3;  // and nodes, perhaps none
+  static constexpr std::uint8_t with_history = 4;   // and the protocol, perhaps 0
   std::uint8_t format = plain;
   instant now;
   std::uint32_t sessions = 0;
@@ -45,40 +47,44 @@ struct session_snapshot_reply {
 };
 
 // Member by member: what describes a struct is dear to compile.
-inline void append(std::vector<std::byte>& out, session_snapshot_head const& head) {
+void append_members(auto& out, session_snapshot_head const& head) {
   append(out, head.format, head.now.ns, head.sessions);
 }
-inline void append(std::vector<std::byte>& out, session_snapshot_entry const& entry) {
+void append_members(auto& out, session_snapshot_entry const& entry) {
   append(out, entry.id, entry.timeout.ns, entry.deadline.ns, entry.first_outstanding,
          entry.replies);
 }
-inline void append(std::vector<std::byte>& out, session_snapshot_reply const& reply) {
+void append_members(auto& out, session_snapshot_reply const& reply) {
   append(out, reply.sequence, reply.status, reply.bytes);
 }
 
-inline void save(session const& which, std::vector<std::byte>& out) {
+void save(session const& which, auto& out) {
   std::uint32_t replies = 0;
   which.for_each_reply([&](stored_reply const&) {
     replies += SYNOD_MUTANT(session_snapshot_lacks_replies, 1u, 0u);
   });
-  append(out, session_snapshot_entry{which.id(), which.timeout(), which.deadline(),
-                                     which.first_outstanding(), replies});
+  append_members(out, session_snapshot_entry{which.id(), which.timeout(), which.deadline(),
+                                             which.first_outstanding(), replies});
   which.for_each_reply([&](stored_reply const& reply) {
     if (replies == 0) return;
-    append(out, session_snapshot_reply{reply.sequence, reply.status, reply.bytes});
+    append_members(out, session_snapshot_reply{reply.sequence, reply.status, reply.bytes});
   });
 }
 
-inline void save(instant now, std::span<std::byte const> nodes, std::uint32_t protocol,
-                 std::uint64_t cluster_id, session_table const& open, std::vector<std::byte>& out) {
+/// `history` is empty for the earlier formats.
+void save(instant now, std::span<std::byte const> nodes, std::uint32_t protocol,
+          std::uint64_t cluster_id, std::span<std::byte const> history, session_table const& open,
+          auto& out) {
   using head = session_snapshot_head;
-  std::uint8_t const format = protocol != 0    ? head::with_protocol
+  std::uint8_t const format = !history.empty() ? head::with_history
+                              : protocol != 0  ? head::with_protocol
                               : !nodes.empty() ? head::with_nodes
                                                : head::plain;
-  append(out, head{format, now, static_cast<std::uint32_t>(open.size())});
+  append_members(out, head{format, now, static_cast<std::uint32_t>(open.size())});
   if (format != head::plain) append(out, nodes);
-  if (format == head::with_protocol) append(out, protocol);
+  if (format >= head::with_protocol) append(out, protocol);
   if (protocol >= cluster_id_version) append(out, cluster_id);
+  out.insert(out.end(), history.begin(), history.end());
   open.for_each([&](session const& each) { save(each, out); });
 }
 
@@ -100,6 +106,7 @@ struct frozen_sessions {
 
 /// Reads what `save` wrote; what is accepted saves to the same bytes. Memory is taken for sessions
 /// and replies only as their bytes are read.
+template <class Reader = synod::detail::byte_reader>  // so that only its users compile it
 class session_snapshot_reader {
  public:
   struct table {
@@ -109,6 +116,8 @@ class session_snapshot_reader {
     session_table open;
     std::size_t size = 0;  // the bytes that were read
     std::uint64_t cluster_id = 0;
+    session_history history{};
+    saved_settings settings{};
   };
 
   session_snapshot_reader(std::span<std::byte const> bytes, session_limits const& limits) noexcept
@@ -117,11 +126,12 @@ class session_snapshot_reader {
   result<table> read() {
     session_snapshot_head head;
     if (!get(head)) return error_;
-    bool const has_protocol = head.format == session_snapshot_head::with_protocol;
+    bool const has_history = head.format == session_snapshot_head::with_history;
+    bool const has_protocol = has_history || head.format == session_snapshot_head::with_protocol;
     bool const has_nodes = has_protocol || head.format == session_snapshot_head::with_nodes;
     if (!has_nodes && head.format != session_snapshot_head::plain) {
       return error{errc::bad_input,
-                   head.format > session_snapshot_head::with_protocol
+                   head.format > session_snapshot_head::with_history
                        ? "sessions: the snapshot format is too new; upgrade synod"
                        : "sessions: unknown snapshot format",
                    0};
@@ -138,13 +148,16 @@ class session_snapshot_reader {
     if (has_protocol) {
       std::size_t const place = in_.at();
       if (!took(in_.get(read.protocol))) return error_;
-      if (read.protocol == 0) {
+      if (has_history ? read.protocol != 0 && history_version > read.protocol
+                      : read.protocol == 0) {
         return error{errc::bad_input, "sessions: invalid protocol version", place};
       }
       if (read.protocol > limits_.known_protocol) return newer_program;
       if (read.protocol >= cluster_id_version && !took(in_.get(read.cluster_id))) return error_;
     }
-    if (head.sessions > limits_.max_sessions_at(read.protocol)) {
+    read.settings.sessions = limits_;
+    if (has_history && !read_history(read)) return error_;
+    if (!read.history.has_limits && head.sessions > limits_.max_sessions_at(read.protocol)) {
       return error{errc::too_large, "sessions: the session count exceeds its limit", 9};
     }
     for (std::uint32_t i = 0; i < head.sessions; ++i) {
@@ -172,6 +185,19 @@ class session_snapshot_reader {
   bool refuse(errc code, char const* what, std::size_t place) noexcept {
     error_ = {code, what, place};
     return false;
+  }
+
+  bool read_history(table& to) {
+    if (limits_.known_protocol < history_version) return error_ = newer_program, false;
+    std::size_t const place = in_.at();
+    session_history& history = to.history;
+    bool const is_valid =
+        in_.get(history.era_floor) && in_.get(history.era_index) && in_.get(history.index_offset) &&
+        history.index_offset < max_era_floor * 128 && in_.get(history.has_limits) &&
+        (history.has_limits ? to.settings.read(in_) : history.era_floor != 0);
+    history.initial_hash = to.settings.initial_hash;
+    limits_ = to.settings.sessions;
+    return is_valid || refuse(errc::bad_input, "sessions: invalid era or limits", place);
   }
 
   bool read_session(table& to) {
@@ -227,8 +253,8 @@ class session_snapshot_reader {
     return true;
   }
 
-  synod::detail::byte_reader in_;
-  session_limits const& limits_;
+  Reader in_;
+  session_limits limits_;
   error error_;
 };
 

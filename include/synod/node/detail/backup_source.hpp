@@ -22,7 +22,7 @@
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
 /// Finds an index above every write acknowledged so far, at any node. It opens a short session,
-/// whose ID is its log index; leaders of every protocol version support that.
+/// whose ID gives its log index; leaders of every protocol version support that.
 class backup_barrier final : private reply_handler {
  public:
   /// Not while an earlier one `is_pending`.
@@ -40,10 +40,11 @@ class backup_barrier final : private reply_handler {
   }
   bool is_pending() const noexcept { return is_pending_; }
   /// Why this node may still lack acknowledged writes; null once it has applied them all.
-  char const* obstacle(service_metrics const& now) const noexcept {
+  char const* obstacle(service_metrics const& now, std::uint64_t index_offset) const noexcept {
     if (!index_) return "no leader with a quorum responded in time";
     if (*index_ != log_index{})
-      return now.applied < *index_ ? "this node is too far behind" : nullptr;
+      return now.applied.value + index_offset < index_->value ? "this node is too far behind"
+                                                              : nullptr;
     bool const applied_it =
         leader_.leads && now.who_leads.leads && leader_.ballot == now.who_leads.ballot;
     return applied_it ? nullptr : "no session is free; take the backup at the leader";
@@ -65,15 +66,20 @@ class backup_barrier final : private reply_handler {
 /// The frames of a backup: the log's snapshot, then the applied entries after it.
 class backup_source {
  public:
-  backup_source(any_log const& log, service_metrics const& now, std::string const& program)
+  backup_source(any_log const& log, service_metrics const& now, std::string const& program,
+                std::uint64_t era_bound = 0)
       : log_(log) {
     if (auto const snapshot = log.snapshot()) {
       header_.base = snapshot->at;
       header_.snapshot_bytes = snapshot->bytes;
     }
     copied_ = header_.base.index;
-    header_.info = {now.cluster_id, std::max(now.applied, copied_),
-                    log.note(protocol_note).value_or(""), 0, program};
+    header_.info = {now.cluster_id,
+                    std::max(now.applied, copied_),
+                    log.note(protocol_note).value_or(""),
+                    0,
+                    program,
+                    era_bound};
     bytes_ = header_.snapshot_bytes;
     if (copied_ < now.applied && log.run_at(next(copied_)))
       bytes_ += log.bytes_of(next(copied_), now.applied);

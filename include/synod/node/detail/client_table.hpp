@@ -179,7 +179,8 @@ class client_table {
     }
     c.hello = *hello;
     if (holder_ != nullptr && hello->protocol >= held_queries_version) {
-      c.send(2, frame_kind::ready, {}, held_queries_version);
+      c.send(2, frame_kind::ready, {},
+             hello->protocol >= history_version ? history_version : held_queries_version);
     } else {
       c.send(2, frame_kind::ready, {});
     }
@@ -228,6 +229,8 @@ class client_table {
         case machine::session_verb::request:
         case machine::session_verb::keep_alive:
         case machine::session_verb::close:
+        case machine::session_verb::set_limit:
+        case machine::session_verb::list_limits:
         case machine::session_verb::nodes:
         case machine::session_verb::amend_nodes: break;
         default: return false;

@@ -23,6 +23,7 @@
 #include "synod/node/detail/cluster_node.hpp"
 #include "synod/node/detail/group_turn.hpp"
 #include "synod/node/detail/history_guard.hpp"
+#include "synod/node/detail/history_watch.hpp"
 #include "synod/node/detail/peer_table.hpp"
 #include "synod/node/detail/replica_events.hpp"
 #include "synod/node/detail/state_check.hpp"
@@ -176,6 +177,8 @@ class cluster_member {
     replica_options chosen = options_.replica;
     chosen.max_response_bytes = initial.max_response_bytes();
     chosen.max_apply_entries = std::min<std::uint64_t>(chosen.max_apply_entries, 512);
+    chosen.logs_initial_state = true;
+    history_.start(initial);
     check_.start(initial.inner(), hasher());
     auto started =
         running::start(protocol, log_, endpoint{*this}, std::move(initial), events_, now(), chosen);
@@ -292,6 +295,7 @@ class cluster_member {
     agree_on_protocol(at);
     check_state(at);
     if (replica_) catch_up_.turn(*replica_, at);
+    if (is_running()) history_.turn(*this, log_, reports_);
   }
   /// Reports what is new, and sees to it that what is due is not forgotten.
   void end_turn() noexcept {
@@ -481,7 +485,8 @@ class cluster_member {
   divergence_guard divergence_{options_.self, log_, reports_};
   state_hasher<state_type> in_place_hasher_;
   state_check<state_type> check_{options_, host_.driver(), log_, reports_, divergence_};
-  events events_{owner_, check_};
+  events events_{owner_, check_, [this] { return transport_ && has_older_peers(*transport_); }};
+  history_watch<Machine> history_;
   bool may_be_cut_off_ = false;  // a connection has ended, and no command was accepted since
 };
 

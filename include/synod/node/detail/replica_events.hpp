@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
+#include <functional>
 #include <span>
 
 #include "synod/base/abi.hpp"
@@ -17,6 +18,7 @@ template <class Owner, class Check>
 struct replica_events {
   Owner& owner;
   Check& check;
+  std::function<bool()> has_older_peers;
 
   void on_answer(ticket id, answer const& what) noexcept { owner.on_answer(id, what); }
   void stepped([[maybe_unused]] auto const& core) noexcept {

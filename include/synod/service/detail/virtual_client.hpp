@@ -34,19 +34,18 @@ class virtual_client : public call_target, public scheduler {
   }
   void submit(untyped_call const& request, call_listener listener) override {
     if (is_stopped_) return listener.tell(call_status::not_running);
-    call_type const& type = types_[request.number];
+    call_type const& type = type_in(types_, request);
     std::vector<std::byte> bytes(type.size(request.call));
     type.write(request.call, bytes);
     cancel_scope* const scope = request.scope;
     if (scope != nullptr && scope->id == 0) scope->id = ++ids_;
-    outstanding_call const added{
-        .how = type.is_question ? delivery::question : delivery::exactly_once,
-        .until = now() + request.timeout.value_or(default_timeout()),
-        .order = request.order,
-        .scope = scope != nullptr ? scope->id : 0,
-        .listener = listener,
-        .type = &type,
-        .leeway = {}};
+    outstanding_call const added{.how = type.how(),
+                                 .until = now() + request.timeout.value_or(default_timeout()),
+                                 .order = request.order,
+                                 .scope = scope != nullptr ? scope->id : 0,
+                                 .listener = listener,
+                                 .type = &type,
+                                 .leeway = {}};
     auto const reject = [&](call_status why) { pending.finished().push({}, added, why); };
     if (scope != nullptr && scope->is_cancelled) return reject(call_status::cancelled);
     if (request.timeout == duration{}) return reject(call_status::timed_out);

@@ -34,10 +34,13 @@ class host_port : public group_observer {
  public:
   virtual std::unique_ptr<group_state> initial_state(group_id) = 0;
   virtual bool is_up(node_id) const = 0;
+  virtual bool has_older_peers() const = 0;
   virtual bool send(node_id, byte_view batch) = 0;
   /// Must not call the host, except for `cancel_query`.
   virtual void on_answer(ticket, answer const&) = 0;
   virtual void on_elected(group_id) = 0;
+  /// Called once in each era, for each data shard that has caught up.
+  virtual void check_initial_state(group_id, group_sessions const& current) = 0;
   virtual void report(std::string const& event) = 0;
   /// The host has stopped.
   virtual void on_failure(failure_kind, std::string const& why) = 0;
@@ -96,6 +99,13 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     instant const now = node_.now();
     for (auto const& group : slots_) {
       if (group && group->on_peer_change(peer, now)) touch(*group);
+    }
+  }
+
+  /// `host_port::has_older_peers` has become false.
+  void on_upgraded() {
+    for (auto const& group : slots_) {
+      if (group && group->leads()) touch(*group);
     }
   }
 
@@ -198,6 +208,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     // As last told to the port.
     std::optional<log_index> known_applied;
     ballot led_term;
+    std::optional<std::uint64_t> checked_era;
   };
   using timer = std::pair<instant, group_id>;
 
@@ -229,6 +240,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     chosen.max_batch_bytes = max_proposal_bytes;
     // With several shards, a caller's next command is unlikely to be for the same one.
     if (slots_.size() > 2) chosen.batch_delay = {};
+    chosen.logs_initial_state = SYNOD_MUTANT(shard_initial_state_is_local, true, false);
     chosen.answer_timeout = seconds(2);
     chosen.max_apply_entries = 10'000;
     chosen.snapshot_entries = options_.snapshot_entries;
@@ -276,6 +288,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
   }
 
   bool is_up(node_id peer) const override { return peer.value == options_.id || port_.is_up(peer); }
+  bool has_older_peers() const override { return port_.has_older_peers(); }
   void on_answer(ticket request, answer const& what) noexcept override {
     port_.on_answer(request, what);
   }
@@ -351,12 +364,31 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     if (why.code != errc::ok)
       return fail(id, group.log().failure() ? failure_kind::disk : failure_kind::internal,
                   why.what);
+    settle_history(group, now);
     group.end_turn(now);
     compactor_.update(group);
     transfers_.retain(id, [&](node_id to) { return group.sends_snapshot_to(to); });
     set_timer(group, now);
     if (group.known_applied != group.replica().applied() || group.led_term != term_led_by(group))
       changed_.push_back(id);
+  }
+  void settle_history(slot& group, instant now) {
+    // No backup contains the metadata group, but its session IDs must not repeat either.
+    if (group.id() == metadata_group) return group.advance_history(era_floor_, now);
+    group.advance_history(0, now);
+    using history = group_sessions::history_access;
+    group_sessions const& current = group.replica().machine();
+    if (group.checked_era == current.era_floor() || !group.raft_state().leader ||
+        !group.has_applied_all() || history::awaits_initial_state(current) ||
+        history::awaits_settings(current) || current.inner().state().awaits_restore())
+      return;
+    group.checked_era = current.era_floor();
+    port_.check_initial_state(group.id(), current);
+  }
+  void note_era(std::uint64_t floor) {
+    if (floor <= era_floor_) return;
+    era_floor_ = floor;
+    if (slot* const group = find(metadata_group)) touch(*group);
   }
   static ballot term_led_by(slot const& group) noexcept {
     return group.leads() ? group.raft_state().term : ballot{};
@@ -380,6 +412,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
       slot* const group = find(id);
       if (group == nullptr || is_stopped_) continue;
       group->known_applied = group->replica().applied();
+      note_era(group->replica().machine().era_floor());
       if (group->led_term != term_led_by(*group)) {
         group->led_term = term_led_by(*group);
         note(group->leads() ? "leads" : "no longer leads", id);
@@ -417,6 +450,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
   bool has_background_;
   bool is_stopped_ = false;
   bool is_turn_due_ = false;
+  std::uint64_t era_floor_ = 0;      // the highest of any replica
   adapters::byte_buffer responses_;  // always empty: the groups share its room
   std::vector<std::unique_ptr<slot>> slots_;
   std::vector<group_id> progressed_;

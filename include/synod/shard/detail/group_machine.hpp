@@ -13,6 +13,8 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/machine/session_nodes.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/shard/detail/group_state.hpp"
 
@@ -53,6 +55,7 @@ class group_machine {
   }
   std::optional<instant> next_deadline() const noexcept { return state_->next_deadline(); }
   void expire(instant now, log_index index = {}) noexcept { state_->expire(now, index); }
+  void visit_limits(limit_visitor const& visit) { state_->visit_limits(visit); }
   error halted() const noexcept { return state_->halted(); }
   std::uint64_t fingerprint() const noexcept { return state_->fingerprint(); }
 
@@ -87,6 +90,23 @@ class group_sessions : public machine::sessions<group_machine> {
   group_sessions(group_machine initial, std::uint32_t max_sessions)
       : base(make({max_sessions, 64, max_group_response_bytes}, std::move(initial)).value()) {}
 
+  /// The entry that loads a backup also begins its era, so no command runs in between.
+  std::size_t apply(log_index index, byte_view command, std::span<std::byte> out) noexcept {
+    std::size_t const size = base::apply(index, command, out);
+    std::uint64_t const floor = inner().state().loaded_era();
+    if (SYNOD_MUTANT(shard_load_keeps_sessions, floor > era_floor(), false)) {
+      apply_own(index, machine::session_protocol{history_version});
+      apply_own(index, machine::detail::session_era{floor});
+    }
+    return size;
+  }
+  std::size_t query(byte_view request, std::span<std::byte> out) const noexcept {
+    return machine::detail::are_equal(request, limits_query)
+               ? history_access::list_limits(*this, out)
+               : base::query(request, out);
+  }
+
+  std::uint64_t era_floor() const noexcept { return history_access::of(*this).era_floor; }
   std::optional<instant> next_deadline() const noexcept { return inner().next_deadline(); }
   result<group_sessions> restored(byte_view saved) const {
     auto loaded = base::restored(saved);
@@ -96,6 +116,12 @@ class group_sessions : public machine::sessions<group_machine> {
 
  private:
   explicit group_sessions(base&& loaded) : base(std::move(loaded)) {}
+
+  void apply_own(log_index index, auto const& command) noexcept {
+    std::vector<std::byte> entry;
+    machine::detail::append(entry, command.verb, command);
+    base::apply(index, entry, {});
+  }
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <array>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -13,9 +14,15 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/machine/context.hpp"
+#include "synod/machine/limit_visitor.hpp"
 #include "synod/shard/detail/ids.hpp"
+#include "synod/shard/transaction.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// A query that every group responds to as to `session_verb::list_limits`. Releases before
+/// `history_version` reject it, whereas they disconnect a client that proposes that entry.
+inline constexpr std::array limits_query{std::byte{0xff}};
 
 /// The members mean what they do in machine/state_machine.hpp.
 class group_state {
@@ -35,6 +42,13 @@ class group_state {
   /// Whether `copy` is cheap, and another thread may use the copy.
   virtual bool can_freeze() const noexcept = 0;
   virtual result<std::unique_ptr<group_state>> restored(byte_view saved) const = 0;
+  virtual void visit_limits(limit_visitor const&) {}
+
+  /// Only for an initial state.
+  virtual void configure(transaction_limits const&, bool /*for_restore*/) {}
+  virtual bool awaits_restore() const noexcept { return false; }
+  /// The era floor of the backup that this object has loaded, or 0. Snapshots omit it.
+  virtual std::uint64_t loaded_era() const noexcept { return 0; }
 };
 
 /// Makes the initial state of a data shard.

@@ -31,6 +31,8 @@ class group_owner {
  public:
   /// True for the node itself.
   virtual bool is_up(node_id node) const = 0;
+  /// Whether a program from before `history_version` may still get a replica.
+  virtual bool has_older_peers() const = 0;
   virtual void send(group_message const&) = 0;
   virtual void on_answer(ticket, answer const&) noexcept = 0;
 
@@ -75,6 +77,9 @@ class hosted_group {
   node_id self() const noexcept { return raft_state().options.self; }
   bool leads() const noexcept { return replica_->core().leads(); }
   bool is_asleep() const noexcept { return controls_.clock.is_paused(); }
+  bool has_applied_all() const noexcept {
+    return replica_->applied() == raft_state().log.last_index();
+  }
   std::uint64_t log_bytes() const noexcept {
     return log_.base().index < log_.last() ? log_.bytes_of(next(log_.base().index), log_.last())
                                            : 0;
@@ -135,6 +140,20 @@ class hosted_group {
     replica_->poll(now);
     is_announcing_sleep_ = false;
     update_sleep(now);
+  }
+
+  /// A leader logs that all nodes know `history_version`, and then an era unless `floor` is 0.
+  void advance_history(std::uint64_t floor, instant now) {
+    group_sessions const& state = replica_->machine();
+    bool const is_old = state.protocol() < history_version;
+    if ((!is_old && floor <= state.era_floor()) || !leads() || owner_.has_older_peers() ||
+        group_sessions::history_access::awaits_initial_state(state))
+      return;
+    if (!has_applied_all() && now < repeat_history_at_) return;
+    repeat_history_at_ = now + seconds(1);
+    auto const entry = is_old ? machine::framed_command(machine::session_protocol{history_version})
+                              : machine::framed_command(machine::detail::session_era{floor});
+    replica_->propose({entry, 1}, now);
   }
 
   /// Call it at the end of each turn in which the replica was used.
@@ -221,6 +240,7 @@ class hosted_group {
   core_controls controls_;
   std::optional<replica_type> replica_;
   instant awake_until_;
+  instant repeat_history_at_;  // a proposal may be dropped
   bool is_preferred_ = false;
   bool is_quiesced_ = false;  // the leader's last request was a heartbeat with `sleep`
   bool is_announcing_sleep_ = false;

@@ -12,6 +12,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/shard/detail/backup_records.hpp"
 #include "synod/shard/detail/gather.hpp"
+#include "synod/shard/detail/shard_limits.hpp"
 #include "synod/shard/detail/transaction_runner.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -44,6 +45,8 @@ class image_transfer {
       then(runner_.calls().shards());
     });
   }
+  /// `not_understood` unless all shards can begin an era.
+  call_status check_eras() const { return shard_limits<>{runner_, options_, by_}.list().status(); }
   /// Takes an image of each shard, all in one transaction. Returns their sizes.
   reply<std::vector<std::uint64_t>> capture() {
     has_images_ = true;
@@ -69,10 +72,12 @@ class image_transfer {
     });
   }
   /// Makes the written images the states of the shards, all in one transaction.
-  call_status load() {
-    auto const outcome = wait<responses>([&](auto const& then) {
-      run_everywhere(runner_, whole_shard(action::load), options_, then);
-    });
+  /// That begins an era, unless `floor` is 0.
+  call_status load(std::uint64_t floor) {
+    participant each = whole_shard(action::load);
+    if (floor != 0) each.call = to_bytes(era_load{.image = image_, .floor = floor});
+    auto const outcome =
+        wait<responses>([&](auto const& then) { run_everywhere(runner_, each, options_, then); });
     has_images_ = !outcome;
     return outcome.status();
   }

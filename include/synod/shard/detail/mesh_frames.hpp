@@ -3,7 +3,7 @@
 //
 // | kind      | body                                        |
 // |-----------|---------------------------------------------|
-// | hello     | peer_hello, shard_hello                     |
+// | hello     | peer_hello, shard_hello, history_hello      |
 // | refusal   | peer_refusal                                |
 // | ready     | mesh_notice                                 |
 // | message   | consensus messages of any number of groups  |
@@ -24,9 +24,11 @@
 #include "synod/reflect/base_types.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/reflect/plain_struct.hpp"
+#include "synod/reflect/time_types.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/shard/detail/disk_ledger.hpp"
 #include "synod/shard/detail/ids.hpp"
+#include "synod/shard/transaction.hpp"
 #include "synod/wire/peer_frames.hpp"
 #include "synod/wire/peer_hello.hpp"
 
@@ -43,11 +45,10 @@ struct cluster_settings {
   std::uint64_t machine = 0;
   std::uint32_t shards = 0;
   std::uint32_t replicas = 0;
-  std::uint64_t limits = 0;  ///< a hash of the options that affect replicated state
+  std::uint64_t limits = 0;  ///< a hash of the `bootstrap_limits`
   std::uint64_t origin = 0;  ///< a hash of the initial map; 0 until a joining node is added
 };
 
-/// Later versions may append to it.
 struct shard_hello {
   std::uint32_t version = mesh_version;
   std::uint32_t oldest = mesh_version;  ///< that the sender can work with
@@ -55,9 +56,23 @@ struct shard_hello {
   std::uint64_t map_version = 0;  ///< 0: no map
 };
 
+/// The options that a group applies until its log has recorded its limits.
+struct bootstrap_limits {
+  std::uint32_t max_sessions = 0;
+  transaction_limits transactions;
+};
+
+/// Between nodes, from `history_version` on. Later versions may append to it.
+struct history_hello {
+  bool is_upgraded = false;  ///< all nodes have run that version at the same time
+  bootstrap_limits limits;
+  bool has_bootstrapped = false;  ///< the sender is an initial node that never ran an older version
+};
+
 struct mesh_hello {
   adapters::peer_hello peer;
   shard_hello shard;
+  std::optional<history_hello> history;
 
   bool is_sharded() const { return peer.from.agrees_by == mesh_protocol; }
 };
@@ -134,6 +149,9 @@ inline result<mesh_hello> read_mesh_hello(byte_view body) {
   byte_reader reader{body};
   if (!reader.get(hello.peer)) return reader.error();
   if (hello.is_sharded() && !reader.get(hello.shard)) return reader.error();
+  bool const has_history =
+      hello.is_sharded() && hello.peer.protocol >= history_version && reader.at() != body.size();
+  if (has_history && !reader.get(hello.history.emplace())) return reader.error();
   return hello;
 }
 

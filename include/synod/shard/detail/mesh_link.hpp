@@ -70,7 +70,9 @@ class mesh_link {
   bool is_open() const noexcept { return link_->stage == link_stage::open; }
 
   void send_hello(mesh_hello const& hello) {
-    link_->send(2, frame_kind::hello, mesh_bytes(hello.peer, hello.shard));
+    std::vector<std::byte> bytes = mesh_bytes(hello.peer, hello.shard);
+    if (hello.history) machine::detail::append(bytes, *hello.history);
+    link_->send(2, frame_kind::hello, bytes);
   }
 
   void send_notice(mesh_notice const& notice) {

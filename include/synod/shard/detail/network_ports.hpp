@@ -39,6 +39,8 @@ class network_host {
   virtual void cancel_query(group_id, ticket) = 0;
 
   virtual void on_map(shard_map const&) = 0;
+  /// `node_network::is_upgraded` has become true.
+  virtual void on_upgraded() {}
   /// The network has flushed the storage, which now needs polling.
   virtual void on_storage_write() {}
   /// The network has stopped.

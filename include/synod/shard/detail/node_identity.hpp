@@ -61,11 +61,11 @@ class node_identity {
   /// Loads or creates the records, and makes this boot durable.
   std::optional<service_error> open(std::vector<map_node> const& peers, std::uint64_t machine,
                                     std::uint64_t process) {
-    cluster_settings const wanted{
-        machine, options_.shards, options_.replicas,
-        hash_of(mesh_bytes(options_.max_sessions, options_.transactions))};
+    cluster_settings const wanted{machine, options_.shards, options_.replicas,
+                                  hash_of(mesh_bytes(limits_))};
     bool const is_new = storage_.record("identity").empty();
     if (auto failed = is_new ? create(wanted, peers) : load(wanted)) return failed;
+    storage_.put_record("limits", mesh_bytes(limits_));
     stored_.ledger.add_boot(
         self_, {storage_.disk_id(), storage_.boot_count().value, process, written_mark_});
     if (save_and_sync()) return std::nullopt;
@@ -80,6 +80,16 @@ class node_identity {
   bool is_removed(node_id node) const { return map_ && map_->is_removed(node); }
   /// Whether enough initial nodes are known to accept this disk, according to `bootstrap`.
   bool may_serve() const noexcept { return map_ && is_bootstrapped_; }
+
+  bootstrap_limits const& first_limits() const noexcept { return limits_; }
+  /// Whether all nodes know `history_version`. Older ones are rejected from then on.
+  bool is_upgraded() const noexcept { return is_upgraded_; }
+  /// See `history_hello`.
+  bool has_bootstrapped() const { return !storage_.record("bootstrap").empty(); }
+  void set_upgraded() {
+    is_upgraded_ = true;
+    storage_.put_record("protocol", mesh_bytes(history_version));
+  }
 
   /// The encoded map; empty unless it is newer.
   byte_view map_after(std::uint64_t version) const {
@@ -103,6 +113,7 @@ class node_identity {
     ours.peer.to = to;
     ours.shard.settings = stored_.settings;
     ours.shard.map_version = map_version();
+    if (to != node_id{}) ours.history = {is_upgraded_, limits_, has_bootstrapped()};
     return ours;
   }
 
@@ -114,7 +125,16 @@ class node_identity {
     if (peer == self_) return mesh_refusal("both sides are " + node_text(peer));
     if (theirs.peer.to != self_)
       return mesh_refusal("meant for " + node_text(theirs.peer.to) + ", met " + node_text(self_));
-    std::string const mismatch = settings_mismatch(theirs.shard.settings, stored_.settings);
+    if (SYNOD_MUTANT(mesh_admits_older_program, is_upgraded_ && !theirs.history, false)) {
+      return mesh_refusal("the cluster has been upgraded past the version of " + node_text(peer) +
+                          "; run the newer program there");
+    }
+    cluster_settings found = theirs.shard.settings;
+    bool const one_joins = found.origin == 0 || stored_.settings.origin == 0;
+    if (theirs.history && theirs.history->limits.max_sessions == 0)
+      return mesh_refusal("max_sessions: zero");
+    if (theirs.history && one_joins) found.limits = stored_.settings.limits;  // see `learn`
+    std::string const mismatch = settings_mismatch(found, stored_.settings);
     if (!mismatch.empty()) return mesh_refusal(mismatch);
     bool const is_known = map_ && (map_->find(peer) != nullptr || is_removed(peer));
     if (is_known || theirs.shard.map_version > map_version()) return std::nullopt;
@@ -147,6 +167,9 @@ class node_identity {
     if (stored_.settings.origin == 0) {
       stored_.settings.origin = from.shard.settings.origin;
       stored_.ledger.initial_nodes = theirs.initial_nodes;
+      stored_.settings.limits = from.shard.settings.limits;
+      if (from.history) limits_ = from.history->limits;
+      storage_.put_record("limits", mesh_bytes(limits_));
     }
     std::size_t const known_disks = ledger().disks.size();
     bool const has_changed = stored_.ledger.merge(theirs);
@@ -190,13 +213,14 @@ class node_identity {
     if (!first_map_) return service_error("peers: " + why);
     std::vector<std::byte> const encoded = encode_map(*first_map_);
     storage_.put_record("first-map", encoded);
+    storage_.put_record("bootstrap", mesh_bytes(history_version));
     adopt(*first_map_);
     stored_.settings.origin = hash_of(encoded) | 1;
     for (map_node const& each : peers) stored_.ledger.initial_nodes.push_back(each.id);
     return std::nullopt;
   }
 
-  std::optional<service_error> load(cluster_settings const& wanted) {
+  std::optional<service_error> load(cluster_settings wanted) {
     auto const found = decode<stored_identity>(storage_.record("identity"));
     if (!found || found->format != stored_.format || !found->ledger.is_valid_for(self_) ||
         !load_map("map", map_) || !load_map("first-map", first_map_)) {
@@ -210,6 +234,13 @@ class node_identity {
       return service_error("id: " + node_text(self_) + " was removed from the cluster",
                            failure_kind::removed);
     if (stored_.settings.origin == 0) stored_.settings = wanted;  // it has not joined yet
+    // A directory of an older release has only the hash, so its options must still match.
+    auto const first = decode<bootstrap_limits>(storage_.record("limits"));
+    if (first && hash_of(mesh_bytes(*first)) == stored_.settings.limits) {
+      limits_ = *first;
+      wanted.limits = stored_.settings.limits;
+    }
+    is_upgraded_ = !storage_.record("protocol").empty();
     std::string const mismatch = settings_mismatch(wanted, stored_.settings);
     if (!mismatch.empty()) return service_error(mismatch + " than the directory was created with");
     if (auto const mark = decode<std::uint64_t>(storage_.record("mark"))) written_mark_ = *mark;
@@ -242,10 +273,12 @@ class node_identity {
   sharded_options const& options_;
   node_id self_;
   stored_identity stored_;
+  bootstrap_limits limits_{options_.max_sessions, options_.transactions};
   std::optional<shard_map> map_;
   std::optional<shard_map> first_map_;
   std::uint64_t written_mark_ = 0;
   bool is_bootstrapped_ = false;
+  bool is_upgraded_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -87,6 +87,26 @@ class node_mesh final : private adapters::detail::link_events {
     return found == peers_.end() ? nullptr : found->second.current.get();
   }
 
+  /// Whether all nodes are connected and know `history_version`, or a peer has seen that, or no
+  /// older program can have bootstrapped this cluster.
+  bool shows_upgrade() const {
+    shard_map const* const map = identity_.map();
+    if (map == nullptr || is_stopped_) return false;
+    std::size_t upgraded = 1;
+    std::size_t initial = identity_.has_bootstrapped() ? 1 : 0;
+    bool has_older = false;
+    for (auto const& [id, each] : peers_) {
+      if (!each.current) continue;
+      std::optional<history_hello> const& theirs = each.current->hello.history;
+      if (theirs && theirs->is_upgraded) return true;
+      if (theirs && map->find(id) != nullptr) ++upgraded;
+      if (theirs && theirs->has_bootstrapped) ++initial;
+      has_older = has_older || !theirs;
+    }
+    if (!has_older && 2 * initial > identity_.ledger().initial_nodes.size()) return true;
+    return SYNOD_MUTANT(shards_upgrade_early, upgraded >= map->nodes.size(), true);
+  }
+
   /// The reason for the last failed handshake.
   std::string const& last_rejection() const noexcept { return last_rejection_; }
 

@@ -58,6 +58,7 @@ class node_network final : private mesh_events, private router_links, private se
       return failed;
     clients_.set_address(identity_.self(), at.advertised_clients);
     mesh_.start(at.peers, at.advertised_clients);
+    check_upgrade();
     router_->on_new_routes();
     return std::nullopt;
   } catch (service_error const& failed) {
@@ -79,6 +80,9 @@ class node_network final : private mesh_events, private router_links, private se
   shard_map const* map() const override { return identity_.map(); }
   /// Null unless this disk took part in the bootstrap.
   shard_map const* initial_map() const noexcept { return identity_.first_map(); }
+
+  bootstrap_limits const& first_limits() const noexcept { return identity_.first_limits(); }
+  bool is_upgraded() const noexcept { return identity_.is_upgraded(); }
 
   /// `committed` is ignored unless it is newer.
   void offer_map(shard_map const& committed) {
@@ -137,6 +141,13 @@ class node_network final : private mesh_events, private router_links, private se
     host_.on_storage_write();
   }
 
+  void check_upgrade() {
+    if (is_upgraded() || !mesh_.shows_upgrade()) return;
+    identity_.set_upgraded();
+    flush_records();
+    host_.on_upgraded();
+  }
+
   // --- the map and the disk's mark ---
 
   bool adopt(shard_map const& newer) {
@@ -150,6 +161,7 @@ class node_network final : private mesh_events, private router_links, private se
     flush_records();
     tick_later();
     mesh_.follow_map();
+    check_upgrade();
     router_->on_new_routes();
     host_.on_map(*map());
     return true;
@@ -213,6 +225,7 @@ class node_network final : private mesh_events, private router_links, private se
     flush_records();
     tick_later();
     router_->on_new_routes();
+    check_upgrade();
     host_.on_peer_up(id);
   }
 

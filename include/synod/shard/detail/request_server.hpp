@@ -44,7 +44,8 @@ inline bool is_valid_request(call_record const& request) {
     byte_view const entry = each.next();
     if (entry.empty()) return false;
     auto const verb = static_cast<session_verb>(entry.front());
-    if (verb != session_verb::open && verb != session_verb::request && verb != session_verb::close)
+    if (verb != session_verb::open && verb != session_verb::request &&
+        verb != session_verb::close && verb != session_verb::set_limit)
       return false;
   }
   return true;

@@ -6,10 +6,12 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/initial_state_check.hpp"
 #include "synod/shard/detail/bootstrap_replicas.hpp"
 #include "synod/shard/detail/control_plane.hpp"
 #include "synod/shard/detail/group_host.hpp"
@@ -64,6 +66,7 @@ class running_node final : public shard_node, network_host, host_port {
       error const bad = bootstrap_replicas(env_.storage, *first, self());
       if (bad.code != errc::ok) return on_failure(failure_kind::data, bad.what);
     }
+    options_.max_sessions = network_.first_limits().max_sessions;
     host_.start(map.shards(),
                 [&](group_id group) { return map.nodes_of(group).front() == self(); });
     if (failure_) return;
@@ -104,14 +107,27 @@ class running_node final : public shard_node, network_host, host_port {
     host_.query(group, id, request);
   }
   void cancel_query(group_id group, ticket id) override { host_.cancel_query(group, id); }
+  void on_upgraded() override { host_.on_upgraded(); }
   void on_storage_write() override { host_.request_turn(); }
 
   // --- host_port ---
 
   std::unique_ptr<group_state> initial_state(group_id group) override {
-    return group == metadata_group ? make_metadata_state()
-                                   : env_.make_state(group, network_.map()->shards());
+    if (group == metadata_group) return make_metadata_state();
+    std::unique_ptr<group_state> state = env_.make_state(group, network_.map()->shards());
+    state->configure(network_.first_limits().transactions, options_.awaits_restore);
+    return state;
   }
+  void check_initial_state(group_id group, group_sessions const& current) override {
+    group_sessions const own{{env_.make_state(group, network_.map()->shards()), {}},
+                             own_max_sessions_};
+    for (std::string const& each :
+         adapters::detail::initial_state_check{own}.differences(current)) {
+      // Only the hashes, in parentheses, differ between shards that have the same difference.
+      if (warned_.insert(each.substr(0, each.find('('))).second) report("warning: " + each);
+    }
+  }
+  bool has_older_peers() const override { return !network_.is_upgraded(); }
   bool is_up(node_id peer) const override { return network_.is_up(peer); }
   bool send(node_id to, byte_view batch) override { return network_.send(to, batch); }
   void on_answer(ticket id, answer const& what) override { network_.on_answer(id, what); }
@@ -123,7 +139,9 @@ class running_node final : public shard_node, network_host, host_port {
   void report(std::string const& event) override { network_.report(event); }
 
   node_environment env_;
-  sharded_options options_;
+  sharded_options options_;  // with the cluster's `max_sessions`, once there is a map
+  std::uint32_t own_max_sessions_ = options_.max_sessions;
+  std::set<std::string> warned_;
   std::optional<service_error> failure_;
   node_network network_;
   group_host host_;

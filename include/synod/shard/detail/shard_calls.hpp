@@ -31,7 +31,7 @@ class shard_calls {
   virtual std::uint32_t shards() const = 0;
   virtual duration default_timeout() const = 0;
   virtual std::uint64_t random_bits() = 0;
-  /// `how` is `question` or `exactly_once`, with the guarantees of `replicated` within each group.
+  /// Has the guarantees of `replicated` within each group.
   virtual void send(group_id, delivery how, byte_view request, call_options const&,
                     response_handler then) = 0;
   /// Calls to one group with the same `order`, unless it is 0, execute in the order of sending.

@@ -14,6 +14,8 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/machine/detail/session_history.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/shard/detail/transaction_messages.hpp"
 
@@ -24,13 +26,6 @@ enum class hook_phase : std::uint8_t { prepare, commit, abort };
 using hook_runner = std::size_t (*)(any_typed_machine&, hook_phase, context const&, transaction,
                                     byte_view command, std::span<std::byte> out) noexcept;
 
-struct image_header {
-  std::uint8_t format = 1;
-  group_id shard = 0;
-  std::uint32_t shards = 0;
-  log_index index{};
-  instant now{};
-};
 struct shard_image {
   instant expires{};
   log_index created{};
@@ -38,7 +33,7 @@ struct shard_image {
 };
 struct shard_machine_data {
   bool is_used = false;
-  // After a restore, indexes and time continue from those of the image.
+  // After a restore, time continues from that of the image. Without an era, so do indexes.
   std::uint64_t index_offset = 0;
   instant restored_at{};
   instant image_time{};
@@ -49,6 +44,37 @@ struct shard_config {
   std::uint32_t shards = 0;
   transaction_limits limits{};
   hook_runner run_hook = nullptr;
+  std::uint8_t awaits_restore = 0;  ///< listed as a limit, so that the log records it
+};
+
+/// While it exists, a query that waits on keys also waits for a load, which may change any of them.
+class load_wait_scope final : wake_sink {
+ public:
+  static constexpr wake_key loads{UINT64_MAX - 2};
+
+  load_wait_scope() noexcept {
+    if (outer_ != nullptr) current_wake_sink = this;
+  }
+  load_wait_scope(load_wait_scope const&) = delete;
+  load_wait_scope& operator=(load_wait_scope const&) = delete;
+  ~load_wait_scope() {
+    current_wake_sink = outer_;
+    if (is_keyed_) outer_->wait_on(loads, loads);
+  }
+
+ private:
+  void wake(wake_key space, wake_key key) noexcept override { outer_->wake(space, key); }
+  void wait_on(wake_key space, wake_key key) noexcept override {
+    is_keyed_ = true;
+    outer_->wait_on(space, key);
+  }
+  void wait_on_range(wake_key space, wake_key first, wake_key end) noexcept override {
+    is_keyed_ = true;
+    outer_->wait_on_range(space, first, end);
+  }
+
+  wake_sink* outer_ = current_wake_sink;
+  bool is_keyed_ = false;
 };
 
 class shard_machine {
@@ -59,10 +85,37 @@ class shard_machine {
   shard_config const& config() const noexcept { return config_; }
   any_typed_machine const& user() const noexcept { return user_; }
   shard_machine_data const& data() const noexcept { return data_; }
+  std::uint64_t loaded_era() const noexcept { return loaded_era_; }
+
+  bool awaits_restore() const noexcept { return config_.awaits_restore != 0 && !data_.is_used; }
+
+  void configure(transaction_limits const& limits, bool for_restore) {
+    config_.limits = limits;
+    config_.awaits_restore = for_restore ? 1 : 0;
+  }
+  void visit_limits(limit_visitor const& visit) {
+    transaction_limits& limits = config_.limits;
+    visit("transactions.max_transactions", limits.max_transactions);
+    // The results and their lengths must fit `max_group_response_bytes`.
+    visit("transactions.max_operations", limits.max_operations, 1, 16'000);
+    visit("transactions.max_result_bytes", limits.max_result_bytes, 1024, 1U << 20);
+    visit("transactions.max_images", limits.max_images);
+    visit("transactions.max_image_bytes", limits.max_image_bytes);
+    visit("transactions.image_ttl_ms", limits.image_ttl, 1000);
+    visit("shard.awaits_restore", config_.awaits_restore, 0, config_.awaits_restore);
+    user_.visit_limits(visit);
+  }
 
   std::size_t apply(context const& in, byte_view command, std::span<std::byte> out) {
+    if (awaits_restore()) return write_status(call_status::shard_unavailable, out);
     data_.is_used = true;
     return user_.apply(shifted(in), command, out);
+  }
+  std::size_t query(byte_view call, std::span<std::byte> out) const {
+    if (awaits_restore()) return no_answer_yet;
+    if (SYNOD_MUTANT(shard_load_wakes_nobody, data_.is_used, true)) return user_.query(call, out);
+    load_wait_scope const scope;
+    return user_.query(call, out);
   }
 
   /// Runs the reads, then prepares the writes and moves them to `prepared`. The caller must
@@ -145,7 +198,8 @@ class shard_machine {
     return {buffer.data(), size};
   }
   context shifted(context in) const {
-    in.index.value += data_.index_offset;
+    // The sessions shift the index only after the entry that loads.
+    in.index.value = std::max(in.index.value + data_.index_offset, loaded_era_);
     if (in.session != log_index{}) in.session.value += data_.index_offset;
     in.now = data_.image_time + (in.now - data_.restored_at);
     return in;
@@ -153,6 +207,9 @@ class shard_machine {
 
   std::size_t start(context const& in, transaction id, shard_operation& one,
                     std::span<std::byte> out) {
+    if (awaits_restore() && one.what != action::load)
+      return one.what == action::query ? no_answer_yet
+                                       : write_status(call_status::shard_unavailable, out);
     switch (one.what) {
       case action::query: return query_without_waiting(one.call, out);
       case action::capture: return capture(in, one.call, out);
@@ -193,11 +250,24 @@ class shard_machine {
     user_.save(new_image(in, *image) = to_bytes(header));
     return write_value(size, out);
   }
+  /// The floor is 0 for a load without an era.
+  static std::optional<era_load> read_load(byte_reader& from, byte_view call) {
+    era_load load;
+    if (!from.get(load.image)) return std::nullopt;
+    if (from.at() == call.size() || call[from.at()] != std::byte{0}) return load;
+    if (from.get(load.marker) && from.get(load.floor) && load.floor != 0) return load;
+    return std::nullopt;
+  }
   /// Appends the image to `call`, so that the commit does not depend on the image's lifetime.
   call_status prepare_load(byte_string& call) const {
     if (data_.is_used) return call_status::already_exists;
-    auto const image = decode<std::uint64_t>(call);
-    auto const found = image ? data_.images.find(*image) : data_.images.end();
+    byte_reader request{call};
+    std::optional<era_load> const load = read_load(request, call);
+    // Until all replicas know eras, reject one as the older programs do.
+    if (!load || !request.at_end() || (load->floor != 0 && !has_history_rules))
+      return call_status::not_found;
+    if (load->floor > machine::detail::max_era_floor) return call_status::invalid_argument;
+    auto const found = data_.images.find(load->image);
     if (found == data_.images.end()) return call_status::not_found;
     byte_view const bytes = found->second.bytes;
     byte_reader from{bytes};
@@ -212,21 +282,27 @@ class shard_machine {
   }
   void commit_load(context const& in, byte_view call) {
     byte_reader from{call};
-    std::uint64_t image = 0;
+    era_load const load = read_load(from, call).value_or(era_load{});
     image_header header;
-    bool const has_header = from.get(image) && from.get(header);
+    bool const has_header = from.get(header);
     auto loaded = user_.restored(call.subspan(from.at()));
     SYNOD_EXPECTS(has_header && loaded, "shard: a prepared image can no longer be decoded");
     user_ = *std::move(loaded);
-    data_.index_offset = header.index.value;
+    data_.index_offset = load.floor == 0 ? header.index.value : 0;
     data_.restored_at = in.now;
     data_.image_time = header.now;
-    drop(image);
+    drop(load.image);
+    in.wake(load_wait_scope::loads, load_wait_scope::loads);
+    config_.awaits_restore = 0;
+    loaded_era_ = load.floor;
+    if (SYNOD_MUTANT(shard_load_skips_hooks, load.floor != 0, false))
+      user_.era_began(shifted({in.index, in.now, {}}), {load.floor});
   }
 
   shard_config config_;
   any_typed_machine user_;
   shard_machine_data data_;
+  std::uint64_t loaded_era_ = 0;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -102,6 +102,13 @@ class shard_state : public group_state {
     run_queued_expiry({index, now, {}});
   }
 
+  void visit_limits(limit_visitor const& visit) override { machine_.visit_limits(visit); }
+  void configure(transaction_limits const& limits, bool for_restore) override {
+    machine_.configure(limits, for_restore);
+  }
+  bool awaits_restore() const noexcept override { return machine_.awaits_restore(); }
+  std::uint64_t loaded_era() const noexcept override { return machine_.loaded_era(); }
+
   error halted() const noexcept override { return machine_.user().halted(); }
   std::uint64_t fingerprint() const noexcept override {
     fingerprint_fold fold;
@@ -147,10 +154,11 @@ class shard_state : public group_state {
     if (request.shards != config().shards) return write_status(call_status::wrong_shard, out);
     if (SYNOD_MUTANT(txn_query_ignores_locks, is_locked(request.locks), false))
       return detail::respond(locked_response, out);
-    return machine_.user().query(request.call, out);
+    return machine_.query(request.call, out);
   }
   std::size_t read(locked_query const& request, output out) const {
     if (!holds(request.id, {})) return write_status(call_status::conflict, out);
+    if (awaits_restore()) return write_status(call_status::shard_unavailable, out);
     return machine_.user().query(request.call, out);
   }
   std::size_t read(await_locks const& request, output out) const {

@@ -16,7 +16,9 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/machine/session_commands.hpp"
 #include "synod/service/call_type.hpp"
+#include "synod/shard/detail/group_state.hpp"
 #include "synod/shard/detail/shard_key.hpp"
 #include "synod/shard/detail/transaction_runner.hpp"
 
@@ -74,7 +76,7 @@ class shard_target : public call_target {
   };
 
   void post(untyped_call const& request, call_listener listener, completion<void> unblock) {
-    call_type const& type = types_[request.number];
+    call_type const& type = type_in(types_, request);
     auto const one = std::make_shared<pending_call>(pending_call{
         &type, byte_string(type.size(request.call)), listener, std::move(unblock), request.order});
     type.write(request.call, one->bytes);
@@ -113,16 +115,25 @@ class shard_target : public call_target {
         [this, end = end_as(call_status::cancelled)] { timers()->start_timer({}, end); });
   }
   void send(call_pointer const& one) {
+    shard_calls::response_handler then = [this, one](call_status status, byte_view response) {
+      if (one->order != 0) send_next(one->order, status == call_status::not_running);
+      finish(*one, status, response);
+    };
+    group_id const shard = shard_of(key_, *shards_);
+    call_options const options{one->deadline - timers()->now(), one->cancel};
+    byte_string bytes = std::exchange(one->bytes, {});
+    if (delivery const how = one->type->how(); is_entry(how)) {
+      if (bytes.front() == static_cast<std::byte>(machine::session_verb::list_limits))
+        return runner_.calls().send(shard, delivery::question, limits_query, options,
+                                    std::move(then));
+      return runner_.calls().send(shard, how, bytes, options, std::move(then));
+    }
     bool const writes = !one->type->is_question;
-    runner_.call({shard_of(key_, *shards_),
+    runner_.call({shard,
                   {lock_request{{}, writes}},
                   writes ? action::apply : action::query,
-                  std::exchange(one->bytes, {})},
-                 {one->deadline - timers()->now(), one->cancel},
-                 [this, one](call_status status, byte_view response) {
-                   if (one->order != 0) send_next(one->order, status == call_status::not_running);
-                   finish(*one, status, response);
-                 });
+                  std::move(bytes)},
+                 options, std::move(then));
   }
   void send_next(std::uint64_t order, bool has_stopped) {
     std::deque<call_pointer>& queue = orders_[order];

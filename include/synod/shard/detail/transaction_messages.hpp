@@ -53,6 +53,21 @@ struct shard_operation {
   byte_string call{};
 };
 
+/// The call of a `load` that begins an era. That of any other is only the image's number.
+struct era_load {
+  std::uint64_t image = 0;
+  std::uint8_t marker = 0;  ///< where another prepared load has its `image_header::format`
+  std::uint64_t floor = 0;
+};
+/// The saved state machine follows it.
+struct image_header {
+  std::uint8_t format = 1;
+  group_id shard = 0;
+  std::uint32_t shards = 0;
+  log_index index{};
+  instant now{};
+};
+
 /// The participant whose log decides a transaction.
 struct decider_ref {
   group_id shard = 0;

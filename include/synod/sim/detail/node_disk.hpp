@@ -37,6 +37,15 @@ class node_disk : public crashable<memory_log> {
     crashable::write(batch, entries, id);
     if (on_entries && (batch.entries || batch.chunk)) on_entries(entries);
   }
+  /// Stores only the commit index that a restore sets. Nodes must cope without any other.
+  void committed(log_index upto) noexcept {
+    if (upto.value == max_index) restored_commit_ = live().last();
+  }
+  auto recover() {
+    auto held = crashable::recover();
+    if (held) held->commit = std::max(held->commit, restored_commit_);
+    return held;
+  }
   std::optional<synod::completion> poll(instant now) noexcept {
     if (failure_) return std::nullopt;
     auto const done = crashable::poll(now);
@@ -109,6 +118,7 @@ class node_disk : public crashable<memory_log> {
   std::uint64_t incarnation_;
   std::map<std::string, std::string, std::less<>> notes_;
   std::vector<unsynced_note> unsynced_;
+  log_index restored_commit_;
   write_id issued_;
   std::uint64_t settled_ = 0;
   std::optional<failed_write> failure_;

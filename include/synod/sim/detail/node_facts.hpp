@@ -36,6 +36,7 @@ struct disk_record {
   bool is_removed = false;       ///< its node has stopped for that reason
   std::uint64_t history = 0;     ///< whose entries it has stored or applied; 0: not known
   std::uint64_t cluster_id = 0;  ///< as last shown
+  chain_state synced;            ///< applied at the last stop that lost no write
   std::map<std::size_t, disk_record const*> admitted;
 
   bool is_stray() const noexcept { return replaces_wiped || forgot_join; }
@@ -44,14 +45,18 @@ struct disk_record {
   std::string name() const { return "node " + std::to_string(node); }
 };
 
+/// A node's process or a remote client.
+struct caller {
+  disk_record* disk = nullptr;  ///< null for a remote client
+  instant last_write;           ///< when its latest successful write began
+};
+
 /// One member of a group, from a start to the next stop.
-struct member_run {
-  disk_record* disk = nullptr;
+struct member_run : caller {
   network::endpoint* endpoint = nullptr;
   chain_machine::observer on_apply;
   std::unique_ptr<running_service> service;  ///< null once it has ended
   bool has_failed = false;
-  instant last_write;                                   ///< when its latest successful write began
   std::map<std::uint64_t, progress_mark> acknowledged;  ///< to it, by the peer's incarnation
   std::vector<member_run const*> witnesses;             ///< of state that its disk has lost
 
@@ -60,6 +65,7 @@ struct member_run {
 
 struct node_slot {
   service_options options;
+  chain_arguments arguments;
   disk_record* disk = nullptr;  ///< null: the node does not exist yet
   member_run* run = nullptr;    ///< the latest
   bool may_be_removed = false;
@@ -71,7 +77,7 @@ struct group_facts {
   explicit group_facts(world& in) : sim(in) {}
 
   world& sim;
-  std::size_t initial_members = 0;
+  std::size_t initial_members = 0;  ///< 0 after a recovery
   bool waits_for_all = false;
   std::deque<disk_record> disks;
   std::deque<member_run> runs;

@@ -29,7 +29,23 @@ class simulated_group : public group_facts {
  public:
   simulated_group(world& in, std::deque<simulated_process>& hosts, service_factory factory,
                   std::size_t number)
-      : group_facts(in), hosts_(hosts), factory_(factory), number_(number) {}
+      : group_facts(in),
+        hosts_(hosts),
+        factory_(factory),
+        number_(number),
+        calls_(std::make_shared<call_oracle>(*this)) {}
+  /// The cluster that a recovery creates, at the same addresses. `lost` is retired.
+  simulated_group(simulated_group const& lost, recovery_facts const& recovery)
+      : group_facts(lost.sim),
+        varies_arguments(lost.varies_arguments),
+        has_large_states(lost.has_large_states),
+        hosts_(lost.hosts_),
+        factory_(lost.factory_),
+        number_(lost.number_),
+        earlier_disks_(lost.earlier_disks_ + lost.disks.size()),
+        calls_(lost.calls_) {
+    calls_->recovered(*this, recovery);
+  }
   simulated_group(simulated_group const&) = delete;
   simulated_group& operator=(simulated_group const&) = delete;
   ~simulated_group() {
@@ -39,6 +55,11 @@ class simulated_group : public group_facts {
   }
 
   bool switches_to_never = false;  ///< each node, after its first start
+  bool varies_arguments = false;   ///< each node is installed with another initial state
+  bool has_large_states = false;   ///< most of those take several log entries
+
+  call_oracle& calls() { return *calls_; }
+  std::string address_of(std::size_t id) const { return "h:" + std::to_string(100 * number_ + id); }
 
   /// Configures a node with an empty disk.
   node_slot& install(std::size_t id, std::vector<std::size_t> const& peers, bool joins) {
@@ -46,8 +67,8 @@ class simulated_group : public group_facts {
     options = {};
     options.id = id;
     for (std::size_t const peer : peers) {
-      options.peers += (options.peers.empty() ? "" : ",") + std::to_string(peer) +
-                       "=h:" + std::to_string(100 * number_ + peer);
+      options.peers +=
+          (options.peers.empty() ? "" : ",") + std::to_string(peer) + "=" + address_of(peer);
     }
     options.joins = joins;
     options.bootstrap = waits_for_all ? bootstrap_policy::all : bootstrap_policy::majority;
@@ -55,15 +76,25 @@ class simulated_group : public group_facts {
     options.snapshot_entries = sim.one_in(3) ? 1000 : 5 + sim.below(30);
     options.events = nullptr;
     if (sim.is_traced()) options.events = [this, id](std::string_view line) { trace(id, line); };
+    if (varies_arguments) change_arguments(id);
     insert_empty_disk(id);
     return slots[id];
+  }
+  /// Changes the limit, the saved state or both, from the node's next start on.
+  void change_arguments(std::size_t id) {
+    chain_arguments& arguments = slots[id].arguments;
+    std::size_t const which = sim.below(3);
+    if (which != 0) arguments.limit += 1 + sim.below(100);
+    if (which != 1) arguments.origin = sim.bits();
+    if (has_large_states) arguments.padding_pages = 65 * sim.below(3);  // an entry holds 64
   }
   disk_record& insert_empty_disk(std::size_t id) {
     disk_record& disk = disks.emplace_back();
     disk.node = id;
     disk.joins = slots[id].options.joins;
     duration const sync_delay = sim.up_to(milliseconds(sim.one_in(4) ? 40 : 4));
-    disk.store = std::make_shared<node_disk>(100 * disks.size() + id, sync_delay);
+    disk.store =
+        std::make_shared<node_disk>(100 * (earlier_disks_ + disks.size()) + id, sync_delay);
     slots[id].disk = &disk;
     return disk;
   }
@@ -79,7 +110,7 @@ class simulated_group : public group_facts {
 
   void start(std::size_t id) {
     node_slot& slot = slots[id];
-    if (slot.disk == nullptr || (slot.run != nullptr && slot.run->service)) return;
+    if (is_retired_ || slot.disk == nullptr || (slot.run != nullptr && slot.run->service)) return;
     disk_record& disk = *slot.disk;
     member_run& run = runs.emplace_back();
     run.disk = &disk;
@@ -100,12 +131,18 @@ class simulated_group : public group_facts {
   void stop(std::size_t id, ending how) {
     if (slots[id].run != nullptr) end(*slots[id].run, how);
   }
+  /// Stops all nodes for good.
+  void retire() {
+    is_retired_ = true;
+    for (std::size_t id = 1; id < max_hosts; ++id) stop(id, ending::power_failure);
+  }
+  bool is_retired() const { return is_retired_; }
 
   void call(std::size_t id, delivery how, bool is_ordered) {
     if (!slots[id].is_up()) return;
     member_run& run = *slots[id].run;
     instant const until = hosts_[id].now() + sim.up_to(milliseconds(sim.one_in(8) ? 2000 : 400));
-    auto const command = calls_.submit(run, how, is_ordered, until);
+    auto const command = calls_->submit(run, *run.service, how, is_ordered, until);
     if (how != delivery::question && is_cut_off_leader(run)) {
       sim.count("seen: a command at a leader without a quorum");
       forbidden_ = command;
@@ -145,9 +182,9 @@ class simulated_group : public group_facts {
  private:
   service_setup wire_up(member_run& run) {
     disk_record& disk = *run.disk;
-    run.on_apply = [this, &disk](std::uint64_t token, chain_state const& after) {
+    run.on_apply = [this, &disk](chain_state const& after) {
       identity_.applied(disk, after.history);
-      calls_.applied(token, after);
+      calls_->applied(after);
     };
     disk.store->on_entries = [this, &disk](payload written) {
       identity_.wrote_entries(disk);
@@ -156,7 +193,10 @@ class simulated_group : public group_facts {
                                     forbidden_->end()) != bytes.end())
         sim.fail("calls: " + disk.name() + " appends a command without links to a quorum");
     };
-    service_setup setup{slots[disk.node].options, chain_machine{run.on_apply}, sim.below(10), {}};
+    service_setup setup{slots[disk.node].options,
+                        chain_machine{slots[disk.node].arguments, run.on_apply},
+                        sim.below(10),
+                        {}};
     setup.options.open_log = [&disk](log_opening const&, std::string&) {
       return any_log{disk.store};
     };
@@ -182,6 +222,7 @@ class simulated_group : public group_facts {
     run.service.reset();
     std::size_t const kept = sim.below(store.outstanding() + 1);
     if (kept < store.outstanding()) sim.count("seen: unsynced writes lost");
+    if (kept == store.outstanding() && !store.failure()) run.disk->synced = view.state;
     store.power_off(kept);
   }
   /// Only in the initial configuration: a later one may lack a quorum without any link ending.
@@ -198,8 +239,10 @@ class simulated_group : public group_facts {
   std::deque<simulated_process>& hosts_;
   service_factory factory_;
   std::size_t number_;
+  std::size_t earlier_disks_ = 0;  // of the clusters before it
+  bool is_retired_ = false;
   identity_oracle identity_{*this};
-  call_oracle calls_{*this};
+  std::shared_ptr<call_oracle> calls_;
   std::optional<call_oracle::command> forbidden_;  // must not be written in this turn
   log_index listed_at_;
   std::set<std::size_t> unlisted_;

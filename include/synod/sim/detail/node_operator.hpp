@@ -25,6 +25,9 @@ class group_operator {
     group_.switches_to_never = sim_.one_in(6);
     sim_.count(group_.waits_for_all ? "bootstrap: all" : "bootstrap: majority");
     if (group_.switches_to_never) sim_.count("bootstrap: never, after the first start");
+    group_.varies_arguments = sim_.one_in(2);
+    group_.has_large_states = group_.varies_arguments && sim_.one_in(40);
+    if (group_.varies_arguments) sim_.count("bootstrap: differing initial states");
     late_ = sim_.one_in(3) ? any_node() : 0;
     if (late_ != 0) record(late_, "fault: late initial member");
     for (std::size_t const id : all_nodes()) {
@@ -35,7 +38,23 @@ class group_operator {
       });
     }
   }
-  std::size_t any_node() { return 1 + sim_.below(last_id_); }
+  /// Instead of `deploy`: starts the recovered node, and lets others join with IDs above `last_id`.
+  void rebuild_from(std::size_t recovered, std::size_t last_id) {
+    recovered_ = recovered;
+    last_id_ = last_id;
+    first_id_ = last_id + 1;
+    start_soon(recovered);
+    for (std::size_t n = sim_.below(3); n != 0; --n) {
+      sim_.after(sim_.up_to(seconds(1)), [this] {
+        if (sim_.now() < healed_ && !group_.is_retired()) join();
+      });
+    }
+  }
+  std::size_t last_id() const { return last_id_; }
+  std::size_t any_node() {
+    std::vector<std::size_t> const ids = all_nodes();
+    return ids[sim_.below(ids.size())];
+  }
 
   std::size_t late_or_any_node() { return late_ != 0 && sim_.one_in(2) ? late_ : any_node(); }
 
@@ -89,9 +108,18 @@ class group_operator {
     }
   }
 
+  void restart_with_other_arguments() {
+    std::size_t const id = any_node();
+    if (group_.slots[id].disk == nullptr) return;
+    record(id, "fault: restart with another initial state");
+    group_.stop(id, static_cast<ending>(sim_.below(3)));
+    group_.change_arguments(id);
+    start_soon(id);
+  }
+  /// Not a recovered node: its options name no peer, so it would just bootstrap a new cluster.
   void wipe(std::size_t id) {
     node_slot& slot = group_.slots[id];
-    if (slot.disk == nullptr || slot.disk->forgot_join) return;
+    if (slot.disk == nullptr || slot.disk->forgot_join || id == recovered_) return;
     record(id, "fault: wiped disk");
     group_.stop(id, ending::killed);
     if (sim_.one_in(8)) slot.options.joins = true;  // but under its old ID
@@ -105,7 +133,7 @@ class group_operator {
     if (disk == nullptr) return;
     disk_record const copy = group_.copy_of_disk(id);
     sim_.after(sim_.up_to(seconds(2)), [this, id, disk, copy] {
-      if (group_.slots[id].disk != disk || sim_.now() >= healed_) return;
+      if (group_.slots[id].disk != disk || sim_.now() >= healed_ || group_.is_retired()) return;
       record(id, "fault: reverted disk");
       group_.stop(id, ending::killed);
       *disk = copy;
@@ -127,8 +155,9 @@ class group_operator {
 
  private:
   std::vector<std::size_t> all_nodes() const {
-    std::vector<std::size_t> ids(last_id_);
-    std::iota(ids.begin(), ids.end(), std::size_t{1});
+    std::vector<std::size_t> ids(last_id_ + 1 - first_id_);
+    std::iota(ids.begin(), ids.end(), first_id_);
+    if (recovered_ != 0) ids.insert(ids.begin(), recovered_);
     return ids;
   }
   bool may_remove(std::size_t id) const {
@@ -156,6 +185,8 @@ class group_operator {
   simulated_group& group_;
   world& sim_;
   instant healed_;
+  std::size_t recovered_ = 0;  // the first node of a recovered cluster
+  std::size_t first_id_ = 1;   // of the other nodes
   std::size_t last_id_ = 0;
   std::size_t late_ = 0;
   std::size_t removals_ = 0;

@@ -10,10 +10,12 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/cluster_node.hpp"
 #include "synod/node/node_list.hpp"
+#include "synod/replica/answer.hpp"
 #include "synod/service/outstanding_call.hpp"
 #include "synod/service/service_options.hpp"
 #include "synod/sim/detail/node_machine.hpp"
@@ -26,7 +28,10 @@ struct service_view {
   log_index applied;
   std::uint64_t cluster_id = 0;
   std::uint64_t snapshots_installed = 0;
+  chain_state state;
 };
+
+using answer_sink = std::function<void(answer const&)>;
 
 /// Destroying it without `stop` is a crash.
 class running_service {
@@ -35,6 +40,12 @@ class running_service {
 
   virtual void add(outstanding_call const& call, std::span<std::byte const> bytes) = 0;
   virtual void amend_nodes(adapters::node_list const& added, node_id removed) = 0;
+  /// From a remote client. Without entries, it is a query.
+  virtual void request(payload entries, answer_sink respond) = 0;
+  /// False if the previous backup is still waiting for the leader.
+  virtual bool begin_backup(duration timeout) = 0;
+  /// The file; empty until this node has applied all that was acknowledged at `begin_backup`.
+  virtual std::vector<std::byte> read_backup(std::uint64_t unix_microseconds) const = 0;
   virtual void turn() = 0;
   virtual void stop() = 0;
 

@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/backup_source.hpp"
 #include "synod/node/detail/replica_group.hpp"
 #include "synod/sim/detail/node_service.hpp"
 
@@ -47,6 +49,32 @@ class simulated_service final : public running_service, private adapters::detail
         machine::session_amend_nodes{std::as_bytes(std::span{list}), group_.state().nodes()});
     turn();
   }
+  void request(payload entries, answer_sink respond) override {
+    ticket const id{first_remote_ticket + remote_.size()};
+    remote_.push_back(std::move(respond));
+    entries.entries != 0 ? group_.propose_for_client(id, entries)
+                         : group_.member().timed_query(id, entries.bytes);
+    turn();
+  }
+  bool begin_backup(duration timeout) override {
+    if (barrier_.is_pending()) return false;
+    barrier_.start(calls_, backup_order, host_.now() + timeout, group_.member().metrics(0));
+    turn();
+    return true;
+  }
+  std::vector<std::byte> read_backup(std::uint64_t unix_microseconds) const override {
+    service_metrics const now = group_.member().metrics(0);
+    auto const& history = machine::sessions<chain_machine>::history_access::of(group_.state());
+    if (barrier_.obstacle(now, history.index_offset) != nullptr) return {};
+    adapters::detail::backup_source source{group_.member().log(), now, tuning_.program,
+                                           unix_microseconds};
+    std::vector<std::byte> file;
+    for (auto frame = source.first_frame(); !frame.empty(); frame = source.next_frame()) {
+      file.insert(file.end(), frame.begin(), frame.end());
+      if (source.is_done()) return file;
+    }
+    return {};
+  }
   void turn() override {
     if (is_stopped_) return;
     group_.serve(host_.now());
@@ -62,16 +90,26 @@ class simulated_service final : public running_service, private adapters::detail
 
   service_view view() const override {
     auto const& member = group_.member();
-    return {member->core().leadership(), member->core().members().who, member->applied(),
-            member.metrics(0).cluster_id, member->counters().snapshots_installed};
+    return {member->core().leadership(),
+            member->core().members().who,
+            member->applied(),
+            member.metrics(0).cluster_id,
+            member->counters().snapshots_installed,
+            group_.state().inner().state()};
   }
   adapters::node_list const& nodes() const override { return group_.member().nodes(); }
   std::string unready() const override { return group_.unready(); }
 
  private:
+  static constexpr std::uint64_t first_remote_ticket = std::uint64_t{1} << 62;
+  static constexpr std::uint64_t backup_order = 2;
+
   service_tuning small_tuning() const {
     service_tuning tuning;
-    tuning.limits = {.max_sessions = 256, .max_outstanding = 4, .max_reply_bytes = 64};
+    // The limits of the sessions are part of the initial state, and vary with it.
+    auto const extra = static_cast<std::uint32_t>(setup_.initial.state().origin % 4);
+    tuning.limits = {
+        .max_sessions = 256 + extra, .max_outstanding = 4 + extra, .max_reply_bytes = 128 + extra};
     tuning.sessions = {.window = 4, .max_sessions = 2, .seed = host_.driver().random_bits()};
     tuning.max_call_bytes = 1024;
     tuning.heartbeat = {setup_.options.election_timeout.ns / 3};
@@ -80,7 +118,10 @@ class simulated_service final : public running_service, private adapters::detail
     return tuning;
   }
 
-  void on_answer(ticket id, answer const& what) noexcept override { calls_.on_answer(id, what); }
+  void on_answer(ticket id, answer const& what) noexcept override {
+    if (id.value < first_remote_ticket) return calls_.on_answer(id, what);
+    remote_[static_cast<std::size_t>(id.value - first_remote_ticket)](what);
+  }
   void on_activity() noexcept override { turn(); }
   void on_failure(std::string const& why, failure_kind kind) override {
     setup_.on_failure(why, kind);
@@ -92,6 +133,8 @@ class simulated_service final : public running_service, private adapters::detail
   adapters::detail::cluster_node& host_;
   service_setup setup_;
   service_tuning tuning_;
+  std::vector<answer_sink> remote_;
+  adapters::detail::backup_barrier barrier_;
   outstanding_calls calls_;
   adapters::detail::replica_group<chain_machine, Core> group_;
   adapters::detail::cluster_node::alarm alarm_{host_, [this] { turn(); }};

@@ -23,7 +23,7 @@
 
 namespace synod::inline SYNOD_ABI::detail {
 
-inline constexpr std::uint32_t backup_version = 2;
+inline constexpr std::uint32_t backup_version = 3;
 inline constexpr std::uint64_t backup_magic = 0x4b4142444f4e5953;  // "SYNODBAK"
 inline constexpr std::uint64_t max_backup_frame = 16u << 20;
 inline constexpr std::uint64_t max_backup_no_ops = 4096;  // in one frame
@@ -42,7 +42,7 @@ class backup_encoder {
   bytes header(backup_header const& h) {
     std::string const names = h.info.protocol + ' ' + h.info.program;
     return seal({h.info.cluster_id, h.info.index.value, h.base.index.value, h.base.ballot.value,
-                 h.snapshot_bytes},
+                 h.snapshot_bytes, h.info.era_bound},
                 std::as_bytes(std::span{names}));
   }
   bytes snapshot_part(bytes part) { return seal({}, part); }
@@ -94,6 +94,10 @@ class backup_decoder {
     header_.info.index = {number()};
     header_.base = {{number()}, {number()}};
     header_.snapshot_bytes = number();
+    if (version_ >= 3) {
+      if (rest_.size() < 8) return inconsistent;
+      header_.info.era_bound = number();
+    }
     std::string_view const names{reinterpret_cast<char const*>(rest_.data()), rest_.size()};
     std::size_t const space = names.find(' ');  // none in format 1
     header_.info.protocol = names.substr(0, space);
@@ -151,9 +155,9 @@ class backup_decoder {
     if (length > size_ - offset_ - frame_overhead) return truncated;
     frame_.resize(frame_overhead + static_cast<std::size_t>(length));
     read_(offset_, std::span{frame_});
-    std::uint32_t const version = verified_frame_version(frame_);
-    if (version == 0) return "damaged: checksum mismatch";
-    if (version > backup_version) return "the backup format is too new for this program";
+    version_ = verified_frame_version(frame_);
+    if (version_ == 0) return "damaged: checksum mismatch";
+    if (version_ > backup_version) return "the backup format is too new for this program";
     rest_ = std::span{frame_}.subspan(frame_overhead);
     if (length < 8 + 8 * numbers || number() != link_) return foreign;
     link_ = number_at(frame_.data() + checksum_offset, 8);
@@ -169,6 +173,7 @@ class backup_decoder {
   Read& read_;
   std::uint64_t size_;
   std::uint64_t offset_ = 0;  // of the current frame
+  std::uint32_t version_ = 0;
   std::uint64_t next_ = 0;
   std::uint64_t link_ = backup_magic;
   backup_header header_;

@@ -78,6 +78,14 @@ class backup_runner {
 
   static instant now() { return from_chrono(std::chrono::steady_clock::now()); }
   static void pause() { std::this_thread::sleep_for(std::chrono::milliseconds(5)); }
+  std::uint64_t index_offset() const {
+    return std::remove_cvref_t<decltype(node_.state())>::history_access::of(node_.state())
+        .index_offset;
+  }
+  std::uint64_t era_bound() const {
+    return std::max(synod::detail::unix_microseconds(),
+                    node_.current_metrics().applied.value + index_offset());
+  }
   void on_loop(std::string const& path, std::function<void()> const& step) {
     bool const ran = bridge_.run([&] {
       if (std::string const why = node_.failure(); !why.empty()) throw_backup_error(path, why);
@@ -107,14 +115,16 @@ class backup_runner {
       pause();
       on_loop(path, [&] {
         if (barrier_.is_pending()) return;
-        obstacle = barrier_.obstacle(node_.current_metrics());
+        obstacle = barrier_.obstacle(node_.current_metrics(), index_offset());
         if (obstacle != nullptr && now() >= deadline) throw_backup_error(path, obstacle);
       });
     }
   }
   bool copy(std::string const& path, backup_output& file) {
     std::optional<backup_source> source;
-    on_loop(path, [&] { source.emplace(node_.log(), node_.current_metrics(), node_.program()); });
+    on_loop(path, [&] {
+      source.emplace(node_.log(), node_.current_metrics(), node_.program(), era_bound());
+    });
     file.require_space(source->estimated_bytes());
     for (auto bytes = source->first_frame(); !bytes.empty();) {
       file.append(bytes);

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: BSL-1.0
+// The flags and the report that every restore and forced recovery shares.
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
+#include <string>
+
+#include "synod/service/era_options.hpp"
+
+namespace tool {
+
+/// `command` is the flag that these depend on, if any.
+inline void add_era_flags(CLI::App& line, synod::era_options& chosen,
+                          CLI::Option* command = nullptr) {
+  CLI::Option* const floor =
+      line.add_option(
+              "--era-floor", chosen.floor,
+              "issue only numbers above this; default: the clock, in microseconds since 1970")
+          ->check(CLI::Range(std::uint64_t{1}, synod::machine::detail::max_era_floor));
+  CLI::Option* const none = line.add_flag_callback(
+                                    "--no-era", [&chosen] { chosen.is_enabled = false; },
+                                    "recover for a release before 0.2.0; numbers are issued again")
+                                ->excludes(floor);
+  if (command == nullptr) return;
+  floor->needs(command);
+  none->needs(command);
+}
+
+inline std::string era_report(synod::era_options const& chosen) {
+  std::string const numbers = "Revisions, fencing tokens, offsets and session IDs ";
+  if (!chosen.is_enabled) return numbers + "may be issued again. Restart all clients.";
+  std::string const floor =
+      chosen.floor == 0
+          ? "the clock, in microseconds"
+          : std::to_string(chosen.floor) + "; any later recovery needs a floor well above that";
+  return numbers + "continue above " + floor +
+         ". Leases end after one TTL. Counters in your own data go back, unless era_began advances "
+         "them.";
+}
+
+}  // namespace tool

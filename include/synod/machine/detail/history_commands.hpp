@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: BSL-1.0
+// Writes and applies the entries that record the initial state, change limits and begin an era.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/base/protocol_version.hpp"
+#include "synod/machine/detail/session_history.hpp"
+#include "synod/machine/era.hpp"
+#include "synod/machine/respond.hpp"
+
+namespace synod::inline SYNOD_ABI::machine::detail {
+
+/// A friend of `Sessions`, which is a `sessions`.
+template <class Sessions>
+class history_commands {
+  using bytes = std::span<std::byte const>;
+
+ public:
+  using reader = synod::detail::byte_reader;
+
+  static session_history const& of(Sessions const& state) noexcept { return state.history_; }
+  static bool is_supported(Sessions const& state) noexcept {
+    return state.limits_.known_protocol >= history_version;
+  }
+  /// Whether every node that reads this log knows `history_version`.
+  static bool is_in_force(Sessions const& state) noexcept {
+    return state.protocol_ >= history_version || state.history_.has_limits;
+  }
+  static bool awaits_initial_state(Sessions const& state) noexcept {
+    return state.progress_.is_unused && is_supported(state);
+  }
+  static bool awaits_settings(Sessions const& state) noexcept {
+    return !state.history_.has_limits && state.protocol_ >= history_version;
+  }
+  /// Entries up to here must be compacted: they would be replayed from another initial state, or
+  /// by a later program's `era_began`. 0: none.
+  static log_index last_unrepeatable(Sessions const& state) noexcept {
+    if (state.progress_.needs_snapshot > state.history_.era_index)
+      return state.progress_.needs_snapshot;
+    if (state.history_.era_floor != 0) return state.history_.era_index;
+    bool const is_safe =
+        state.history_.initial_hash != 0 || state.progress_.is_unused || !is_supported(state);
+    return {SYNOD_MUTANT(upgrade_keeps_first_entries, is_safe, true) ? 0U : 2U};
+  }
+
+  /// What the `initial_state` entries carry together.
+  static void save_initial_state(Sessions const& state, std::vector<std::byte>& out) {
+    detail::save_settings(out, detail::hash_initial_state(state.inner_), state.limits_,
+                          state.inner_);
+    if constexpr (saveable<decltype(state.inner_)>) state.inner_.save(out);
+  }
+  static void write_chunk(bytes whole, std::size_t offset, std::size_t size, bool has_older_peers,
+                          auto& entry) {
+    detail::append(entry, session_verb::initial_state, has_older_peers, std::uint64_t{offset},
+                   std::uint64_t{whole.size()}, whole.subspan(offset, size));
+  }
+  static void write_settings(Sessions const& state, auto& entry) {
+    detail::append(entry, session_verb::settings);
+    save_settings(state, entry);
+  }
+  static void save_settings(Sessions const& state, std::vector<std::byte>& out) {
+    detail::save_settings(out, state.history_.initial_hash, state.limits_, state.inner_);
+  }
+
+  static session_status apply(Sessions& state, log_index index, session_verb verb, bytes body) {
+    if (!is_supported(state)) return session_status::bad_command;
+    reader from{body};
+    if (verb == session_verb::initial_state) return receive_chunk(state, index, from);
+    if (verb == session_verb::set_limit) return set_limit(state, from);
+    if (state.protocol_ < history_version) return session_status::bad_command;
+    return verb == session_verb::era ? begin_era(state, index, from)
+                                     : record_settings(state, index, from);
+  }
+  /// Changes nothing, so the response may differ between programs.
+  static std::size_t list_limits(Sessions const& state, std::span<std::byte> out) {
+    std::vector<std::byte> list;
+    session_response response{session_status::bad_command, {}, 0, {}};
+    if (is_in_force(state) && !detail::is_upgrading(state.inner_)) {
+      synod::detail::read_limits(state, [&](auto const& one) {
+        detail::append(list, name_bytes(one.name), one.value, one.minimum, one.maximum);
+      });
+      response = {session_status::ok, {}, 0, list};
+    }
+    return synod::detail::respond(response, out);
+  }
+
+  /// Open sessions rely on all but the first, so those can only be raised.
+  static void visit_limits(Sessions& state, limit_visitor const& visit) {
+    session_limits wanted = state.limits_;
+    std::uint32_t count = wanted.max_sessions_at(history_version);
+    visit("sessions.max_sessions", count, 256, 1U << 20);
+    if (count != wanted.max_sessions_at(history_version)) {
+      wanted.max_sessions = count;
+      wanted.raised_max_sessions = 0;
+    }
+    auto const raise = [&](char const* name, std::uint32_t& value, std::uint32_t maximum) {
+      visit(name, value, value, value < maximum ? maximum : value);
+    };
+    raise("sessions.max_outstanding", wanted.max_outstanding, 64);
+    raise("sessions.max_reply_bytes", wanted.max_reply_bytes, 1U << 20);
+    visit("sessions.max_timeout_ms", wanted.max_timeout, wanted.max_timeout.ns / 1'000'000);
+    if (wanted != state.limits_) change_session_limits(state, wanted);
+    synod::detail::visit_limits_of(state.inner_, visit);
+  }
+
+ private:
+  static void change_session_limits(Sessions& state, session_limits wanted) {
+    auto const keep_larger = [](auto& value, auto old) { value = value < old ? old : value; };
+    keep_larger(wanted.max_outstanding, state.limits_.max_outstanding);
+    keep_larger(wanted.max_reply_bytes, state.limits_.max_reply_bytes);
+    keep_larger(wanted.max_timeout, state.limits_.max_timeout);
+    if (wanted.max_outstanding != state.limits_.max_outstanding) {
+      state.open_.for_each([&](auto const& each) {
+        session wider{each.id(), each.timeout(), wanted.max_outstanding};
+        wider.end_at(each.deadline());
+        wider.acknowledge(each.first_outstanding());
+        each.for_each_reply([&](auto const& reply) { wider.reply_to(reply.sequence) = reply; });
+        *state.open_.find(each.id()) = std::move(wider);
+      });
+    }
+    state.limits_ = wanted;
+  }
+
+  /// A new leader starts again at offset 0. The first complete copy counts.
+  static session_status receive_chunk(Sessions& state, log_index index, reader& from) {
+    bool has_older_peers = false;
+    std::uint64_t offset = 0;
+    std::uint64_t total = 0;
+    bytes chunk;
+    if (!(from.get(has_older_peers) && from.get(offset) && from.get(total) && from.get(chunk) &&
+          from.at_end()))
+      return session_status::bad_command;
+    // A new cluster agrees on no protocol until it has met all its members.
+    if (state.protocol_ == 0 && !has_older_peers) state.history_.has_limits = true;
+    auto& received = state.progress_.received;
+    if (offset == 0) received.clear();
+    if (!state.progress_.is_unused || offset != received.size()) return session_status::ok;
+    received.insert(received.end(), chunk.begin(), chunk.end());
+    if (received.size() >= total)
+      state.progress_.halt = adopt(state, index, std::exchange(received, {}));
+    return session_status::ok;
+  }
+  static error adopt(Sessions& state, [[maybe_unused]] log_index index, bytes whole) {
+    using inner = decltype(state.inner_);
+    constexpr error unreadable{
+        errc::unknown,
+        "the cluster's initial state belongs to another state machine, or to "
+        "a newer version of it; run the program that the other nodes run"};
+    reader from{whole};
+    saved_settings settings{0, state.limits_, {}};
+    if (!settings.read(from)) return unreadable;
+    state.progress_.is_unused = false;
+    state.history_.initial_hash = settings.initial_hash;
+    if (SYNOD_MUTANT(initial_state_is_ignored, false, true)) return {};
+    state.limits_ = settings.sessions;
+    state.progress_.has_new_limits = !detail::load_limits(state.inner_, settings.limits);
+    if constexpr (saveable<inner>) {
+      std::vector<std::byte> own;
+      state.inner_.save(own);
+      if (are_equal(own, whole.subspan(from.at()))) return {};
+      auto made =
+          detail::restored_with_limits(state.inner_, whole.subspan(from.at()), settings.limits);
+      if (!made) return unreadable;
+      state.inner_ = std::move(*made);
+      if constexpr (keeps_time<inner> || expires<inner>) {
+        if (state.now_ != instant{}) state.tell_inner(index);
+      }
+    }
+    return {};
+  }
+
+  static session_status record_settings(Sessions& state, log_index index, reader& from) {
+    saved_settings settings{0, state.limits_, {}};
+    if (!settings.read(from) || !from.at_end()) return session_status::bad_command;
+    if (std::exchange(state.history_.has_limits, true)) return session_status::stale;
+    state.history_.initial_hash = settings.initial_hash;
+    change_session_limits(state, settings.sessions);
+    detail::load_limits(state.inner_, settings.limits);
+    // An earlier snapshot lacks the limits, so the entries after it depend on the argument.
+    state.progress_.require_snapshot({index.value - state.history_.index_offset});
+    return session_status::ok;
+  }
+
+  /// The sender has found the name through `list_limits`, so some program knows it.
+  static session_status set_limit(Sessions& state, reader& from) {
+    bytes name;
+    std::uint64_t value = 0;
+    if (!(from.get(name) && from.get(value) && from.at_end()) || !is_in_force(state))
+      return session_status::bad_command;
+    bool is_known = false;
+    bool is_in_range = true;
+    synod::detail::read_limits(state, [&](limit_view const& one) {
+      if (!are_equal(name, name_bytes(one.name))) return;
+      is_known = true;
+      is_in_range = is_in_range && synod::detail::limit_accepts(one, value);
+    });
+    if (!is_known) {
+      state.progress_.halt = {errc::unknown,
+                              "the log changes a limit that this program's `visit_limits` does not "
+                              "list; run the program that the other nodes run"};
+    }
+    if (!is_known || !is_in_range) return session_status::stale;
+    synod::detail::change_limits(state, [&](limit_view const& one) {
+      return are_equal(name, name_bytes(one.name)) ? value : one.value;
+    });
+    state.progress_.is_unused = false;
+    state.history_.has_limits = true;
+    if (state.protocol_ < history_version) state.protocol_ = history_version;
+    return session_status::ok;
+  }
+
+  static session_status begin_era(Sessions& state, log_index index, reader& from) {
+    session_history& history = state.history_;
+    era begun;
+    if (!from.get(begun.floor) || !from.at_end() || begun.floor > max_era_floor)
+      return session_status::bad_command;
+    if (begun.floor <= history.era_floor) return session_status::stale;
+    state.progress_.is_unused = false;
+    history.era_floor = begun.floor;
+    history.era_index = {index.value - history.index_offset};
+    if (SYNOD_MUTANT(era_repeats_indexes, true, false)) index = {begun.advance(index.value)};
+    history.index_offset = index.value - history.era_index.value;
+    // The lost history may have executed their requests.
+    while (SYNOD_MUTANT(era_keeps_sessions, state.open_.size() != 0, false))
+      state.end(*state.open_.first_to_expire());
+    if (SYNOD_MUTANT(era_skips_hooks, true, false))
+      synod::detail::run_era_hook(state.inner_, context{index, state.now_, {}}, begun);
+    return session_status::ok;
+  }
+};
+
+}  // namespace synod::inline SYNOD_ABI::machine::detail
+
+#include "synod/base/detail/restore_macros.inc"

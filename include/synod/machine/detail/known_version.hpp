@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: BSL-1.0
+// The `machine_version` that a program derives from the types of a machine.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <array>
+#include <cstdint>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/machine/agreed_version.hpp"
+#include "synod/machine/calls.hpp"
+#include "synod/machine/part.hpp"
+#include "synod/reflect/open_struct.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// A `struct_layout` as a constant, so that it needs no function for each type.
+struct constant_layout {
+  bool is_retired = false;
+  std::span<std::uint32_t const> members{};
+
+  struct_layout copy() const { return {is_retired, {members.begin(), members.end()}}; }
+};
+template <class T>
+inline constexpr auto layout_numbers_of = member_layouts<T>();
+template <class T>
+inline constexpr constant_layout layout_of{false, layout_numbers_of<T>};
+template <>
+inline constexpr constant_layout layout_of<retired>{true};
+
+template <class... Calls>
+std::vector<struct_layout> layouts_of(calls<Calls...>) {
+  static constexpr std::array<constant_layout, sizeof...(Calls)> layouts{layout_of<Calls>...};
+  std::vector<struct_layout> all;
+  all.reserve(layouts.size());
+  for (constant_layout const& each : layouts) all.push_back(each.copy());
+  return all;
+}
+
+template <class Machine, class List>
+machine_version version_known(List list) {
+  struct_layout state = layout_of<Machine>.copy();
+  // Later members keep their initial values until the peer protocol says that all nodes have them.
+  if constexpr (requires { Machine::synod_negotiated_members; })
+    state.members.resize(Machine::synod_negotiated_members);
+  return {declared_version<Machine>, std::move(state), layouts_of(list)};
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: BSL-1.0
+// What a state machine learns after a restore or a forced recovery (docs/backups.md).
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+
+#include "synod/base/abi.hpp"
+#include "synod/machine/context.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+/// The history from one recovery to the next. The lost history may have issued numbers that the
+/// recovered state does not know. A state machine or part skips them in this optional hook:
+///
+///     void era_began(synod::context const&, synod::era const& e) { last_id = e.advance(last_id); }
+struct era {
+  /// Above every number that an earlier era has counted up to, and below 2^53.
+  std::uint64_t floor = 0;
+
+  /// The new value of a counter. One that was set above the floor skips as far as the others.
+  constexpr std::uint64_t advance(std::uint64_t counter) const noexcept {
+    return counter < floor ? floor : counter + floor;
+  }
+};
+
+namespace detail {
+
+template <class Machine>
+void run_era_hook([[maybe_unused]] Machine& machine, [[maybe_unused]] context const& in,
+                  [[maybe_unused]] era const& begun) {
+  if constexpr (requires { machine.era_began(in, begun); }) {
+    machine.era_began(in, begun);
+  } else {
+    static_assert(
+        !requires { machine.era_began(begun); },
+        "machine: write `void era_began(synod::context const&, synod::era const&)`");
+  }
+}
+
+}  // namespace detail
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

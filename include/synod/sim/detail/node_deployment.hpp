@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: BSL-1.0
+// One service across its recoveries: the successive clusters, the backups and the remote clients.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/node/node_notes.hpp"
+#include "synod/sim/detail/node_client.hpp"
+#include "synod/sim/detail/node_operator.hpp"
+#include "synod/sim/detail/node_recovery.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::node_sim {
+
+/// Keeps retired clusters until the run ends, so that events can refer to them.
+class deployment {
+ public:
+  deployment(world& in, std::deque<simulated_process>& hosts, service_factory factory,
+             std::size_t number, instant healed)
+      : sim_(in), healed_(healed) {
+    operators_.emplace_back(groups_.emplace_back(in, hosts, factory, number), healed).deploy();
+  }
+
+  simulated_group& group() { return groups_.back(); }
+  group_operator& admin() { return operators_.back(); }
+  std::deque<simulated_client>& clients() { return clients_; }
+  bool is_recovered() const { return groups_.size() > 1; }
+
+  void add_client() {
+    clients_.emplace_back(sim_, group().calls(), [this] { return node_for_client(); });
+  }
+  /// What has yet to happen after healing; empty if nothing.
+  std::string pending() {
+    std::string missing = group().pending(healed_);
+    if (!missing.empty() || !is_intact(group())) return missing;
+    for (simulated_client const& client : clients_) {
+      if (client.last_write < healed_) return "progress: a client completes no write";
+    }
+    return {};
+  }
+
+  void take_backup() {
+    node_slot const& slot = group().slots[admin().any_node()];
+    if (slot.is_up() && slot.run->service->begin_backup(backup_timeout))
+      await_backup(*slot.run, sim_.now());
+  }
+  /// Replaces the cluster by one node with any backup, even one from before an earlier recovery.
+  void restore() {
+    if (backups_.empty()) return;
+    if (!backups_[chosen_].was_restored || sim_.one_in(2)) chosen_ = sim_.below(backups_.size());
+    backup& from = backups_[chosen_];
+    std::size_t const id = 1 + sim_.below(3);
+    record(id, "fault: restore");
+    if (std::exchange(from.was_restored, true)) record(id, "fault: restore of the same backup");
+    sim_.count(from.has_snapshot ? "seen: a restore with a snapshot"
+                                 : "seen: a restore without a snapshot");
+    disk_record const& disk = replace_cluster("a restore", from.held, id, id);
+    try {
+      restore_disk(sim_, disk, group().address_of(id), from.file);
+    } catch (service_error const& failure) {
+      sim_.fail(std::string("restore: ") + failure.what());
+    }
+  }
+  /// Replaces the cluster by any one of its nodes, however far behind that is.
+  void force_recovery() {
+    std::size_t const id = admin().any_node();
+    disk_record const* const old = group().slots[id].disk;
+    // The node's error tells the operator to delete a directory with that note.
+    if (old == nullptr || old->store->note(adapters::second_cluster_note)) return;
+    group().stop(id, static_cast<ending>(sim_.below(3)));
+    disk_record const survivor = group().copy_of_disk(id);
+    error const outcome = recover_by_force(sim_, survivor, group().address_of(id));
+    if ((outcome.code == errc::empty || outcome.code == errc::removed) &&
+        (old->joins || group().slots[id].may_be_removed ||
+         old->store->live().last() == log_index{})) {
+      record(id, "seen: forced recovery rejects a non-member");
+      return group().start(id);
+    }
+    if (outcome.code != errc::ok) return group().violate_consensus(outcome.what);
+    record(id, "fault: forced recovery");
+    // After such a loss, even applied entries may have been replaced.
+    chain_state const synced = group().has_unwitnessed_loss ? chain_state{} : survivor.synced;
+    chain_prefix const kept = group().calls().prefix_up_to(latest_state(*survivor.store, synced));
+    replace_cluster("a forced recovery", kept, id, admin().last_id()).store = survivor.store;
+  }
+
+ private:
+  static constexpr duration backup_timeout = milliseconds(500);
+
+  struct backup {
+    std::vector<std::byte> file;
+    chain_prefix held;
+    bool has_snapshot = false;
+    bool was_restored = false;
+  };
+
+  void await_backup(member_run& run, instant began) {
+    if (!run.is_up() || sim_.now() - began > backup_timeout) return;
+    auto file = run.service->read_backup(virtual_unix_microseconds(sim_) - 1);
+    if (file.empty())
+      return sim_.after(milliseconds(10), [this, &run, began] { await_backup(run, began); });
+    record(run.disk->node, "seen: a backup");
+    node_disk const& store = *run.disk->store;
+    chain_state const held = latest_state(store, run.service->view().state);
+    group().calls().check_backup(run, held, began);
+    backups_.push_back(
+        {std::move(file), group().calls().prefix_up_to(held), store.snapshot().has_value()});
+  }
+  /// Returns the empty disk of the new cluster's first node, which starts soon.
+  disk_record& replace_cluster(char const* how, chain_prefix const& kept, std::size_t id,
+                               std::size_t last_id) {
+    group().retire();
+    for (simulated_client& client : clients_) client.disconnect();
+    cluster_id_ = 0;
+    groups_.emplace_back(group(), recovery_facts{how, virtual_unix_microseconds(sim_), kept});
+    disk_record& disk = *group().install(id, {id}, false).disk;
+    if (!kept.empty()) disk.synced = kept.back();
+    operators_.emplace_back(group(), healed_).rebuild_from(id, last_id);
+    return disk;
+  }
+  /// Between recoveries, clients stay with one cluster: strays may have bootstrapped another.
+  member_run* node_for_client() {
+    node_slot const& slot = group().slots[admin().any_node()];
+    if (!is_healthy(slot)) return nullptr;
+    std::uint64_t const id = slot.run->service->view().cluster_id;
+    if (cluster_id_ == 0) cluster_id_ = id;
+    return id != 0 && id == cluster_id_ ? slot.run : nullptr;
+  }
+  void record(std::size_t id, std::string_view what) {
+    sim_.count(what);
+    group().trace(id, what);
+  }
+
+  world& sim_;
+  instant healed_;
+  std::deque<simulated_group> groups_;
+  std::deque<group_operator> operators_;
+  std::deque<simulated_client> clients_;
+  std::uint64_t cluster_id_ = 0;  // to which the clients connect
+  std::vector<backup> backups_;
+  std::size_t chosen_ = 0;  // for the last restore
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::node_sim
+
+#include "synod/base/detail/restore_macros.inc"

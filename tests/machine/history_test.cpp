@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: BSL-1.0
+// The entries that record the initial state, change limits and begin an era.
+#include <cstdint>
+#include <string>
+
+#include "synod/kv.hpp"
+#include "synod/machine/session_nodes.hpp"
+#include "tests/machine/session_script.hpp"
+
+// NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
+namespace {
+
+namespace machine = synod::machine;
+namespace test = synod::test;
+using machine::session_status;
+using test::bytes;
+using state = machine::sessions<machine::kv>;
+using node = test::replica_of<machine::kv>;
+
+bytes set(char const* key) {
+  auto const name = machine::detail::name_bytes(key);
+  machine::kv_set command;
+  command.key = command.value = name;
+  return test::command(command);
+}
+bytes put(char const* key) { return test::command(machine::session_direct{set(key)}); }
+bytes limit(char const* name, std::uint64_t value) {
+  bytes entry;
+  machine::detail::append(entry, machine::session_verb::set_limit,
+                          machine::detail::name_bytes(name), value);
+  return entry;
+}
+bytes protocol(std::uint32_t version) { return test::command(machine::session_protocol{version}); }
+
+node with_keys(std::uint32_t max_keys, char const* first = nullptr) {
+  auto keys = machine::kv::make({.max_keys = max_keys}).value();
+  if (first != nullptr) keys.apply({}, set(first), {});
+  return {state::make({.max_outstanding = max_keys}, keys).value()};
+}
+/// The first or the second half of the initial state.
+bytes chunk(node const& leader, std::size_t half, bool has_older_peers = false) {
+  bytes whole;
+  bytes entry;
+  state::history_access::save_initial_state(leader.machine, whole);
+  std::size_t const middle = whole.size() / 2;
+  state::history_access::write_chunk(
+      whole, half * middle, half == 0 ? middle : whole.size() - middle, has_older_peers, entry);
+  return entry;
+}
+node bootstrapped(node own, node const& leader, bool has_older_peers = false) {
+  for (std::size_t const half : {0U, 1U}) own.tell(chunk(leader, half, has_older_peers));
+  return own;
+}
+bytes saved(node const& one) {
+  bytes all;
+  one.machine.save(all);
+  return all;
+}
+
+}  // namespace
+
+TEST_CASE("the first complete initial state replaces every argument",
+          "[initial_state_is_ignored]") {
+  node const winner = with_keys(2, "a");
+  node follower = with_keys(9);
+  follower.tell(chunk(with_keys(5, "deposed"), 0));
+  follower = bootstrapped(bootstrapped(follower, winner), with_keys(7, "late"));
+  CHECK(follower.machine.inner() == winner.machine.inner());
+  CHECK(follower.machine.limits() == winner.machine.limits());
+  CHECK(with_keys(1).machine.restored(saved(follower)).value() == follower.machine);
+}
+
+TEST_CASE("an initial state after the first command changes nothing") {
+  node old = with_keys(2);
+  old.tell(put("a"));
+  CHECK(bootstrapped(old, with_keys(9)).machine.inner() == old.machine.inner());
+}
+
+TEST_CASE("a snapshot above a lowered limit loads whole") {
+  node one = bootstrapped(with_keys(3), with_keys(3));
+  for (char const* key : {"a", "b"}) one.tell(put(key));
+  REQUIRE(one.tell(limit("kv.max_keys", 1)) == session_status::ok);
+  one.tell(put("c"));
+  state const loaded = with_keys(1).machine.restored(saved(one)).value();
+  CHECK(loaded.inner().size() == 2);
+  CHECK(loaded == one.machine);
+}
+
+TEST_CASE("a wider window keeps the stored responses") {
+  node one = bootstrapped(with_keys(2), with_keys(2));
+  auto const session = one.opened();
+  bytes const first = one.raw(test::request(session, 3, 2, set("a")));
+  CHECK(one.tell(test::request(session, 6, 2, set("b"))) == session_status::too_many_outstanding);
+  CHECK(one.tell(limit("sessions.max_outstanding", 1)) == session_status::stale);
+  REQUIRE(one.tell(limit("sessions.max_outstanding", 5)) == session_status::ok);
+  CHECK(one.raw(test::request(session, 3, 2, set("other"))) == first);
+  CHECK(one.machine.inner().size() == 1);
+  CHECK(one.tell(test::request(session, 6, 2, set("b"))) == session_status::ok);
+}
+
+TEST_CASE("a program that lacks a changed limit halts") {
+  node one = bootstrapped(with_keys(2), with_keys(2));
+  one.tell(limit("kv.of_a_later_program", 1));
+  CHECK(one.machine.halted().code == synod::errc::unknown);
+}
+
+TEST_CASE("an older member can read snapshots until the cluster is upgraded") {
+  bool const arrives_late = GENERATE(false, true);
+  node one = bootstrapped(with_keys(2), with_keys(2), !arrives_late);
+  if (arrives_late) one.tell(protocol(8));
+  state const older = state::make({.known_protocol = 8}).value();
+  CHECK(older.restored(saved(one)));
+  CHECK(one.tell(limit("kv.max_keys", 1)) == session_status::bad_command);
+
+  one.tell(protocol(9));
+  for (std::uint32_t const max_keys : {5U, 6U}) {
+    bytes settings;
+    state::history_access::write_settings(with_keys(max_keys).machine, settings);
+    one.tell(settings);
+  }
+  CHECK(state{}.restored(saved(one))->inner().limits().max_keys == 5);
+  CHECK_FALSE(older.restored(saved(one)));
+}
+
+TEST_CASE("entries that precede the recorded limits must be compacted",
+          "[upgrade_keeps_first_entries]") {
+  node one = with_keys(2);
+  for (char const* key : {"a", "b", "c"}) one.tell(put(key));
+  one.tell(protocol(9));
+  bytes settings;
+  state::history_access::write_settings(one.machine, settings);
+  one.tell(settings);
+  CHECK(state::history_access::last_unrepeatable(one.machine).value == one.index);
+  one.machine = state{}.restored(saved(one)).value();
+  one.tell(put("a"));
+  CHECK(state::history_access::last_unrepeatable(one.machine).value == 2);
+}
+
+TEST_CASE("an era ends the sessions and raises their IDs",
+          "[era_keeps_sessions][era_repeats_indexes]") {
+  node one;
+  auto const old = one.opened();
+  bytes const era = test::command(machine::detail::session_era{5000});
+  CHECK(one.tell(era) == session_status::bad_command);
+  one.tell(protocol(9));
+  REQUIRE(one.tell(era) == session_status::ok);
+  one.machine = state{}.restored(saved(one)).value();
+  CHECK(machine::read_response(one.raw(test::open()))->session.value == 5001);
+  CHECK(one.tell(test::keep_alive(old)) == session_status::no_session);
+  CHECK(one.tell(era) == session_status::stale);
+  CHECK(one.machine.open_sessions() == 1);
+  CHECK(synod::era{5000}.advance(7000) == 12'000);
+}
+// NOLINTEND(bugprone-chained-comparison)
