@@ -186,7 +186,12 @@ cmd_compatibility() {
         build release synod-server synod-log
         python3 -B tests/compatibility/stored_data.py --bin build/release/examples
         ;;
-      *) echo "compatibility: unknown check '$check'; choose sources or data" >&2; exit 2 ;;
+      upgrade)
+        need server rocksdb python git
+        build release synod-server
+        python3 -B tests/compatibility/rolling_upgrade.py build/releases build/release/examples
+        ;;
+      *) echo "compatibility: unknown check '$check'; choose sources, data or upgrade" >&2; exit 2 ;;
     esac
   done
 }
