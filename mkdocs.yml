@@ -127,6 +127,7 @@ nav:
           - decisions/0025-disks-identify-a-new-cluster.md
           - decisions/0026-a-participant-decides-a-transaction.md
           - decisions/0027-definitions-are-separate-files.md
+          - decisions/0028-history-includes-its-start.md
 
 theme:
   name: material
