@@ -95,13 +95,15 @@ class connection final : private member_selector::observer {
   void on_login_failure(call_status status) override { calls_.fail_waiting(status); }
   void on_restore(std::string const& evidence) {
     errors_.report("the cluster was restored or replaced (" + evidence +
-                   "); earlier watches, leases and locks are lost");
+                   "); earlier watches, leases and locks are lost (restore " +
+                   std::to_string(++restores_) + " for this client)");
     if (auto const claims = claims_.lock()) claims->abandon_all();
     watches_.on_restore();
   }
 
   etcd_options const options_;
   grpc_loop loop_;
+  std::uint64_t restores_ = 0;  // makes each report differ, so that none is suppressed
   error_log errors_{loop_, options_.events};
   std::weak_ptr<coordination::detail::granted_claims> claims_;
   restore_detector history_{[this](std::string const& evidence) { on_restore(evidence); }};
