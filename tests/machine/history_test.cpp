@@ -5,6 +5,7 @@
 
 #include "synod/kv.hpp"
 #include "synod/machine/session_nodes.hpp"
+#include "synod/machine/typed_machine.hpp"
 #include "tests/machine/session_script.hpp"
 
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
@@ -51,6 +52,22 @@ node bootstrapped(node own, node const& leader, bool has_older_peers = false) {
   for (std::size_t const half : {0U, 1U}) own.tell(chunk(leader, half, has_older_peers));
   return own;
 }
+struct count_step {};
+struct first_version {
+  using calls = synod::calls<count_step>;
+  int count = 0;
+
+  void apply(count_step const&) { ++count; }
+};
+template <int Default>
+struct later_version {
+  using calls = synod::calls<count_step>;
+  int count = 0;
+  int step = Default;
+
+  void apply(count_step const&) { count += step; }
+};
+
 bytes saved(node const& one) {
   bytes all;
   one.machine.save(all);
@@ -134,6 +151,35 @@ TEST_CASE("entries that precede the recorded limits must be compacted",
   one.machine = state{}.restored(saved(one)).value();
   one.tell(put("a"));
   CHECK(state::history_access::last_unrepeatable(one.machine).value == 2);
+}
+
+TEST_CASE("a member that an upgrade adds is stored once all nodes know it") {
+  using before = synod::typed_machine<first_version>;
+  using after = synod::typed_machine<later_version<5>>;
+  auto const announce = [](auto program, std::uint64_t id) {
+    bytes const call = decltype(program)::announcement({id}, {{1}, {2}});
+    return test::command(machine::session_direct{call});
+  };
+  test::replica_of<after> one;
+  using history = decltype(one.machine)::history_access;
+  auto const snapshot = [&] {
+    bytes all;
+    one.machine.save(all);
+    return all;
+  };
+  one.tell(announce(before{}, 1));
+  one.tell(announce(after{}, 2));
+  one.tell(protocol(9));
+  bytes settings;
+  history::write_settings(one.machine, settings);
+  one.tell(settings);
+  CHECK(machine::sessions<before>{}.restored(snapshot()));
+
+  one.tell(announce(after{}, 1));
+  CHECK(history::last_unrepeatable(one.machine).value == one.index);
+  auto const changed =
+      machine::sessions<synod::typed_machine<later_version<9>>>{}.restored(snapshot()).value();
+  CHECK(changed.inner().value().step == 5);
 }
 
 TEST_CASE("an era ends the sessions and raises their IDs",

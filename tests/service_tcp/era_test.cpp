@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Restarts with another initial state, and recoveries, of a user's state machine.
+#include <atomic>
 #include <cstdint>
 #include <filesystem>
 #include <mutex>
@@ -55,6 +56,16 @@ struct shop {
 };
 using node = synod::service<shop>;
 
+/// Programs that differ only in a default value.
+template <std::uint64_t Default>
+struct stall {
+  using calls = synod::calls<order>;
+  std::uint64_t orders = 0;
+  std::uint64_t max_orders = Default;
+
+  std::uint64_t apply(order const&) { return orders < max_orders ? ++orders : 0; }
+};
+
 synod::service_options alone_in(std::filesystem::path const& data) {
   return {.id = 1,
           .peers = "1=127.0.0.1:" + std::to_string(synod::test::free_port()),
@@ -93,6 +104,26 @@ TEST_CASE("a late member adopts an initial state of several entries, and warns a
            has(events, "bootstrapped with another");
   }));
   CHECK(*third.call(catalog_size{}) == initial.catalog.size());
+}
+
+TEST_CASE("a program with another default value keeps the cluster's state, and warns") {
+  synod::test::three_nodes addresses;
+  synod::service<stall<2>> first{addresses.options(1)};
+  synod::service<stall<2>> const second{addresses.options(2)};
+  for (std::uint64_t const response : {1U, 2U, 0U}) REQUIRE(*first.call(order{}) == response);
+
+  std::atomic<bool> has_warned = false;
+  synod::service_options options = addresses.options(3);
+  options.events = [&](std::string_view line) {
+    if (has(std::string{line}, "bootstrapped with another")) has_warned = true;
+  };
+  for (int start = 0; start < 2; ++start) {  // replays the log, then loads its snapshot
+    synod::service<stall<9>> third{options};
+    REQUIRE(*third.call(order{}) == 0);
+    synod::log_index const written = third.metrics().applied;
+    CHECK(eventually([&] { return third.metrics().state_verified >= written; }));
+    CHECK(eventually([&] { return has_warned.exchange(false); }));
+  }
 }
 
 TEST_CASE("a remote client changes a limit at the quota, and a restart keeps it") {

@@ -67,9 +67,15 @@ TEST_CASE("a service goes on while its nodes are upgraded", "[service]") {
 
   upgraded[0].reset();
   CHECK(upgraded[1]->call(sum{}).value() == expected);
-  old[0] = std::make_unique<service<first_program>>(net.options(1));
-  CHECK(old[0]->call(sum{}).status() != call_status::done);
-  CHECK(old[0]->failure().find("that this program lacks") != std::string::npos);
+  std::string failure;
+  try {
+    service<first_program> rolled_back{net.options(1)};
+    CHECK(rolled_back.call(sum{}).status() != call_status::done);
+    failure = rolled_back.failure();
+  } catch (service_error const& rejected) {  // the snapshot of the new members was complete
+    failure = rejected.what();
+  }
+  CHECK(failure.find("that this program lacks") != std::string::npos);
   CHECK(upgraded[2]->call(sum{}).value() == expected);
 }
 

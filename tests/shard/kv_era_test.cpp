@@ -36,6 +36,16 @@ struct dispenser {
   }
 };
 
+/// Programs that differ only in a default value.
+template <std::uint64_t Default>
+struct limited_dispenser {
+  using calls = synod::calls<take_number>;
+  std::uint64_t last = 0;
+  std::uint64_t highest = Default;
+
+  std::uint64_t apply(take_number const&) { return last < highest ? ++last : 0; }
+};
+
 template <class Machine>
 struct rig_for : ::net_test::net_rig {
   struct caller final : synod::sharded<Machine> {
@@ -111,6 +121,19 @@ TEST_CASE_METHOD(store_rig, "sharded history: another initial state changes no o
   CHECK(reports_of("store.max_value_bytes is 100 in the cluster") == 2);
   CHECK(reports_of("transactions.max_operations is 4096 in the cluster") == 2);
   CHECK(reports_of("warning") == 4);
+}
+
+TEST_CASE_METHOD(rig_for<limited_dispenser<2>>,
+                 "sharded history: another default value changes no outcome") {
+  std::uint64_t const snapshot_entries = GENERATE(2U, 1000U);
+  for (auto& [id, each] : hosts) each.options.snapshot_entries = snapshot_entries;
+  start({1, 2, 3});
+  for (std::uint64_t const response : {1U, 2U, 0U})
+    REQUIRE(*service.call("a", take_number{}) == response);
+  for (auto& [id, each] : hosts) each.make_state = sharding::shard_factory<limited_dispenser<9>>();
+  start({1, 2, 3});
+  CHECK(*service.call("a", take_number{}) == 0);
+  CHECK(reports_of("bootstrapped with another") == 3);
 }
 
 TEST_CASE_METHOD(store_rig,
@@ -302,6 +325,8 @@ TEST_CASE_METHOD(store_rig, "sharded restore: clients cannot use the shards that
   world.pass(seconds(3));
   CHECK(db.put("a", "early").status() == call_status::shard_unavailable);
   CHECK(db.get("a").not_done());
+  CHECK(synod::set_limit(service, "store.max_depth", 3).status() ==
+        call_status::limit_out_of_range);
   CHECK(db.transact([](co::transaction& tx) {
             for (std::uint32_t shard = 0; shard < shards; ++shard)
               tx.put(fake_store::key(shard), "early");

@@ -145,6 +145,7 @@ class sessions {
     whole.limits_ = read->settings.sessions;
     whole.history_ = read->history;
     whole.progress_.is_unused = false;
+    history_access::store_members(whole);
     whole.progress_.has_new_limits =
         read->history.has_limits && !detail::load_limits(whole.inner_, read->settings.limits);
     whole.now_ = read->now;
@@ -352,6 +353,7 @@ class sessions {
     if (SYNOD_MUTANT(protocol_falls, *version > protocol_, true)) protocol_ = *version;
     // An initial member has arrived late, with a program that reads only the earlier snapshots.
     if (protocol_ != 0 && protocol_ < history_version) history_.has_limits = false;
+    history_access::store_members(*this);
     return answered(session_status::ok);
   }
   session_status take_cluster_id(std::span<std::byte const> body) noexcept {
@@ -403,6 +405,9 @@ class sessions {
     bool const has_head = out.size() >= response_head;
     auto const rest = has_head ? out.subspan(response_head) : std::span<std::byte>{};
     std::size_t const size = apply_inner({index, now_, {}}, command->command, rest);
+    // An upgrade has added members. A replay would take their values from the program.
+    if (history_access::store_members(*this))
+      progress_.require_snapshot({index.value - history_.index_offset});
     if (!has_head || size > rest.size()) return response_head + size;
     return respond_around({session_status::ok, {}, 0, rest.first(size)}, out);
   }

@@ -204,6 +204,15 @@ class typed_machine {
     detail::visit_limits_of(machine_, visit);
   }
 
+  /// Makes `save` write every member that all nodes know, even one with its default value, which a
+  /// later program may change. Returns how many those are.
+  std::size_t store_all_members(bool is_on) {
+    if (std::exchange(stores_all_members_, is_on) != is_on) count_stored_members();
+    std::size_t total = 0;
+    for (std::uint8_t const each : stored_members_) total += each;
+    return total;
+  }
+
   /// An error where this program would decide otherwise than those of other nodes did: it does not
   /// know what they agreed on, or has retired a command that they executed.
   error halted() const noexcept { return halted_; }
@@ -230,7 +239,7 @@ class typed_machine {
   /// Calls `to.put(value)` for everything that `save` encodes.
   void write_to(auto& to) const {
     to.put(agreed_);
-    detail::put_open(to, machine_);
+    detail::put_open(to, machine_, Machine{}, stored_members_);
     for (agreed_version const& each : agreed_parts_) to.put(each);
   }
   /// Whether `save` costs at most as much as encoding `budget` bytes. O(budget).
@@ -261,6 +270,7 @@ class typed_machine {
     if (!from.at_end()) return from.error();
     made.follow_agreement();
     if (made.halted_.code != errc::ok) return made.halted_;
+    made.store_all_members(stores_all_members_);
     return made;
   }
 
@@ -397,7 +407,16 @@ class typed_machine {
       agreed_parts_[i].hear(news, is_first);
     }
     follow_agreement();
+    count_stored_members();
     return answered(nothing{}, out);
+  }
+  void count_stored_members() {
+    auto const known = known_versions();
+    for (std::size_t list = 0; list < lists; ++list) {
+      std::size_t count = stores_all_members_ ? known[list].state.members.size() : 0;
+      if (has_agreed()) count = std::min(count, agreed(list).in_force.state.members.size());
+      stored_members_[list] = static_cast<std::uint8_t>(count);
+    }
   }
   void follow_agreement() {
     if (!has_agreed()) return;
@@ -466,6 +485,8 @@ class typed_machine {
   std::vector<agreed_version> agreed_parts_;
   // Of each call, as agreed; none: it is refused.
   std::array<std::optional<std::size_t>, offsets.back()> members_in_force_{};
+  std::array<std::uint8_t, lists> stored_members_{};
+  bool stores_all_members_ = false;
   error halted_;
 };
 

@@ -81,22 +81,26 @@ constexpr std::uint8_t used_members(T const& value, T const& initial) {
                              });
   return used;
 }
-// to.put(...) for all that is written of a value.
+// to.put(...) for all that is written of a value. `least` has the number of members that are never
+// left out: of the value, and then of each open member.
 template <class Writer, class T>
-constexpr void put_open(Writer& to, T const& value, T const& initial = T{}) noexcept {
+constexpr void put_open(Writer& to, T const& value, T const& initial = T{},
+                        [[maybe_unused]] std::span<std::uint8_t const> least = {}) noexcept {
   if constexpr (is_open<T>) {
     std::uint8_t left = used_members(value, initial);
+    if (!least.empty() && left < least[0]) left = least[0];
     to.put(left);
-    members_of<T>::all_of_both(value, initial,
-                               [&]<class Member>(Member const& mine, Member const& fresh) {
-                                 if (left-- == 0) return false;
-                                 if constexpr (is_open_member<Member>) {
-                                   put_open(to, mine.state, fresh.state);
-                                 } else {
-                                   to.put(mine);
-                                 }
-                                 return true;
-                               });
+    members_of<T>::all_of_both(
+        value, initial, [&]<class Member>(Member const& mine, Member const& fresh) {
+          if (left-- == 0) return false;
+          if constexpr (is_open_member<Member>) {
+            if (!least.empty()) least = least.subspan(1);
+            put_open(to, mine.state, fresh.state, least.first(least.empty() ? 0 : 1));
+          } else {
+            to.put(mine);
+          }
+          return true;
+        });
   } else {
     to.put(value);
   }

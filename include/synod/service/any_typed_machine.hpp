@@ -46,6 +46,7 @@ class any_typed_machine {
   void expire(instant now, log_index index = {}) noexcept { held_->expire(now, index); }
   void era_began(context const& in, era const& begun) noexcept { held_->era_began(in, begun); }
   void visit_limits(limit_visitor const& visit) { held_->visit_limits(visit); }
+  std::size_t store_all_members(bool is_on) { return held_->store_all_members(is_on); }
   error halted() const noexcept { return held_->halted(); }
   std::uint64_t fingerprint() const noexcept { return held_->fingerprint(); }
   void save(std::vector<std::byte>& out) const { held_->save(out); }
@@ -91,6 +92,7 @@ class any_typed_machine {
     virtual void expire(instant, log_index) noexcept = 0;
     virtual void era_began(context const&, era const&) noexcept = 0;
     virtual void visit_limits(limit_visitor const&) = 0;
+    virtual std::size_t store_all_members(bool) = 0;
     virtual error halted() const noexcept = 0;
     virtual std::uint64_t fingerprint() const noexcept = 0;
     virtual void save(std::vector<std::byte>&) const = 0;
@@ -133,6 +135,7 @@ struct any_typed_machine::holder final : base {
     value.era_began(in, begun);
   }
   void visit_limits(limit_visitor const& visit) override { value.visit_limits(visit); }
+  std::size_t store_all_members(bool is_on) override { return value.store_all_members(is_on); }
   error halted() const noexcept override { return value.halted(); }
   std::uint64_t fingerprint() const noexcept override { return value.fingerprint(); }
   void save(std::vector<std::byte>& out) const override { value.save(out); }

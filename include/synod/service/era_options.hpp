@@ -46,6 +46,7 @@ inline result<std::uint64_t> choose_era_floor(era_options const& wanted, std::ui
     return reject("eras are disabled, so the era floor must not be", wanted.floor);
   }
   std::uint64_t const floor = wanted.floor != 0 ? wanted.floor : unix_microseconds();
+  if (floor == 0) return reject("the clock is out of range; its year must be from 1970 to", 2261);
   if (floor > machine::detail::max_era_floor)
     return reject("the era floor is too large; its maximum is", machine::detail::max_era_floor);
   if (wanted.floor == 0 && reached < year_2020) reached = year_2020;

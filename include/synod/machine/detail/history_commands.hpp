@@ -56,7 +56,11 @@ class history_commands {
   static void save_initial_state(Sessions const& state, std::vector<std::byte>& out) {
     detail::save_settings(out, detail::hash_initial_state(state.inner_), state.limits_,
                           state.inner_);
-    if constexpr (saveable<decltype(state.inner_)>) state.inner_.save(out);
+    if constexpr (saveable<decltype(state.inner_)>) {
+      auto complete = state.inner_;
+      detail::store_all_members(complete, true);
+      complete.save(out);
+    }
   }
   static void write_chunk(bytes whole, std::size_t offset, std::size_t size, bool has_older_peers,
                           auto& entry) {
@@ -72,13 +76,15 @@ class history_commands {
   }
 
   static session_status apply(Sessions& state, log_index index, session_verb verb, bytes body) {
-    if (!is_supported(state)) return session_status::bad_command;
-    reader from{body};
-    if (verb == session_verb::initial_state) return receive_chunk(state, index, from);
-    if (verb == session_verb::set_limit) return set_limit(state, from);
-    if (state.protocol_ < history_version) return session_status::bad_command;
-    return verb == session_verb::era ? begin_era(state, index, from)
-                                     : record_settings(state, index, from);
+    session_status const status = dispatch(state, index, verb, body);
+    store_members(state);
+    return status;
+  }
+  /// Snapshots that have the limits also have the members that hold a default value. Returns
+  /// whether those have become more.
+  static bool store_members(Sessions& state) {
+    std::size_t const count = detail::store_all_members(state.inner_, state.history_.has_limits);
+    return std::exchange(state.progress_.stored_members, count) < count;
   }
   /// Changes nothing, so the response may differ between programs.
   static std::size_t list_limits(Sessions const& state, std::span<std::byte> out) {
@@ -113,6 +119,15 @@ class history_commands {
   }
 
  private:
+  static session_status dispatch(Sessions& state, log_index index, session_verb verb, bytes body) {
+    if (!is_supported(state)) return session_status::bad_command;
+    reader from{body};
+    if (verb == session_verb::initial_state) return receive_chunk(state, index, from);
+    if (verb == session_verb::set_limit) return set_limit(state, from);
+    if (state.protocol_ < history_version) return session_status::bad_command;
+    return verb == session_verb::era ? begin_era(state, index, from)
+                                     : record_settings(state, index, from);
+  }
   static void change_session_limits(Sessions& state, session_limits wanted) {
     auto const keep_larger = [](auto& value, auto old) { value = value < old ? old : value; };
     keep_larger(wanted.max_outstanding, state.limits_.max_outstanding);
@@ -165,6 +180,7 @@ class history_commands {
     state.progress_.has_new_limits = !detail::load_limits(state.inner_, settings.limits);
     if constexpr (saveable<inner>) {
       std::vector<std::byte> own;
+      detail::store_all_members(state.inner_, true);
       state.inner_.save(own);
       if (are_equal(own, whole.subspan(from.at()))) return {};
       auto made =

@@ -46,6 +46,7 @@ struct history_progress {
   error halt;
   bool has_new_limits = false;  ///< a replay would take some limit from the argument
   log_index needs_snapshot;     ///< from here on, which records them
+  std::size_t stored_members = 0;
 
   void require_snapshot(log_index from) noexcept {
     has_new_limits = false;
@@ -135,14 +136,21 @@ result<Inner> restored_with_limits(Inner const& like, std::span<std::byte const>
   return made;
 }
 
+/// See `typed_machine::store_all_members`. 0 for any other machine.
+std::size_t store_all_members([[maybe_unused]] auto& inner, [[maybe_unused]] bool is_on) {
+  if constexpr (requires { inner.store_all_members(is_on); }) return inner.store_all_members(is_on);
+  return 0;
+}
+
 /// Never 0. Leaves out the listed limits, which are compared by value. The top 16 bits depend only
-/// on their names.
+/// on their names, and on the number of members.
 template <class Inner>
 std::uint64_t hash_initial_state([[maybe_unused]] Inner const& initial) {
   std::vector<std::byte> bytes;
   synod::detail::fingerprint_fold names;
   if constexpr (saveable<Inner>) {
     Inner copy = initial;
+    names.number(detail::store_all_members(copy, true));
     synod::detail::change_limits(copy, [&](auto const& one) {
       names.add(name_bytes(one.name));
       return 1U;
@@ -153,7 +161,7 @@ std::uint64_t hash_initial_state([[maybe_unused]] Inner const& initial) {
   fold.add(bytes);
   return names.value() << 48 | fold.value() >> 16 | 1U;
 }
-/// False if that cannot be decided, because the programs list different limits.
+/// False if that cannot be decided, because the programs have different limits or members.
 constexpr bool initial_states_differ(std::uint64_t a, std::uint64_t b) noexcept {
   return a != b && a >> 48 == b >> 48;
 }

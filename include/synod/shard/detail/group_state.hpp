@@ -35,6 +35,7 @@ class group_state {
   virtual std::size_t query(byte_view request, std::span<std::byte> out) const noexcept = 0;
   virtual std::optional<instant> next_deadline() const noexcept = 0;
   virtual void expire(instant now, log_index index) noexcept = 0;
+  virtual std::size_t store_all_members(bool) { return 0; }
   virtual error halted() const noexcept = 0;
   virtual std::uint64_t fingerprint() const noexcept = 0;
   virtual void save(std::vector<std::byte>& out) const = 0;

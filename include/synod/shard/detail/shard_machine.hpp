@@ -103,8 +103,14 @@ class shard_machine {
     visit("transactions.max_image_bytes", limits.max_image_bytes);
     visit("transactions.image_ttl_ms", limits.image_ttl, 1000);
     visit("shard.awaits_restore", config_.awaits_restore, 0, config_.awaits_restore);
-    user_.visit_limits(visit);
+    if (!awaits_restore()) return user_.visit_limits(visit);
+    // The backup is going to replace these, so they accept no change.
+    change_limits(user_, [&](limit_view one) {
+      visit(one.name, one.value, one.value, one.value);
+      return one.value;
+    });
   }
+  std::size_t store_all_members(bool is_on) { return user_.store_all_members(is_on); }
 
   std::size_t apply(context const& in, byte_view command, std::span<std::byte> out) {
     if (awaits_restore()) return write_status(call_status::shard_unavailable, out);

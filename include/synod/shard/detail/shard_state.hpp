@@ -102,6 +102,7 @@ class shard_state : public group_state {
     run_queued_expiry({index, now, {}});
   }
 
+  std::size_t store_all_members(bool is_on) override { return machine_.store_all_members(is_on); }
   void visit_limits(limit_visitor const& visit) override { machine_.visit_limits(visit); }
   void configure(transaction_limits const& limits, bool for_restore) override {
     machine_.configure(limits, for_restore);
