@@ -649,6 +649,7 @@ set(SYNOD_HEADERS
   synod/sim/detail/shard_process.hpp
   synod/sim/detail/simulated_driver.hpp
   synod/shard/detail/bootstrap_replicas.hpp
+  synod/shard/detail/call_observer.hpp
   synod/coordination/detail/name_turns.hpp
   synod/coordination/detail/store_claim.hpp
   synod/coordination/detail/store_counters.hpp
@@ -711,6 +712,7 @@ set(SYNOD_HEADERS
   synod/replica/stamps.hpp
   synod/sim/counting_clients.hpp
   synod/sim/detail/counter_workload.hpp
+  synod/sim/detail/key_check.hpp
   synod/sim/disks.hpp
   synod/sim/exactly_once.hpp
   synod/sim/fresh_reads.hpp

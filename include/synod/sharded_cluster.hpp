@@ -24,6 +24,7 @@
 #include "synod/reflect/time_types.hpp"
 #include "synod/shard/detail/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"
+#include "synod/sim/detail/key_check.hpp"
 #include "synod/sim/detail/shard_hosts.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
@@ -44,6 +45,9 @@ struct sharded_cluster_options {
   std::uint64_t seed = 1;
   /// Changes other options of all nodes, such as `call_timeout`, or `events`, which starts empty.
   std::function<void(sharded_options&)> configure{};
+  /// `call` and `transact` throw `service_error` if a response depends on the calls of another key.
+  /// This keeps a copy of the state machine for each key.
+  bool checks_keys = false;
 };
 
 namespace detail::sharding {
@@ -64,9 +68,15 @@ shard_hosts_setup hosts_setup(sharded_cluster_options const& chosen, Machine ini
 /// A base class, so that it is constructed before the client that uses it.
 class cluster_parts {
  protected:
-  cluster_parts(std::uint64_t seed, shard_hosts_setup setup)
-      : world_(seed, {}, UINT64_MAX), hosts_(world_, std::move(setup)) {}
+  template <class Machine>
+  cluster_parts(sharded_cluster_options const& options, Machine initial)
+      : keys_(options.checks_keys
+                  ? std::make_unique<key_check>(any_typed_machine{typed_machine<Machine>{initial}})
+                  : nullptr),
+        world_(options.seed, {}, UINT64_MAX),
+        hosts_(world_, sharding::hosts_setup(options, std::move(initial))) {}
 
+  std::unique_ptr<key_check> keys_;
   blocking_world world_;
   shard_hosts hosts_;
 };
@@ -89,8 +99,8 @@ class sharded_cluster : private detail::sharding::cluster_parts, public sharded<
  public:
   /// Every shard starts as a copy of `initial`. Throws `service_error` if an option is invalid.
   explicit sharded_cluster(sharded_cluster_options const& options = {}, Machine initial = {})
-      : cluster_parts(options.seed, detail::sharding::hosts_setup(options, std::move(initial))),
-        sharded<Machine>(hosts_.start_client().calls()) {
+      : cluster_parts(options, std::move(initial)),
+        sharded<Machine>(hosts_.start_client().calls(), keys_.get()) {
     world_.pass(milliseconds(200));  // the nodes meet and bootstrap
   }
   ~sharded_cluster() { hosts_.kill_all(); }
@@ -131,7 +141,9 @@ class sharded_cluster : private detail::sharding::cluster_parts, public sharded<
   }
 
   /// Another client, with its own connections and sessions. It lives as long as the cluster.
-  sharded<Machine>& new_client() { return clients_.emplace_back(hosts_.start_client()); }
+  sharded<Machine>& new_client() {
+    return clients_.emplace_back(hosts_.start_client(), keys_.get());
+  }
   /// Crashes a client from `new_client`, so that it releases no lock and renews no lease. Its calls
   /// end as `unknown` or not done.
   void kill(sharded<Machine> const& client, caller by = caller::current()) {
@@ -179,8 +191,8 @@ class sharded_cluster : private detail::sharding::cluster_parts, public sharded<
 
  private:
   struct further_client : sharded<Machine> {
-    explicit further_client(detail::sharding::shard_process& in)
-        : sharded<Machine>(in.calls()), process(in) {}
+    further_client(detail::sharding::shard_process& in, detail::sharding::call_observer* observer)
+        : sharded<Machine>(in.calls(), observer), process(in) {}
     detail::sharding::shard_process& process;
   };
 

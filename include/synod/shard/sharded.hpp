@@ -55,10 +55,12 @@ class sharded : public shard_admin {
             Token&& token = {}) const {
     static_assert(call_of<Call, Machine>, "the machine does not name this in its list of `calls`");
     using response = answer_of<Machine, Call>;
+    keyed_call<Call> keyed = synod::on(key, std::move(request));
+    observe(keyed);
     return start<response>(
         options, std::forward<Token>(token),
-        [one = synod::on(key, std::move(request))](runner const& to, call_options const& rest,
-                                                   detail::completion<response> then) {
+        [one = std::move(keyed)](runner const& to, call_options const& rest,
+                                 detail::completion<response> then) {
           to.call(
               detail::sharding::keyed_participant<Machine>(one, to.calls().shards(), action::apply),
               rest,
@@ -156,7 +158,9 @@ class sharded : public shard_admin {
 
  protected:
   /// Only stores the reference. The derived class ends all calls in its destructor.
-  explicit sharded(detail::sharding::shard_calls& to) : shard_admin(to), runner_(to) {}
+  explicit sharded(detail::sharding::shard_calls& to) : sharded(to, nullptr) {}
+  sharded(detail::sharding::shard_calls& to, detail::sharding::call_observer* observer)
+      : shard_admin(to), runner_(to), observer_(observer) {}
   ~sharded() = default;
 
  private:
@@ -175,6 +179,11 @@ class sharded : public shard_admin {
     view machine{*this};
   };
 
+  void observe(auto const& arguments) const {
+    if (observer_ == nullptr) return;
+    detail::sharding::call_reporter<Machine> reporter{*observer_};
+    detail::sharding::add_each(reporter, arguments);
+  }
   /// Calls `body(runner, options, completion<T>)` once, in the client's thread.
   template <class T, class Token, class Body>
   auto start(call_options const& options, Token&& token, Body body) const {
@@ -191,12 +200,13 @@ class sharded : public shard_admin {
   template <class Arguments, class Token>
   auto run(Arguments arguments, call_options const& options, Token&& token) const {
     using response = decltype(std::declval<decoder&>().take(arguments));
+    observe(arguments);
     return start<response>(
         options, std::forward<Token>(token),
         [all = std::make_shared<Arguments>(std::move(arguments))](
             runner const& to, call_options const& rest, detail::completion<response> then) {
           detail::sharding::participant_encoder<Machine> encoder{to.calls().shards()};
-          encoder.add(*all);
+          detail::sharding::add_each(encoder, *all);
           to.run(std::move(encoder.work), rest,
                  decoding(std::move(then), [all](decoder& from) { return from.take(*all); }));
         });
@@ -211,6 +221,7 @@ class sharded : public shard_admin {
   }
 
   runner runner_;
+  detail::sharding::call_observer* observer_;
   mutable std::atomic<std::uint32_t> shard_count_ = 0;  ///< 0 until the first call through `at`
   mutable std::mutex mutex_;
   mutable std::map<std::uint32_t, std::unique_ptr<shard_handle>> handles_;

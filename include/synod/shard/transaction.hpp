@@ -5,13 +5,17 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <compare>
+#include <concepts>
 #include <cstdint>
+#include <source_location>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/time.hpp"
+#include "synod/machine/fallible.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -34,6 +38,36 @@ struct keyed_call {
 template <class Call>
 keyed_call<Call> on(std::string_view key, Call call) {
   return {std::string{key}, std::move(call)};
+}
+
+namespace detail::sharding {
+template <class T>
+struct acceptance {
+  T response;
+};
+}  // namespace detail::sharding
+
+/// What a `prepare` with a response returns: `accept_with(response)`, or a status that rejects the
+/// transaction. A bare response does not convert, because it may itself describe a failure.
+template <class T>
+class prepare_result {
+ public:
+  template <std::convertible_to<T> Response>
+  prepare_result(detail::sharding::acceptance<Response> accepted)
+      : vote_(T(std::move(accepted.response))) {}
+  prepare_result(call_status why, std::source_location by = std::source_location::current())
+      : vote_(why, by) {}
+
+  fallible<T> vote() && { return std::move(vote_); }
+
+ private:
+  fallible<T> vote_;
+};
+
+/// Accepts the transaction. The caller of `transact` gets `response` if it commits.
+template <class T>
+detail::sharding::acceptance<std::decay_t<T>> accept_with(T&& response) {
+  return {std::forward<T>(response)};
 }
 
 /// Per shard. `set_limit` changes them, as "transactions.max_transactions" and so on.

@@ -73,6 +73,38 @@ auto call_hook(Machine& whole, context in, transaction id, Call const& call) {
   }
 }
 
+template <class T>
+inline constexpr bool is_prepare_result = false;
+template <class T>
+inline constexpr bool is_prepare_result<prepare_result<T>> = true;
+
+template <class Call>
+[[deprecated(
+    "any response of `prepare` accepts the transaction, even one that describes a failure. Return "
+    "synod::prepare_result<T>: synod::accept_with(response), or synod::call_status::aborted")]]
+void prepare_accepts_implicitly() {}
+
+// A warning even with -Werror and, for g++, if synod is in a system include directory.
+#if defined(__GNUC__)
+#pragma GCC diagnostic push
+#pragma GCC diagnostic warning "-Wdeprecated-declarations"
+#if !defined(__clang__)
+#pragma GCC diagnostic warning "-Wsystem-headers"
+#endif
+#endif
+/// A `fallible` response is trusted if the command's `apply` also reports failures by status.
+template <class Machine, class Call, class Returned>
+void warn_of_implicit_acceptance() {
+  using response = decltype(detail::applied(std::declval<Machine&>(), std::declval<context&>(),
+                                            std::declval<Call const&>()));
+  if constexpr (!may_reject<Returned> || !may_reject<std::remove_cvref_t<response>> ||
+                std::same_as<Returned, fallible<bool>>)
+    sharding::prepare_accepts_implicitly<Call>();
+}
+#if defined(__GNUC__)
+#pragma GCC diagnostic pop
+#endif
+
 /// Whatever `prepare` returns, as a `fallible` with a value.
 template <class Machine, class Call>
 auto call_prepare(Machine& whole, context const& in, transaction id, Call const& call) {
@@ -87,7 +119,10 @@ auto call_prepare(Machine& whole, context const& in, transaction id, Call const&
   } else if constexpr (std::same_as<returned, fallible<>>) {
     call_status const status = run().status();
     return status == call_status::done ? vote{} : vote{status};
+  } else if constexpr (is_prepare_result<returned>) {
+    return run().vote();
   } else {
+    sharding::warn_of_implicit_acceptance<Machine, Call, returned>();
     return fallible<typename without_rejection<returned>::type>(run());
   }
 }

@@ -14,6 +14,8 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/type_name.hpp"
+#include "synod/shard/detail/call_observer.hpp"
 #include "synod/shard/detail/shard_key.hpp"
 #include "synod/shard/detail/transaction_hooks.hpp"
 #include "synod/shard/detail/transaction_runner.hpp"
@@ -41,6 +43,20 @@ participant keyed_participant(keyed_call<Call> const& one, std::uint32_t shards,
           sharding::call_bytes<Machine>(one.call)};
 }
 
+/// Calls `to.add` for each `keyed_call` in the arguments of `transact`.
+template <class Call>
+void add_each(auto& to, keyed_call<Call> const& one) {
+  to.add(one);
+}
+template <class Call>
+void add_each(auto& to, std::vector<keyed_call<Call>> const& all) {
+  for (keyed_call<Call> const& one : all) to.add(one);
+}
+template <class... Each>
+void add_each(auto& to, std::tuple<Each...> const& all) {
+  std::apply([&](auto const&... each) { (sharding::add_each(to, each), ...); }, all);
+}
+
 template <class Machine>
 struct participant_encoder {
   std::uint32_t shards;
@@ -56,13 +72,18 @@ struct participant_encoder {
     if constexpr (call_of<Call, Machine>)
       work.push_back(sharding::keyed_participant<Machine>(one, shards, action::prepare));
   }
-  template <class Each>
-  void add(std::vector<Each> const& all) {
-    for (Each const& one : all) add(one);
-  }
-  template <class... Each>
-  void add(std::tuple<Each...> const& all) {
-    std::apply([this](auto const&... each) { (this->add(each), ...); }, all);
+};
+
+template <class Machine>
+struct call_reporter {
+  call_observer& to;
+
+  template <class Call>
+  void add(keyed_call<Call> const& one) {
+    if constexpr (call_of<Call, Machine>) {
+      to.on_call({one.key, qualified_type_name<Call>(), question_of<Call, Machine>,
+                  sharding::call_bytes<Machine>(one.call)});
+    }
   }
 };
 
