@@ -22,7 +22,7 @@ TEST_CASE("mesh: a node with other settings is rejected with the reason") {
     change(rig.hosts[3]);
     rig.start({1, 2, 3});
     INFO(rig.events);
-    CHECK(rig.network(3).unready().find(reason) != std::string::npos);
+    CHECK(rig.hosts[3].process->node->unready().find(reason) != std::string::npos);
     CHECK(!rig.network(1).is_up({3}));
     CHECK(write_to(rig.client()) == call_status::done);
   };
@@ -33,6 +33,26 @@ TEST_CASE("mesh: a node with other settings is rejected with the reason") {
   rejects("another list of initial nodes",
           [](net_rig::host& h) { h.options.peers += "/weight=2"; });
   rejects("another machine", [](net_rig::host& h) { h.machine = 2; });
+}
+
+TEST_CASE("mesh: nodes that were added without `joins` stop", "[stray_shards_keep_serving]") {
+  net_rig rig;
+  rig.start({1, 2, 3});
+  for (std::size_t const id : {4U, 5U}) {
+    rig.hosts[id].options = rig.hosts[1].options;
+    rig.hosts[id].options.id = id;
+    rig.hosts[id].options.peers = "1=h:11,4=h:14,5=h:15";
+    rig.hosts[id].options.clients = "h:2" + std::to_string(id);
+    rig.wipe(id);
+  }
+  if (GENERATE(false, true)) rig.kill(1);  // they form a cluster before they meet it
+  rig.start({4, 5});
+  rig.start({1});
+  CHECK(rig.has_failed(4, "node 1 serves another cluster"));
+  CHECK(rig.has_failed(5, "set `joins`"));
+  CHECK(!rig.has_failed(1));
+  CHECK(write_to(rig.client({.servers = "h:24,h:25"})) == call_status::timed_out);
+  CHECK(write_to(rig.client()) == call_status::done);
 }
 
 TEST_CASE("mesh: a single group and a newer protocol are rejected") {

@@ -135,10 +135,20 @@ class node_identity {
       return mesh_refusal("max_sessions: zero");
     if (theirs.history && one_joins) found.limits = stored_.settings.limits;  // see `learn`
     std::string const mismatch = settings_mismatch(found, stored_.settings);
+    if (may_serve() && found.origin != 0 && found.origin != stored_.settings.origin)
+      return mesh_refusal(mismatch, adapters::hello_refusal::another_history);
     if (!mismatch.empty()) return mesh_refusal(mismatch);
     bool const is_known = map_ && (map_->find(peer) != nullptr || is_removed(peer));
     if (is_known || theirs.shard.map_version > map_version()) return std::nullopt;
     return mesh_refusal(node_text(peer) + " is not a member yet; call add_node or replace_node");
+  }
+
+  /// Whether this node must stop: one of its initial nodes has never been part of its bootstrap,
+  /// and serves another history. Together with others, this node would serve empty shards.
+  bool yields_to(node_id peer, adapters::peer_refusal const& why) const {
+    return SYNOD_MUTANT(stray_shards_keep_serving,
+                        why.why == adapters::hello_refusal::another_history, false) &&
+           ledger().is_initial(peer) && !ledger().disks.contains(peer);
   }
 
   /// The second step. Both sides have the same evidence, so the one at fault stops by itself.

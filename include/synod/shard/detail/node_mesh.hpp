@@ -249,6 +249,12 @@ class node_mesh final : private adapters::detail::link_events {
       auto const why = decode<adapters::peer_refusal>(body);
       if (!why) return why.error();
       drop(raw, "it rejects this node: " + refusal_text(*why));
+      if (identity_.yields_to(link->peer, *why)) {
+        events_.on_fatal(failure_kind::option,
+                         "peers: " + node_text(link->peer) + " serves another cluster (" +
+                             refusal_text(*why) +
+                             "). To add this node to it, empty its directory and set `joins`");
+      }
       return std::nullopt;
     }
     if (!link->is_open())
