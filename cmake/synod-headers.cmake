@@ -371,6 +371,7 @@ set(SYNOD_HEADERS
   synod/node/detail/cluster_node.hpp
   synod/node/detail/node_driver.hpp
   synod/node/detail/peer_table.hpp
+  synod/node/detail/proposal_filter.hpp
   synod/node/detail/replica_group.hpp
   synod/node/node_list.hpp
   synod/node/node_notes.hpp
@@ -414,6 +415,7 @@ set(SYNOD_HEADERS
   synod/node/detail/join_barrier.hpp
   synod/node/detail/replica_events.hpp
   synod/node/detail/space_guard.hpp
+  synod/node/detail/space_rules.hpp
   synod/node/detail/state_check.hpp
   synod/node/detail/state_check_formats.hpp
   synod/node/detail/state_digest.hpp

@@ -63,6 +63,14 @@ consteval bool is_allowed_when_full() {
   }
   return false;
 }
+/// For an encoded command. `types` has its machine's `call_type`s.
+bool is_allowed_when_full(auto const& types, std::span<std::byte const> command) {
+  auto const number = decode_prefix<call_number>(command);
+  for (call_type const& type : types) {
+    if (number && type.allowed_when_full && type.number == number->first) return true;
+  }
+  return false;
+}
 template <class Call, class... Lists>
 consteval call_number number_in(calls<Lists...>) {
   std::size_t number = 0;

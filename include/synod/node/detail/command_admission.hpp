@@ -7,17 +7,16 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <span>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/session_commands.hpp"
+#include "synod/node/detail/proposal_filter.hpp"
 #include "synod/node/detail/space_guard.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/service/call_type.hpp"
@@ -41,39 +40,20 @@ class command_admission final : synod::detail::command_gate {
   /// After `space_guard::serve`. This node's own calls are checked only near a limit.
   void serve() noexcept { calls_.set_gate(space_.is_tight() ? this : nullptr); }
 
-  /// Returns the entries of a remote client's proposal that may be proposed, and calls
-  /// `respond(answer)` for the others. The result is a prefix, which ordered calls rely on.
-  /// A legacy client cannot read a rejection: it is refused, and retries until it times out.
+  /// `filter_proposal` for a remote client.
   payload admit_remote(ticket id, payload entries, bool is_legacy, auto const& respond) {
     if (exceeds_sessions(entries)) {
       ++session_rejections_;
-      reject(0, {machine::session_status::too_many_sessions, {}, 0, {}}, respond);
+      reject_entry(0, {}, machine::session_status::too_many_sessions, respond);
       return {};
     }
     if (!space_.is_tight()) return entries;
-    std::uint32_t admitted = 0;
-    std::size_t bytes = 0;
-    std::uint32_t offset = 0;
-    for (payload_reader each{entries}; !each.done(); ++offset) {
-      auto const entry = each.next();
-      auto const request = growing_request(entry);
-      call_status const status = request ? decide(bytes) : call_status::done;
-      if (request && status != call_status::done) {
-        if (is_legacy) {
-          respond(refused(refusal::full));
-          return {};
-        }
-        reject(offset, {wire_status(status), request->session, request->sequence, {}}, respond);
-      } else if (admitted == offset) {
-        ++admitted;
-        bytes += framed_bytes(entry.size());
-      } else {
-        respond(answer{outcome::superseded, offset, {}, refusal::stopped, {}});  // is sent again
-      }
-    }
-    if (admitted != 0) remote_[id.value] += bytes;
-    remote_bytes_ += bytes;
-    return {entries.bytes.first(bytes), admitted};
+    payload const admitted = filter_proposal(
+        entries, node_->machine(), allowed_command{*this},
+        [this](std::size_t bytes) { return decide(bytes); }, respond, is_legacy);
+    if (admitted.entries != 0) remote_[id.value] += admitted.bytes.size();
+    remote_bytes_ += admitted.bytes.size();
+    return admitted;
   }
   /// For every answer of the member.
   void on_answer(ticket id) noexcept {
@@ -91,9 +71,16 @@ class command_admission final : synod::detail::command_gate {
   }
 
  private:
+  struct allowed_command {
+    command_admission const& self;
+    bool operator()(std::span<std::byte const> command) const { return self.is_allowed(command); }
+  };
+
   call_status admit(delivery how, std::span<std::byte const> bytes) override {
     if (!node_.is_running()) return call_status::done;
-    bool const grows = is_entry(how) ? growing_request(bytes).has_value() : !is_allowed(bytes);
+    bool const grows =
+        is_entry(how) ? growing_request(bytes, node_->machine(), allowed_command{*this}).has_value()
+                      : !is_allowed(bytes);
     return grows ? decide(0) : call_status::done;
   }
   call_status decide(std::uint64_t more_in_flight) noexcept {
@@ -108,39 +95,13 @@ class command_admission final : synod::detail::command_gate {
     if constexpr (requires { node_->machine().inner().allowed_when_full(command); }) {
       return node_->machine().inner().allowed_when_full(command);
     } else {
-      auto const number = decode_prefix<synod::detail::call_number>(command);
-      return number && std::any_of(types_.begin(), types_.end(), [&](auto const& type) {
-               return type.allowed_when_full && type.number == number->first;
-             });
+      return synod::detail::is_allowed_when_full(types_, command);
     }
-  }
-  static bool has_verb(std::span<std::byte const> entry, machine::session_verb verb) noexcept {
-    return !entry.empty() && entry.front() == static_cast<std::byte>(verb);
-  }
-  /// The request in the entry, if it may add data. The retry of an executed one does not.
-  std::optional<machine::session_request> growing_request(std::span<std::byte const> entry) const {
-    if (!has_verb(entry, machine::session_verb::request)) return std::nullopt;
-    auto const request = decode<machine::session_request>(entry.subspan(1));
-    if (!request || is_allowed(request->command) || node_->machine().has_reply(*request)) {
-      return std::nullopt;
-    }
-    return *request;
   }
   /// A client without a session has nothing to send with its `session_open`.
   bool exceeds_sessions(payload entries) const noexcept {
     return entries.entries == 1 && node_->machine().open_sessions() >= max_sessions_ &&
            has_verb(payload_reader{entries}.next(), machine::session_verb::open);
-  }
-
-  static machine::session_status wire_status(call_status status) noexcept {
-    return status == call_status::over_quota ? machine::session_status::over_quota
-                                             : machine::session_status::disk_full;
-  }
-  static void reject(std::uint32_t offset, machine::session_response const& why,
-                     auto const& respond) {
-    std::array<std::byte, encoded_size(machine::session_response{})> bytes{};
-    (void)encode(why, bytes);
-    respond(answer{outcome::response, offset, bytes, refusal::stopped, {}});
   }
 
   Member const& node_;

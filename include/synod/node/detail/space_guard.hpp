@@ -20,8 +20,8 @@
 #include "synod/base/reply.hpp"
 #include "synod/base/time.hpp"
 #include "synod/node/call_limits.hpp"
+#include "synod/node/detail/space_rules.hpp"
 #include "synod/node/node_reports.hpp"
-#include "synod/node/report_once.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/service/any_log.hpp"
 #include "synod/service/metrics.hpp"
@@ -33,15 +33,13 @@ template <class Member>
 class space_guard {
  public:
   space_guard(Member& node, std::uint64_t quota, std::uint64_t reserve, reporter reports)
-      : node_(node), own_quota_(quota), reserve_(reserve), reports_(std::move(reports)) {}
+      : node_(node), own_quota_(quota), reserve_(reserve), warnings_(std::move(reports)) {}
 
   /// False while no limit is near: then commands need no check.
   bool is_tight() const noexcept { return std::min(quota_room_, disk_room_) < ample; }
   /// `done` if the state may grow, given the bytes of the commands in flight.
   call_status verdict(std::uint64_t in_flight) const noexcept {
-    if (quota_room_ < ample && in_flight >= quota_room_) return call_status::over_quota;
-    return disk_room_ < ample && in_flight >= disk_room_ ? call_status::disk_full
-                                                         : call_status::done;
+    return space_rules::verdict(quota_room_, disk_room_, in_flight);
   }
   limit_metrics const& metrics() const noexcept { return metrics_; }
 
@@ -59,19 +57,21 @@ class space_guard {
     measure_state(now);
     // Asking the file system costs a system call.
     if (now >= update_at_ || unsaved_bytes_ >= unsaved_at_update_ + mib) {
-      update_at_ = now + update_interval;
+      update_at_ = now + space_rules::update_interval;
       unsaved_at_update_ = unsaved_bytes_;
       measure_disk();
     }
-    std::uint64_t const required = required_bytes();
-    std::uint64_t const slack = available_ ? minus(*available_, required) : unlimited;
+    std::uint64_t const required =
+        space_rules::required_bytes(reserve_, snapshot_bytes_, next_snapshot_bytes_);
+    std::uint64_t const slack = available_ ? space_rules::minus(*available_, required) : unlimited;
     metrics_.disk_available_bytes = available_.value_or(0);
     metrics_.disk_required_bytes = available_ ? required : 0;
-    exchange_reports(headroom_of(slack), now);
+    exchange_reports(space_rules::headroom_of(slack), now);
     measure_quota();
     if (SYNOD_MUTANT(log_outgrows_the_disk, available_.has_value(), false)) trim_log(slack);
     if (is_snapshot_outdated(slack == 0, now)) take_snapshot();
-    report_changes(now);
+    warnings_.update(
+        verdict(0), [this] { return space_rules::reason(metrics_, fullest_peer_); }, now);
   }
 
   /// False if it would not fit, or if the member takes none.
@@ -80,22 +80,15 @@ class space_guard {
   }
 
  private:
-  static constexpr std::uint64_t mib = std::uint64_t{1} << 20;
-  static constexpr std::uint64_t unlimited = ~std::uint64_t{0};
-  /// More than a group commits in one `update_interval`.
-  static constexpr std::uint64_t ample = 256 * mib;
-  static constexpr duration update_interval = milliseconds(50);
+  static constexpr std::uint64_t mib = space_rules::mib;
+  static constexpr std::uint64_t unlimited = space_rules::unlimited;
+  static constexpr std::uint64_t ample = space_rules::ample;
   static constexpr duration report_interval = seconds(1);
   static constexpr duration report_ttl = seconds(10);
   /// Otherwise the size of the state is known only from snapshots.
   static constexpr bool knows_size =
       requires(Member& node) { node->machine().inner().state_bytes(); };
 
-  struct space_report {
-    std::uint64_t quota = 0;
-    std::uint64_t headroom = ample;
-    friend bool operator==(space_report const&, space_report const&) = default;
-  };
   struct peer_state {
     space_report received;
     space_report sent;
@@ -103,15 +96,6 @@ class space_guard {
     instant resend_at;
   };
 
-  static std::uint64_t minus(std::uint64_t a, std::uint64_t b) noexcept {
-    return a > b ? a - b : 0;
-  }
-  /// The bytes of commands that one node may have in flight. Each byte lands in the log and in two
-  /// snapshots, and several nodes admit at once. Rounded up, so that reports are rare.
-  static std::uint64_t headroom_of(std::uint64_t slack) noexcept {
-    constexpr std::uint64_t step = mib / 4;
-    return slack == 0 ? 0 : std::min(ample, (slack / 8 / step + 1) * step);
-  }
   std::uint64_t log_bytes_after(log_index index) const noexcept {
     index = std::max(index, node_.log().base().index);
     return index < applied_ ? node_.log().bytes_of({index.value + 1}, applied_) : 0;
@@ -138,22 +122,15 @@ class space_guard {
     auto const before = std::exchange(available_, node_.log().available_bytes());
     // `required_bytes` covers a snapshot that is being written: do not count it twice.
     if (before && available_) {
-      *available_ += std::min(minus(*before, *available_), node_.log().unfinished_snapshot_bytes());
+      *available_ += std::min(space_rules::minus(*before, *available_),
+                              node_.log().unfinished_snapshot_bytes());
     }
-  }
-  /// The next snapshot is written before the current one is deleted, and must leave room for its
-  /// own successor and for the log between the two.
-  std::uint64_t required_bytes() const noexcept {
-    std::uint64_t const next = next_snapshot_bytes_;
-    return std::min(reserve_, unlimited / 2) + next + minus(next, snapshot_bytes_) + next / 4;
   }
   void measure_quota() noexcept {
     std::uint64_t const quota = metrics_.quota_bytes;
-    quota_room_ = quota == 0 ? unlimited : minus(quota, metrics_.state_bytes);
-    // Commands since the snapshot may be overwrites. Let them continue while the next one is taken.
-    if (!knows_size && quota_room_ != 0 && quota_room_ < unlimited / 2) {
-      quota_room_ = minus(quota_room_ + std::max(quota / 4, mib), unsaved_bytes_);
-    }
+    quota_room_ = knows_size && quota != 0
+                      ? space_rules::minus(quota, metrics_.state_bytes)
+                      : space_rules::quota_room(quota, metrics_.state_bytes, unsaved_bytes_);
     metrics_.is_over_quota = quota_room_ == 0;
   }
 
@@ -172,7 +149,7 @@ class space_guard {
         send(own, {id}, peer, now);
       if (SYNOD_MUTANT(ignores_space_of_peers, now >= peer.expires_at, true)) continue;
       space_report const& theirs = peer.received;
-      if (theirs.quota != 0 && (quota == 0 || theirs.quota < quota)) quota = theirs.quota;
+      quota = space_rules::lower_quota(quota, theirs.quota);
       if (theirs.headroom < disk_room_) {
         disk_room_ = theirs.headroom;
         fullest_peer_ = id;
@@ -195,9 +172,9 @@ class space_guard {
   void trim_log(std::uint64_t slack) {
     constexpr std::uint64_t padding = 4096;  // each sync starts a new disk block
     log_index const base = node_.log().base().index;
-    std::uint64_t const syncs =
-        std::min(minus(applied_.value, base.value), node_->counters().syncs - syncs_at_trim_);
-    std::uint64_t const budget = std::max({4 * mib, next_snapshot_bytes_ / 4, slack / 4});
+    std::uint64_t const syncs = std::min(space_rules::minus(applied_.value, base.value),
+                                         node_->counters().syncs - syncs_at_trim_);
+    std::uint64_t const budget = space_rules::log_budget(next_snapshot_bytes_, slack);
     node_.set_spare_disk(slack);
     if (log_bytes_after(base) + syncs * padding < budget) return;
     if (snapshot_at_ <= std::max(base, trimmed_at_)) {
@@ -210,61 +187,21 @@ class space_guard {
   }
   /// Whether a snapshot would free disk space, or is needed to measure the state.
   bool is_snapshot_outdated(bool is_own_disk_full, instant now) const noexcept {
-    if (unsaved_bytes_ == 0) return false;
-    if (knows_size) {
-      // Sessions make a snapshot larger than the state, so this can hold right after one.
-      return is_own_disk_full && next_snapshot_bytes_ < snapshot_bytes_ / 8 * 7 &&
-             has_paused(1, now);
-    }
-    if ((is_own_disk_full || metrics_.is_over_quota) && has_paused(1, now)) return true;
-    std::uint64_t const quota = metrics_.quota_bytes;
-    if (quota == 0) return false;
-    // The timer catches small commands that add much.
-    return unsaved_bytes_ >= std::max(minus(quota, snapshot_bytes_) / 2, quota / 16) ||
-           has_paused(20, now);
-  }
-  /// One pause is half a second, plus a second for every 10 MB of the snapshot.
-  bool has_paused(std::uint64_t pauses, instant now) const noexcept {
-    if constexpr (requires { node_->core().sends_snapshot(); }) {
-      if (node_->core().sends_snapshot()) pauses *= 10;  // a new one would restart the transfer
-    }
-    return now >=
-           snapshot_time_ + duration{pauses * (milliseconds(500).ns + 100 * snapshot_bytes_)};
-  }
-
-  /// At most one warning a minute for each limit, and one line when it is over.
-  void report_changes(instant now) {
-    call_status const status = verdict(0);
-    if (status == reported_) return;
-    if (status == call_status::done) {
-      reports_(report_level::info, "accepts writes again");
-    } else if (warnings_.is_due("", name_of(status), now)) {
-      reports_(report_level::warning, "rejects writes that add data: " + reason());
-    } else {
-      return;
-    }
-    reported_ = status;
-  }
-  std::string reason() const {
-    using std::to_string;
-    if (metrics_.is_over_quota) {
-      return "the state has reached " + to_string(metrics_.quota_bytes) + " bytes (`quota_bytes`)";
-    }
-    if (fullest_peer_ != 0) {
-      return "the disk of node " + to_string(fullest_peer_) +
-             " is nearly full (`disk_reserve_bytes`)";
-    }
-    return to_string(metrics_.disk_available_bytes / mib) +
-           " MiB are free on disk; snapshots and `disk_reserve_bytes` need " +
-           to_string((metrics_.disk_required_bytes + mib - 1) / mib) + " MiB";
+    space_rules::saved_state saved{snapshot_bytes_, unsaved_bytes_, snapshot_time_};
+    if constexpr (requires { node_->core().sends_snapshot(); })
+      saved.is_being_sent = node_->core().sends_snapshot();
+    if (!knows_size)
+      return saved.is_outdated(metrics_.quota_bytes, is_own_disk_full || metrics_.is_over_quota,
+                               now);
+    // Sessions make a snapshot larger than the state, so this can hold right after one.
+    return unsaved_bytes_ != 0 && is_own_disk_full &&
+           next_snapshot_bytes_ < snapshot_bytes_ / 8 * 7 && saved.has_paused(1, now);
   }
 
   Member& node_;
   std::uint64_t own_quota_;
   std::uint64_t reserve_;
-  reporter reports_;
-  report_once warnings_;
-  call_status reported_ = call_status::done;
+  space_warnings warnings_;
   limit_metrics metrics_;
   std::map<std::uint64_t, peer_state> peers_;
   std::uint64_t fullest_peer_ = 0;  // 0: this node
