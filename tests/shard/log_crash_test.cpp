@@ -20,6 +20,7 @@ struct manual_writer {
       queue.take(batch);
       if (journal.write(batch, {}).code == errc::ok) synced = batch.sequence;
     }
+    while (!failed() && journal.release_file(1)) continue;
   }
   std::uint64_t durable() const { return synced; }
   bool failed() const { return !failure().empty(); }
@@ -290,6 +291,41 @@ TEST_CASE("idle groups pin no segments", "[shared_log_pins_segments]") {
   CHECK(used < 500'000);
   CHECK(written < std::size_t{3} * 400 * 7000);
   CHECK(open_simulated(disk)->groups().size() == 101);
+}
+
+TEST_CASE("an idle shared log returns the space of erased groups, and can use it again",
+          "[idle_shared_log_keeps_garbage]") {
+  simulated_disk disk;
+  auto const storage = open_simulated(disk);
+  auto const used = [&] {
+    std::size_t bytes = 0;
+    for (auto const& file : disk.files) bytes += file.second.size();
+    return bytes;
+  };
+  appender kept(*storage, 0);
+  for (int i = 0; i < 4; ++i) kept.append(5000, {static_cast<std::uint64_t>(i + 1)});
+  std::size_t files = 0;
+  for (int round = 0; round < 3; ++round) {
+    appender leaving(*storage, 1);
+    for (int i = 0; i < 100; ++i) {
+      leaving.append(7000);
+      REQUIRE(storage->sync().code == errc::ok);
+    }
+    CHECK(used() > 700'000);
+    if (round == 0) files = disk.files.size();
+    storage->erase(1);
+    for (int i = 0; i < 20; ++i) REQUIRE(storage->sync().code == errc::ok);
+    std::size_t const operations = disk.history.size();
+    REQUIRE(storage->sync().code == errc::ok);
+    CHECK(disk.history.size() == operations);
+    storage->put_record("map", {});  // as the writer's thread marks the last batch
+    REQUIRE(storage->sync().code == errc::ok);
+    CHECK(used() < 6 * test_segment_bytes);
+  }
+  CHECK(disk.files.size() <= files + 2);
+  simulated_disk after;
+  after.files = disk.files;
+  CHECK(difference(kept.log, open_simulated(after)->open(0, {1})) == "");
 }
 
 TEST_CASE("damage before the tail of the shared log is reported, not cut off") {

@@ -34,6 +34,8 @@ struct log_thread_options {
   duration mark_after;
   duration sync_delay;
   std::function<void()> on_progress;
+  /// Unused segment files beyond this many are truncated, one per second; empty: none is.
+  std::optional<std::size_t> spare_files{};
 };
 
 /// A writer of `basic_file_log`. Its end is an orderly one: what was issued is written first.
@@ -138,11 +140,19 @@ class log_thread {
       if (failed || clock::now() < checks.due()) return;
       lock.unlock();
       lost = checks.run([&] { return find_loss(); });
+      if (lost.empty() && options.spare_files) release_file(*options.spare_files);
       if (!lost.empty()) {
         failed.store(true, std::memory_order_release);
         if (options.on_progress) options.on_progress();
       }
       lock.lock();
+    }
+    // A log that fills segments quickly would soon create the file again.
+    void release_file(std::size_t spare) {
+      std::uint64_t const newest = journal.header().sequence;
+      quiet_checks = std::exchange(checked_sequence, newest) == newest ? quiet_checks + 1 : 0;
+      take_file(false);
+      if (quiet_checks >= 2 && !maker.joinable()) journal.release_file(spare);
     }
     std::string find_loss() {
       if constexpr (std::same_as<Files, posix_files>) return file_check.run(journal);
@@ -229,6 +239,8 @@ class log_thread {
     std::string lost;       // other threads read it after `failed`
     bool unmarked = false;  // the last batch is one that a crash in its middle would lose
     bool made_none = false;
+    std::uint64_t checked_sequence = 0;  // of the newest segment, at the last check
+    std::uint64_t quiet_checks = 0;      // since it was begun
     std::string making;
     std::thread maker;
     std::optional<typename Files::file> made;

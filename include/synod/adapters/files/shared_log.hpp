@@ -47,7 +47,7 @@ class watched_log_device final
  public:
   watched_log_device(wal::journal<shared_log_files>&& journal, shared_log_options const& options)
       : file_device(log_thread<shared_log_files>(
-            std::move(journal), {options.mark_after, options.sync_delay, options.on_progress})) {
+            std::move(journal), {options.mark_after, options.sync_delay, options.on_progress, 1})) {
     count_segments();
   }
 

@@ -58,6 +58,10 @@ class group_storage {
   virtual std::string failure_text() const { return failure().what; }
   /// Free space on the volume; empty if it is unknown. Makes one system call.
   virtual std::optional<std::uint64_t> available_bytes() const { return std::nullopt; }
+  /// The log keeps less garbage if the volume has little room.
+  virtual void set_spare_bytes(std::uint64_t) = 0;
+  /// Identifies the oldest write that is not durable; 0 if there is none.
+  virtual std::uint64_t awaited_write() const = 0;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -26,7 +26,8 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 
 /// Recovery needs the log from the oldest anchor on. When that is too much, the owner of that
 /// anchor is copied from memory to the end of the log, piece by piece. Each byte written pays for
-/// two copied bytes, which bounds both the write amplification and the work of one `flush`.
+/// two copied bytes, which bounds both the write amplification and the work of one `flush`. An idle
+/// log copies one batch for each `flush`.
 class shared_storage : public group_storage {
  public:
   shared_storage(std::unique_ptr<log_device> device, std::uint64_t disk,
@@ -135,6 +136,13 @@ class shared_storage : public group_storage {
   std::optional<std::uint64_t> available_bytes() const override {
     return device_->available_bytes();
   }
+  void set_spare_bytes(std::uint64_t bytes) override {
+    slack_bytes_ = std::min(limits_.slack_bytes, std::max<std::uint64_t>(bytes / 4, 1U << 20));
+  }
+  std::uint64_t awaited_write() const override {
+    std::uint64_t const oldest = device_->durable() + 1;
+    return oldest < stream_->end().batch ? oldest : 0;
+  }
 
  protected:
   log_device& device() noexcept { return *device_; }
@@ -175,7 +183,7 @@ class shared_storage : public group_storage {
   bool is_too_long() {
     std::uint64_t const items = slots_.size() + node_.records.size();
     std::uint64_t const live = stream_->live_bytes() + node_.record_bytes + 32 * items;
-    return stream_->end().position - oldest().position > 2 * live + limits_.slack_bytes;
+    return stream_->end().position - oldest().position > 2 * live + slack_bytes_;
   }
   std::int64_t take_new_bytes() {
     std::uint64_t const end = stream_->end().position;
@@ -183,10 +191,17 @@ class shared_storage : public group_storage {
   }
 
   void reclaim() {
-    // Only with other writes: the padding of a sync must not pay for the next sync.
-    if (stream_->frames() == seen_frames_) return;
-    credit_ = std::min<std::int64_t>(credit_, 0) + 2 * take_new_bytes();
-    while (credit_ > 0 && (copy_ || SYNOD_MUTANT(shared_log_pins_segments, is_too_long(), false))) {
+    if (stream_->frames() != seen_frames_) {
+      credit_ = std::min<std::int64_t>(credit_, 0) + 2 * take_new_bytes();
+      last_write_ = credited_;
+    } else if (SYNOD_MUTANT(idle_shared_log_keeps_garbage, awaited_write() == 0, false)) {
+      take_new_bytes();
+      credit_ = static_cast<std::int64_t>(limits_.batch_bytes);
+    }
+    // Without other writes, nothing is copied twice: the padding of a sync must not pay for the
+    // next sync.
+    while (credit_ > 0 && (copy_ || (SYNOD_MUTANT(shared_log_pins_segments, is_too_long(), false) &&
+                                     oldest().position < last_write_))) {
       copy_step();
       credit_ -= take_new_bytes();
     }
@@ -237,13 +252,15 @@ class shared_storage : public group_storage {
   std::unique_ptr<log_device> device_;
   std::uint64_t disk_id_;
   shared_log_limits limits_;
+  std::uint64_t slack_bytes_ = limits_.slack_bytes;
   std::unique_ptr<log_stream> stream_;
   node_contents node_;
   std::map<group_id, slot> slots_;
   std::set<std::pair<std::uint64_t, group_id>> by_age_;  // by the position of the anchor
   std::optional<partial_copy> copy_;
-  std::uint64_t credited_ = 0;  // the position up to which credit_ is computed
-  std::int64_t credit_ = 0;     // bytes that may be copied
+  std::uint64_t credited_ = 0;    // the position up to which credit_ is computed
+  std::int64_t credit_ = 0;       // bytes that may be copied
+  std::uint64_t last_write_ = 0;  // the position after the last frame that was no copy
   std::uint64_t seen_frames_ = 0;
   std::uint64_t polls_ = 0;
   std::uint64_t record_batch_ = 0;  // of the last put_record

@@ -34,9 +34,9 @@ struct sealed_write {
   batch_head head;
 };
 
-/// Files of segments are never deleted: one is used again when a batch on disk no longer needs what
-/// is in it. A file is relied on only when a batch on disk has told that it is there, so that one
-/// that is missing is noticed.
+/// Files of segments are never deleted: one is used again, or emptied, when a batch on disk no
+/// longer needs what is in it. A file is relied on only when a batch on disk has told that it is
+/// there, so that one that is missing is noticed.
 ///
 /// After an error it must not be used any more: what a sync that failed has left behind, nobody
 /// knows.
@@ -113,13 +113,7 @@ class journal {
   /// The file that is to be made, so that the next segment need not wait for it; empty: none.
   /// Whoever makes it hands it over by `add`.
   std::string wanted_file() const {
-    std::size_t short_one = segments_.size();
-    for (std::size_t i = 0; i < segments_.size(); ++i) {
-      if (!is_free(i)) continue;
-      if (segments_[i].bytes >= segment_bytes_) return {};
-      short_one = i;
-    }
-    return segment_name(short_one);
+    return free_file(segment_bytes_, segments_.size()) ? "" : segment_name(replaceable_file());
   }
   std::uint64_t wanted_bytes() const noexcept { return segment_bytes_; }
   void add(std::string const& name, file&& made) {
@@ -130,6 +124,22 @@ class journal {
     } else {
       segments_.push_back({std::move(made), segment_bytes_, 0});
     }
+  }
+  /// Truncates one file that is not needed, unless it is among the first `spare` of those. Not
+  /// while a `wanted_file` is being made. Returns whether it did.
+  bool release_file(std::size_t spare) {
+    for (std::size_t i = 0; i < segments_.size(); ++i) {
+      if (!is_free(i) || segments_[i].bytes < segment_bytes_) continue;
+      if (spare != 0) {
+        --spare;
+        continue;
+      }
+      auto emptied = files_.create(segment_name(i), 0);
+      if (emptied) segments_[i].file = std::move(emptied).value();
+      segments_[i].bytes = segments_[i].sequence = 0;  // it may be truncated despite an error
+      return true;
+    }
+    return false;
   }
   /// Whether a batch of so many bytes begins a segment, for which no file is there.
   bool lacks_file(std::uint64_t bytes) const {
@@ -182,6 +192,14 @@ class journal {
     return best;
   }
 
+  // A free file, or else a new one. Call it if no free file is long enough.
+  std::size_t replaceable_file() const noexcept {
+    for (std::size_t i = segments_.size(); i-- != 0;) {
+      if (is_free(i) && segments_[i].bytes < segment_bytes_) return i;
+    }
+    return segments_.size();
+  }
+
   error write_records(std::vector<std::byte>& records) {
     if (fits(records.size())) return write_at(end_.segment, end_.offset, records, 0);
     std::uint64_t const bytes = first_batch_bytes(records.size());
@@ -192,15 +210,19 @@ class journal {
     if (!next) {
       next = free_file(bytes, segments_.size());
       if (!next) {
-        std::string const name = segment_name(segments_.size());
+        next = replaceable_file();
+        if (*next < segments_.size() && segments_[*next].bytes != 0) next = segments_.size();
+        std::string const name = segment_name(*next);
         std::uint64_t const length = std::max(bytes, segment_bytes_);
         auto made = files_.create(name, length);
         if (!made) return failed(name, made.error());
-        next = segments_.size();
-        segments_.push_back({std::move(made).value(), length, 0});
+        add(name, std::move(made).value());
+        segments_[*next].bytes = length;
       }
-      error const bad = SYNOD_MUTANT(file_log_uses_untold_files, tell_of_files(), error{});
-      if (bad.code != errc::ok) return bad;
+      if (*next >= end_.files) {
+        error const bad = SYNOD_MUTANT(file_log_uses_untold_files, tell_of_files(), error{});
+        if (bad.code != errc::ok) return bad;
+      }
     }
     return begin_segment(*next, records);
   }
