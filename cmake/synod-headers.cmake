@@ -576,6 +576,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/control_plane.hpp
   synod/shard/detail/control_task.hpp
   synod/shard/detail/disk_ledger.hpp
+  synod/shard/detail/frozen_states.hpp
   synod/shard/detail/gather.hpp
   synod/shard/detail/group_compactor.hpp
   synod/shard/detail/group_core.hpp
@@ -894,6 +895,7 @@ set(SYNOD_ASIO_HEADERS
   synod/sharded_implementation.hpp
   synod/sharded_service.hpp
   synod/adapters/asio/detail/client_loop.hpp
+  synod/adapters/asio/detail/forked_child.hpp
   synod/adapters/asio/detail/call_host.ipp
   synod/adapters/asio/detail/host_definitions.ipp
   synod/adapters/asio/encryption.hpp

@@ -123,11 +123,11 @@ class world final : adapters::detail::node_driver {
   void start(std::uint64_t id) {
     process& node = at(id);
     node.host.emplace(node_, node.disk, node.options, node,
-                      [this](auto const& work, auto const& then) {
+                      background_workers{[this](auto const& work, auto const& then) {
                         ++background_jobs;
                         jobs_.insert(jobs_.end(), {work, then});
                         if (!holds_jobs) release_jobs();
-                      });
+                      }});
     node.host->start(node.options.shards, [id](group_id) { return id == 1; });
     for (std::uint64_t peer = 1; peer <= processes_.size(); ++peer) link(id, peer, true);
   }

@@ -52,7 +52,8 @@ struct sharded_options {
   std::uint32_t max_snapshot_transfers = 4;
   /// Once the log entries of all shards take more memory, the longest logs are compacted.
   std::uint64_t max_log_bytes = std::uint64_t{128} << 20;
-  /// A larger shard is restored in another thread, and saved there if it is cheap to copy.
+  /// A larger shard is restored in another thread, and saved there if it is cheap to copy. Any
+  /// other above 4 MiB is saved by a child process.
   std::uint64_t snapshot_in_place_bytes = std::uint64_t{1} << 20;
   /// The nodes finish a transaction whose client has been silent for this long.
   clamped_duration abandon_after = seconds(3);

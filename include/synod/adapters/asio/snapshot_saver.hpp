@@ -64,7 +64,7 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
     }
     int const to = ends[1];
     if (!synod::detail::can_freeze(machine))
-      return worker_.start_child(to, [&] { send(to, snapshot_of(machine)); });
+      return worker_.start_child(to, [&] { detail::send_all(to, snapshot_of(machine)); });
     if constexpr (freezable<Machine>) {
       if (detail::runs_without_exception([&] { begin_thread(machine.freeze(), to); })) return;
     }
@@ -92,21 +92,14 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
   bool is_over() noexcept { return worker_.is_idle(); }
 
  private:
-  static bool send(int to, std::span<std::byte const> rest) noexcept {
-    while (!rest.empty()) {
-      ssize_t const n = ::send(to, rest.data(), rest.size(), MSG_NOSIGNAL);
-      if (n < 0 && errno != EINTR) return false;
-      if (n > 0) rest = rest.subspan(static_cast<std::size_t>(n));
-    }
-    return true;
-  }
   /// If saving throws, the reader sees an early end of the stream.
   template <class View>
   void begin_thread(View view, int to) {
     worker_.start_thread([to, frozen = std::move(view)]() mutable {
       detail::runs_without_exception([&] {
         View last = std::move(frozen);  // whose end may take long
-        stream_snapshot(last, [&](auto bytes, std::uint64_t) { return send(to, bytes); });
+        stream_snapshot(last,
+                        [&](auto bytes, std::uint64_t) { return detail::send_all(to, bytes); });
       });
       ::close(to);
     });

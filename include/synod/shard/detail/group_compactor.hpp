@@ -30,10 +30,10 @@ class group_compactor {
     ~owner() = default;
   };
 
-  group_compactor(owner& groups, std::uint64_t max_log_bytes, background_runner runner)
+  group_compactor(owner& groups, std::uint64_t max_log_bytes, background_workers const& workers)
       : owner_(groups),
         limit_(max_log_bytes),
-        background_(std::move(runner), [this] { owner_.touch(background_.group()->id()); }) {}
+        background_(workers, [this] { owner_.touch(background_.group()->id()); }) {}
 
   std::uint64_t log_bytes() const noexcept { return total_; }
 
@@ -105,7 +105,7 @@ class group_compactor {
       return background_.restore(group, *stored, owner_.initial_machine(group.id()));
     }
     if (!member.snapshot_due() && compaction_limit(group) <= group.log().base().index) return;
-    if (!member.saves_in_place() && member.machine().inner().state().can_freeze()) {
+    if (background_.suits(group)) {
       background_.save(group);
     } else {
       member.take_snapshot(now);

@@ -55,13 +55,13 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
  public:
   /// The references outlive the host.
   group_host(cluster_node& node, group_storage& storage, sharded_options const& options,
-             host_port& port, background_runner const& background)
+             host_port& port, background_workers const& workers)
       : node_(node),
         storage_(storage),
         options_(options),
         port_(port),
-        has_background_(background != nullptr),
-        compactor_(*this, options.max_log_bytes, background),
+        workers_(workers),
+        compactor_(*this, options.max_log_bytes, workers_),
         transfers_(options.max_snapshot_transfers) {}
 
   /// Starts the stored replicas. Until then, all messages are dropped.
@@ -135,9 +135,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
   bool leads(group_id id) const override {
     return !is_stopped_ && find(id) != nullptr && at(id).leads();
   }
-  group_state const& state(group_id id) const override {
-    return at(id).replica().machine().inner().state();
-  }
+  group_state const& state(group_id id) const override { return at(id).state(); }
   std::optional<membership> committed_members(group_id id) const override {
     auto const& s = at(id).raft_state();
     bool const is_current =
@@ -245,7 +243,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     chosen.max_apply_entries = 10'000;
     chosen.snapshot_entries = options_.snapshot_entries;
     chosen.keep_entries = std::min(chosen.keep_entries, chosen.snapshot_entries);
-    if (has_background_) chosen.snapshot_in_place_bytes = options_.snapshot_in_place_bytes;
+    if (workers_.thread) chosen.snapshot_in_place_bytes = options_.snapshot_in_place_bytes;
     return chosen;
   }
   group_sessions initial_machine(group_id id) override {
@@ -447,7 +445,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
   group_storage& storage_;
   sharded_options const& options_;
   host_port& port_;
-  bool has_background_;
+  background_workers workers_;
   bool is_stopped_ = false;
   bool is_turn_due_ = false;
   std::uint64_t era_floor_ = 0;      // the highest of any replica

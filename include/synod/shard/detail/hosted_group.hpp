@@ -71,6 +71,7 @@ class hosted_group {
   group_id id() const noexcept { return id_; }
   replica_type& replica() noexcept { return *replica_; }
   replica_type const& replica() const noexcept { return *replica_; }
+  group_state const& state() const noexcept { return replica_->machine().inner().state(); }
   group_log& log() noexcept { return log_; }
   auto const& raft_state() const noexcept { return replica_->core().observe(); }
   membership const& members() const noexcept { return raft_state().in_force.who; }

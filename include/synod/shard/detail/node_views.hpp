@@ -4,7 +4,6 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <functional>
 #include <optional>
 #include <span>
 #include <vector>
@@ -48,10 +47,6 @@ class hosted_groups : public local_groups {
  protected:
   ~hosted_groups() = default;
 };
-
-/// Runs `work` in another thread, and afterwards `then` in the node's.
-using background_runner =
-    std::function<void(std::function<void()> work, std::function<void()> then)>;
 
 /// Called after a turn of the node, so it may use `local_groups` and `shard_calls`.
 class group_observer {

@@ -12,6 +12,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/cluster_node.hpp"
+#include "synod/shard/detail/frozen_states.hpp"
 #include "synod/shard/detail/group_storage.hpp"
 #include "synod/shard/detail/network_ports.hpp"
 #include "synod/shard/detail/node_views.hpp"
@@ -32,8 +33,7 @@ struct node_environment {
   state_factory make_state;
   /// Called once if a started node stops by itself. It must not destroy the node.
   std::function<void(service_error const&)> on_failure = {};
-  /// Without it, all snapshots are taken and loaded in the node's thread.
-  background_runner background = {};
+  background_workers background = {};
   link_security tls = {};
 };
 

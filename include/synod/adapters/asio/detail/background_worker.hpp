@@ -4,11 +4,15 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <atomic>
+#include <cerrno>
 #include <csignal>
+#include <cstddef>
+#include <span>
 #include <thread>
 #include <utility>
 
@@ -26,6 +30,16 @@ bool runs_without_exception(auto&& action) noexcept {
   } catch (...) {
     return false;
   }
+}
+
+/// Blocks while the socket is full. False if its other end is closed.
+inline bool send_all(int to, std::span<std::byte const> rest) noexcept {
+  while (!rest.empty()) {
+    ssize_t const n = ::send(to, rest.data(), rest.size(), MSG_NOSIGNAL);
+    if (n < 0 && errno != EINTR) return false;
+    if (n > 0) rest = rest.subspan(static_cast<std::size_t>(n));
+  }
+  return true;
 }
 
 /// One job at a time. Jobs run with signals blocked: a signal to the process group must neither end

@@ -20,6 +20,7 @@
 
 #include "synod/adapters/asio/detail/background_worker.hpp"
 #include "synod/adapters/asio/detail/blocked_signals.hpp"
+#include "synod/adapters/asio/detail/forked_child.hpp"
 #include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/adapters/asio/detail/sharded_host.hpp"
 #include "synod/adapters/asio/status_pages.hpp"
@@ -70,8 +71,9 @@ class sharded_node_host final : public sharded_node_base {
          .machine = machine,
          .make_state = make_state,
          .on_failure = [this](service_error const& why) { fail(why.what(), why.kind); },
-         .background = [this](task work,
-                              task then) { run_in_background(std::move(work), std::move(then)); },
+         .background = {
+             [this](task work, task then) { run_in_background(std::move(work), std::move(then)); },
+             [this] { return fork(); }},
          .tls = {tls_.get(), &client_tls_}},
         options_);
     if (auto const failed = node_->start()) throw service_error(*failed);
@@ -124,6 +126,12 @@ class sharded_node_host final : public sharded_node_base {
     };
     if (!worker_) return job();  // no thread is available
     boost::asio::post(*worker_, std::move(job));
+  }
+
+  std::unique_ptr<sharding::forked_process> fork() {
+    return forked_child::start(loop_, [this](std::shared_ptr<background_worker> killed) {
+      if (node_) run_in_background([last = std::move(killed)] {}, [] {});
+    });
   }
 
   /// Clients must not take the descriptors that the log and the peers need.
