@@ -584,6 +584,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/group_machine.hpp
   synod/shard/detail/group_messages.hpp
   synod/shard/detail/group_reports.hpp
+  synod/shard/detail/group_space.hpp
   synod/shard/detail/group_state.hpp
   synod/shard/detail/group_storage.hpp
   synod/shard/detail/hosted_group.hpp

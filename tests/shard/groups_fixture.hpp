@@ -79,6 +79,7 @@ class world final : adapters::detail::node_driver {
       net.answers.push_back(what.what);
       net.response_bytes = what.response.size();
     }
+    void publish(space_report const&) override {}
     void on_elected(group_id) override { ++net.elections; }
     bool has_older_peers() const override { return false; }
     void check_initial_state(group_id, group_sessions const&) override {}

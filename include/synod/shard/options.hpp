@@ -62,6 +62,9 @@ struct sharded_options {
   /// For the initial nodes of a service that a backup will be restored into: until then, commands
   /// are rejected and queries wait. Otherwise the old service's clients would use the empty shards.
   bool awaits_restore = false;
+  /// For each shard.
+  std::uint64_t quota_bytes = 0;
+  std::uint64_t disk_reserve_bytes = std::uint64_t{32} << 20;
 };
 
 }  // namespace synod::inline SYNOD_ABI

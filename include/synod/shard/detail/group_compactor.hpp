@@ -32,10 +32,18 @@ class group_compactor {
 
   group_compactor(owner& groups, std::uint64_t max_log_bytes, background_workers const& workers)
       : owner_(groups),
-        limit_(max_log_bytes),
+        max_log_bytes_(max_log_bytes),
         background_(workers, [this] { owner_.touch(background_.group()->id()); }) {}
 
   std::uint64_t log_bytes() const noexcept { return total_; }
+
+  void set_disk_budget(std::uint64_t bytes) noexcept { limit_ = std::min(max_log_bytes_, bytes); }
+  /// Takes a snapshot soon, whatever the thresholds are.
+  void request(group_id id) {
+    if (background_.group() != nullptr && background_.group()->id() == id) return;
+    due_.insert(id);
+    requested_.insert(id);
+  }
 
   void update(hosted_group& group) {
     measure(group);
@@ -47,6 +55,7 @@ class group_compactor {
     total_ -= sizes_[group.id()];
     sizes_.erase(group.id());
     due_.erase(group.id());
+    requested_.erase(group.id());
     if (background_.group() == &group) background_.cancel();
   }
 
@@ -101,10 +110,11 @@ class group_compactor {
 
   void serve(hosted_group& group, instant now) {
     auto& member = group.replica();
+    bool const is_due = requested_.erase(group.id()) != 0 || member.snapshot_due();
     if (auto const stored = member.snapshot_to_restore()) {
       return background_.restore(group, *stored, owner_.initial_machine(group.id()));
     }
-    if (!member.snapshot_due() && compaction_limit(group) <= group.log().base().index) return;
+    if (!is_due && compaction_limit(group) <= group.log().base().index) return;
     if (background_.suits(group)) {
       background_.save(group);
     } else {
@@ -130,11 +140,13 @@ class group_compactor {
   }
 
   owner& owner_;
-  std::uint64_t limit_;
+  std::uint64_t max_log_bytes_;
+  std::uint64_t limit_ = max_log_bytes_;
   background_snapshot background_;
   std::map<group_id, std::uint64_t> sizes_;
   std::uint64_t total_ = 0;
   std::set<group_id> due_;
+  std::set<group_id> requested_;
   group_id last_served_ = 0;
   instant next_selection_;
 };

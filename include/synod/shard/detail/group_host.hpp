@@ -22,6 +22,7 @@
 #include "synod/node/detail/cluster_node.hpp"
 #include "synod/shard/detail/group_compactor.hpp"
 #include "synod/shard/detail/group_reports.hpp"
+#include "synod/shard/detail/group_space.hpp"
 #include "synod/shard/detail/group_storage.hpp"
 #include "synod/shard/detail/snapshot_transfers.hpp"
 #include "synod/shard/options.hpp"
@@ -38,6 +39,8 @@ class host_port : public group_observer {
   virtual bool send(node_id, byte_view batch) = 0;
   /// Must not call the host, except for `cancel_query`.
   virtual void on_answer(ticket, answer const&) = 0;
+  /// For all peers. Until the first call, they assume the default.
+  virtual void publish(space_report const&) = 0;
   virtual void on_elected(group_id) = 0;
   /// Called once in each era, for each data shard that has caught up.
   virtual void check_initial_state(group_id, group_sessions const& current) = 0;
@@ -67,6 +70,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
   /// Starts the stored replicas. Until then, all messages are dropped.
   void start(std::uint32_t shards, std::function<bool(group_id)> const& is_preferred) {
     slots_.resize(std::size_t{shards} + 1);
+    if (options_.quota_bytes != 0) port_.publish(space_.own_report());
     for (group_id const id : storage_.groups()) {
       if (index_of(id) >= slots_.size())
         return fail(id, failure_kind::data, "stored, but not in the map");
@@ -96,11 +100,18 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
   /// `host_port::is_up` has changed.
   void on_peer_change(node_id peer) {
     if (is_stopped_) return;
+    if (!is_up(peer)) on_space(peer, {});
     instant const now = node_.now();
     for (auto const& group : slots_) {
       if (group && group->on_peer_change(peer, now)) touch(*group);
     }
   }
+
+  void on_space(node_id peer, space_report const& theirs) {
+    space_.receive(peer, theirs);
+    request_turn();
+  }
+  bool is_disk_full(node_id node) const { return space_.is_disk_full(node); }
 
   /// `host_port::has_older_peers` has become false.
   void on_upgraded() {
@@ -111,8 +122,11 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
 
   void propose(group_id id, ticket request, payload entries) {
     instant const now = node_.now();
-    if (slot* const group = wake(id, now)) return group->replica().propose(request, entries, now);
-    on_answer(request, refused(refusal::not_leader));
+    slot* const group = wake(id, now);
+    if (group == nullptr) return on_answer(request, refused(refusal::not_leader));
+    entries = space_.admit(*group, request, entries,
+                           [&](answer const& what) { port_.on_answer(request, what); });
+    if (entries.entries != 0) group->replica().propose(request, entries, now);
   }
   void query(group_id id, ticket request, byte_view bytes) {
     instant const now = node_.now();
@@ -160,6 +174,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     if (is_stopped_ || find(id) == nullptr) return;
     at(id).replica().abandon();
     compactor_.forget(at(id));
+    space_.forget(id);
     transfers_.retain(id, [](node_id) { return false; });
     slots_[index_of(id)].reset();
     storage_.erase(id);
@@ -191,7 +206,10 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     out.add("group_messages_total", messages_);
     out.add("group_batches_total", batches_);
     out.add("group_send_overflows_total", overflows_);
+    space_.add_metrics(out);
     out.add_shards(all);
+    out.add_each("shard_state_bytes", all,
+                 [this](auto const& one) { return space_.state_bytes(one.id()); });
   }
 
  private:
@@ -280,6 +298,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     bool const is_from_leader = message.body.type == raft::message_type::append ||
                                 message.body.type == raft::message_type::snapshot;
     if (!is_from_leader || generation_of(message.to) <= generation_of(last)) return nullptr;
+    if (id != metadata_group && is_disk_full({options_.id})) return nullptr;
     remove(id);
     note("created a replica of", id);
     return open(id, message.to, false);
@@ -288,6 +307,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
   bool is_up(node_id peer) const override { return peer.value == options_.id || port_.is_up(peer); }
   bool has_older_peers() const override { return port_.has_older_peers(); }
   void on_answer(ticket request, answer const& what) noexcept override {
+    space_.on_answer(request);
     port_.on_answer(request, what);
   }
   void send(group_message const& message) override {
@@ -309,6 +329,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     touched_.clear();
     if (is_stopped_) return;
     is_turn_due_ = false;
+    if (space_.turn(now)) port_.publish(space_.own_report());
     start_transfers();
     outbox_.flush(
         [this](node_id to, byte_view batch) { ++(port_.send(to, batch) ? batches_ : overflows_); });
@@ -363,8 +384,9 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
       return fail(id, group.log().failure() ? failure_kind::disk : failure_kind::internal,
                   why.what);
     settle_history(group, now);
-    group.end_turn(now);
+    group.end_turn(now, space_.slack());
     compactor_.update(group);
+    space_.update(group, now);
     transfers_.retain(id, [&](node_id to) { return group.sends_snapshot_to(to); });
     set_timer(group, now);
     if (group.known_applied != group.replica().applied() || group.led_term != term_led_by(group))
@@ -422,13 +444,17 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
   }
 
   void schedule(instant now) {
-    instant due = std::min(storage_.next_completion().value_or(never),
-                           compactor_.next_turn(now).value_or(never));
+    instant due =
+        std::min({storage_.next_completion().value_or(never),
+                  compactor_.next_turn(now).value_or(never), space_.next_turn().value_or(never)});
     if (!timers_.empty()) due = std::min(due, std::max(timers_.top().first, timers_held_until_));
     if (storage_.failure().code != errc::ok) due = now;
     if (due != never) turn_.set(due);
   }
 
+  void report(adapters::report_level level, std::string_view line) {
+    port_.report((level == adapters::report_level::warning ? "warning: " : "") + std::string{line});
+  }
   void note(std::string_view what, group_id id) {
     events_.add(what, id);
     report_.set(node_.now() + seconds(1));
@@ -457,6 +483,9 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
   std::priority_queue<timer, std::vector<timer>, std::greater<>> timers_;
   instant timers_held_until_;
   group_compactor compactor_;
+  group_space space_{
+      options_, storage_, compactor_,
+      [this](adapters::report_level level, std::string_view line) { report(level, line); }};
   snapshot_transfers transfers_;
   group_outbox outbox_;
   event_digest events_;

@@ -56,12 +56,16 @@ class metrics_text {
     declare(name);
     sample(name, {}, value);
   }
+  void add_each(std::string_view name, std::span<hosted_group const* const> groups,
+                auto const& value_of) {
+    declare(name);
+    for (hosted_group const* const one : groups)
+      sample(name, shard_label(one->id()), value_of(*one));
+  }
   void add_shards(std::span<hosted_group const* const> groups) {
     using group = hosted_group const&;
     auto const each = [&](std::string_view name, auto const& value_of) {
-      declare(name);
-      for (hosted_group const* const one : groups)
-        sample(name, shard_label(one->id()), value_of(*one));
+      add_each(name, groups, value_of);
     };
     each("shard_leader",
          [](group g) { return node_of(g.raft_state().leader.value_or(node_id{})).value; });

@@ -44,6 +44,7 @@ class group_state {
   virtual bool can_freeze() const noexcept = 0;
   virtual result<std::unique_ptr<group_state>> restored(byte_view saved) const = 0;
   virtual void visit_limits(limit_visitor const&) {}
+  virtual bool allowed_when_full(byte_view /*command*/) const { return true; }
 
   /// Only for an initial state.
   virtual void configure(transaction_limits const&, bool /*for_restore*/) {}

@@ -158,8 +158,10 @@ class hosted_group {
   }
 
   /// Call it at the end of each turn in which the replica was used.
-  void end_turn(instant now) {
-    log_retention{}.turn(*replica_, controls_.clock.read(now));
+  void end_turn(instant now, std::uint64_t spare_disk) {
+    log_retention retention;
+    retention.set_spare_disk(spare_disk);
+    retention.turn(*replica_, controls_.clock.read(now));
     update_sleep(now);
   }
 

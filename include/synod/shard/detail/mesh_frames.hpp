@@ -98,8 +98,13 @@ struct node_directory {
   std::uint64_t map_version = 0;
   std::map<node_id, std::string> client_addresses;  ///< of the nodes that it reaches
 };
-using mesh_notice =
-    std::variant<introduction, progress_notice, map_request, map_response, node_directory>;
+/// A `space_report`. Between nodes, from `history_version` on.
+struct space_notice {
+  std::uint64_t quota = 0;
+  std::uint64_t headroom = 0;
+};
+using mesh_notice = std::variant<introduction, progress_notice, map_request, map_response,
+                                 node_directory, space_notice>;
 
 enum class call_verb : std::uint8_t { propose, query, cancel, respond };
 constexpr call_verb last_value(call_verb) noexcept { return call_verb::respond; }

@@ -15,6 +15,7 @@
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
 struct shard_map;
+struct space_notice;
 
 inline constexpr std::size_t max_peer_frame_bytes = std::size_t{4} << 20;
 
@@ -38,6 +39,7 @@ class network_host {
   virtual void query(group_id, ticket, byte_view) = 0;
   virtual void cancel_query(group_id, ticket) = 0;
 
+  virtual void on_space(node_id from, space_notice const&) = 0;
   virtual void on_map(shard_map const&) = 0;
   /// `node_network::is_upgraded` has become true.
   virtual void on_upgraded() {}

@@ -87,6 +87,13 @@ class node_mesh final : private adapters::detail::link_events {
     return found == peers_.end() ? nullptr : found->second.current.get();
   }
 
+  /// Does nothing unless the node is up and knows `history_version`.
+  void send_if_supported(node_id id, mesh_notice const& notice) const {
+    auto const found = peers_.find(id);
+    if (found != peers_.end() && found->second.current && found->second.current->hello.history)
+      found->second.current->send_notice(notice);
+  }
+
   /// Whether all nodes are connected and know `history_version`, or a peer has seen that, or no
   /// older program can have bootstrapped this cluster.
   bool shows_upgrade() const {

@@ -99,6 +99,12 @@ class node_network final : private mesh_events, private router_links, private se
     return link->raw().send(2, adapters::frame_kind::message, frame);
   }
 
+  /// Sends it to all peers, and to those that connect later.
+  void publish(space_notice const& own) {
+    space_ = own;
+    for (auto const& each : peers_) mesh_.send_if_supported(each.first, own);
+  }
+
   void on_answer(ticket id, answer const& what) { server_.on_answer(id, what); }
   void on_elected(group_id group) { router_->on_leader(group, identity_.self()); }
 
@@ -220,6 +226,7 @@ class node_network final : private mesh_events, private router_links, private se
 
   void on_up(node_id id, std::string const& client_address) override {
     peers_[id] = {};
+    if (space_) mesh_.send_if_supported(id, *space_);
     clients_.set_address(id, client_address);
     clients_.announce();  // without delay: a client may know no other node
     flush_records();
@@ -262,6 +269,8 @@ class node_network final : private mesh_events, private router_links, private se
       if (auto const bad = on_encoded_map(response->map)) return bad;
       fetching_from_ = {};
       fetch_map();
+    } else if (auto const* const space = std::get_if<space_notice>(&notice)) {
+      host_.on_space(from, *space);
     } else {
       return unexpected_frame;
     }
@@ -316,6 +325,7 @@ class node_network final : private mesh_events, private router_links, private se
   client_port clients_;
   std::shared_ptr<shard_router> router_;
   std::map<node_id, peer_progress> peers_;  // those that are up
+  std::optional<space_notice> space_;
   node_id fetching_from_;
   bool was_active_ = false;  // since the mark was last raised
   bool is_closed_ = false;

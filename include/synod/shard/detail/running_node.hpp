@@ -107,6 +107,9 @@ class running_node final : public shard_node, network_host, host_port {
     host_.query(group, id, request);
   }
   void cancel_query(group_id group, ticket id) override { host_.cancel_query(group, id); }
+  void on_space(node_id from, space_notice const& theirs) override {
+    host_.on_space(from, {theirs.quota, theirs.headroom});
+  }
   void on_upgraded() override { host_.on_upgraded(); }
   void on_storage_write() override { host_.request_turn(); }
 
@@ -131,6 +134,7 @@ class running_node final : public shard_node, network_host, host_port {
   bool is_up(node_id peer) const override { return network_.is_up(peer); }
   bool send(node_id to, byte_view batch) override { return network_.send(to, batch); }
   void on_answer(ticket id, answer const& what) override { network_.on_answer(id, what); }
+  void publish(space_report const& own) override { network_.publish({own.quota, own.headroom}); }
   void on_elected(group_id group) override { network_.on_elected(group); }
   void on_change(group_id group) override {
     resolver_.on_change(group);

@@ -17,6 +17,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/machine/detail/session_history.hpp"
 #include "synod/service/any_typed_machine.hpp"
+#include "synod/service/call_type.hpp"
 #include "synod/shard/detail/transaction_messages.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -44,7 +45,8 @@ struct shard_config {
   std::uint32_t shards = 0;
   transaction_limits limits{};
   hook_runner run_hook = nullptr;
-  std::uint8_t awaits_restore = 0;  ///< listed as a limit, so that the log records it
+  std::span<call_type const> calls{};  ///< only their numbers and `allowed_when_full`
+  std::uint8_t awaits_restore = 0;     ///< listed as a limit, so that the log records it
 };
 
 /// While it exists, a query that waits on keys also waits for a load, which may change any of them.

@@ -104,6 +104,20 @@ class shard_state : public group_state {
 
   std::size_t store_all_members(bool is_on) override { return machine_.store_all_members(is_on); }
   void visit_limits(limit_visitor const& visit) override { machine_.visit_limits(visit); }
+  /// Whatever ends a transaction is allowed, so that a full shard holds no locks.
+  bool allowed_when_full(byte_view command) const override {
+    auto const request = decode<data_request>(command);
+    if (!request) return true;
+    if (auto const* const plain = std::get_if<plain_call>(&*request))
+      return is_allowed_when_full(config().calls, plain->call);
+    auto const* const step = std::get_if<transaction_step>(&*request);
+    if (step == nullptr) return !std::holds_alternative<write_image>(*request);
+    return std::all_of(step->operations.begin(), step->operations.end(), [&](auto const& one) {
+      bool const is_command = one.what == action::prepare || one.what == action::apply;
+      return is_command ? is_allowed_when_full(config().calls, one.call)
+                        : one.what != action::capture;
+    });
+  }
   void configure(transaction_limits const& limits, bool for_restore) override {
     machine_.configure(limits, for_restore);
   }

@@ -26,6 +26,9 @@ template <class Machine, class... Calls>
 class hook_dispatch<Machine, calls<Calls...>> {
  public:
   static constexpr std::array<bool, sizeof...(Calls)> has_hooks{transactional<Calls, Machine>...};
+  static constexpr std::array<call_type, sizeof...(Calls)> admission{
+      call_type{.number = number_in<Calls>(typename routing<Machine>::lists{}),
+                .allowed_when_full = is_allowed_when_full<Calls>()}...};
 
   static std::size_t run(any_typed_machine& held, hook_phase phase, context const& in,
                          transaction id, byte_view command, std::span<std::byte> out) noexcept {
@@ -100,8 +103,10 @@ state_factory shard_factory(Machine initial = {}, transaction_limits const& limi
              group_id shard, std::uint32_t shards) -> std::unique_ptr<group_state> {
     // Lease IDs derive from index and time, which shards with the same leader may have in common.
     shard_machine_data const skewed{.image_time = {shard}};
-    return std::make_unique<shard_state>(
-        shard_machine{{shard, shards, limits, &hook_dispatch<Machine>::run}, user, skewed});
+    return std::make_unique<shard_state>(shard_machine{
+        {shard, shards, limits, &hook_dispatch<Machine>::run, hook_dispatch<Machine>::admission},
+        user,
+        skewed});
   };
 }
 

@@ -57,7 +57,15 @@ class memory_device final : public log_device {
   }
   bool failed() const override { return failed_; }
   std::string failure_text() const override { return "simulated disk failure"; }
+  std::optional<std::uint64_t> available_bytes() const override {
+    if (!capacity_) return std::nullopt;
+    std::uint64_t used = 0;
+    for (auto const& frames : synced_) used += frames.size();
+    for (auto const& file : files_) used += file.second.size();
+    return *capacity_ - std::min(*capacity_, used);
+  }
 
+  void set_capacity(std::optional<std::uint64_t> bytes) noexcept { capacity_ = bytes; }
   void set_sync_delay(duration delay) noexcept { sync_delay_ = delay; }
   void fail() noexcept { failed_ = true; }
   void crash(std::uint64_t seed) {
@@ -103,6 +111,7 @@ class memory_device final : public log_device {
   std::uint64_t durable_ = 0;
   std::uint64_t syncing_ = 0;
   std::uint64_t flushed_ = 0;
+  std::optional<std::uint64_t> capacity_;
   duration sync_delay_;
   instant due_;
   bool failed_ = false;
@@ -126,6 +135,8 @@ class memory_storage final : public shared_storage {
     reopen();
   }
   void set_sync_delay(duration delay) noexcept { disk().set_sync_delay(delay); }
+  /// Only determines `available_bytes`: no write fails.
+  void set_capacity(std::optional<std::uint64_t> bytes) noexcept { disk().set_capacity(bytes); }
   /// Nothing becomes durable until the next `crash`.
   void fail() noexcept { disk().fail(); }
 
