@@ -578,6 +578,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/disk_ledger.hpp
   synod/shard/detail/frozen_states.hpp
   synod/shard/detail/gather.hpp
+  synod/shard/detail/group_checker.hpp
   synod/shard/detail/group_compactor.hpp
   synod/shard/detail/group_core.hpp
   synod/shard/detail/group_host.hpp
@@ -587,6 +588,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/group_space.hpp
   synod/shard/detail/group_state.hpp
   synod/shard/detail/group_storage.hpp
+  synod/shard/detail/host_port.hpp
   synod/shard/detail/hosted_group.hpp
   synod/shard/detail/ids.hpp
   synod/shard/detail/image_transfer.hpp
@@ -603,6 +605,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/node_list.hpp
   synod/shard/detail/node_mesh.hpp
   synod/shard/detail/node_network.hpp
+  synod/shard/detail/node_records.hpp
   synod/shard/detail/node_views.hpp
   synod/shard/detail/placement.hpp
   synod/shard/detail/rebalancer.hpp

@@ -65,6 +65,8 @@ struct sharded_options {
   /// For each shard.
   std::uint64_t quota_bytes = 0;
   std::uint64_t disk_reserve_bytes = std::uint64_t{32} << 20;
+  /// For all shards of this node together.
+  std::uint32_t state_check_percent = 2;
 };
 
 }  // namespace synod::inline SYNOD_ABI

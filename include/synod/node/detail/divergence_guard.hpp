@@ -6,10 +6,12 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
@@ -22,16 +24,25 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
+/// Where a verdict survives a restart.
+struct verdict_store {
+  std::function<std::string()> read;
+  /// Durable when it returns. Returns the cause of a failure.
+  std::function<std::optional<std::string>(std::string const&)> write;
+};
+
 /// The log and the reports outlive it.
 class divergence_guard {
  public:
+  divergence_guard(node_id self, verdict_store store, node_reports const& reports)
+      : self_(self), store_(std::move(store)), reports_(reports) {}
   divergence_guard(node_id self, any_log& log, node_reports const& reports)
-      : self_(self), log_(log), reports_(reports) {}
+      : divergence_guard(self, note_in(log), reports) {}
 
   /// Reads what an earlier process found. Switching the check off is the operator's override: the
   /// node then serves, and has the alarm again once the check is back on.
   error open(bool is_enabled) {
-    auto const noted = parse_divergence(log_.note(synod::detail::divergence_note).value_or(""));
+    auto const noted = parse_divergence(store_.read());
     if (!noted) return {errc::corrupt, "the note on state divergence is unreadable"};
     found_ = *noted;
     last_dispute_ = found_.index;
@@ -111,6 +122,14 @@ class divergence_guard {
     instant patience;
   };
 
+  static verdict_store note_in(any_log& log) {
+    using synod::detail::divergence_note;
+    return {[&log] { return log.note(divergence_note).value_or(""); },
+            [&log](std::string const& text) -> std::optional<std::string> {
+              if (write_note(log, divergence_note, text).code == errc::ok) return std::nullopt;
+              return log.last_error();
+            }};
+  }
   static bool awaits_voter(round const& of, auto const& is_connected) {
     return std::any_of(of.group.members.begin(), of.group.members.end(), [&](group_member one) {
       return one.votes() && !of.digests.contains(one.node) && is_connected(one.node);
@@ -137,12 +156,12 @@ class divergence_guard {
   }
   void record(divergence const& found) {
     found_ = found;
-    if (write_note(log_, synod::detail::divergence_note, divergence_text(found)).code != errc::ok)
-      reports_.warn("cannot store the result of the state check: " + log_.last_error());
+    if (auto const failure = store_.write(divergence_text(found)))
+      reports_.warn("cannot store the result of the state check: " + *failure);
   }
 
   node_id self_;
-  any_log& log_;
+  verdict_store store_;
   node_reports const& reports_;
   std::map<log_index, round> rounds_;
   std::set<node_id> named_;  // in a warning

@@ -46,6 +46,7 @@ inline void check_ranges(sharded_options const& o) {
   within("transactions.max_image_bytes", o.transactions.max_image_bytes);
   within("transactions.max_result_bytes", o.transactions.max_result_bytes, 1U << 20);
   within("transactions.image_ttl", o.transactions.image_ttl.ns);
+  if (o.state_check_percent != 0) within("state_check_percent", o.state_check_percent, 100);
   adapters::detail::check_calls(o.cluster, o.call_timeout, o.max_calls);
   if (o.election_timeout < milliseconds(10) || o.election_timeout > minutes(1))
     adapters::detail::refuse("election_timeout", "must be between 10 ms and a minute");

@@ -20,39 +20,19 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/cluster_node.hpp"
+#include "synod/shard/detail/group_checker.hpp"
 #include "synod/shard/detail/group_compactor.hpp"
 #include "synod/shard/detail/group_reports.hpp"
 #include "synod/shard/detail/group_space.hpp"
 #include "synod/shard/detail/group_storage.hpp"
+#include "synod/shard/detail/host_port.hpp"
 #include "synod/shard/detail/snapshot_transfers.hpp"
 #include "synod/shard/options.hpp"
 #include "synod/wire/byte_buffer.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
-/// The node around a `group_host`.
-class host_port : public group_observer {
- public:
-  virtual std::unique_ptr<group_state> initial_state(group_id) = 0;
-  virtual bool is_up(node_id) const = 0;
-  virtual bool has_older_peers() const = 0;
-  virtual bool send(node_id, byte_view batch) = 0;
-  /// Must not call the host, except for `cancel_query`.
-  virtual void on_answer(ticket, answer const&) = 0;
-  /// For all peers. Until the first call, they assume the default.
-  virtual void publish(space_report const&) = 0;
-  virtual void on_elected(group_id) = 0;
-  /// Called once in each era, for each data shard that has caught up.
-  virtual void check_initial_state(group_id, group_sessions const& current) = 0;
-  virtual void report(std::string const& event) = 0;
-  /// The host has stopped.
-  virtual void on_failure(failure_kind, std::string const& why) = 0;
-
- protected:
-  ~host_port() = default;
-};
-
-class group_host final : public hosted_groups, group_owner, group_compactor::owner {
+class group_host final : public hosted_groups, group_checker::owner, group_compactor::owner {
   using cluster_node = adapters::detail::cluster_node;
 
  public:
@@ -87,14 +67,20 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     turn_.cancel();
     report_.cancel();
   }
-  void request_turn() {
+  void request_turn() override {
     if (!is_stopped_ && !std::exchange(is_turn_due_, true)) turn_.set(node_.now());
   }
 
   error receive(node_id from, byte_view batch) {
     instant const now = node_.now();
     return read_messages(batch, from, {options_.id}, [&](group_message const& message) {
-      if (slot* const group = recipient_of(message)) touch(*group).receive(message, now);
+      if (message.signal == sleep_signal::state_check) {
+        if (!is_stopped_ && find(message.group) != nullptr &&
+            at(message.group).self() == message.to)
+          checker_.receive(at(message.group), message.from, message.attached.bytes, now);
+      } else if (slot* const group = recipient_of(message)) {
+        touch(*group).receive(message, now);
+      }
     });
   }
   /// `host_port::is_up` has changed.
@@ -175,6 +161,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     at(id).replica().abandon();
     compactor_.forget(at(id));
     space_.forget(id);
+    checker_.forget(id);
     transfers_.retain(id, [](node_id) { return false; });
     slots_[index_of(id)].reset();
     storage_.erase(id);
@@ -187,6 +174,8 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     std::optional<node_id> const leader = at(id).raft_state().leader;
     return leader ? std::optional{node_of(*leader)} : std::nullopt;
   }
+
+  hosted_group* replica(group_id id) const override { return find(id); }
 
   void add_metrics(metrics_text& out) const {
     std::vector<hosted_group const*> all;
@@ -207,6 +196,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     out.add("group_batches_total", batches_);
     out.add("group_send_overflows_total", overflows_);
     space_.add_metrics(out);
+    checker_.add_metrics(out, all);
     out.add_shards(all);
     out.add_each("shard_state_bytes", all,
                  [this](auto const& one) { return space_.state_bytes(one.id()); });
@@ -269,6 +259,10 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
             options_.max_sessions};
   }
   slot* open(group_id id, node_id self, bool is_preferred) {
+    if (std::string const why = checker_.open(id); !why.empty()) {
+      fail(failure_kind::data, why);
+      return nullptr;
+    }
     raft::options const core{.self = self,
                              .seed = node_.driver().random_bits(),
                              .joins = true,
@@ -310,6 +304,10 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     space_.on_answer(request);
     port_.on_answer(request, what);
   }
+  void on_marker(group_id id, log_index index, std::uint64_t token,
+                 group_sessions const& state) override {
+    checker_.on_marker(id, index, token, state);
+  }
   void send(group_message const& message) override {
     if (message.body.type != raft::message_type::snapshot || transfers_.admit(message))
       enqueue(message);
@@ -323,6 +321,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     if (is_stopped_) return;
     fire_timers(now);
     compactor_.turn(now);
+    checker_.turn(now);
     for (group_id const id : touched_) {
       if (slot* const group = find(id); group != nullptr && !is_stopped_) settle(*group, now);
     }
@@ -387,6 +386,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
     group.end_turn(now, space_.slack());
     compactor_.update(group);
     space_.update(group, now);
+    checker_.update(group, now);
     transfers_.retain(id, [&](node_id to) { return group.sends_snapshot_to(to); });
     set_timer(group, now);
     if (group.known_applied != group.replica().applied() || group.led_term != term_led_by(group))
@@ -408,6 +408,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
   void note_era(std::uint64_t floor) {
     if (floor <= era_floor_) return;
     era_floor_ = floor;
+    record_era(storage_, floor);
     if (slot* const group = find(metadata_group)) touch(*group);
   }
   static ballot term_led_by(slot const& group) noexcept {
@@ -444,15 +445,15 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
   }
 
   void schedule(instant now) {
-    instant due =
-        std::min({storage_.next_completion().value_or(never),
-                  compactor_.next_turn(now).value_or(never), space_.next_turn().value_or(never)});
+    instant due = std::min(
+        {storage_.next_completion().value_or(never), compactor_.next_turn(now).value_or(never),
+         space_.next_turn().value_or(never), checker_.next_turn().value_or(never)});
     if (!timers_.empty()) due = std::min(due, std::max(timers_.top().first, timers_held_until_));
     if (storage_.failure().code != errc::ok) due = now;
     if (due != never) turn_.set(due);
   }
 
-  void report(adapters::report_level level, std::string_view line) {
+  void report(adapters::report_level level, std::string_view line) override {
     port_.report((level == adapters::report_level::warning ? "warning: " : "") + std::string{line});
   }
   void note(std::string_view what, group_id id) {
@@ -462,7 +463,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
   void fail(group_id id, failure_kind kind, char const* why) {
     fail(kind, std::string{"shard "}.append(shard_label(id)).append(": ").append(why));
   }
-  void fail(failure_kind kind, std::string const& why) {
+  void fail(failure_kind kind, std::string const& why) override {
     stop();
     port_.on_failure(kind, why);
   }
@@ -486,6 +487,7 @@ class group_host final : public hosted_groups, group_owner, group_compactor::own
   group_space space_{
       options_, storage_, compactor_,
       [this](adapters::report_level level, std::string_view line) { report(level, line); }};
+  group_checker checker_{*this, node_, storage_, options_, workers_};
   snapshot_transfers transfers_;
   group_outbox outbox_;
   event_digest events_;

@@ -26,8 +26,10 @@ enum class sleep_signal : std::uint8_t {
   none,
   sleep,  ///< on a leader's last heartbeat
   wake,   ///< asks a leader for a heartbeat; the Raft message is ignored
+  /// Has a `check_message` attached instead of a Raft message. From `history_version` on.
+  state_check,
 };
-constexpr sleep_signal last_value(sleep_signal) noexcept { return sleep_signal::wake; }
+constexpr sleep_signal last_value(sleep_signal) noexcept { return sleep_signal::state_check; }
 
 struct group_message {
   group_id group = 0;

@@ -18,6 +18,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/random.hpp"
+#include "synod/node/detail/state_check_formats.hpp"
 #include "synod/replica/log_retention.hpp"
 #include "synod/replica/replica.hpp"
 #include "synod/shard/detail/group_core.hpp"
@@ -35,6 +36,8 @@ class group_owner {
   virtual bool has_older_peers() const = 0;
   virtual void send(group_message const&) = 0;
   virtual void on_answer(ticket, answer const&) noexcept = 0;
+  /// The replica has just applied a marker of the state check. It may still be starting.
+  virtual void on_marker(group_id, log_index, std::uint64_t token, group_sessions const&) = 0;
 
  protected:
   ~group_owner() = default;
@@ -47,9 +50,27 @@ class hosted_group {
       group->send(to, body, attached);
     }
   };
+  struct events {
+    hosted_group* group;
+    void on_answer(ticket id, answer const& what) const noexcept {
+      group->owner_.on_answer(id, what);
+    }
+    void applied(log_index index, byte_view command, group_sessions const& state) const noexcept {
+      if (!command.empty()) group->on_applied(index, command, state);
+    }
+    bool has_older_peers() const { return group->owner_.has_older_peers(); }
+    void restored(log_index, group_sessions const&) const noexcept { group->check.is_due = true; }
+  };
 
  public:
-  using replica_type = synod::replica<group_core, sender, group_sessions, group_owner>;
+  using replica_type = synod::replica<group_core, sender, group_sessions, events>;
+
+  /// For the `group_checker`.
+  struct check_status {
+    bool is_due = false;              ///< the state may have changed since it was last hashed
+    ballot requested_in;              ///< the term whose leader was asked for a marker
+    std::optional<instant> deadline;  ///< of the state that was hashed
+  } check;
 
   hosted_group(group_id group, group_log& stored, group_owner& owner) noexcept
       : id_(group), log_(stored), owner_(owner) {}
@@ -59,8 +80,8 @@ class hosted_group {
   /// A preferred leader campaigns as soon as a quorum is connected, until it has seen a leader.
   error start(raft::options const& core, replica_options const& options, group_sessions initial,
               bool is_preferred, instant now) {
-    auto started = replica_type::start({core, &controls_}, log_, {this}, std::move(initial), owner_,
-                                       now, options);
+    auto started = replica_type::start({core, &controls_}, log_, {this}, std::move(initial),
+                                       events_, now, options);
     if (!started) return started.error();
     replica_.emplace(std::move(started).value());
     is_preferred_ = is_preferred;
@@ -125,6 +146,7 @@ class hosted_group {
     for (group_member const& member : members().members) {
       if (node_of(member.node) != node) continue;
       is_member = true;
+      check.requested_in = {};  // the request may have been lost
       if (is_up(member.node)) continue;
       controls_.lost = member.node;
       replica_->poll(now);
@@ -167,6 +189,18 @@ class hosted_group {
 
  private:
   bool is_up(node_id member) const { return owner_.is_up(node_of(member)); }
+
+  void on_applied(log_index index, byte_view command, group_sessions const& state) noexcept {
+    auto const verb = static_cast<machine::session_verb>(command.front());
+    if (verb == machine::session_verb::request || verb == machine::session_verb::era) {
+      check.is_due = true;
+    } else if (verb == machine::session_verb::advance) {
+      if (check.deadline && *check.deadline <= state.now()) check.is_due = true;
+    } else if (auto const token = adapters::detail::marker_token(command)) {
+      check.requested_in = {};
+      owner_.on_marker(id_, index, *token, state);
+    }
+  }
 
   void send(node_id to, raft::message const& body, payload attached) {
     if (!is_up(to)) return;
@@ -240,6 +274,7 @@ class hosted_group {
   group_id id_;
   group_log& log_;
   group_owner& owner_;
+  events events_{this};
   core_controls controls_;
   std::optional<replica_type> replica_;
   instant awake_until_;

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: BSL-1.0
+// Node-wide records that more than one part of a node uses.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/machine/detail/append.hpp"
+#include "synod/reflect/decode.hpp"
+#include "synod/shard/detail/group_storage.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// Has the format of the `divergence_note`.
+inline std::string divergence_record(group_id group) {
+  return "divergence " + std::to_string(group);
+}
+
+/// The highest era floor of any replica. A forced recovery cannot read it from their states.
+inline constexpr std::string_view era_record = "era";
+
+inline std::uint64_t recorded_era(group_storage const& storage) {
+  auto const floor = decode<std::uint64_t>(storage.record(era_record));
+  return floor ? *floor : 0;
+}
+inline void record_era(group_storage& storage, std::uint64_t floor) {
+  if (floor <= recorded_era(storage)) return;
+  std::vector<std::byte> bytes;
+  machine::detail::append(bytes, floor);
+  storage.put_record(era_record, bytes);
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"
