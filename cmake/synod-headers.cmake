@@ -410,6 +410,7 @@ set(SYNOD_HEADERS
   synod/node/detail/backup_source.hpp
   synod/node/detail/client_table.hpp
   synod/node/detail/command_admission.hpp
+  synod/node/detail/disk_watch.hpp
   synod/node/detail/divergence_guard.hpp
   synod/node/detail/group_turn.hpp
   synod/node/detail/join_barrier.hpp
@@ -572,6 +573,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/backup_records.hpp
   synod/shard/detail/checked_options.hpp
   synod/shard/detail/client_port.hpp
+  synod/shard/detail/cluster_health.hpp
   synod/shard/detail/commit_protocol.hpp
   synod/shard/detail/control_plane.hpp
   synod/shard/detail/control_task.hpp
@@ -601,6 +603,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/metadata_calls.hpp
   synod/shard/detail/metadata_state.hpp
   synod/shard/detail/network_ports.hpp
+  synod/shard/detail/node_health.hpp
   synod/shard/detail/node_identity.hpp
   synod/shard/detail/node_list.hpp
   synod/shard/detail/node_mesh.hpp

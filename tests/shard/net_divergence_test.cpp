@@ -58,12 +58,14 @@ TEST_CASE_METHOD(divergence_rig, "shard divergence: an alarm lasts until a major
   store_names({"one", "other"});
   for (std::size_t const id : {1U, 2U}) {
     CHECK(metric(id, "groups_diverged") == 1);
+    CHECK(node(id).unready().starts_with("shard 1: state diverged"));
   }
   blobs::host_names = {"one"};
   start({3});
   world.pass(seconds(10));
   CHECK(has_failed(1) != has_failed(2));
   CHECK(has_reported("the alarm is over"));
+  CHECK(node(has_failed(1) ? 2 : 1).unready().empty());
 }
 
 }  // namespace

@@ -18,12 +18,14 @@ struct shard_node_status {
   bool is_draining = false;
   std::uint32_t replicas = 0;  ///< of data shards, without incoming ones
   std::uint32_t preferred_leaders = 0;
+  bool is_connected = true;  ///< to the leader of the metadata group
 };
 
 struct shard_placement {
   std::vector<std::uint64_t> nodes;  ///< the preferred leader first
   std::uint64_t moving_from = 0;     ///< 0 unless a move is in progress
   std::uint64_t moving_to = 0;
+  bool has_majority = true;  ///< of connected nodes; without one, the shard has no leader
 };
 
 struct cluster_status {
@@ -35,6 +37,7 @@ struct cluster_status {
   std::vector<shard_node_status> nodes;
   std::vector<shard_placement> shards;
   shard_placement metadata;
+  std::string obstacle{};  ///< what keeps the moves from finishing; empty if nothing does
 };
 
 }  // namespace synod::inline SYNOD_ABI

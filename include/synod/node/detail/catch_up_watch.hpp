@@ -55,15 +55,17 @@ class catch_up_watch {
     if (!node.core().leadership().leader) phase_ = phase::no_leader;
     measure(node, now);
   }
-  /// Empty if the node is ready.
-  std::string unready(auto const& node, instant) const {
+  bool is_ready(auto const& node) const noexcept {
     leadership const known = node.core().leadership();
     // A node can win an election while it still restores a snapshot.
-    if (known.leads && node.applied() >= node.log().base().index) return {};
-    if (!known.leads) {
-      if (!known.leader || phase_ == phase::no_leader) return "no leader";
-      if (phase_ == phase::current) return {};
-    }
+    if (known.leads) return node.applied() >= node.log().base().index;
+    return known.leader && phase_ == phase::current;
+  }
+  /// Empty if the node is ready.
+  std::string unready(auto const& node, instant) const {
+    if (is_ready(node)) return {};
+    leadership const known = node.core().leadership();
+    if (!known.leads && (!known.leader || phase_ == phase::no_leader)) return "no leader";
     return "catching up: entry " + std::to_string(node.applied().value) + " of " +
            std::to_string(std::max(commit_, node.core().commit()).value);
   }

@@ -21,6 +21,7 @@
 #include "synod/base/protocol_version.hpp"
 #include "synod/node/detail/catch_up_watch.hpp"
 #include "synod/node/detail/cluster_node.hpp"
+#include "synod/node/detail/disk_watch.hpp"
 #include "synod/node/detail/group_turn.hpp"
 #include "synod/node/detail/history_guard.hpp"
 #include "synod/node/detail/history_watch.hpp"
@@ -303,6 +304,7 @@ class cluster_member {
     if constexpr (reconfigurable<Core>) changes_->serve(now());
     reports_.leads(replica_->core().leadership(), campaigns());
     reports_.snapshots(replica_->counters(), replica_->applied());
+    disk_.turn(replica_->core(), now());
     arm();
   }
   /// Schedules a poll, for example because the log has completed a write.
@@ -339,6 +341,8 @@ class cluster_member {
   std::string unready() const {
     if (guard_ && !guard_->takes_part()) return guard_->unready();
     if (divergence_.is_raised() && check_.is_enabled()) return divergence_.headline();
+    if (std::string why = disk_.unready(now()); !why.empty()) return why;
+    if (is_cut_off()) return "not connected to a majority";
     return replica_ ? catch_up_.unready(*replica_, now()) : "no leader";
   }
   /// Classifies the error that stopped the replica.
@@ -481,6 +485,7 @@ class cluster_member {
   stall_watch stalls_;
   std::optional<reconfiguration<running, transport>> changes_;  // where the core allows them
   catch_up_watch catch_up_;
+  disk_watch disk_;
   protocol_agreement agreement_{options_.self, seconds(1)};
   divergence_guard divergence_{options_.self, log_, reports_};
   state_hasher<state_type> in_place_hasher_;

@@ -6,6 +6,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/shard/cluster_status.hpp"
+#include "synod/shard/detail/cluster_health.hpp"
 #include "synod/shard/detail/metadata_calls.hpp"
 #include "synod/shard/detail/shard_calls.hpp"
 
@@ -21,7 +22,7 @@ inline shard_placement placement_of(shard_map const& map, group_id group) {
   return placed;
 }
 
-inline reply<cluster_status> read_status(byte_view response) {
+inline reply<cluster_status> read_status(byte_view response, cluster_health const& health = {}) {
   auto const report = synod::decode<map_report>(response);
   if (!report) return call_status::answer_unreadable;
   auto const map = decode_map(report->map);
@@ -34,13 +35,16 @@ inline reply<cluster_status> read_status(byte_view response) {
   status.is_balanced = status.moves_active == 0 && status.moves_pending == 0;
   for (map_node const& node : map->nodes) {
     status.nodes.push_back({node.id.value, node.address, node.zone, node.weight, node.is_draining});
+    status.nodes.back().is_connected = !health.is_down(node.id);
   }
   for (group_id shard = 0; shard < map->shards(); ++shard) {
     auto const& nodes = status.shards.emplace_back(placement_of(*map, shard)).nodes;
+    status.shards.back().has_majority = health.is_available(shard);
     ++status.nodes[map->index_of({nodes[0]})].preferred_leaders;
     for (std::uint64_t const node : nodes) ++status.nodes[map->index_of({node})].replicas;
   }
   status.metadata = placement_of(*map, metadata_group);
+  status.obstacle = health.obstacle(*map, status.moves_pending != 0);
   return status;
 }
 
@@ -60,8 +64,14 @@ class admin_request {
         });
   }
   void report(completion<cluster_status> const& then) const {
-    ask(read_map{}, [then](call_status status, byte_view response) {
-      then(status == call_status::done ? read_status(response) : status);
+    ask(read_health{}, [self = *this, then](call_status found, byte_view bytes) {
+      if (found != call_status::done && found != call_status::not_understood) return then(found);
+      auto const health = synod::decode<std::pair<bool, cluster_health>>(bytes);
+      self.send(delivery::question, query_bytes(read_map{}),
+                [then, known = health ? health->second : cluster_health{}](call_status status,
+                                                                           byte_view response) {
+                  then(status == call_status::done ? read_status(response, known) : status);
+                });
     });
   }
   void wait_until_balanced(completion<void> const& then) {

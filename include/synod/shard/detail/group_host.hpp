@@ -21,6 +21,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/cluster_node.hpp"
 #include "synod/shard/detail/group_checker.hpp"
+#include "synod/node/detail/disk_watch.hpp"
 #include "synod/shard/detail/group_compactor.hpp"
 #include "synod/shard/detail/group_reports.hpp"
 #include "synod/shard/detail/group_space.hpp"
@@ -176,6 +177,13 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
   }
 
   hosted_group* replica(group_id id) const override { return find(id); }
+  /// By this node's replica, whose members differ from the map during a move or after a recovery.
+  bool has_quorum(group_id id) const { return find(id) != nullptr && at(id).reaches_majority(); }
+  /// The causes that concern the whole node; empty if there is none.
+  std::string unready() const {
+    std::string const why = checker_.unready();
+    return why.empty() ? disk_.unready(node_.now()) : why;
+  }
 
   void add_metrics(metrics_text& out) const {
     std::vector<hosted_group const*> all;
@@ -333,6 +341,7 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
     outbox_.flush(
         [this](node_id to, byte_view batch) { ++(port_.send(to, batch) ? batches_ : overflows_); });
     storage_.flush(now);
+    disk_.observe(storage_.awaited_write(), now);
     notify();
     if (!is_stopped_) schedule(now);
   }
@@ -488,6 +497,7 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
       options_, storage_, compactor_,
       [this](adapters::report_level level, std::string_view line) { report(level, line); }};
   group_checker checker_{*this, node_, storage_, options_, workers_};
+  adapters::detail::disk_watch disk_;
   snapshot_transfers transfers_;
   group_outbox outbox_;
   event_digest events_;

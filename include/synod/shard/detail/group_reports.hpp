@@ -54,13 +54,18 @@ class metrics_text {
  public:
   void add(std::string_view name, std::uint64_t value) {
     declare(name);
-    sample(name, {}, value);
+    sample(name, {}, {}, value);
+  }
+  /// One sample of 1 for each node.
+  void add_nodes(std::string_view name, std::span<node_id const> nodes) {
+    declare(name);
+    for (node_id const each : nodes) sample(name, "node", std::to_string(each.value), 1);
   }
   void add_each(std::string_view name, std::span<hosted_group const* const> groups,
                 auto const& value_of) {
     declare(name);
     for (hosted_group const* const one : groups)
-      sample(name, shard_label(one->id()), value_of(*one));
+      sample(name, "shard", shard_label(one->id()), value_of(*one));
   }
   void add_shards(std::span<hosted_group const* const> groups) {
     using group = hosted_group const&;
@@ -83,9 +88,10 @@ class metrics_text {
         .append(name)
         .append(name.ends_with("_total") ? " counter\n" : " gauge\n");
   }
-  void sample(std::string_view name, std::string const& shard, std::uint64_t value) {
+  void sample(std::string_view name, std::string_view label, std::string const& text,
+              std::uint64_t value) {
     text_.append("synod_").append(name);
-    if (!shard.empty()) text_.append("{shard=\"").append(shard).append("\"}");
+    if (!label.empty()) text_.append("{").append(label).append("=\"").append(text).append("\"}");
     text_.append(" ").append(std::to_string(value)).append("\n");
   }
 

@@ -13,13 +13,14 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/random.hpp"
+#include "synod/node/detail/catch_up_watch.hpp"
 #include "synod/node/detail/state_check_formats.hpp"
-#include "synod/replica/log_retention.hpp"
 #include "synod/replica/replica.hpp"
 #include "synod/shard/detail/group_core.hpp"
 #include "synod/shard/detail/group_machine.hpp"
@@ -112,6 +113,20 @@ class hosted_group {
            raft_state().peers[place].state == replication_state::snapshot;
   }
 
+  bool reaches_majority() const {
+    int margin = 0;
+    for (group_member const& member : members().members) {
+      if (member.incoming) margin += is_up(member.node) ? 1 : -1;
+    }
+    return margin > 0;
+  }
+  /// Why this voter has not been able to serve since it started, or for longer than an election
+  /// takes; empty if it has.
+  std::string unready(instant now) const {
+    if (!unready_from_ || now < *unready_from_ || !raft_state().is_voter()) return {};
+    return catch_up_.unready(*replica_, now);
+  }
+
   /// Call it before a request. A leader stays awake for at least `span`.
   void wake(duration span, instant now) {
     if (leads()) awake_until_ = now + span;
@@ -132,6 +147,7 @@ class hosted_group {
       ask_for_heartbeat();
     }
     replica_->receive(message.from, body, message.attached, now);
+    catch_up_.received(*replica_, body, controls_.clock.read(now));
     if (!is_reply(body.type) && (leads() || raft_state().leader == message.from)) {
       is_quiesced_ = message.signal == sleep_signal::sleep && body.term == raft_state().term &&
                      body.position.index == raft_state().commit;
@@ -181,9 +197,13 @@ class hosted_group {
 
   /// Call it at the end of each turn in which the replica was used.
   void end_turn(instant now, std::uint64_t spare_disk) {
-    log_retention retention;
-    retention.set_spare_disk(spare_disk);
-    retention.turn(*replica_, controls_.clock.read(now));
+    catch_up_.set_spare_disk(spare_disk);
+    catch_up_.turn(*replica_, controls_.clock.read(now));
+    if (catch_up_.is_ready(*replica_)) {
+      unready_from_.reset();
+    } else if (!unready_from_) {
+      unready_from_ = now + duration{2 * raft_state().options.election_timeout.ns};
+    }
     update_sleep(now);
   }
 
@@ -244,13 +264,7 @@ class hosted_group {
     return !replica_->core().is_cut_off([this](node_id member) { return is_up(member); });
   }
 
-  bool could_win() const {
-    int margin = 0;
-    for (group_member const& member : members().members) {
-      if (member.incoming) margin += is_up(member.node) ? 1 : -1;
-    }
-    return margin > 0 && raft_state().is_voter();
-  }
+  bool could_win() const { return reaches_majority() && raft_state().is_voter(); }
 
   /// A restarted core refuses votes for an election timeout, which never ends on a stopped clock.
   void end_restart_lease(instant now) {
@@ -277,6 +291,8 @@ class hosted_group {
   events events_{this};
   core_controls controls_;
   std::optional<replica_type> replica_;
+  adapters::detail::catch_up_watch catch_up_;
+  std::optional<instant> unready_from_ = instant{};
   instant awake_until_;
   instant repeat_history_at_;  // a proposal may be dropped
   bool is_preferred_ = false;

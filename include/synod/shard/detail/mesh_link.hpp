@@ -16,6 +16,7 @@
 #include "synod/node/report_once.hpp"
 #include "synod/shard/detail/mesh_frames.hpp"
 #include "synod/shard/detail/network_ports.hpp"
+#include "synod/shard/detail/shard_map.hpp"
 #include "synod/wire/detail/peer_link.hpp"
 #include "synod/wire/detail/single_line.hpp"
 
@@ -47,6 +48,9 @@ class event_log {
   /// At most once a minute.
   void report_recurring(std::string const& event) {
     if (recent_.is_due({}, event, node_.now())) report(event);
+  }
+  void report_unavailable(group_id group) {
+    report_recurring(group_label(group) + " is unavailable: no leader has responded");
   }
 
  private:

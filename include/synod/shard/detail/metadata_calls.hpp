@@ -58,8 +58,10 @@ struct check_move {
   group_id group = 0;
   node_id replica;
 };
-/// All queries block until the group has a map.
-using query = std::variant<await_map, read_map, check_move>;
+/// The leader's node responds, with true and its `cluster_health`. From `history_version` on.
+struct read_health {};
+/// The others block until the group has a map.
+using query = std::variant<await_map, read_map, check_move, read_health>;
 
 /// The response to `read_map`.
 struct map_report {

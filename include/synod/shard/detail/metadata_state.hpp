@@ -32,7 +32,8 @@ class metadata_state final : public group_state {
   }
   std::size_t query(byte_view bytes, std::span<std::byte> out) const noexcept override {
     auto const request = synod::decode<metadata::query>(bytes);
-    if (!request) return respond(call_status::not_understood, out);
+    if (!request || std::holds_alternative<metadata::read_health>(*request))
+      return respond(call_status::not_understood, out);
     if (!editor_) return no_answer_yet;
     if (auto const* const wait = std::get_if<metadata::await_map>(&*request)) {
       return wait->until_balanced && !editor_->is_balanced() ? no_answer_yet

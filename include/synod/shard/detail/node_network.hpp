@@ -111,10 +111,14 @@ class node_network final : private mesh_events, private router_links, private se
   /// Why this node accepts no requests; empty if it does.
   std::string unready() const {
     if (is_closed_) return "stopped";
-    if (may_serve())
-      return peers_.empty() && options_.replicas > 1 ? "connected to no other node" : "";
+    if (may_serve()) return {};
     std::string const why = map() ? "waiting for more of the initial nodes" : "waiting to be added";
     return mesh_.last_rejection().empty() ? why : why + "; " + mesh_.last_rejection();
+  }
+
+  /// See `shard_router::cut_off_groups`.
+  std::vector<group_id> cut_off_groups(duration span) const {
+    return router_->cut_off_groups(span);
   }
 
   /// Without `replicas`.
@@ -309,6 +313,7 @@ class node_network final : private mesh_events, private router_links, private se
     return link != nullptr && link->send_call(record);
   }
   node_id next_hop(node_id target) override { return is_up(target) ? target : node_id{}; }
+  void on_unavailable(group_id group) override { log_.report_unavailable(group); }
   bool send_call(node_id hop, call_record const& record) override {
     return transmit(hop.value, record);
   }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/shard/detail/cluster_health.hpp"
 #include "synod/shard/detail/control_task.hpp"
 #include "synod/shard/detail/metadata_state.hpp"
 
@@ -74,10 +75,7 @@ class rebalancer final : public control_task {
   }
 
   bool has_quorum(shard_map const& map, group_id group) const {
-    auto const row = map.row(group);
-    return 2 * std::count_if(row.begin(), row.end(),
-                             [this](node_id each) { return node_.reaches(each); }) >
-           std::ssize(row);
+    return has_majority(map, group, [this](node_id node) { return node_.reaches(node); });
   }
 
   /// Prefers to replace a replica on a failed node.

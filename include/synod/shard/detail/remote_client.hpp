@@ -108,6 +108,7 @@ class remote_client final : private adapters::detail::link_events, private route
   }
 
   void on_miss() override { fetch_map(); }
+  void on_unavailable(group_id group) override { log_.report_unavailable(group); }
 
   void fetch_map() {
     if (fetching_from_ != nullptr) return;

@@ -4,12 +4,14 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <utility>
 
+#include "synod/shard/detail/node_health.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/initial_state_check.hpp"
 #include "synod/shard/detail/bootstrap_replicas.hpp"
@@ -51,10 +53,15 @@ class running_node final : public shard_node, network_host, host_port {
   std::optional<service_error> const& failure() const override { return failure_; }
   std::string metrics() const override {
     metrics_text out;
+    if (network_.map() != nullptr) node_health{network_, host_}.add_metrics(out);
     host_.add_metrics(out);
     return out.take();
   }
-  std::string unready() const override { return failure_ ? failure_->what() : network_.unready(); }
+  std::string unready() const override {
+    if (failure_) return failure_->what();
+    if (std::string why = network_.unready(); !why.empty()) return why;
+    return node_health{network_, host_}.unready(options_.election_timeout, env_.node.now());
+  }
 
  private:
   node_id self() const noexcept { return {options_.id}; }
@@ -89,6 +96,10 @@ class running_node final : public shard_node, network_host, host_port {
     if (env_.on_failure) env_.on_failure(*failure_);
   }
 
+  void respond(ticket id, byte_view response) {
+    network_.on_answer(id, {outcome::response, 0, response, refusal::stopped, {}});
+  }
+
   // --- network_host ---
 
   void on_peer_up(node_id peer) override {
@@ -104,6 +115,9 @@ class running_node final : public shard_node, network_host, host_port {
     host_.propose(group, id, entries);
   }
   void query(group_id group, ticket id, byte_view request) override {
+    if (group == metadata_group && host_.leads(group) &&
+        std::ranges::equal(request, metadata::query_bytes(metadata::read_health{})))
+      return respond(id, to_bytes(true, node_health{network_, host_}.cluster()));
     host_.query(group, id, request);
   }
   void cancel_query(group_id group, ticket id) override { host_.cancel_query(group, id); }

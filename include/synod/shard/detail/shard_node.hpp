@@ -54,7 +54,7 @@ class shard_node {
   virtual std::optional<service_error> const& failure() const = 0;
   /// Those of the groups, as Prometheus text.
   virtual std::string metrics() const = 0;
-  /// Why the node accepts no requests; empty if it does.
+  /// Why `/readyz` fails; empty if it succeeds.
   virtual std::string unready() const = 0;
 };
 

@@ -29,6 +29,8 @@ class router_links {
   virtual bool send_call(node_id hop, call_record const&) = 0;
   /// A request has missed the leader, so the map may be stale.
   virtual void on_miss() {}
+  /// A call has ended as `shard_unavailable`.
+  virtual void on_unavailable(group_id) = 0;
 
  protected:
   ~router_links() = default;
@@ -49,6 +51,12 @@ class shard_route {
   /// for a while is being held by a leader.
   bool is_unavailable() const noexcept {
     return misses_ > replicas_ && now_ - missed_at_ <= duration{2 * longest_pause.ns};
+  }
+
+  /// Whether recent calls have found no leader for at least `span`.
+  bool is_cut_off(duration span, instant now) const noexcept {
+    return misses_ > replicas_ && now - missed_at_ <= duration{2 * response_timeout.ns} &&
+           missed_at_ - outage_start_ >= span;
   }
 
   /// Sends what is due, and returns when to call it again.

@@ -86,6 +86,15 @@ class shard_router final : public shard_calls,
     mark_due(to);
   }
 
+  /// The groups whose calls have found no leader for at least `span`.
+  std::vector<group_id> cut_off_groups(duration span) const {
+    std::vector<group_id> found;
+    for (auto const& [group, each] : lanes_) {
+      if (each.route.is_cut_off(span, node_.now())) found.push_back(group);
+    }
+    return found;
+  }
+
   // --- events from the links ---
 
   void on_response(call_record const& response) {
@@ -350,8 +359,10 @@ class shard_router final : public shard_calls,
       --each->calls;
       each->bytes -= call.bytes;
     }
-    if (status == call_status::timed_out && from.route.is_unavailable())
+    if (status == call_status::timed_out && from.route.is_unavailable()) {
       status = rejection_.value_or(call_status::shard_unavailable);
+      if (!rejection_ && !is_stopped_) links_.on_unavailable(from.group);
+    }
     finish(call.id, status, response);
   }
 

@@ -12,6 +12,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <ctime>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -148,10 +149,17 @@ class sharded_node_host final : public sharded_node_base {
   void listen_for_status() {
     status_ = std::make_shared<status_pages>(
         loop_, status_pages::host{.metrics = [this] { return current_text(); },
-                                  .unready = [this] { return node_->unready(); },
+                                  .unready = [this] { return unready(); },
                                   .warn = event_sink()});
     if (auto const why = status_->listen(read_address("status", options_.status)))
       refuse("status", *why, failure_kind::address);
+  }
+
+  std::string unready() const {
+    std::uint64_t const expiry = tls_ ? tls_->expires_at() : 0;
+    if (expiry != 0 && expiry < static_cast<std::uint64_t>(std::time(nullptr)))
+      return "its certificate has expired";
+    return node_->unready();
   }
 
   void check_certificates() {

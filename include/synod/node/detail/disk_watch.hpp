@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: BSL-1.0
+// Notices a disk that completes no write.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/time.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+class disk_watch {
+ public:
+  /// Call it at the end of each turn. `awaited` identifies the oldest write that is not durable,
+  /// and is 0 if there is none.
+  void observe(std::uint64_t awaited, instant now) noexcept {
+    if (std::exchange(awaited_, awaited) != awaited) since_ = now;
+  }
+  /// Likewise for a single group. Does nothing unless the core is Raft, Paxos or Zab.
+  void turn([[maybe_unused]] auto const& core, [[maybe_unused]] instant now) noexcept {
+    if constexpr (requires { core.observe().writes; }) {
+      auto const& writes = core.observe().writes;
+      observe(writes.outstanding() == 0 ? 0 : writes.latest().sequence - writes.outstanding() + 1,
+              now);
+    }
+  }
+  /// Empty if the disk works.
+  std::string unready(instant now) const {
+    duration const wait = now - since_;
+    if (awaited_ == 0 || wait <= max_wait) return {};
+    return "the disk has completed no write for " + std::to_string(wait.ns / seconds(1).ns) + " s";
+  }
+
+ private:
+  static constexpr duration max_wait = seconds(3);
+
+  std::uint64_t awaited_ = 0;
+  instant since_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

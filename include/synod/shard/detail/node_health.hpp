@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: BSL-1.0
+// Whether a sharded node is ready, and what it knows of the others.
+//
+// A few shards without a majority make no node unready: a load balancer would then take all nodes
+// out, and with them the shards that work.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/shard/detail/cluster_health.hpp"
+#include "synod/shard/detail/group_host.hpp"
+#include "synod/shard/detail/node_network.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// A view for one moment. It visits every group.
+class node_health {
+ public:
+  /// The network has a map.
+  node_health(node_network const& network, group_host const& host)
+      : network_(network), host_(host), map_(*network.map()) {
+    auto const is_up = [&](node_id node) { return network.is_up(node); };
+    for (map_node const& each : map_.nodes) {
+      if (!is_up(each.id)) seen_.down.push_back(each.id);
+      if (host.is_disk_full(each.id)) seen_.full.push_back(each.id);
+    }
+    for (group_id shard = 0; shard < map_.shards(); ++shard) {
+      if (!has_majority(map_, shard, is_up) && !host.has_quorum(shard))
+        seen_.unavailable.push_back(shard);
+    }
+  }
+
+  cluster_health const& cluster() const noexcept { return seen_; }
+
+  /// Empty if the node is ready.
+  std::string unready(duration election_timeout, instant now) const {
+    if (SYNOD_MUTANT(ready_without_majority, 2 * seen_.unavailable.size() > map_.shards(), false)) {
+      return "not connected to a majority for " + std::to_string(seen_.unavailable.size()) +
+             " of " + std::to_string(map_.shards()) + " shards, such as " +
+             group_label(seen_.unavailable.front());
+    }
+    if (std::string why = host_.unready(); !why.empty()) return why;
+    for (group_id shard = 0; shard < map_.shards(); ++shard) {
+      hosted_group const* const group = host_.replica(shard);
+      if (group == nullptr || !seen_.is_available(shard)) continue;
+      if (std::string const why = group->unready(now); !why.empty())
+        return group_label(shard) + ": " + why;
+    }
+    for (group_id const group : network_.cut_off_groups(duration{3 * election_timeout.ns})) {
+      if (group != metadata_group && seen_.is_available(group))
+        return group_label(group) + ": this node's calls do not reach its leader";
+    }
+    return {};
+  }
+
+  void add_metrics(metrics_text& out) const {
+    out.add("nodes", map_.nodes.size());
+    out.add("nodes_down", seen_.down.size());
+    out.add_nodes("node_down", seen_.down);
+    out.add("shards_without_majority", seen_.unavailable.size());
+    out.add("moves", map_.moves.size());
+    auto const is_blocked = [this](auto const& each) {
+      return !seen_.obstacle(each.first, each.second).empty();
+    };
+    out.add("moves_blocked", static_cast<std::uint64_t>(
+                                 std::count_if(map_.moves.begin(), map_.moves.end(), is_blocked)));
+  }
+
+ private:
+  node_network const& network_;
+  group_host const& host_;
+  shard_map const& map_;
+  cluster_health seen_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"
