@@ -593,6 +593,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/host_port.hpp
   synod/shard/detail/hosted_group.hpp
   synod/shard/detail/ids.hpp
+  synod/shard/detail/image_server.hpp
   synod/shard/detail/image_transfer.hpp
   synod/shard/detail/leader_balancer.hpp
   synod/shard/detail/lock_index.hpp

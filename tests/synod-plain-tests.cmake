@@ -26,7 +26,7 @@ set(need_exceptions
   sim/detail/node_deployment sim/detail/node_recovery
   adapters/files/sharded_backup sharded_cluster sim/detail/shard_hosts sim/detail/shard_process
   shard/detail/checked_options shard/detail/node_network shard/detail/remote_client shard/detail/running_node
-  shard/detail/shard_node)
+  shard/detail/shard_node shard/detail/node_health sim/detail/key_check)
 list(TRANSFORM need_exceptions REPLACE ".+" "include/synod/\\0.hpp")
 list(REMOVE_ITEM plain_headers ${need_exceptions})
 foreach(header IN LISTS plain_headers)

@@ -11,6 +11,7 @@
 #include <concepts>
 #include <cstdint>
 #include <numeric>
+#include <optional>
 #include <source_location>
 #include <string>
 #include <utility>
@@ -28,6 +29,13 @@ struct sharded_backup_info {
   std::uint32_t shards = 0;
   std::uint64_t bytes = 0;      ///< the size of the file
   std::uint64_t era_bound = 0;  ///< the era floor of a restore must exceed it
+  /// Those that were unavailable. A restore leaves them in their initial state.
+  std::vector<std::uint32_t> missing_shards{};
+};
+
+struct sharded_backup_options {
+  /// Leaves out the shards that do not respond within the timeout, instead of failing.
+  bool skips_unavailable_shards = false;
 };
 
 namespace detail::sharding {
@@ -70,32 +78,67 @@ sharded_backup_info read_sharded_backup(std::string const& path, auto const& vis
       });
   if (char const* const problem = records.problem(file)) throw_backup_error(path, problem);
   return {static_cast<std::uint32_t>(records.manifest().image_bytes.size()), file.bytes,
-          std::max(index, file.era_bound)};
+          std::max(index, file.era_bound), records.manifest().missing_shards()};
 }
 
-inline sharded_backup_info save_shards(image_transfer& from, std::vector<machine_version> known,
-                                       std::string const& path) {
+/// Empty if an image was lost, as when a shard's leader changes, and `may_retry`.
+inline std::optional<sharded_backup_info> save_images(image_transfer& from,
+                                                      backup_manifest contents,
+                                                      std::string const& path, bool may_retry) {
+  auto const is_lost = [&](call_status status) {
+    return may_retry && (status == call_status::not_found || status == call_status::conflict);
+  };
   adapters::detail::backup_output file{path};
-  std::uint32_t const shards = backup_step(path, "connecting", from.connect());
-  backup_manifest const contents{std::move(known),
-                                 backup_step(path, "capturing the shards", from.capture())};
-  auto const& sizes = contents.image_bytes;
+  call_status const captured = from.capture();
+  if (is_lost(captured)) return std::nullopt;
+  backup_step<void>(path, "capturing the shards", captured);
+  auto& sizes = contents.image_bytes;
+  for (group_id shard = 0; shard < sizes.size(); ++shard) {
+    if (sizes[shard] == 0) continue;
+    reply<std::uint64_t> const size = from.size_of(shard);
+    if (is_lost(size.status())) return std::nullopt;
+    sizes[shard] = backup_step(path, "measuring shard " + std::to_string(shard), size);
+  }
   file.require_space(std::reduce(sizes.begin(), sizes.end()));
   backup_record_writer frames;
   std::uint64_t bound = unix_microseconds();
   file.append(frames.header(contents, bound));
   file.append(frames.manifest(contents));
-  for (group_id shard = 0; shard < shards; ++shard) {
+  for (group_id shard = 0; shard < sizes.size(); ++shard) {
     std::string const step = "reading shard " + std::to_string(shard);
     for (std::uint64_t offset = 0; offset < sizes[shard]; offset += backup_chunk_bytes) {
-      byte_string const chunk = backup_step(path, step, from.read(shard, offset));
+      reply<byte_string> response = from.read(shard, offset);
+      if (is_lost(response.status())) return std::nullopt;
+      byte_string const chunk = backup_step(path, step, std::move(response));
       if (chunk.size() != chunk_size(sizes[shard], offset))
         throw_backup_error(path, step + ": its replicas disagree about its size");
       bound = std::max(bound, index_in({shard, offset, chunk}));
       file.append(frames.record(chunk));
     }
   }
-  return {shards, file.publish([] {}).bytes, bound};
+  return sharded_backup_info{static_cast<std::uint32_t>(sizes.size()), file.publish([] {}).bytes,
+                             bound, contents.missing_shards()};
+}
+
+inline sharded_backup_info save_shards(image_transfer& from, std::vector<machine_version> known,
+                                       std::string const& path,
+                                       sharded_backup_options const& wanted) {
+  constexpr int max_attempts = 4;
+  std::uint32_t const shards = backup_step(path, "connecting", from.connect());
+  auto const missing = backup_step(path, "reaching the shards", from.exclude_unavailable());
+  if (!missing.empty() && (!wanted.skips_unavailable_shards || missing.size() == shards)) {
+    throw_backup_error(
+        path, std::to_string(missing.size()) + " of " + std::to_string(shards) +
+                  " shards do not respond, such as shard " + std::to_string(missing.front()) +
+                  (missing.size() == shards ? "" : "; skips_unavailable_shards saves the others"));
+  }
+  backup_manifest contents{std::move(known),
+                           std::vector<std::uint64_t>(shards, 1)};  // until measured
+  for (group_id const shard : missing) contents.image_bytes[shard] = 0;
+  for (int attempt = 1;; ++attempt) {
+    if (auto saved = save_images(from, contents, path, attempt < max_attempts))
+      return *std::move(saved);
+  }
 }
 
 inline void require_match(std::string const& path, backup_manifest const& contents,
@@ -127,11 +170,16 @@ inline sharded_backup_info load_shards(image_transfer& to,
   if (!floor) throw_backup_error(path, era_error_text(floor.error()));
   std::uint32_t const shards = backup_step(path, "connecting", to.connect());
   if (*floor != 0) require_eras(to, path);
-  auto const info =
+  auto info =
       read_sharded_backup(path, [&](backup_manifest const& contents, image_chunk const& chunk) {
         require_match(path, contents, known, shards);
-        backup_step(path, "writing shard " + std::to_string(chunk.shard), to.write(chunk));
+        std::string const shard = std::to_string(chunk.shard);
+        backup_step(path, "writing shard " + shard, to.write(chunk));
+        if (chunk.offset + chunk.bytes.size() == contents.image_bytes[chunk.shard])
+          backup_step(path, "decoding shard " + shard, to.stage(chunk.shard));
       });
+  for (group_id const shard : info.missing_shards)
+    backup_step(path, "preparing shard " + std::to_string(shard), to.stage_empty(shard));
   call_status const loaded = to.load(*floor);
   if (loaded == call_status::unknown)
     throw_backup_error(path,
@@ -146,12 +194,20 @@ inline sharded_backup_info load_shards(image_transfer& to,
 
 /// Writes one state of all shards to a new file. It contains every write that was acknowledged
 /// before the call. Blocks, and throws `service_error`. The timeout applies to each step.
+template <class Machine, std::same_as<sharded_backup_options> Wanted>  // `{}` means `call_options`
+sharded_backup_info backup(sharded<Machine> const& service, std::string const& path,
+                           Wanted const& wanted, call_options const& options = {},
+                           std::source_location by = std::source_location::current()) {
+  detail::sharding::image_transfer from{detail::sharding::runner_of(service), options, by};
+  return save_shards(from, typed_machine<Machine>::known_versions(), path, wanted);
+}
+
+/// Needs all shards.
 template <class Machine>
 sharded_backup_info backup(sharded<Machine> const& service, std::string const& path,
                            call_options const& options = {},
                            std::source_location by = std::source_location::current()) {
-  detail::sharding::image_transfer from{detail::sharding::runner_of(service), options, by};
-  return save_shards(from, typed_machine<Machine>::known_versions(), path);
+  return synod::backup(service, path, sharded_backup_options{}, options, by);
 }
 
 /// Checks every byte of such a file. Throws `service_error`.

@@ -22,7 +22,7 @@
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
 inline constexpr std::string_view sharded_backup_protocol = "sharded";
-inline constexpr std::uint32_t sharded_backup_version = 1;
+inline constexpr std::uint32_t sharded_backup_version = 2;  // 1 unless shards are missing
 inline constexpr std::uint32_t backup_chunk_bytes = 128u << 10;
 
 constexpr std::uint64_t chunk_size(std::uint64_t image_bytes, std::uint64_t offset) noexcept {
@@ -31,8 +31,16 @@ constexpr std::uint64_t chunk_size(std::uint64_t image_bytes, std::uint64_t offs
 
 /// The first record, after the version. The images of the shards follow in order, in chunks.
 struct backup_manifest {
-  std::vector<machine_version> machine;  // and its parts
-  std::vector<std::uint64_t> image_bytes;
+  std::vector<machine_version> machine;    // and its parts
+  std::vector<std::uint64_t> image_bytes;  // 0: the shard is missing
+
+  std::vector<std::uint32_t> missing_shards() const {
+    std::vector<std::uint32_t> missing;
+    for (group_id shard = 0; shard < image_bytes.size(); ++shard) {
+      if (image_bytes[shard] == 0) missing.push_back(shard);
+    }
+    return missing;
+  }
 
   /// Whether the program has the same machine, or one that only adds to it.
   bool suits(std::vector<machine_version> const& known) const {
@@ -55,7 +63,9 @@ class backup_record_writer {
   }
   byte_view manifest(backup_manifest const& contents) {
     std::vector<std::byte> bytes;
-    machine::detail::append(bytes, sharded_backup_version, contents);
+    machine::detail::append(
+        bytes, contents.missing_shards().empty() ? std::uint32_t{1} : sharded_backup_version,
+        contents);
     return record(bytes);
   }
   /// Only the last chunk of an image may be shorter than `backup_chunk_bytes`.
@@ -85,6 +95,7 @@ class backup_record_reader {
     auto const& sizes = manifest_.image_bytes;
     if (sizes.empty()) {
       problem_ = read_manifest(bytes);
+      skip_missing();
       return std::nullopt;
     }
     if (shard_ == sizes.size() || bytes.size() != chunk_size(sizes[shard_], offset_)) {
@@ -96,6 +107,7 @@ class backup_record_reader {
     if (offset_ == sizes[shard_]) {
       ++shard_;
       offset_ = 0;
+      skip_missing();
     }
     return chunk;
   }
@@ -110,13 +122,18 @@ class backup_record_reader {
  private:
   static constexpr char const* inconsistent = "damaged: inconsistent contents";
 
+  void skip_missing() {
+    while (shard_ < manifest_.image_bytes.size() && manifest_.image_bytes[shard_] == 0) ++shard_;
+  }
   char const* read_manifest(byte_view bytes) {
     byte_reader from{bytes};
     std::uint32_t version = 0;
     if (!from.get(version) || version == 0) return inconsistent;
     if (version > sharded_backup_version) return "the backup format is too new for this program";
-    bool const is_valid = from.get(manifest_) && from.at_end() && !manifest_.machine.empty() &&
-                          !manifest_.image_bytes.empty();
+    bool const is_valid =
+        from.get(manifest_) && from.at_end() && !manifest_.machine.empty() &&
+        manifest_.missing_shards().size() < (version == 1 ? 1 : manifest_.image_bytes.size()) &&
+        !manifest_.image_bytes.empty();
     return is_valid ? nullptr : inconsistent;
   }
 

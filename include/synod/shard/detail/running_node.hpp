@@ -11,13 +11,14 @@
 #include <string>
 #include <utility>
 
-#include "synod/shard/detail/node_health.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/initial_state_check.hpp"
 #include "synod/shard/detail/bootstrap_replicas.hpp"
 #include "synod/shard/detail/control_plane.hpp"
 #include "synod/shard/detail/group_host.hpp"
+#include "synod/shard/detail/image_server.hpp"
 #include "synod/shard/detail/metadata_state.hpp"
+#include "synod/shard/detail/node_health.hpp"
 #include "synod/shard/detail/node_network.hpp"
 #include "synod/shard/detail/resolver.hpp"
 #include "synod/shard/detail/shard_node.hpp"
@@ -43,6 +44,7 @@ class running_node final : public shard_node, network_host, host_port {
     shutdown_.cancel();
     host_.stop();
     network_.stop();
+    images_.stop();
     control_.reset();
   }
   void on_storage_progress() override { host_.request_turn(); }
@@ -55,6 +57,7 @@ class running_node final : public shard_node, network_host, host_port {
     metrics_text out;
     if (network_.map() != nullptr) node_health{network_, host_}.add_metrics(out);
     host_.add_metrics(out);
+    out.add("backups", images_.size());
     return out.take();
   }
   std::string unready() const override {
@@ -118,6 +121,7 @@ class running_node final : public shard_node, network_host, host_port {
     if (group == metadata_group && host_.leads(group) &&
         std::ranges::equal(request, metadata::query_bytes(metadata::read_health{})))
       return respond(id, to_bytes(true, node_health{network_, host_}.cluster()));
+    if (auto const response = images_.serve(group, request)) return respond(id, *response);
     host_.query(group, id, request);
   }
   void cancel_query(group_id group, ticket id) override { host_.cancel_query(group, id); }
@@ -163,6 +167,7 @@ class running_node final : public shard_node, network_host, host_port {
   std::optional<service_error> failure_;
   node_network network_;
   group_host host_;
+  image_server images_{env_.node, host_, env_.background};
   resolver resolver_;
   std::optional<control_plane> control_;  // once there is a map
   adapters::detail::cluster_node::alarm shutdown_{env_.node, [this] { shut_down(); }};

@@ -57,10 +57,11 @@ class running_transaction : public std::enable_shared_from_this<running_transact
   void read(group_id shard, byte_view query, call_options const& options,
             shard_calls::response_handler then) {
     if (client_->is_stopped) return then(call_status::not_running, {});
-    transaction const id = is_holding() ? attempt_->id() : transaction{};
-    calls().send(shard, delivery::question, request_bytes(locked_query{id, query}), options,
+    calls().send(shard, delivery::question, request_bytes(locked_query{holder(), query}), options,
                  std::move(then));
   }
+  /// Matches no transaction unless the locks are held.
+  transaction holder() const { return is_holding() ? attempt_->id() : transaction{}; }
   void commit(std::vector<participant> const& work, call_options const& options, handler then) {
     if (!is_holding()) return then({call_status::conflict}, {});
     mode_ = mode::commit;

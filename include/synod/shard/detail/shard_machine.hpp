@@ -40,6 +40,17 @@ struct shard_machine_data {
   instant image_time{};
   std::map<std::uint64_t, shard_image> images{};
 };
+/// A decoded image. A shard has at most one.
+struct staged_image {
+  struct details {
+    std::uint64_t number = 0;
+    instant expires{};
+    image_header header{};
+    bool is_prepared = false;  ///< a transaction is loading it, so it cannot be dropped
+  };
+  details about;
+  any_typed_machine user;
+};
 struct shard_config {
   group_id shard = 0;
   std::uint32_t shards = 0;
@@ -81,12 +92,21 @@ class load_wait_scope final : wake_sink {
 
 class shard_machine {
  public:
-  shard_machine(shard_config const& config, any_typed_machine user, shard_machine_data data = {})
-      : config_(config), user_(std::move(user)), data_(std::move(data)) {}
+  shard_machine(shard_config const& config, any_typed_machine user, shard_machine_data data = {},
+                std::optional<staged_image> staged = {})
+      : config_(config),
+        user_(std::move(user)),
+        data_(std::move(data)),
+        staged_(std::move(staged)) {}
 
   shard_config const& config() const noexcept { return config_; }
   any_typed_machine const& user() const noexcept { return user_; }
   shard_machine_data const& data() const noexcept { return data_; }
+  std::optional<staged_image> const& staged() const noexcept { return staged_; }
+  image_header header_at(context const& in) const {
+    context const at = shifted(in);
+    return {.shard = config_.shard, .shards = config_.shards, .index = at.index, .now = at.now};
+  }
   std::uint64_t loaded_era() const noexcept { return loaded_era_; }
 
   bool awaits_restore() const noexcept { return config_.awaits_restore != 0 && !data_.is_used; }
@@ -161,6 +181,7 @@ class shard_machine {
       if (one.what == action::prepare)
         config_.run_hook(user_, phase, shifted(in), id, one.call, {});
       if (one.what == action::load && is_committed) commit_load(in, one.call);
+      if (one.what == action::load && staged_) staged_->about.is_prepared = false;
       data_.is_used = data_.is_used || is_committed;
     }
   }
@@ -173,6 +194,14 @@ class shard_machine {
   void expire_user(context const& in) { user_.expire(shifted(in).now, shifted(in).index); }
   void expire_images(instant now) {
     std::erase_if(data_.images, [&](auto const& one) { return one.second.expires <= now; });
+    if (staged_ && staged_->about.expires <= now) drop(staged_->about.number);
+  }
+  std::optional<instant> image_deadline() const {
+    std::optional<instant> first;
+    if (staged_ && !staged_->about.is_prepared) first = staged_->about.expires;
+    for (auto const& [number, image] : data_.images)
+      first = std::min(first.value_or(image.expires), image.expires);
+    return first;
   }
 
   std::size_t read(read_image const& request, std::span<std::byte> out) const {
@@ -195,7 +224,23 @@ class shard_machine {
     bytes.insert(bytes.end(), request.bytes.begin(), request.bytes.end());
     return call_status::done;
   }
-  void drop(std::uint64_t image) { data_.images.erase(image); }
+  call_status stage(context const& in, stage_image const& request) {
+    if (!has_history_rules) return call_status::not_understood;  // as an older replica responds
+    if (data_.is_used) return call_status::already_exists;
+    if (staged_ && staged_->about.is_prepared) return call_status::busy;
+    reply<staged_image> made = request.is_empty ? staged_image{{.header = header_at(in)}, user_}
+                                                : decode_image(request.image);
+    if (!made) return made.status();
+    data_.images.erase(request.image);
+    staged_ = *std::move(made);
+    staged_->about.number = request.image;
+    staged_->about.expires = in.now + config_.limits.image_ttl;
+    return call_status::done;
+  }
+  void drop(std::uint64_t image) {
+    data_.images.erase(image);
+    if (staged_ && staged_->about.number == image && !staged_->about.is_prepared) staged_.reset();
+  }
 
  private:
   /// Shared by the shards of a thread. A rejection always fits.
@@ -249,9 +294,7 @@ class shard_machine {
   std::size_t capture(context const& in, byte_view call, std::span<std::byte> out) {
     auto const image = decode<std::uint64_t>(call);
     if (!image) return write_status(call_status::invalid_argument, out);
-    context const at = shifted(in);
-    image_header const header{
-        .shard = config_.shard, .shards = config_.shards, .index = at.index, .now = at.now};
+    image_header const header = header_at(in);
     std::uint64_t const size = encoded_size(header) + user_.saved_size();
     if (size > config_.limits.max_image_bytes)
       return write_status(call_status::value_too_large, out);
@@ -266,16 +309,8 @@ class shard_machine {
     if (from.get(load.marker) && from.get(load.floor) && load.floor != 0) return load;
     return std::nullopt;
   }
-  /// Appends the image to `call`, so that the commit does not depend on the image's lifetime.
-  call_status prepare_load(byte_string& call) const {
-    if (data_.is_used) return call_status::already_exists;
-    byte_reader request{call};
-    std::optional<era_load> const load = read_load(request, call);
-    // Until all replicas know eras, reject one as the older programs do.
-    if (!load || !request.at_end() || (load->floor != 0 && !has_history_rules))
-      return call_status::not_found;
-    if (load->floor > machine::detail::max_era_floor) return call_status::invalid_argument;
-    auto const found = data_.images.find(load->image);
+  reply<staged_image> decode_image(std::uint64_t image) const {
+    auto const found = data_.images.find(image);
     if (found == data_.images.end()) return call_status::not_found;
     byte_view const bytes = found->second.bytes;
     byte_reader from{bytes};
@@ -284,7 +319,25 @@ class shard_machine {
       return call_status::invalid_argument;
     if (header.shard != config_.shard || header.shards != config_.shards)
       return call_status::wrong_shard;
-    if (!user_.restored(bytes.subspan(from.at()))) return call_status::invalid_argument;
+    auto user = user_.restored(bytes.subspan(from.at()));
+    if (!user) return call_status::invalid_argument;
+    return staged_image{{.header = header}, *std::move(user)};
+  }
+  /// Appends an image that is not staged to `call`, so that the commit does not depend on the
+  /// image's lifetime.
+  call_status prepare_load(byte_string& call) {
+    if (data_.is_used) return call_status::already_exists;
+    byte_reader request{call};
+    std::optional<era_load> const load = read_load(request, call);
+    // Until all replicas know eras, reject one as the older programs do.
+    if (!load || !request.at_end() || (load->floor != 0 && !has_history_rules))
+      return call_status::not_found;
+    if (load->floor > machine::detail::max_era_floor) return call_status::invalid_argument;
+    if (staged_ && staged_->about.number == load->image)
+      return std::exchange(staged_->about.is_prepared, true) ? call_status::busy
+                                                             : call_status::done;
+    if (auto const decoded = decode_image(load->image); !decoded) return decoded.status();
+    byte_view const bytes = data_.images.at(load->image).bytes;
     call.insert(call.end(), bytes.begin(), bytes.end());
     return call_status::done;
   }
@@ -292,10 +345,17 @@ class shard_machine {
     byte_reader from{call};
     era_load const load = read_load(from, call).value_or(era_load{});
     image_header header;
-    bool const has_header = from.get(header);
-    auto loaded = user_.restored(call.subspan(from.at()));
-    SYNOD_EXPECTS(has_header && loaded, "shard: a prepared image can no longer be decoded");
-    user_ = *std::move(loaded);
+    if (from.at() == call.size()) {
+      SYNOD_EXPECTS(staged_.has_value(), "shard: a prepared image is gone");
+      header = staged_->about.header;
+      user_ = std::move(staged_->user);
+      staged_.reset();
+    } else {
+      bool const has_header = from.get(header);
+      auto loaded = user_.restored(call.subspan(from.at()));
+      SYNOD_EXPECTS(has_header && loaded, "shard: a prepared image can no longer be decoded");
+      user_ = *std::move(loaded);
+    }
     data_.index_offset = load.floor == 0 ? header.index.value : 0;
     data_.restored_at = in.now;
     data_.image_time = header.now;
@@ -310,6 +370,7 @@ class shard_machine {
   shard_config config_;
   any_typed_machine user_;
   shard_machine_data data_;
+  std::optional<staged_image> staged_;
   std::uint64_t loaded_era_ = 0;
 };
 

@@ -66,6 +66,9 @@ class shard_state : public group_state {
   Machine const& value() const noexcept {
     return machine_.user().value<Machine>();
   }
+  shard_machine const& contents() const noexcept { return machine_; }
+  /// Whether no write can run until the transaction ends.
+  bool is_locked_by(transaction id) const { return holds(id, std::array{lock_request{}}); }
   transaction_table const& transactions() const noexcept { return table_; }
   std::size_t open_transactions() const noexcept { return table_.open.size(); }
   std::size_t outcome_records() const noexcept { return table_.outcomes.size(); }
@@ -88,11 +91,10 @@ class shard_state : public group_state {
   }
 
   std::optional<instant> next_deadline() const noexcept override {
-    std::optional<instant> first;
-    if (table_.expiry_ticket == 0) first = machine_.user_deadline();
-    for (auto const& [number, image] : machine_.data().images)
-      first = std::min(first.value_or(image.expires), image.expires);
-    return first;
+    std::optional<instant> const image = machine_.image_deadline();
+    std::optional<instant> const user =
+        table_.expiry_ticket == 0 ? machine_.user_deadline() : std::nullopt;
+    return image && (!user || *image < *user) ? image : user;
   }
   void expire(instant now, log_index index) noexcept override {
     machine_.expire_images(now);
@@ -130,14 +132,21 @@ class shard_state : public group_state {
     fold.add(table_);
     fold.add(machine_.data());
     fold.number(machine_.user().fingerprint());
+    if (auto const& staged = machine_.staged()) fold.number(staged->user.fingerprint());
     return fold.value();
   }
   void save(std::vector<std::byte>& out) const override {
-    machine::detail::append(out, format, table_, machine_.data());
+    auto const& staged = machine_.staged();
+    machine::detail::append(out, staged ? staged_format : format, table_, machine_.data());
+    if (staged) {
+      machine::detail::append(out, staged->about, staged->user.saved_size());
+      staged->user.save(out);
+    }
     machine_.user().save(out);
   }
   bool saves_within(std::uint64_t budget) const noexcept override {
     std::uint64_t const own = encoded_size(table_) + encoded_size(machine_.data());
+    if (machine_.staged() && !machine_.staged()->user.saves_within(budget)) return false;
     return own <= budget && machine_.user().saves_within(budget - own);
   }
   bool can_freeze() const noexcept override { return machine_.user().can_freeze(); }
@@ -146,18 +155,32 @@ class shard_state : public group_state {
     std::uint8_t version = 0;
     transaction_table table;
     shard_machine_data data;
-    if (!from.get(version) || version != format)
+    if (!from.get(version) || (version != format && version != staged_format))
       return error{errc::bad_input, "shard: unknown snapshot format", 0};
     if (!from.get(table) || !from.get(data)) return from.error();
-    auto user = machine_.user().restored(saved.subspan(from.at()));
+    std::optional<staged_image> staged;
+    std::uint64_t staged_bytes = 0;
+    if (version == staged_format) {
+      if (!from.get(staged.emplace().about) || !from.get(staged_bytes)) return from.error();
+      if (staged_bytes > saved.size() - from.at())
+        return error{errc::bad_input, "shard: the staged image is cut short", from.at()};
+      auto image = machine_.user().restored(
+          saved.subspan(from.at(), static_cast<std::size_t>(staged_bytes)));
+      if (!image) return image.error();
+      staged->user = *std::move(image);
+    }
+    auto user =
+        machine_.user().restored(saved.subspan(from.at() + static_cast<std::size_t>(staged_bytes)));
     if (!user) return user.error();
     return std::unique_ptr<group_state>{std::make_unique<shard_state>(
-        shard_machine{config(), *std::move(user), std::move(data)}, std::move(table))};
+        shard_machine{config(), *std::move(user), std::move(data), std::move(staged)},
+        std::move(table))};
   }
 
  private:
   using output = std::span<std::byte>;
   static constexpr std::uint8_t format = 1;
+  static constexpr std::uint8_t staged_format = 2;
   static constexpr std::size_t max_early_aborts = 64;
   /// The wake space. Its keys are tickets, and `all_waiters`.
   static constexpr wake_key tickets{UINT64_MAX - 1};
@@ -201,9 +224,16 @@ class shard_state : public group_state {
   std::size_t execute(context const& in, write_image& request, output out) {
     return write_status(machine_.write(in, request), out);
   }
+  std::size_t execute(context const& in, stage_image& request, output out) {
+    return write_status(machine_.stage(in, request), out);
+  }
   std::size_t execute(context const&, drop_image& request, output out) {
     machine_.drop(request.image);
     return write_status(call_status::done, out);
+  }
+  /// As a replica responds that does not know the request.
+  static std::size_t execute(context const&, pinned_image&, output out) {
+    return write_status(call_status::not_understood, out);
   }
   std::size_t execute(context const& in, auto& request, output out) {
     return send(handle(in, request), out);

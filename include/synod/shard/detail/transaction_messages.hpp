@@ -152,11 +152,31 @@ struct drop_image {
   std::uint64_t image = 0;
 };
 
+/// From `history_version` on. Decodes a written image, so that its `load` takes no time.
+struct stage_image {
+  std::uint64_t image = 0;
+  bool is_empty = false;  ///< nothing was written: the shard is to keep its initial state
+};
+enum class image_step : std::uint8_t {
+  pin,      ///< keeps the state that `id` has locked; `conflict` if it has lost the lock
+  measure,  ///< yields the size, or `busy`
+  read,     ///< yields the chunk at `offset`, or `busy`
+  release,
+};
+constexpr image_step last_value(image_step) { return image_step::release; }
+/// From `history_version` on. A query for the `image_server` of a node; nothing is replicated.
+struct pinned_image {
+  image_step step = image_step::pin;
+  std::uint64_t image = 0;
+  transaction id{};
+  std::uint64_t offset = 0;
+};
+
 /// Add new requests at the end.
-using data_request =
-    std::variant<plain_call, transaction_step, decide_commit, finish_transactions,
-                 resolve_transaction, abandon_transaction, renew_locks, forget_outcomes,
-                 await_locks, locked_query, read_image, write_image, drop_image>;
+using data_request = std::variant<plain_call, transaction_step, decide_commit, finish_transactions,
+                                  resolve_transaction, abandon_transaction, renew_locks,
+                                  forget_outcomes, await_locks, locked_query, read_image,
+                                  write_image, drop_image, stage_image, pinned_image>;
 
 enum class step_verdict : std::uint8_t {
   ok,

@@ -40,6 +40,7 @@ class held_locks {
               completion<responses> then) const {
     running()->commit(work, options, as_transaction_handler(std::move(then)));
   }
+  transaction id() const { return running()->holder(); }
   void release() const { running()->release(); }
 
  private:
