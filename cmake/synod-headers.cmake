@@ -470,6 +470,7 @@ set(SYNOD_HEADERS
   synod/service/detail/enrollment.hpp
   synod/service/detail/erased_machine.hpp
   synod/service/detail/fill_from_backup.hpp
+  synod/service/detail/forced_entries.hpp
   synod/service/detail/lease_keeper.hpp
   synod/service/detail/lease_keeper.ipp
   synod/service/detail/lease.ipp
@@ -578,6 +579,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/control_plane.hpp
   synod/shard/detail/control_task.hpp
   synod/shard/detail/disk_ledger.hpp
+  synod/shard/detail/forced_recovery.hpp
   synod/shard/detail/frozen_states.hpp
   synod/shard/detail/gather.hpp
   synod/shard/detail/group_checker.hpp

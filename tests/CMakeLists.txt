@@ -377,7 +377,8 @@ if(SYNOD_TESTS_MUTANTS)
       mesh_admits_older_program partial_limit_is_done shard_initial_state_is_local shard_load_keeps_sessions
       shard_load_skips_hooks shard_load_wakes_nobody sharded_restore_ignores_clock shards_upgrade_early
       stray_shards_keep_serving idle_shared_log_keeps_garbage shards_ignore_space
-      shared_log_outgrows_the_disk diverged_shard_keeps_serving ready_without_majority)
+      shared_log_outgrows_the_disk diverged_shard_keeps_serving ready_without_majority
+      shard_recovery_begins_no_era mesh_admits_lost_node)
   endif()
   synod_mutants(NAME store MUTANTS R24)
   synod_mutants(NAME file_log MUTANTS

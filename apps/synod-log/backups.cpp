@@ -8,6 +8,7 @@
 #include "apps/etcd/cluster_name.hpp"
 #include "apps/text/escape.hpp"
 #include "synod/adapters/files/restore.hpp"
+#include "synod/adapters/files/sharded_backup.hpp"
 
 namespace synod_log {
 
@@ -29,15 +30,28 @@ backup_commands::backup_commands(CLI::App& command_line)
 bool backup_commands::run() const {
   try {
     if (restore_.parsed()) restore();
-    if (verify_.parsed()) {
-      synod::backup_info const info = synod::verify_backup(file_);
-      std::cout << "intact: cluster ID " << info.cluster_id << ", " << info.protocol << ", index "
-                << info.index.value << ", " << info.bytes << " bytes\n";
-    }
+    if (verify_.parsed()) verify();
   } catch (synod::service_error const& failure) {
     throw tool::bad_input{failure.what()};
   }
   return verify_.parsed() || restore_.parsed();
+}
+
+void backup_commands::verify() const {
+  synod::backup_info const info =
+      synod::adapters::detail::read_backup(file_, [](synod::log_batch const&, synod::payload) {});
+  if (info.protocol != synod::detail::sharding::sharded_backup_protocol) {
+    if (!synod::keeps_term_and_vote(info.protocol))
+      throw tool::bad_input{file_ + ": unsupported consensus protocol"};
+    std::cout << "intact: cluster ID " << info.cluster_id << ", " << info.protocol << ", index "
+              << info.index.value << ", " << info.bytes << " bytes\n";
+    return;
+  }
+  synod::sharded_backup_info const shards = synod::verify_sharded_backup(file_);
+  std::cout << "intact: " << shards.shards << " shards, " << shards.bytes << " bytes";
+  if (!shards.missing_shards.empty()) std::cout << "; missing shards:";
+  for (std::uint32_t const shard : shards.missing_shards) std::cout << ' ' << shard;
+  std::cout << '\n';
 }
 
 void backup_commands::restore() const {

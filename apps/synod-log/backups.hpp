@@ -17,6 +17,7 @@ class backup_commands {
   bool run() const;
 
  private:
+  void verify() const;
   void restore() const;
 
   CLI::App& verify_;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "apps/synod-log/backups.hpp"
+#include "apps/synod-log/shards.hpp"
 #include "apps/text/escape.hpp"
 #include "apps/tool/command_line.hpp"
 #include "synod/adapters/files/data_log.hpp"
@@ -45,6 +46,8 @@ struct wishes {
   player plays = replay<raft::with<any_storage>>;
   std::string directory;
   std::string address;
+  std::string shard;
+  std::vector<std::uint32_t> lost;
   era_options next_era;
   std::uint64_t from = 0;
   std::uint64_t most = 0;
@@ -135,31 +138,35 @@ std::string readable(std::span<std::byte const> bytes) {
   return bytes.size() > 60 ? text + "..." : text;
 }
 
-void list(recovered const& held, wishes const& wanted, std::ostream& out) {
+void list(log_table const& log, wishes const& wanted, std::ostream& out) {
   table::writer rows{out, wanted.how, {{"index"}, {"term"}, {"kind"}, {"bytes"}, {"content"}}};
-  log_index at{std::max(wanted.from, held.log.base().index.value + 1)};
-  for (std::uint64_t n = 0; n < wanted.most && at <= held.log.last(); ++n, at = next(at)) {
-    entry_run const one = held.log.run_at(at).value();
-    auto const found = held.log.read({{at, one.first.ballot}, at, one.kind}).value();
+  log_index at{std::max(wanted.from, log.base().index.value + 1)};
+  for (std::uint64_t n = 0; n < wanted.most && at <= log.last(); ++n, at = next(at)) {
+    entry_run const one = log.run_at(at).value();
+    auto const found = log.read({{at, one.first.ballot}, at, one.kind}).value();
     std::span<std::byte const> content;
     if (one.kind == entry_kind::payload) content = payload_reader(found).next();
     rows.row({at.value, one.first.ballot.value, std::string(name_of(one.kind)),
               std::uint64_t{content.size()}, readable(content)});
   }
   rows.end();
-  if (at <= held.log.last()) {
+  if (at <= log.last()) {
     // Beside the answer, which may be for a program.
     out.flush();
-    std::cerr << "synod-log: " << held.log.last().value - at.value + 1
-              << " more; continue with --from " << at.value << ", or raise --most\n";
+    std::cerr << "synod-log: " << log.last().value - at.value + 1 << " more; continue with --from "
+              << at.value << ", or raise --most\n";
   }
 }
 
 void leave_alone(wishes const& wanted) {
-  if (auto const at = adapters::parse_peer_address(wanted.address); !at) {
-    throw bad_input{"'" + wanted.address + "': " + at.error().what};
-  }
+  auto const at = adapters::parse_peer_address(wanted.address);
+  if (!at) throw bad_input{"'" + wanted.address + "': " + at.error().what};
   log_identity const owner = read(wanted.directory).header.owner;
+  if (synod_log::is_sharded(owner)) {
+    return synod_log::recover_shards(wanted.directory, owner, adapters::to_text(*at), wanted.lost,
+                                     wanted.next_era);
+  }
+  if (!wanted.lost.empty()) throw bad_input{"--lost: the node is not sharded"};
   std::string why;
   any_log log = adapters::open_data(wanted.directory,
                                     {owner.cluster, owner.node, adapters::random_bits(), {}}, why);
@@ -209,9 +216,15 @@ int main(int count, char** words) {
   }
   entries.add_option("--from", wanted.from, "the first index");
   entries.add_option("--most", wanted.most, "maximum number of entries")->capture_default_str();
+  entries.add_option("--shard", wanted.shard, "of a sharded node: a number, or `metadata`");
   tool::add_format(entries, wanted.how);
   alone.add_option("ADDRESS", wanted.address, "HOST:PORT on which the node listens for peers")
       ->required();
+  alone
+      .add_option("--lost", wanted.lost,
+                  "of a sharded service: the lost nodes; default: all others")
+      ->delimiter(',')
+      ->allow_extra_args(false);
   tool::add_era_flags(alone, wanted.next_era);
   auto& again = *command_line.add_subcommand("replay", "replay a node's trace on a consensus core");
   again.add_option("FILE", wanted.trace, "trace from synod-server --trace")->required();
@@ -228,8 +241,14 @@ int main(int count, char** words) {
       wanted.directory += "/log";  // of synod-server
     }
     if (alone.parsed()) return leave_alone(wanted);
-    recovered const held = read(wanted.directory);
-    if (entries.parsed()) return list(held, wanted, std::cout);
+    recovered held = read(wanted.directory);
+    if (synod_log::is_sharded(held.header.owner)) {
+      synod_log::shard_logs const logs{held.log, wanted.directory};
+      if (entries.parsed()) return list(logs.log_of(wanted.shard), wanted, std::cout);
+      return logs.show(held.header.owner, std::cout);
+    }
+    if (!wanted.shard.empty()) throw bad_input{"--shard: the node is not sharded"};
+    if (entries.parsed()) return list(held.log, wanted, std::cout);
     show(held, std::cout);
   });
 }

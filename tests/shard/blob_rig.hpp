@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 
+#include "synod/shard/shard_admin.hpp"
 #include "tests/shard/net_rig.hpp"
 
 namespace net_test {
@@ -23,13 +24,15 @@ struct blob_size {
   std::string key;
 };
 struct store_host_name {};
+struct get_era {};
 
 struct blobs {
-  using calls = synod::calls<put_blob, erase_blob, blob_size, store_host_name>;
+  using calls = synod::calls<put_blob, erase_blob, blob_size, store_host_name, get_era>;
   /// Each `store_host_name` that any replica applies takes the next one, if there is one.
   static inline std::deque<std::string> host_names;
 
   std::map<std::string, std::string> held;
+  std::uint64_t era_floors = 0;  ///< their sum
 
   void apply(put_blob const& p) { held[p.key] = p.value; }
   void apply(erase_blob const& e) { held.erase(e.key); }
@@ -40,14 +43,16 @@ struct blobs {
   std::uint64_t query(blob_size const& s) const {
     return held.contains(s.key) ? held.at(s.key).size() : 0;
   }
+  std::uint64_t query(get_era const&) const { return era_floors; }
+  void era_began(context const&, era const& begun) { era_floors += begun.floor; }
   void prepare(transaction, put_blob const&) {}
   void commit(transaction, put_blob const& p) { apply(p); }
   void abort(transaction, put_blob const&) {}
 };
 
 struct blob_rig : net_rig {
-  struct caller final : sharded<blobs> {
-    explicit caller(shard_calls& to) : sharded(to) {}
+  struct caller final : sharded<blobs>, shard_admin {
+    explicit caller(shard_calls& to) : sharded(to), shard_admin(to) {}
   };
 
   explicit blob_rig(std::uint32_t replicas = 3) : net_rig(replicas) {
@@ -68,6 +73,7 @@ struct blob_rig : net_rig {
   std::uint64_t size_of(std::string const& name) const {
     return service.call(name, blob_size{name}).value();
   }
+  shard_admin const& admin() const { return service; }
   shard_node& node(std::size_t id) { return *hosts[id].process->node; }
   std::uint64_t metric(std::size_t id, std::string const& name) {
     std::string const text = node(id).metrics();

@@ -22,6 +22,7 @@
 #include "synod/raft/core.hpp"
 #include "synod/service/any_log.hpp"
 #include "synod/service/detail/divergence_note.hpp"
+#include "synod/service/detail/forced_entries.hpp"
 #include "synod/service/era_options.hpp"
 #include "synod/service/raft_on_any_log.hpp"
 
@@ -63,40 +64,21 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
     return {errc::removed, "recovery: this node is not in its group", last.at.index.value};
   }
 
-  // A new ballot: the others may have other entries where these stand.
-  entered_ballot const fresh = Core::next_ballot(held->hard);
-  log_index end = held->runs.empty() ? held->base.index : held->runs.back().last;
+  detail::forced_entries entries{log, *held, Core::next_ballot(held->hard)};
   auto const floor =
-      detail::choose_era_floor(next_era, std::max(detail::noted_era(log), end.value));
+      detail::choose_era_floor(next_era, std::max(detail::noted_era(log), entries.end().value));
   if (!floor) return floor.error();
-  write_id number{held->life, 0};
-  auto const append = [&](entry_kind kind, std::optional<membership> const& who, payload bytes) {
-    end = next(end);
-    ++number.sequence;
-    log_batch b;
-    b.hard = fresh.hard;
-    b.entries = entry_run{{end, fresh.ballot}, end, kind};
-    b.who = who;
-    log.write(b, bytes, number);
-  };
-
-  // First, so that an interrupted recovery cannot leave a single node without a new era.
   if (SYNOD_MUTANT(recovery_begins_no_era, *floor != 0, false)) {
-    for (auto const& entry : {machine::framed_command(machine::session_protocol{history_version}),
-                              machine::framed_command(machine::detail::session_era{*floor})})
-      append(entry_kind::payload, {}, {entry, 1});
+    entries.begin_era(*floor);
     detail::note_era(log, *floor);
   }
 
   membership alone;
   alone.add_voter(self);
-  append(entry_kind::configuration,
-         SYNOD_MUTANT(OM07, alone, last.at.index > held->commit ? last.who : alone), {});
+  entries.set_members(SYNOD_MUTANT(OM07, alone, last.at.index > held->commit ? last.who : alone));
 
   std::string const list = std::to_string(self.value) + "=" + std::string(address);
-  auto const framed =
-      machine::framed_command(machine::session_nodes{std::as_bytes(std::span{list})});
-  append(entry_kind::payload, {}, {framed, 1});
+  entries.add_command(machine::session_nodes{std::as_bytes(std::span{list})});
 
   for (group_member const& one : last.who.members) {
     if (one.node != self) log.put_note(incarnation_note(one.node), "0");  // no disk has that one

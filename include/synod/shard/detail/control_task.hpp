@@ -25,6 +25,8 @@ struct control_environment {
   std::function<void(shard_map const&)> offer_map;
   std::function<bool(node_id)> is_up;
   std::function<void(std::string const&)> report;
+  /// Whether a forced recovery has given the node up.
+  std::function<bool(node_id)> is_lost = [](node_id) { return false; };
 
   /// Takes a node ID or a replica ID.
   bool reaches(node_id id) const { return node_of(id) == self || is_up(node_of(id)); }

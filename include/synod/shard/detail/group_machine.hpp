@@ -55,6 +55,7 @@ class group_machine {
   }
   std::optional<instant> next_deadline() const noexcept { return state_->next_deadline(); }
   void expire(instant now, log_index index = {}) noexcept { state_->expire(now, index); }
+  void era_began(context const& in, era const& begun) noexcept { state_->era_began(in, begun); }
   void visit_limits(limit_visitor const& visit) { state_->visit_limits(visit); }
   std::size_t store_all_members(bool is_on) { return state_->store_all_members(is_on); }
   error halted() const noexcept { return state_->halted(); }

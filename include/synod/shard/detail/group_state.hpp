@@ -14,6 +14,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/machine/context.hpp"
+#include "synod/machine/era.hpp"
 #include "synod/machine/limit_visitor.hpp"
 #include "synod/shard/detail/ids.hpp"
 #include "synod/shard/transaction.hpp"
@@ -43,6 +44,7 @@ class group_state {
   /// Whether `copy` is cheap, and another thread may use the copy.
   virtual bool can_freeze() const noexcept = 0;
   virtual result<std::unique_ptr<group_state>> restored(byte_view saved) const = 0;
+  virtual void era_began(context const&, era const&) noexcept {}
   virtual void visit_limits(limit_visitor const&) {}
   virtual bool allowed_when_full(byte_view /*command*/) const { return true; }
 

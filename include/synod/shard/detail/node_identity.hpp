@@ -17,6 +17,7 @@
 #include "synod/hash/xxh3.hpp"
 #include "synod/shard/detail/group_storage.hpp"
 #include "synod/shard/detail/mesh_link.hpp"
+#include "synod/shard/detail/node_records.hpp"
 #include "synod/shard/detail/placement.hpp"
 #include "synod/shard/detail/shard_map.hpp"
 #include "synod/shard/options.hpp"
@@ -78,6 +79,8 @@ class node_identity {
   shard_map const* first_map() const noexcept { return first_map_ ? &*first_map_ : nullptr; }
   std::uint64_t map_version() const noexcept { return map_ ? map_->version : 0; }
   bool is_removed(node_id node) const { return map_ && map_->is_removed(node); }
+  /// Whether a forced recovery has given the node up.
+  bool is_lost(node_id node) const { return std::ranges::count(lost_, node) != 0; }
   /// Whether enough initial nodes are known to accept this disk, according to `bootstrap`.
   bool may_serve() const noexcept { return map_ && is_bootstrapped_; }
 
@@ -125,6 +128,11 @@ class node_identity {
     if (peer == self_) return mesh_refusal("both sides are " + node_text(peer));
     if (theirs.peer.to != self_)
       return mesh_refusal("meant for " + node_text(theirs.peer.to) + ", met " + node_text(self_));
+    if (SYNOD_MUTANT(mesh_admits_lost_node, is_lost(peer), false)) {
+      return mesh_refusal(
+          "a forced recovery has given up " + node_text(peer) + "; replace it under a new ID",
+          adapters::hello_refusal::another_incarnation);
+    }
     if (SYNOD_MUTANT(mesh_admits_older_program, is_upgraded_ && !theirs.history, false)) {
       return mesh_refusal("the cluster has been upgraded past the version of " + node_text(peer) +
                           "; run the newer program there");
@@ -250,6 +258,7 @@ class node_identity {
       limits_ = *first;
       wanted.limits = stored_.settings.limits;
     }
+    lost_ = lost_nodes(storage_);
     is_upgraded_ = !storage_.record("protocol").empty();
     std::string const mismatch = settings_mismatch(wanted, stored_.settings);
     if (!mismatch.empty()) return service_error(mismatch + " than the directory was created with");
@@ -286,6 +295,7 @@ class node_identity {
   bootstrap_limits limits_{options_.max_sessions, options_.transactions};
   std::optional<shard_map> map_;
   std::optional<shard_map> first_map_;
+  std::vector<node_id> lost_;
   std::uint64_t written_mark_ = 0;
   bool is_bootstrapped_ = false;
   bool is_upgraded_ = false;

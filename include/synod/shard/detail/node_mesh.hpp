@@ -256,7 +256,10 @@ class node_mesh final : private adapters::detail::link_events {
       auto const why = decode<adapters::peer_refusal>(body);
       if (!why) return why.error();
       drop(raw, "it rejects this node: " + refusal_text(*why));
-      if (identity_.yields_to(link->peer, *why)) {
+      if (why->why == adapters::hello_refusal::another_incarnation && link->peer != node_id{} &&
+          why->expected == mesh_protocol) {
+        events_.on_fatal(failure_kind::removed, refusal_text(*why));
+      } else if (identity_.yields_to(link->peer, *why)) {
         events_.on_fatal(failure_kind::option,
                          "peers: " + node_text(link->peer) + " serves another cluster (" +
                              refusal_text(*why) +

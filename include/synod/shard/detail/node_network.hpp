@@ -82,6 +82,7 @@ class node_network final : private mesh_events, private router_links, private se
   shard_map const* initial_map() const noexcept { return identity_.first_map(); }
 
   bootstrap_limits const& first_limits() const noexcept { return identity_.first_limits(); }
+  bool is_lost(node_id node) const { return identity_.is_lost(node); }
   bool is_upgraded() const noexcept { return identity_.is_upgraded(); }
 
   /// `committed` is ignored unless it is newer.

@@ -8,10 +8,12 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/detail/append.hpp"
+#include "synod/reflect/base_types.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/shard/detail/group_storage.hpp"
 
@@ -34,6 +36,14 @@ inline void record_era(group_storage& storage, std::uint64_t floor) {
   std::vector<std::byte> bytes;
   machine::detail::append(bytes, floor);
   storage.put_record(era_record, bytes);
+}
+
+/// The nodes that a forced recovery has given up.
+inline constexpr std::string_view lost_record = "lost";
+
+inline std::vector<node_id> lost_nodes(group_storage const& storage) {
+  auto nodes = decode<std::vector<node_id>>(storage.record(lost_record));
+  return nodes ? *std::move(nodes) : std::vector<node_id>{};
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -32,14 +32,27 @@ class rebalancer final : public control_task {
 
   void run(shard_map const& known) override {
     if (!node_.groups.leads(metadata_group) || is_proposing_) return;
-    if (!editor()) {
-      if (known.version == 1) propose(metadata::initialize{encode_map(known)});
-      return;
-    }
+    if (!editor()) return initialize(known);
     if (!editor()->is_balanced()) run_within(seconds(1));  // a node that fails frees its slots
     auto moves = plan(*editor());
     if (moves.empty()) return publish();
     propose(metadata::start_moves{editor()->map().version, std::move(moves)});
+  }
+
+  /// After a forced recovery, the group continues from the newest map of all survivors. Clients may
+  /// hold later versions, from the lost nodes.
+  void initialize(shard_map known) {
+    constexpr std::uint64_t skipped_versions = 1'000'000;
+    auto const is_lost = [this](map_node const& each) { return node_.is_lost(each.id); };
+    if (std::ranges::any_of(known.nodes, is_lost)) {
+      for (map_node const& each : known.nodes) {
+        if (!is_lost(each) && !node_.reaches(each.id)) return;
+      }
+      known.version += skipped_versions;
+    } else if (known.version != 1) {
+      return;
+    }
+    propose(metadata::initialize{encode_map(known)});
   }
 
   void propose(metadata::command const& request) {
@@ -60,18 +73,29 @@ class rebalancer final : public control_task {
   std::vector<metadata::planned_move> plan(map_editor const& state) const {
     shard_map const& map = state.map();
     std::size_t active = 0;
+    std::size_t doubtful = 0;  // without a majority in the map, but possibly recovered by force
     for (auto const& [group, each] : map.moves) {
-      if (node_.reaches(each.to) && has_quorum(map, group)) ++active;
+      if (node_.reaches(each.to)) ++(has_quorum(map, group) ? active : doubtful);
     }
     std::vector<metadata::planned_move> moves;
     // In reverse, so that the metadata group is repaired first.
     for (auto group = state.misplaced().rbegin(); group != state.misplaced().rend(); ++group) {
-      if (active + moves.size() >= max_moves_ || map.moves.size() + moves.size() >= max_map_moves)
-        break;
-      if (map.move_of(*group) != nullptr || !has_quorum(map, *group)) continue;
-      if (auto const chosen = next_move(state, *group)) moves.push_back(*chosen);
+      if (active >= max_moves_ || map.moves.size() + moves.size() >= max_map_moves) break;
+      if (map.move_of(*group) != nullptr) continue;
+      bool const is_sure = has_quorum(map, *group);
+      if (!is_sure && doubtful >= max_moves_) continue;
+      auto const chosen = next_move(state, *group);
+      if (!chosen || (!is_sure && !replaces_dead_replica(map, *chosen))) continue;
+      moves.push_back(*chosen);
+      ++(is_sure ? active : doubtful);
     }
     return moves;
+  }
+
+  bool replaces_dead_replica(shard_map const& map, metadata::planned_move const& planned) const {
+    return map.find(planned.from)->is_draining && !node_.reaches(planned.from) &&
+           std::ranges::any_of(map.row(planned.group),
+                               [this](node_id replica) { return node_.reaches(replica); });
   }
 
   bool has_quorum(shard_map const& map, group_id group) const {

@@ -68,21 +68,22 @@ class replica_mover final : public control_task {
     group_member const* const target = members->find(mine.move.to);
     if (target == nullptr || !target->votes()) {
       return mine.move.is_cancelled ? undo(group, mine, target)
-                                    : bring_in(group, mine.move, target);
+                                    : bring_in(group, mine.move, *members);
     }
     if (members->find(mine.move.from) == nullptr) return finish(group, false);
     if (node_of(mine.move.from) == node_.self) return hand_over(map, group, mine);
     change(group, {{mine.move.from, role_change::removed}});
   }
 
-  void bring_in(group_id group, replica_move const& moving, group_member const* learner) {
+  void bring_in(group_id group, replica_move const& moving, membership const& members) {
+    group_member const* const learner = members.find(moving.to);
     if (learner == nullptr) {
       change(group, {{moving.to, role_change::learner}});
       return;
     }
     if (learner->joining) return;
     if (SYNOD_MUTANT(move_promotes_before_catch_up, !is_ready(group, moving.to), false)) return;
-    if (node_of(moving.from) == node_.self) {
+    if (node_of(moving.from) == node_.self || members.find(moving.from) == nullptr) {
       change(group, {{moving.to, role_change::voter}});
     } else {  // in one joint change, so that a dead source never enlarges the quorum
       change(group, {{moving.to, role_change::voter}, {moving.from, role_change::removed}});

@@ -84,7 +84,8 @@ class running_node final : public shard_node, network_host, host_port {
         control_environment{self(), host_, network_.calls(), [this] { return network_.map(); },
                             [this](shard_map const& newer) { network_.offer_map(newer); },
                             [this](node_id peer) { return is_up(peer); },
-                            [this](std::string const& event) { report(event); }},
+                            [this](std::string const& event) { report(event); },
+                            [this](node_id peer) { return network_.is_lost(peer); }},
         options_.max_moves);
   }
   /// The network may be on the call stack, so it stops later.

@@ -108,6 +108,10 @@ class shard_machine {
     return {.shard = config_.shard, .shards = config_.shards, .index = at.index, .now = at.now};
   }
   std::uint64_t loaded_era() const noexcept { return loaded_era_; }
+  /// A load has already told the user's machine.
+  void era_began(context const& in, era const& begun) noexcept {
+    if (begun.floor != loaded_era_) user_.era_began(shifted(in), begun);
+  }
 
   bool awaits_restore() const noexcept { return config_.awaits_restore != 0 && !data_.is_used; }
 

@@ -105,6 +105,9 @@ class shard_state : public group_state {
   }
 
   std::size_t store_all_members(bool is_on) override { return machine_.store_all_members(is_on); }
+  void era_began(context const& in, era const& begun) noexcept override {
+    machine_.era_began(in, begun);
+  }
   void visit_limits(limit_visitor const& visit) override { machine_.visit_limits(visit); }
   /// Whatever ends a transaction is allowed, so that a full shard holds no locks.
   bool allowed_when_full(byte_view command) const override {

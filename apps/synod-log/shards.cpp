@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/synod-log/shards.hpp"
+
+#include <iostream>
+#include <span>
+#include <string_view>
+
+#include "apps/text/escape.hpp"
+#include "apps/tool/command_line.hpp"
+#include "apps/tool/era_flags.hpp"
+#include "synod/adapters/files/shared_log.hpp"
+#include "synod/adapters/random_bits.hpp"
+#include "synod/shard/detail/forced_recovery.hpp"
+#include "synod/text.hpp"
+
+namespace synod_log {
+namespace {
+
+using namespace synod::detail::sharding;
+
+std::string name_of(group_id group) {
+  return group == metadata_group ? "metadata" : std::to_string(group);
+}
+
+std::string members_of(synod::log_table const& log) {
+  auto const last = log.configuration_before({synod::max_index});
+  if (!last) return "none";
+  std::string text;
+  for (synod::group_member const& each : last->who.members) {
+    text += (text.empty() ? "" : " ") + std::to_string(node_of(each.node).value) +
+            (each.votes() ? "" : "(learner)");
+  }
+  return text;
+}
+
+void print_groups(char const* label, std::vector<group_id> const& groups) {
+  if (groups.empty()) return;
+  std::cout << label << ':';
+  for (group_id const group : groups) std::cout << ' ' << name_of(group);
+  std::cout << '\n';
+}
+
+}  // namespace
+
+bool is_sharded(synod::log_identity const& owner) {
+  return owner.cluster.ends_with(sharded_suffix);
+}
+
+shard_logs::shard_logs(synod::log_table& batches, std::string const& directory) {
+  if (std::string why; replay_batches(batches, stored_, why).code != synod::errc::ok)
+    throw tool::bad_input{directory + ": " + why};
+}
+
+void shard_logs::show(synod::log_identity const& owner, std::ostream& out) const {
+  out << ::text::escaped(to_text(owner)) << ", started " << stored_.node.boot_count.value
+      << " times\n";
+  if (auto const stored = stored_.node.records.find("map"); stored != stored_.node.records.end()) {
+    auto const map = decode_map(std::as_bytes(std::span{stored->second}));
+    if (!map) throw tool::bad_input{to_text(map.error())};
+    out << map->shards() << " shards with " << map->replicas << " replicas, map version "
+        << map->version << '\n';
+    for (map_node const& each : map->nodes) {
+      out << "node " << each.id.value << " at " << ::text::escaped(each.address)
+          << (each.is_draining ? ", draining\n" : "\n");
+    }
+  }
+  table::writer rows{out,
+                     table::format::text,
+                     {{"shard"}, {"term"}, {"snapshot"}, {"committed"}, {"last"}, {"members"}}};
+  for (auto const& [group, replica] : stored_.groups) {
+    if (!replica.contents) continue;
+    group_contents const& held = *replica.contents;
+    rows.row({name_of(group), synod::raft::term_and_vote::of(held.hard()).term.value,
+              held.snapshot().value_or(synod::snapshot_info{}).at.index.value, held.commit().value,
+              held.log().last().value, members_of(held.log())});
+  }
+  rows.end();
+}
+
+synod::log_table const& shard_logs::log_of(std::string const& name) const {
+  if (name.empty()) throw tool::bad_input{"the node is sharded; choose a log with --shard"};
+  for (auto const& [group, replica] : stored_.groups) {
+    if (replica.contents && name_of(group) == name) return replica.contents->log();
+  }
+  throw tool::bad_input{"--shard: this node has no replica of '" + name + "'"};
+}
+
+void recover_shards(std::string const& directory, synod::log_identity owner,
+                    std::string const& address, std::vector<std::uint32_t> const& lost,
+                    synod::era_options const& next_era) {
+  owner.cluster.resize(owner.cluster.size() - std::string_view{sharded_suffix}.size());
+  std::string why;
+  auto const storage = synod::adapters::open_shared_log(
+      directory, owner, {.entropy = synod::adapters::random_bits()}, why);
+  if (!storage) throw tool::bad_input{why};
+  recovery_request request{owner.node, address, {}, next_era};
+  for (std::uint32_t const node : lost) request.lost.push_back({node});
+  forced_recovery recovery{**storage, request};
+  if (auto const wrong = recovery.run()) throw tool::bad_input{directory + ": " + *wrong};
+
+  recovery_report const& report = recovery.report();
+  std::cout << "lost nodes, never to be started again:";
+  for (synod::node_id const node : report.lost) std::cout << ' ' << node.value;
+  std::cout << '\n';
+  print_groups("shards that this node now serves alone", report.forced);
+  print_groups("shards to recover on another survivor", report.elsewhere);
+  print_groups("shards without any replica", report.gone);
+  if (!report.forced.empty()) std::cout << tool::era_report(next_era) << '\n';
+}
+
+}  // namespace synod_log

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: BSL-1.0
+// The subcommands on the directory of a sharded node.
+#pragma once
+
+#include <cstdint>
+#include <ostream>
+#include <string>
+#include <vector>
+
+#include "synod/service/era_options.hpp"
+#include "synod/shard/log/log_replay.hpp"
+#include "synod/store/log_identity.hpp"
+
+namespace synod_log {
+
+bool is_sharded(synod::log_identity const& owner);
+
+/// The groups in a shared log. All members throw `tool::bad_input`.
+class shard_logs {
+ public:
+  /// Consumes the batches.
+  shard_logs(synod::log_table& batches, std::string const& directory);
+
+  void show(synod::log_identity const& owner, std::ostream& out) const;
+  /// `name` is a shard's number, or "metadata".
+  synod::log_table const& log_of(std::string const& name) const;
+
+ private:
+  synod::detail::sharding::log_replay stored_;
+};
+
+/// Throws `tool::bad_input`. `lost` is empty for all other nodes.
+void recover_shards(std::string const& directory, synod::log_identity owner,
+                    std::string const& address, std::vector<std::uint32_t> const& lost,
+                    synod::era_options const& next_era);
+
+}  // namespace synod_log

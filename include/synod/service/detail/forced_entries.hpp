@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: BSL-1.0
+// Appends the entries of a forced recovery to the log of a stopped replica.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <optional>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/ids.hpp"
+#include "synod/base/protocol_version.hpp"
+#include "synod/consensus/log.hpp"
+#include "synod/consensus/log_protocol.hpp"
+#include "synod/consensus/payload.hpp"
+#include "synod/machine/session_nodes.hpp"
+#include "synod/quorum/membership.hpp"
+#include "synod/store/log_store.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+template <class Log>
+class forced_entries {
+ public:
+  /// `fresh` must be a new ballot: the lost replicas may have other entries at these indexes.
+  forced_entries(Log& log, recovered_log const& held, entered_ballot const& fresh)
+      : log_(log),
+        fresh_(fresh),
+        end_(held.runs.empty() ? held.base.index : held.runs.back().last),
+        number_{held.life, 0} {}
+
+  log_index end() const noexcept { return end_; }
+
+  void add_command(auto const& command) {
+    auto const framed = machine::framed_command(command);
+    append(entry_kind::payload, {}, {framed, 1});
+  }
+  /// Call it first, so that an interrupted recovery cannot leave a single node without a new era.
+  void begin_era(std::uint64_t floor) {
+    add_command(machine::session_protocol{history_version});
+    add_command(machine::detail::session_era{floor});
+  }
+  void set_members(membership const& who) { append(entry_kind::configuration, who, {}); }
+
+ private:
+  void append(entry_kind kind, std::optional<membership> const& who, payload bytes) {
+    end_ = next(end_);
+    ++number_.sequence;
+    log_batch batch;
+    batch.hard = fresh_.hard;
+    batch.entries = entry_run{{end_, fresh_.ballot}, end_, kind};
+    batch.who = who;
+    log_.write(batch, bytes, number_);
+  }
+
+  Log& log_;
+  entered_ballot fresh_;
+  log_index end_;
+  write_id number_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: BSL-1.0
+// Forced recovery of sharded nodes.
+#include "synod/shard/detail/forced_recovery.hpp"
+#include "tests/shard/blob_rig.hpp"
+
+// NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
+namespace net_test {
+using namespace ::net_test;  // a unity build nests this file in another namespace
+namespace {
+
+struct recovery_rig : blob_rig {
+  recovery_rig() {
+    start({1, 2, 3});
+    for (std::uint32_t shard = 0; shard < shards; ++shard)
+      REQUIRE(put(key(shard), 10 + shard) == call_status::done);
+    world.pass(seconds(1));
+  }
+
+  /// Stops the node, and returns the error.
+  std::string recover(std::size_t id, std::vector<node_id> lost = {}, era_options next_era = {}) {
+    kill(id);
+    forced_recovery recovery{*hosts[id].disk,
+                             {{id}, "h:1" + std::to_string(id), std::move(lost), next_era}};
+    std::string wrong = recovery.run().value_or("");
+    report = recovery.report();
+    return wrong;
+  }
+  void add_fourth_node() {
+    start({4});
+    REQUIRE(admin().add_node("4=h:14").done());
+    REQUIRE(admin().wait_until_balanced({seconds(60)}).done());
+    world.pass(seconds(2));
+  }
+  void replace(std::size_t lost, std::size_t id) {
+    std::string const entry = std::to_string(id) + "=h:1" + std::to_string(id);
+    hosts[id].options = hosts[4].options;
+    hosts[id].options.id = id;
+    hosts[id].options.peers = "1=h:11," + entry;
+    hosts[id].options.clients = "h:2" + std::to_string(id);
+    hosts[id].make_state = shard_factory<blobs>();
+    wipe(id);
+    start({id});
+    REQUIRE(admin().replace_node(lost, entry).done());
+  }
+  void check_data() {
+    for (std::uint32_t shard = 0; shard < shards; ++shard) {
+      CHECK(size_of(key(shard)) == 10 + shard);
+      CHECK(put(key(shard, "new"), 1) == call_status::done);
+    }
+  }
+
+  recovery_report report;
+};
+
+TEST_CASE_METHOD(recovery_rig, "shard recovery: one survivor serves, and the cluster grows again",
+                 "[shard_recovery_begins_no_era]") {
+  wipe(2);
+  wipe(3);
+  REQUIRE(recover(1, {}, {.floor = 1'000'000}) == "");
+  CHECK(report.forced.size() == shards + 1);
+  REQUIRE(recover(1, {}, {.floor = 2'000'000}) == "");
+  CHECK(report.forced.empty());
+  start({1});
+  CHECK(node(1).unready() == "");
+  check_data();
+  CHECK(service.call(key(0), get_era{}).value() == 1'000'000);
+
+  replace(2, 5);
+  replace(3, 6);
+  REQUIRE(admin().wait_until_balanced({seconds(60)}).done());
+  CHECK(admin().status()->nodes.size() == 3);
+  kill(1);
+  check_data();
+  CHECK(!has_reported("diverged"));
+}
+
+TEST_CASE_METHOD(recovery_rig, "shard recovery: lost nodes that return stop",
+                 "[mesh_admits_lost_node]") {
+  kill(2);
+  kill(3);
+  REQUIRE(recover(1) == "");
+  start({1, 2, 3});
+  CHECK(has_failed(2, "a forced recovery has given up node 2"));
+  CHECK(has_failed(3, "a forced recovery has given up node 3"));
+  CHECK(!has_failed(1));
+  check_data();
+}
+
+TEST_CASE_METHOD(recovery_rig, "shard recovery: forces only the shards without a majority") {
+  add_fourth_node();
+  shard_map const map = *network(1).map();
+  wipe(2);
+  wipe(3);
+  std::vector<group_id> forced;
+  for (std::size_t const id : {1U, 4U}) {
+    REQUIRE(recover(id, {{2}, {3}}) == "");
+    CHECK(report.gone.empty());
+    forced.insert(forced.end(), report.forced.begin(), report.forced.end());
+  }
+  map.for_each_group([&](group_id group) {
+    bool const had_both =
+        map.replica_on(group, {2}) != node_id{} && map.replica_on(group, {3}) != node_id{};
+    CHECK(std::ranges::count(forced, group) == (had_both ? 1 : 0));
+  });
+  CHECK(!forced.empty());
+  CHECK(forced.size() <= shards);
+  start({1, 4});
+  check_data();
+
+  replace(2, 5);
+  REQUIRE(admin().drain_node(3).done());
+  REQUIRE(admin().wait_until_balanced({seconds(60)}).done());
+  kill(4);
+  check_data();
+}
+
+TEST_CASE_METHOD(recovery_rig, "shard recovery: a rejected request changes nothing") {
+  add_fourth_node();
+  CHECK(recover(1, {{1}}) == "node 1 is this node, so it cannot be lost");
+  CHECK(recover(1, {{7}}) == "the cluster has no node 7");
+  CHECK(recover(1).starts_with("this node has no replica of"));
+  CHECK(recover(1, {{2}, {3}}, {.is_enabled = false}) == "a sharded service always begins an era");
+  CHECK(recover(1, {{2}, {3}}, {.floor = 1}) != "");
+  start({1});
+  CHECK(network(1).is_up({2}));
+  CHECK(!has_failed(2));
+  check_data();
+}
+
+}  // namespace
+}  // namespace net_test
+// NOLINTEND(bugprone-chained-comparison)
