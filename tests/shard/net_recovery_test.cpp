@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Forced recovery of sharded nodes.
+// Forced recovery of sharded nodes, and changes of their addresses.
 #include "synod/shard/detail/forced_recovery.hpp"
 #include "tests/shard/blob_rig.hpp"
 
@@ -124,6 +124,25 @@ TEST_CASE_METHOD(recovery_rig, "shard recovery: a rejected request changes nothi
   start({1});
   CHECK(network(1).is_up({2}));
   CHECK(!has_failed(2));
+  check_data();
+}
+
+TEST_CASE_METHOD(recovery_rig, "set_address: two moved nodes find each other through the map") {
+  CHECK(admin().set_address(7, "h:32").status() == call_status::not_found);
+  CHECK(admin().set_address(2, "h:13").status() == call_status::already_exists);
+  for (char const* const bad : {"", "h", "h:0", "h:32/zone=a", "h:32,4=h:14"})
+    CHECK(admin().set_address(2, bad).status() == call_status::invalid_argument);
+
+  hosts[2].options.peers = "1=h:11,2=h:32,3=h:13";
+  hosts[3].options.peers = "1=h:11,2=h:12,3=h:33";
+  kill(3);
+  start({2, 3});
+  CHECK(!network(2).is_up({3}));
+  REQUIRE(admin().set_address(2, "h:32").done());
+  REQUIRE(admin().set_address(3, "h:33").done());
+  CHECK(admin().status()->nodes[2].address == "h:33");
+  world.pass(seconds(5));
+  kill(1);
   check_data();
 }
 

@@ -63,6 +63,18 @@ class shard_admin {
     return replace_node(id, entry, {}, std::forward<Token>(token));
   }
 
+  /// Tells all nodes where a node listens for peers from now on: "10.0.0.9:7379".
+  template <class Token = use_blocking>
+  auto set_address(std::uint64_t id, std::string_view address, call_options const& options = {},
+                   Token&& token = {}) const {
+    return change(detail::sharding::metadata::set_address{{id}, std::string{address}}, options,
+                  std::forward<Token>(token));
+  }
+  template <detail::sharding::admin_token Token>
+  auto set_address(std::uint64_t id, std::string_view address, Token&& token) const {
+    return set_address(id, address, {}, std::forward<Token>(token));
+  }
+
   /// Yields a `reply<cluster_status>`.
   template <class Token = use_blocking>
   auto status(call_options const& options = {}, Token&& token = {}) const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <utility>
+#include <variant>
 
 #include "synod/base/abi.hpp"
 #include "synod/shard/cluster_status.hpp"
@@ -54,14 +55,15 @@ class admin_request {
   admin_request(shard_calls& calls, call_options options)
       : calls_(&calls), options_(std::move(options)), started_(calls.clock().now()) {}
 
-  /// Waits for the map first, because a new cluster has none for a moment.
   void change(command const& request, completion<void> const& then) const {
-    ask(await_map{},
-        [self = *this, bytes = command_bytes(request), then](call_status ready, byte_view) {
-          if (ready != call_status::done) return then(ready);
-          self.send(delivery::exactly_once, bytes,
-                    [then](call_status status, byte_view) { then(status); });
-        });
+    if (!std::holds_alternative<set_address>(request)) return propose(request, then);
+    // Older replicas would not apply it.
+    ask(read_health{}, [self = *this, request, then](call_status found, byte_view bytes) {
+      if (found != call_status::done) return then(found);
+      auto const health = synod::decode<std::pair<bool, cluster_health>>(bytes);
+      if (!health || !health->second.is_upgraded) return then(call_status::not_understood);
+      self.propose(request, then);
+    });
   }
   void report(completion<cluster_status> const& then) const {
     ask(read_health{}, [self = *this, then](call_status found, byte_view bytes) {
@@ -80,6 +82,15 @@ class admin_request {
   }
 
  private:
+  /// Waits for the map first, because a new cluster has none for a moment.
+  void propose(command const& request, completion<void> const& then) const {
+    ask(await_map{},
+        [self = *this, bytes = command_bytes(request), then](call_status ready, byte_view) {
+          if (ready != call_status::done) return then(ready);
+          self.send(delivery::exactly_once, bytes,
+                    [then](call_status status, byte_view) { then(status); });
+        });
+  }
   void ask(query const& request, shard_calls::response_handler const& then) const {
     calls_->post(options_, [self = *this, request, then](call_status ready) {
       if (ready != call_status::done) return then(ready, {});

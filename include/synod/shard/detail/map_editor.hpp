@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -68,6 +69,20 @@ class map_editor {
     std::vector<map_node> nodes = map_.nodes;
     nodes[map_.index_of(request.node)].is_draining = true;
     return set_nodes(std::move(nodes));
+  }
+  call_status apply(metadata::set_address const& request) {
+    if (map_.find(request.node) == nullptr) return call_status::not_found;
+    map_node moved;
+    if (request.address.find('/') != std::string::npos ||
+        parse_node(std::to_string(request.node.value) + "=" + request.address, moved))
+      return call_status::invalid_argument;
+    for (map_node const& other : map_.nodes) {
+      if (other.id != moved.id && !other.is_draining && other.address == moved.address)
+        return call_status::already_exists;
+    }
+    std::string& address = map_.nodes[map_.index_of(moved.id)].address;
+    if (std::exchange(address, moved.address) != moved.address) ++map_.version;
+    return call_status::done;
   }
   call_status apply(metadata::start_moves const& request) {
     if (request.version != map_.version) return call_status::conflict;

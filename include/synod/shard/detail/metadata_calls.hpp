@@ -45,9 +45,14 @@ struct finish_move {
   node_id replica;
   bool was_undone = false;
 };
+/// From `history_version` on.
+struct set_address {
+  node_id node;
+  std::string address;
+};
 /// Stored in the log: add alternatives at the end. Repeating a command changes nothing.
-using command =
-    std::variant<initialize, add_node, drain_node, replace_node, start_moves, finish_move>;
+using command = std::variant<initialize, add_node, drain_node, replace_node, start_moves,
+                             finish_move, set_address>;
 
 struct await_map {
   bool until_balanced = false;

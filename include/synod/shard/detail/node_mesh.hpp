@@ -53,7 +53,7 @@ class node_mesh final : private adapters::detail::link_events {
     return network_->listen(at);
   }
 
-  /// Addresses in `configured` override those in the map.
+  /// Addresses in `configured` override those in the map, until the map changes them.
   void start(std::vector<map_node> const& configured, std::string client_address) {
     client_address_ = std::move(client_address);
     network_->start_accepting();
@@ -65,7 +65,10 @@ class node_mesh final : private adapters::detail::link_events {
   void follow_map() {
     shard_map const* const map = identity_.map();
     if (map == nullptr) return;
-    for (map_node const& each : map->nodes) add_peer(each);
+    for (map_node const& each : map->nodes) {
+      add_peer(each);
+      follow_address(each);
+    }
     for (node_id const id : map->removed) remove_peer(id);
   }
 
@@ -137,6 +140,7 @@ class node_mesh final : private adapters::detail::link_events {
           redial(mesh.node_, [&mesh, id] { mesh.dial(id); }) {}
 
     adapters::peer_address address;
+    std::string mapped_address;  // as in the last map
     adapters::redial_pause pause;
     adapters::detail::cluster_node::alarm redial;
     connection_ptr current;
@@ -151,6 +155,15 @@ class node_mesh final : private adapters::detail::link_events {
     // At bootstrap, a head start for the lower ID avoids most duplicate connections.
     bool const yields = added.id < identity_.self() && !identity_.ledger().disks.contains(added.id);
     peer.redial.set(node_.now() + (yields ? peer.pause.next() : duration{}));
+  }
+
+  void follow_address(map_node const& mapped) {
+    auto const found = peers_.find(mapped.id);
+    if (found == peers_.end()) return;
+    std::string const before = std::exchange(found->second.mapped_address, mapped.address);
+    if (before.empty() || before == mapped.address) return;
+    if (auto const address = adapters::parse_peer_address(mapped.address))
+      found->second.address = *address;
   }
 
   void remove_peer(node_id id) {
