@@ -592,6 +592,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/group_space.hpp
   synod/shard/detail/group_state.hpp
   synod/shard/detail/group_storage.hpp
+  synod/shard/detail/group_timers.hpp
   synod/shard/detail/host_port.hpp
   synod/shard/detail/hosted_group.hpp
   synod/shard/detail/ids.hpp

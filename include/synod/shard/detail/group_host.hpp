@@ -11,7 +11,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <queue>
 #include <span>
 #include <string>
 #include <string_view>
@@ -20,12 +19,13 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/cluster_node.hpp"
-#include "synod/shard/detail/group_checker.hpp"
 #include "synod/node/detail/disk_watch.hpp"
+#include "synod/shard/detail/group_checker.hpp"
 #include "synod/shard/detail/group_compactor.hpp"
 #include "synod/shard/detail/group_reports.hpp"
 #include "synod/shard/detail/group_space.hpp"
 #include "synod/shard/detail/group_storage.hpp"
+#include "synod/shard/detail/group_timers.hpp"
 #include "synod/shard/detail/host_port.hpp"
 #include "synod/shard/detail/snapshot_transfers.hpp"
 #include "synod/shard/options.hpp"
@@ -211,7 +211,7 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
   }
 
  private:
-  static constexpr instant never{UINT64_MAX};
+  static constexpr instant never = group_timers::never;
   static constexpr std::size_t max_proposal_bytes = std::size_t{2} << 20;
 
   struct slot : hosted_group {
@@ -224,7 +224,6 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
     ballot led_term;
     std::optional<std::uint64_t> checked_era;
   };
-  using timer = std::pair<instant, group_id>;
 
   /// The metadata group wraps around to 0.
   static std::size_t index_of(group_id id) noexcept { return group_id{id + 1}; }
@@ -358,29 +357,12 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
   }
 
   void fire_timers(instant now) {
-    if (timers_.empty() || now < timers_held_until_) return;
-    // After a stall, read what the peers have sent before timing them out.
-    bool const was_held = std::exchange(timers_held_until_, {}) != instant{};
-    if (!was_held && (now - timers_.top().first).ns > 3 * heartbeat().ns) {
-      timers_held_until_ = now + duration{heartbeat().ns / 4};
-      return;
-    }
-    for (; !timers_.empty() && timers_.top().first <= now; timers_.pop()) {
-      slot* const group = find(timers_.top().second);
-      if (group == nullptr || group->timer != timers_.top().first) continue;
+    timers_.fire(now, [&](group_id id, instant due) {
+      slot* const group = find(id);
+      if (group == nullptr || group->timer != due) return;
       group->timer = never;
       touch(*group).on_timer(now);
-    }
-  }
-  /// Distant deadlines are rounded up, so that the heartbeats of many groups share a batch.
-  void set_timer(slot& group, instant now) {
-    if (SYNOD_MUTANT(sleep_stops_replicated_time, false, group.is_asleep())) return;
-    instant due = std::max(now, group.replica().next_deadline().value_or(never));
-    std::uint64_t const grain = heartbeat().ns / 10 + 1;
-    if ((due - now).ns > 5 * grain) due = due + duration{grain - due.ns % grain};
-    if (due >= group.timer) return;
-    group.timer = due;
-    timers_.emplace(due, group.id());
+    });
   }
 
   void settle(slot& group, instant now) {
@@ -397,7 +379,8 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
     space_.update(group, now);
     checker_.update(group, now);
     transfers_.retain(id, [&](node_id to) { return group.sends_snapshot_to(to); });
-    set_timer(group, now);
+    if (SYNOD_MUTANT(sleep_stops_replicated_time, true, !group.is_asleep()))
+      timers_.set(id, group.timer, group.replica().next_deadline().value_or(never), now);
     if (group.known_applied != group.replica().applied() || group.led_term != term_led_by(group))
       changed_.push_back(id);
   }
@@ -456,8 +439,7 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
   void schedule(instant now) {
     instant due = std::min(
         {storage_.next_completion().value_or(never), compactor_.next_turn(now).value_or(never),
-         space_.next_turn().value_or(never), checker_.next_turn().value_or(never)});
-    if (!timers_.empty()) due = std::min(due, std::max(timers_.top().first, timers_held_until_));
+         space_.next_turn().value_or(never), checker_.next_turn().value_or(never), timers_.next()});
     if (storage_.failure().code != errc::ok) due = now;
     if (due != never) turn_.set(due);
   }
@@ -490,8 +472,7 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
   std::vector<group_id> progressed_;
   std::vector<group_id> touched_;
   std::vector<group_id> changed_;
-  std::priority_queue<timer, std::vector<timer>, std::greater<>> timers_;
-  instant timers_held_until_;
+  group_timers timers_{heartbeat()};
   group_compactor compactor_;
   group_space space_{
       options_, storage_, compactor_,

@@ -136,7 +136,10 @@ class shard_machine {
       return one.value;
     });
   }
-  std::size_t store_all_members(bool is_on) { return user_.store_all_members(is_on); }
+  std::size_t store_all_members(bool is_on) {
+    if (staged_) staged_->user.store_all_members(is_on);
+    return user_.store_all_members(is_on);
+  }
 
   std::size_t apply(context const& in, byte_view command, std::span<std::byte> out) {
     if (awaits_restore()) return write_status(call_status::shard_unavailable, out);

@@ -84,13 +84,10 @@ template <class Call>
     "synod::prepare_result<T>: synod::accept_with(response), or synod::call_status::aborted")]]
 void prepare_accepts_implicitly() {}
 
-// A warning even with -Werror and, for g++, if synod is in a system include directory.
+// Only a warning, even with -Werror.
 #if defined(__GNUC__)
 #pragma GCC diagnostic push
 #pragma GCC diagnostic warning "-Wdeprecated-declarations"
-#if !defined(__clang__)
-#pragma GCC diagnostic warning "-Wsystem-headers"
-#endif
 #endif
 /// A `fallible` response is trusted if the command's `apply` also reports failures by status.
 template <class Machine, class Call, class Returned>
