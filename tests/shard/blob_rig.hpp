@@ -7,7 +7,6 @@
 #include <map>
 #include <string>
 
-#include "synod/shard/shard_admin.hpp"
 #include "tests/shard/net_rig.hpp"
 
 namespace net_test {
@@ -51,8 +50,8 @@ struct blobs {
 };
 
 struct blob_rig : net_rig {
-  struct caller final : sharded<blobs>, shard_admin {
-    explicit caller(shard_calls& to) : sharded(to), shard_admin(to) {}
+  struct caller final : sharded<blobs> {
+    explicit caller(shard_calls& to) : sharded(to) {}
   };
 
   explicit blob_rig(std::uint32_t replicas = 3) : net_rig(replicas) {
