@@ -305,14 +305,14 @@ TEST_CASE("an idle shared log returns the space of erased groups, and can use it
   appender kept(*storage, 0);
   for (int i = 0; i < 4; ++i) kept.append(5000, {static_cast<std::uint64_t>(i + 1)});
   std::size_t files = 0;
-  for (int round = 0; round < 3; ++round) {
+  for (int round = 0; round < 10; ++round) {
     appender leaving(*storage, 1);
     for (int i = 0; i < 100; ++i) {
       leaving.append(7000);
       REQUIRE(storage->sync().code == errc::ok);
     }
     CHECK(used() > 700'000);
-    if (round == 0) files = disk.files.size();
+    if (round == 2) files = disk.files.size();
     storage->erase(1);
     for (int i = 0; i < 20; ++i) REQUIRE(storage->sync().code == errc::ok);
     std::size_t const operations = disk.history.size();

@@ -73,6 +73,7 @@ TEST_CASE_METHOD(blob_rig, "shard reserve: overwrites never fill a small disk",
   for (std::uint32_t i = 0; i < 100; ++i) {
     REQUIRE(put(key(i % shards), 400'000) == call_status::done);
     REQUIRE(hosts[1].disk->available_bytes().value_or(0) > 8 * mib);
+    world.pass(milliseconds(20));
   }
 }
 

@@ -170,7 +170,8 @@ TEST_CASE("sharded tcp: status pages") {
   CHECK(eventually([&] { return mentions(http_get(address, "/metrics"), "{shard=\"7\"}"); }));
   CHECK(eventually([&] { return mentions(bank[1].metrics_text(), "synod_map_version 1"); }));
   bank[2].stop();
-  CHECK(eventually([&] { return mentions(http_get(address, "/readyz"), "no other node"); }));
+  CHECK(eventually(
+      [&] { return mentions(http_get(address, "/readyz"), "not connected to a majority"); }));
 }
 
 TEST_CASE("sharded tcp: in the caller's loop, a callback may throw or destroy the service") {
