@@ -145,9 +145,13 @@ class seeded_run final : private state_observer {
                  ? ""
                  : "the map has the wrong nodes";
     };
+    // A command on a dead connection is rightly `unknown` if a clock jump has ended its session.
+    auto const links_are_live = [this, until = world_.now() + duration{2 * client_silence.ns}] {
+      return world_.now() < until ? "a client may not have noticed a power loss" : "";
+    };
     return oracle_.await(seconds(60), calls_end) && oracle_.await_rest(seconds(60)) &&
            oracle_.expect_done("wait_until_balanced", 1, balance) &&
-           oracle_.await(seconds(1), members_match) &&
+           oracle_.await(seconds(1), members_match) && oracle_.await(seconds(5), links_are_live) &&
            oracle_.expect_deposits("after healing", work_, admin_);
   }
 
