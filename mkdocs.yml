@@ -128,6 +128,7 @@ nav:
           - decisions/0026-a-participant-decides-a-transaction.md
           - decisions/0027-definitions-are-separate-files.md
           - decisions/0028-history-includes-its-start.md
+          - decisions/0029-shards-recover-from-one-replica.md
 
 theme:
   name: material
