@@ -15,6 +15,10 @@ struct put_blob {
   std::string key;
   std::string value;
 };
+struct fill_blob {
+  std::string key;
+  std::uint32_t bytes = 0;
+};
 struct erase_blob {
   static constexpr bool allowed_when_full = true;
   std::string key;
@@ -26,7 +30,7 @@ struct store_host_name {};
 struct get_era {};
 
 struct blobs {
-  using calls = synod::calls<put_blob, erase_blob, blob_size, store_host_name, get_era>;
+  using calls = synod::calls<put_blob, erase_blob, blob_size, store_host_name, get_era, fill_blob>;
   /// Each `store_host_name` that any replica applies takes the next one, if there is one.
   static inline std::deque<std::string> host_names;
 
@@ -34,6 +38,7 @@ struct blobs {
   std::uint64_t era_floors = 0;  ///< their sum
 
   void apply(put_blob const& p) { held[p.key] = p.value; }
+  void apply(fill_blob const& f) { held[f.key].assign(f.bytes, 'x'); }
   void apply(erase_blob const& e) { held.erase(e.key); }
   void apply(store_host_name const&) {
     held["host"] = host_names.empty() ? "" : host_names.front();

@@ -327,10 +327,10 @@ TEST_CASE_METHOD(store_rig, "sharded restore: clients cannot use the shards that
   CHECK(db.get("a").not_done());
   CHECK(synod::set_limit(service, "store.max_depth", 3).status() ==
         call_status::limit_out_of_range);
-  CHECK(db.transact([](co::transaction& tx) {
-            for (std::uint32_t shard = 0; shard < shards; ++shard)
-              tx.put(fake_store::key(shard), "early");
-          }).not_done());
+  auto const write_all = [](co::transaction& tx) {
+    for (std::uint32_t shard = 0; shard < shards; ++shard) tx.put(fake_store::key(shard), "early");
+  };
+  CHECK(db.transact(write_all).not_done());
   if (GENERATE(false, true)) {
     REQUIRE(restore_error().empty());
     CHECK(db.get("a")->value().value == "kept");

@@ -112,6 +112,19 @@ TEST_CASE_METHOD(backup_rig, "staged restore: survives a restart of all nodes be
   CHECK(!has_reported("diverged"));
 }
 
+TEST_CASE_METHOD(backup_rig, "staged restore: takes shards that are above their quota") {
+  start({1, 2, 3});
+  for (int i = 0; i < 10; ++i)
+    REQUIRE(put(key(0, std::to_string(i)), 400'000) == call_status::done);
+  backup(service, file);
+  for (auto& [id, each] : hosts) each.options.quota_bytes = 1'000'000;
+  start_empty();
+  restore(service, file);
+  CHECK(size_of(key(0, "9")) == 400'000);
+  world.pass(seconds(15));
+  CHECK(put(key(0), 10) == call_status::over_quota);
+}
+
 TEST_CASE("partial backup: saves the healthy shards only on request") {
   backup_rig rig{1};
   rig.start({1, 2, 3});

@@ -106,6 +106,7 @@ TEST_CASE_METHOD(recovery_rig, "shard recovery: forces only the shards without a
   CHECK(forced.size() <= shards);
   start({1, 4});
   check_data();
+  for (std::size_t const id : {1U, 4U}) CHECK(metric(id, "shards_without_majority") == 0);
 
   replace(2, 5);
   REQUIRE(admin().drain_node(3).done());

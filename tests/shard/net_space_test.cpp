@@ -40,6 +40,19 @@ TEST_CASE_METHOD(blob_rig, "shard quota: a full shard accepts deletes, and limit
   CHECK(node(1).groups().is_asleep(0));
 }
 
+TEST_CASE_METHOD(blob_rig, "shard quota: notices small commands that add much") {
+  for (auto& [id, each] : hosts) each.options.quota_bytes = 2 * mib;
+  start({1, 2, 3});
+  std::uint32_t accepted = 0;
+  for (; accepted < 100; ++accepted) {
+    std::string const name = key(0, std::to_string(accepted));
+    if (service.call(name, fill_blob{name, 200'000}).status() == call_status::over_quota) break;
+    world.pass(milliseconds(10));
+  }
+  CHECK(accepted >= 10);
+  CHECK(accepted <= 30);
+}
+
 TEST_CASE_METHOD(blob_rig,
                  "shard reserve: any member's full disk rejects growth, until it has room") {
   start({1, 2, 3});

@@ -59,7 +59,9 @@ class group_space {
     std::uint64_t disk_room = space_rules::ample;
     for (group_member const& member : group.members().members)
       disk_room = std::min(disk_room, headroom_of(node_of(member.node)));
-    std::uint64_t const quota_room = quota_room_of(used);
+    // The backup of a full shard is above the quota.
+    std::uint64_t const quota_room =
+        group.state().is_restoring() ? space_rules::unlimited : quota_room_of(used);
     auto const verdict = [&](std::uint64_t bytes) {
       return space_rules::verdict(space_rules::minus(quota_room, used.in_flight),
                                   space_rules::minus(disk_room, in_flight_bytes_), bytes);
@@ -102,6 +104,7 @@ class group_space {
     unsaved_bytes_ += used.state.unsaved;
     used.state.is_being_sent = group.replica().core().sends_snapshot();
     if (quota_ != 0 || slack_ == 0) review(group.id(), used, now);
+    if (quota_ != 0 && has_outgrown_its_log(group, used, now)) compactor_.request(group.id());
   }
   void forget(group_id id) {
     auto const found = groups_.find(id);
@@ -151,10 +154,12 @@ class group_space {
 
  private:
   static constexpr duration review_interval = milliseconds(500);
+  static constexpr std::uint64_t max_probed_bytes = 8 * space_rules::mib;
 
   struct usage {
     space_rules::saved_state state;
     log_index saved_index;
+    instant probe_at;
     std::uint64_t in_flight = 0;
   };
 
@@ -175,6 +180,16 @@ class group_space {
     if (used.state.bytes != 0) sizes_.erase(sizes_.find(used.state.bytes));
     if (bytes != 0) sizes_.insert(bytes);
     state_bytes_ += bytes - std::exchange(used.state.bytes, bytes);
+  }
+  /// Whether small commands have added much to a small state. A node probes at most 50 MB a second.
+  bool has_outgrown_its_log(hosted_group const& group, usage& used, instant now) {
+    std::uint64_t const expected = used.state.bytes + used.state.unsaved;
+    if (used.state.unsaved == 0 || used.state.is_being_sent || expected > max_probed_bytes ||
+        now < std::max(used.probe_at, probe_at_))
+      return false;
+    used.probe_at = now + space_rules::update_interval;
+    probe_at_ = now + duration{20 * expected};
+    return !group.state().saves_within(2 * expected + space_rules::mib / 2);
   }
   /// For free space, or for a snapshot that time makes due.
   bool is_waiting() const noexcept { return slack_ == 0 || (quota_ != 0 && unsaved_bytes_ != 0); }
@@ -250,6 +265,7 @@ class group_space {
   std::uint64_t headroom_ = space_rules::ample;
   instant measure_at_;
   instant review_at_;
+  instant probe_at_;
   std::uint64_t quota_rejections_ = 0;
   std::uint64_t disk_rejections_ = 0;
 };

@@ -51,6 +51,8 @@ class group_state {
   /// Only for an initial state.
   virtual void configure(transaction_limits const&, bool /*for_restore*/) {}
   virtual bool awaits_restore() const noexcept { return false; }
+  /// Whether it has received part of a backup, and no command.
+  virtual bool is_restoring() const noexcept { return false; }
   /// The era floor of the backup that this object has loaded, or 0. Snapshots omit it.
   virtual std::uint64_t loaded_era() const noexcept { return 0; }
 };

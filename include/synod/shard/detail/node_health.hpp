@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
@@ -32,7 +33,7 @@ class node_health {
       if (host.is_disk_full(each.id)) seen_.full.push_back(each.id);
     }
     for (group_id shard = 0; shard < map_.shards(); ++shard) {
-      if (!has_majority(map_, shard, is_up) && !host.has_quorum(shard))
+      if (!has_majority(map_, shard, is_up) && !host.has_quorum(shard) && !is_recovered(shard))
         seen_.unavailable.push_back(shard);
     }
   }
@@ -74,6 +75,13 @@ class node_health {
   }
 
  private:
+  /// By force, on the one replica that was not lost.
+  bool is_recovered(group_id shard) const {
+    std::vector<node_id> survivors = map_.nodes_of(shard);
+    std::erase_if(survivors, [this](node_id node) { return network_.is_lost(node); });
+    return survivors.size() == 1 && map_.replicas > 1 && network_.is_up(survivors.front());
+  }
+
   node_network const& network_;
   group_host const& host_;
   shard_map const& map_;

@@ -82,7 +82,8 @@ inline std::optional<shard_map> initial_map(std::vector<map_node> nodes, std::ui
   if (!table) {
     std::string const what = table.status() == call_status::too_few_zones ? "zones" : "nodes";
     return reject("peers: too few " + what + " for " + std::to_string(replicas) +
-                  " replicas; add " + what + " or lower `replicas`");
+                  " replicas; add " + what +
+                  " or lower `replicas`, or set `joins` to enter a running cluster");
   }
   shard_map map;
   map.replicas = replicas;

@@ -127,6 +127,9 @@ class shard_state : public group_state {
     machine_.configure(limits, for_restore);
   }
   bool awaits_restore() const noexcept override { return machine_.awaits_restore(); }
+  bool is_restoring() const noexcept override {
+    return !machine_.data().is_used && !machine_.data().images.empty();
+  }
   std::uint64_t loaded_era() const noexcept override { return machine_.loaded_era(); }
 
   error halted() const noexcept override { return machine_.user().halted(); }
