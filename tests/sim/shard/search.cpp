@@ -36,7 +36,7 @@ constexpr char const* mutants[] = {
     "txn_forgets_outcome_early", "txn_resolve_does_not_fence",  "txn_commits_without_record",
     "txn_skips_read_validation", "txn_unknown_is_aborted",      "txn_snapshot_drops_locks",
     "txn_expiry_ignores_locks",  "sleep_stops_replicated_time", "follower_deletes_unknown_replica",
-    "move_reuses_generation",    "shard_initial_state_is_local"};
+    "move_reuses_generation",    "tombstone_is_ignored",        "shard_initial_state_is_local"};
 
 std::vector<std::string> required_coverage() {
   std::vector<std::string> all{"change: add",
@@ -136,7 +136,7 @@ std::vector<script> scripts() {
           {"delayed moves",
            &scripted_run::delay_moves,
            patient,
-           {"move_promotes_before_catch_up", "tombstone_is_ignored"},
+           {"move_promotes_before_catch_up"},
            12}};
 }
 bool scripts_find_mutants() {
