@@ -414,7 +414,8 @@ class typed_machine {
     auto const known = known_versions();
     for (std::size_t list = 0; list < lists; ++list) {
       std::size_t count = stores_all_members_ ? known[list].state.members.size() : 0;
-      if (has_agreed()) count = std::min(count, agreed(list).in_force.state.members.size());
+      std::size_t const limit = has_agreed() ? agreed(list).in_force.state.members.size() : count;
+      if (limit < count) count = limit;
       stored_members_[list] = static_cast<std::uint8_t>(count);
     }
   }

@@ -2,6 +2,8 @@
 // Forced recovery: a group has lost the disks of a majority, and one node goes on alone.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -99,3 +101,5 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Unary calls: sends them to the selected member, and repeats them only where that is safe.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -163,3 +165,5 @@ class call_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::etcd
+
+#include "synod/base/detail/restore_macros.inc"

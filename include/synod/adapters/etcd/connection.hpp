@@ -2,6 +2,8 @@
 // The state that an `etcd_client` shares with its handles.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <memory>
 #include <string>
 #include <type_traits>
@@ -114,3 +116,5 @@ class connection final : private member_selector::observer {
 using connection_ptr = std::shared_ptr<connection>;
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::etcd
+
+#include "synod/base/detail/restore_macros.inc"

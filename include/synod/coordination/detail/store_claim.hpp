@@ -2,6 +2,8 @@
 // Creates the key of a lock request or registration, and withdraws it after a failure.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <charconv>
 #include <compare>
@@ -235,3 +237,5 @@ class store_claim : public std::enable_shared_from_this<store_claim> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
+
+#include "synod/base/detail/restore_macros.inc"
