@@ -368,11 +368,18 @@ set(SYNOD_HEADERS
   synod/node/checked_options.hpp
   synod/node/client_calls.hpp
   synod/node/detail/cluster_member.hpp
+  synod/node/detail/admission.hpp
   synod/node/detail/cluster_node.hpp
   synod/node/detail/node_driver.hpp
-  synod/node/detail/peer_table.hpp
+  synod/node/detail/peer_links.hpp
+  synod/node/detail/compat/peer_table.hpp
+  synod/node/detail/compat/service_client.hpp
+  synod/node/detail/compat/space_exchange.hpp
   synod/node/detail/proposal_filter.hpp
   synod/node/detail/replica_group.hpp
+  synod/node/detail/request_table.hpp
+  synod/node/detail/snapshot_worker.hpp
+  synod/node/detail/sole_group.hpp
   synod/node/node_list.hpp
   synod/node/node_notes.hpp
   synod/node/node_reports.hpp
@@ -395,9 +402,11 @@ set(SYNOD_HEADERS
   synod/node/detail/cluster_history.hpp
   synod/node/detail/durable_marks.hpp
   synod/node/detail/fence_error.hpp
+  synod/node/detail/group_table.hpp
   synod/node/detail/history_claim.hpp
   synod/node/detail/history_guard.hpp
   synod/node/detail/catch_up_watch.hpp
+  synod/node/detail/client_port.hpp
   synod/adapters/detail/backup_file.hpp
   synod/adapters/detail/directory_watch.hpp
   synod/adapters/detail/file_log_check.hpp
@@ -408,14 +417,16 @@ set(SYNOD_HEADERS
   synod/machine/detail/frozen_copy.hpp
   synod/machine/detail/typed_checks.hpp
   synod/node/detail/backup_source.hpp
-  synod/node/detail/client_table.hpp
+  synod/node/detail/call_router.hpp
+  synod/node/detail/compat/client_table.hpp
   synod/node/detail/command_admission.hpp
   synod/node/detail/disk_watch.hpp
   synod/node/detail/divergence_guard.hpp
   synod/node/detail/group_turn.hpp
-  synod/node/detail/join_barrier.hpp
-  synod/node/detail/replica_events.hpp
-  synod/node/detail/space_guard.hpp
+  synod/node/detail/compat/join_barrier.hpp
+  synod/node/detail/compat/member_peers.hpp
+  synod/node/detail/member_registry.hpp
+  synod/node/detail/member_table.hpp
   synod/node/detail/space_rules.hpp
   synod/node/detail/state_check.hpp
   synod/node/detail/state_check_formats.hpp
@@ -426,6 +437,7 @@ set(SYNOD_HEADERS
   synod/replica/log_retention.hpp
   synod/service/detail/divergence_note.hpp
   synod/sim/detail/client_connection.hpp
+  synod/sim/detail/fault_set.hpp
   synod/sim/detail/machine_coverage.hpp
   synod/sim/detail/node_call_oracle.hpp
   synod/sim/detail/node_client.hpp
@@ -461,6 +473,7 @@ set(SYNOD_HEADERS
   synod/service/limits.hpp
   synod/machine/detail/known_version.hpp
   synod/node/detail/history_watch.hpp
+  synod/node/detail/hosted_group.hpp
   synod/machine/detail/execution.hpp
   synod/machine/detail/lease_table.ipp
   synod/machine/fallible.hpp
@@ -556,7 +569,7 @@ set(SYNOD_HEADERS
   synod/machine/page.hpp
   synod/node/detail/adopt_founders.hpp
   synod/node/detail/querying_member.hpp
-  synod/raft/detail/join_position.hpp
+  synod/node/detail/remote_client.hpp
   synod/reflect/chunk_writer.hpp
   synod/replica/detail/commit_notices.hpp
   synod/replica/detail/follower_round.hpp
@@ -570,10 +583,11 @@ set(SYNOD_HEADERS
   synod/adapters/files/shared_log.hpp
   synod/shard/cluster_status.hpp
   synod/shard/detail/admin_requests.hpp
-  synod/shard/detail/background_snapshot.hpp
   synod/shard/detail/backup_records.hpp
+  synod/shard/detail/bootstrap_replicas.hpp
+  synod/shard/detail/call_observer.hpp
   synod/shard/detail/checked_options.hpp
-  synod/shard/detail/client_port.hpp
+  synod/shard/detail/shard_clients.hpp
   synod/shard/detail/cluster_health.hpp
   synod/shard/detail/commit_protocol.hpp
   synod/shard/detail/control_plane.hpp
@@ -582,24 +596,27 @@ set(SYNOD_HEADERS
   synod/shard/detail/forced_recovery.hpp
   synod/shard/detail/frozen_states.hpp
   synod/shard/detail/gather.hpp
-  synod/shard/detail/group_checker.hpp
-  synod/shard/detail/group_compactor.hpp
+  synod/node/detail/group_compactor.hpp
+  synod/node/detail/group_host.hpp
   synod/shard/detail/group_core.hpp
-  synod/shard/detail/group_host.hpp
+  synod/shard/detail/shard_host.hpp
   synod/shard/detail/group_machine.hpp
   synod/shard/detail/group_messages.hpp
   synod/shard/detail/group_reports.hpp
-  synod/shard/detail/group_space.hpp
+  synod/node/detail/group_space.hpp
   synod/shard/detail/group_state.hpp
   synod/shard/detail/group_storage.hpp
-  synod/shard/detail/group_timers.hpp
+  synod/node/detail/group_timers.hpp
   synod/shard/detail/host_port.hpp
-  synod/shard/detail/hosted_group.hpp
+  synod/shard/detail/id_claim.hpp
+  synod/shard/detail/shard_replica.hpp
   synod/shard/detail/ids.hpp
   synod/shard/detail/image_server.hpp
   synod/shard/detail/image_transfer.hpp
   synod/shard/detail/leader_balancer.hpp
   synod/shard/detail/lock_index.hpp
+  synod/shard/detail/machine_agreement.hpp
+  synod/shard/detail/machine_program.hpp
   synod/shard/detail/map_editor.hpp
   synod/shard/detail/map_follower.hpp
   synod/shard/detail/mesh_frames.hpp
@@ -616,7 +633,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/node_views.hpp
   synod/shard/detail/placement.hpp
   synod/shard/detail/rebalancer.hpp
-  synod/shard/detail/remote_client.hpp
+  synod/shard/detail/shard_client.hpp
   synod/shard/detail/replica_mover.hpp
   synod/shard/detail/request_server.hpp
   synod/shard/detail/resolver.hpp
@@ -633,6 +650,8 @@ set(SYNOD_HEADERS
   synod/shard/detail/shard_state.hpp
   synod/shard/detail/shard_store.hpp
   synod/shard/detail/shard_target.hpp
+  synod/shard/detail/shard_workers.hpp
+  synod/shard/detail/shard_versions.hpp
   synod/shard/detail/snapshot_transfers.hpp
   synod/shard/detail/store_link.hpp
   synod/shard/detail/store_locks.hpp
@@ -643,6 +662,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/transaction_runner.hpp
   synod/shard/detail/typed_participants.hpp
   synod/shard/detail/typed_shard.hpp
+  synod/shard/detail/version_proposer.hpp
   synod/shard/log/file_device.hpp
   synod/shard/log/group_contents.hpp
   synod/shard/log/group_log.hpp
@@ -662,8 +682,6 @@ set(SYNOD_HEADERS
   synod/sim/detail/shard_hosts.hpp
   synod/sim/detail/shard_process.hpp
   synod/sim/detail/simulated_driver.hpp
-  synod/shard/detail/bootstrap_replicas.hpp
-  synod/shard/detail/call_observer.hpp
   synod/coordination/detail/name_turns.hpp
   synod/coordination/detail/store_claim.hpp
   synod/coordination/detail/store_counters.hpp
@@ -894,6 +912,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/node_runner.hpp
   synod/adapters/asio/detail/tcp_network.hpp
   synod/adapters/asio/detail/background_hasher.hpp
+  synod/adapters/asio/detail/background_snapshots.hpp
   synod/adapters/asio/detail/backup_runner.hpp
   synod/adapters/asio/detail/loop_bridge.hpp
   synod/adapters/asio/detail/loop_scheduler.hpp

@@ -21,11 +21,11 @@ set(plain_headers ${SYNOD_HEADERS})
 list(FILTER plain_headers INCLUDE REGEX "\\.hpp$")
 set(need_exceptions
   resilient_caller adapters/detail/backup_file adapters/files/restore node/checked_options
-  node/detail/cluster_member node/detail/replica_group node/detail/state_check node/detail/state_hasher
+  node/detail/cluster_member node/detail/replica_group
   sim/detail/node_group sim/detail/node_operator sim/detail/node_service_host sim/detail/node_simulation
   sim/detail/node_deployment sim/detail/node_recovery
   adapters/files/sharded_backup sharded_cluster sim/detail/shard_hosts sim/detail/shard_process
-  shard/detail/checked_options shard/detail/node_network shard/detail/remote_client shard/detail/running_node
+  shard/detail/checked_options shard/detail/node_network shard/detail/shard_client shard/detail/running_node
   shard/detail/shard_node shard/detail/node_health sim/detail/key_check)
 list(TRANSFORM need_exceptions REPLACE ".+" "include/synod/\\0.hpp")
 list(REMOVE_ITEM plain_headers ${need_exceptions})

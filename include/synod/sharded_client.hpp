@@ -55,7 +55,7 @@ class sharded_client : private adapters::running_host, public sharded<Machine> {
   static auto starter(client_options const& options) {
     return [&options](boost::asio::io_context& loop) {
       return adapters::detail::start_sharded_client<adapters::detail::sharded_client_host>(
-          loop, options, detail::sharding::machine_signature<Machine>());
+          loop, options, detail::sharding::program_of<Machine>());
     };
   }
 };

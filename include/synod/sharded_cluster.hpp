@@ -61,8 +61,8 @@ shard_hosts_setup hosts_setup(sharded_cluster_options const& chosen, Machine ini
   options.replicas = chosen.replicas.value_or(std::min(3U, static_cast<unsigned>(chosen.nodes)));
   options.events = nullptr;
   if (chosen.configure) chosen.configure(options);
-  return {options, machine_signature<Machine>(),
-          shard_factory(std::move(initial), options.transactions), chosen.nodes, chosen.zones};
+  return {options, program_of<Machine>(), shard_factory(std::move(initial), options.transactions),
+          chosen.nodes, chosen.zones};
 }
 
 /// A base class, so that it is constructed before the client that uses it.

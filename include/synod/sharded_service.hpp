@@ -63,7 +63,7 @@ class sharded_service : private adapters::running_host, public sharded<Machine> 
   static auto starter(sharded_options const& options, Machine& initial) {
     return [&](boost::asio::io_context& loop) {
       return adapters::detail::start_sharded_node<adapters::detail::sharded_node_host>(
-          loop, options, detail::sharding::machine_signature<Machine>(),
+          loop, options, detail::sharding::program_of<Machine>(),
           detail::sharding::shard_factory(std::move(initial), options.transactions));
     };
   }

@@ -7,18 +7,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
-#include <optional>
 #include <span>
 #include <string>
 
-#include "synod/raft/detail/join_position.hpp"
-
-namespace {
-struct one_note {
-  std::string text;
-  std::optional<std::string> note(char const*) const { return text; }
-};
-}  // namespace
+#include "synod/node/detail/compat/join_barrier.hpp"
+#include "synod/node/detail/member_table.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
   namespace node = synod::adapters::detail;
@@ -30,9 +23,13 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   if (auto const history = node::parse_history({reinterpret_cast<char const*>(data), size})) {
     if (node::parse_history(node::history_text(*history)) != history) std::abort();
   }
-  using synod::detail::stored_join_position;
-  auto const at = stored_join_position(one_note{std::string(data, data + size)});
-  one_note const written{std::to_string(at.index.value) + " " + std::to_string(at.ballot.value)};
-  if (stored_join_position(written) != at) std::abort();
+  std::string const text(data, data + size);
+  if (auto const table = node::parse_table(text)) {
+    if (node::parse_table(node::table_text(*table)) != table) std::abort();
+  }
+  auto const at = node::parse_join_position(text);
+  std::string const written =
+      std::to_string(at.index.value) + " " + std::to_string(at.ballot.value);
+  if (node::parse_join_position(written) != at) std::abort();
   return 0;
 }

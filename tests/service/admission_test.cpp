@@ -11,6 +11,7 @@
 #include "synod/node/detail/command_admission.hpp"
 #include "synod/service/memory_disk.hpp"
 #include "synod/wire/peer_address.hpp"
+#include "tests/service/scripted_group.hpp"
 #include "tests/support/catch.hpp"
 
 namespace {
@@ -26,25 +27,24 @@ struct scripted_disk : synod::memory_disk {
   std::uint64_t free = 1 << 20;
 };
 
-struct scripted_member {
-  std::shared_ptr<scripted_disk> disk = std::make_shared<scripted_disk>(1);
-  synod::any_log store{disk};
-  kv_sessions state;
+namespace node = synod::adapters::detail;
 
-  scripted_member const* operator->() const { return this; }
+/// Also stands in for its replica.
+struct scripted_member : synod::test::scripted_environment {
+  explicit scripted_member(std::shared_ptr<scripted_disk> const& stored)
+      : scripted_environment(synod::any_log{stored}), disk(stored) {}
+
+  static constexpr bool takes_snapshots = false;
+  std::shared_ptr<scripted_disk> disk;
+  kv_sessions state;
+  node::space_usage space;
+  node::log_usage logged;
+
+  scripted_member const& replica() const { return *this; }
   kv_sessions const& machine() const { return state; }
-  synod::any_log const& log() const { return store; }
   static synod::log_index applied() { return {}; }
-  static synod::replica_counters counters() { return {}; }
-  static std::vector<synod::adapters::peer_location> nodes() { return {}; }
-  static bool is_running() { return true; }
-  static bool is_connected(synod::node_id) { return true; }
-  static bool send_to_peer(synod::node_id, synod::forwarded_request const&, std::uint32_t) {
-    return true;
-  }
-  static bool take_snapshot() { return true; }
-  static void compact_log() {}
-  static void set_spare_disk(std::uint64_t) {}
+  static bool has_quota() { return true; }
+  static bool has_replica_on(synod::node_id) { return true; }
 };
 
 /// A remote client, and the node that it talks to.
@@ -57,7 +57,7 @@ struct admission_rig {
       auto const response = execute(each.next());
       if (responds) respond({synod::outcome::response, offset, response, {}, {}});
     }
-    admission.on_answer(id);
+    space.on_answer(id);
   }
   static void query(synod::ticket, std::span<std::byte const>) {}
   std::span<std::byte const> execute(std::span<std::byte const> entry) {
@@ -80,7 +80,7 @@ struct admission_rig {
   }
   void turn() {
     now = now + synod::milliseconds(100);
-    space.serve(now);
+    space.turn(now);
     client.send(*this, now);
   }
   call_status wait() {
@@ -90,11 +90,14 @@ struct admission_rig {
     return status;
   }
 
-  scripted_member member;
+  scripted_member member{std::make_shared<scripted_disk>(1)};
+  node::host_settings settings{{1}, {}, {}, 0, 0, 1000};
+  node::group_table<scripted_member> groups{member};
+  node::group_compactor<scripted_member> compactor{groups, UINT64_MAX};
   synod::outstanding_calls own;
   synod::outstanding_calls client;
-  synod::adapters::detail::space_guard<scripted_member> space{member, 0, 1000, [](auto, auto) {}};
-  synod::adapters::detail::command_admission<scripted_member> admission{member, space, own, 10};
+  node::group_space<scripted_member> space{groups, member, settings, compactor};
+  node::command_admission<scripted_member> admission{member, space, own, 10};
   synod::instant now;
   std::uint64_t index = 0;
   std::array<std::byte, 128> buffer{};
@@ -141,20 +144,20 @@ TEST_CASE_METHOD(admission_rig, "admission: commands in flight count against the
   CHECK(own.command_bytes() == call.bytes);
 }
 
-TEST_CASE_METHOD(admission_rig, "admission: a peer's report expires") {
-  space.receive({2}, {}, now);
+TEST_CASE_METHOD(admission_rig, "admission: a peer's report holds until the next one") {
+  space.receive({2}, {0, 0});
   turn();
-  CHECK(space.verdict(0) == call_status::disk_full);
-  space.serve(now + synod::seconds(10));
-  CHECK(space.verdict(0) == call_status::done);
+  CHECK(space.decide(member, 0) == call_status::disk_full);
+  space.receive({2}, {});
+  CHECK(space.decide(member, 0) == call_status::done);
 }
 
 TEST_CASE_METHOD(admission_rig, "admission: no snapshot is requested that cannot fit") {
   turn();
-  CHECK(space.take_snapshot());
+  CHECK(space.has_room_for_snapshot(member));
   member.disk->free = 0;
   turn();
-  CHECK_FALSE(space.take_snapshot());
+  CHECK_FALSE(space.has_room_for_snapshot(member));
 }
 
 TEST_CASE_METHOD(admission_rig, "admission: the session table grows only with protocol 8") {

@@ -5,8 +5,8 @@
 #include <memory>
 #include <span>
 
+#include "synod/node/detail/compat/join_barrier.hpp"
 #include "synod/node/detail/history_claim.hpp"
-#include "synod/node/detail/join_barrier.hpp"
 #include "synod/sim/detail/node_disk.hpp"
 #include "tests/support/catch.hpp"
 
@@ -26,7 +26,7 @@ TEST_CASE("an empty node joins only once the leader's probe is committed",
   probe.commit = {21};
   CHECK(parts::join_barrier{log}.accepts(probe));
   CHECK(log.note("joined at").value_or("") == "21 4");
-  CHECK(synod::detail::stored_join_position(log).index.value == 21);
+  CHECK(parts::join_barrier{log}.is_ahead_of({{20}, {4}}));
   probe.term = {3};
   CHECK_FALSE(parts::join_barrier{log}.accepts(probe));
 }

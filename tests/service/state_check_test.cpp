@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The schedule and the verdicts of the state check, in virtual time and on an ideal log.
 #include "synod/node/detail/state_check.hpp"
+#include "tests/service/scripted_group.hpp"
 
 #include <map>
 #include <memory>
@@ -52,42 +53,53 @@ struct scripted_hasher : state_hasher<number> {
 
 /// Node 1 leads.
 struct cluster final : node_driver {
-  /// Also stands in for the node's replica, core and peer table.
-  struct process {
-    cluster& all;
-    replica_host_options options;
-    any_log log;
-    std::string events = {};
-    number state = {};
-    scripted_hasher hasher = {};
-    node_reports reports{[this](report_level, std::string_view line) { events += line; }};
-    divergence_guard guard{options.self, log, reports};
-    state_check<number> check{options, all, log, reports, guard};
+  /// Also stands in for the node's group.
+  struct process final : test::scripted_environment {
+    process(cluster& in, std::uint64_t self, std::uint32_t percent)
+        : scripted_environment(any_log{in.disks[self]}),
+          all(in),
+          settings{{self}, {}, {}, percent} {
+      groups.add(*this);
+      check.hasher = make_hasher();
+      check.is_unchecked = true;
+    }
 
-    number const& machine() const { return state; }
-    process const& core() const { return *this; }
-    synod::leadership leadership() const {
-      synod::leadership who;
-      who.leader = node_id{1};
-      who.leads = options.self == node_id{1};
-      return who;
+    cluster& all;
+    host_settings settings;
+    number state;
+    check_status<number> check;
+    group_table<process> groups{*this};
+    state_check<process> checker{groups, *this, settings, all};
+
+    scripted_hasher& hasher() const { return dynamic_cast<scripted_hasher&>(*check.hasher); }
+    static std::unique_ptr<state_hasher<number>> make_hasher() {
+      return std::make_unique<scripted_hasher>();
     }
-    std::vector<node_id> connected_peers() const {
-      std::vector<node_id> peers;
+    static node_id node_of(node_id member) { return member; }
+    static std::optional<node_id> leader() { return node_id{1}; }
+    bool leads() const { return settings.self == node_id{1}; }
+    bool knows_state_check() const { return state.version >= state_check_version; }
+    bool is_up(node_id peer) const override { return all.nodes.contains(peer.value); }
+    bool has_peers() const { return all.nodes.size() > 1; }
+    std::vector<node_id> peers() const {
+      std::vector<node_id> others;
       for (auto const& each : all.nodes) {
-        if (each.first != options.self.value) peers.push_back({each.first});
+        if (each.first != settings.self.value) others.push_back({each.first});
       }
-      return peers;
+      return others;
     }
-    std::size_t connected() const { return all.nodes.size() - 1; }
-    std::uint32_t protocol_of(node_id peer) const {
-      return all.nodes.contains(peer.value) ? protocol_version : 0;
-    }
-    bool send(node_id to, forwarded_request const&, bytes const& message) const {
-      if (all.delivers) all[to.value].check.receive(options.self, message);
+    bool send_check(node_id to, bytes const& message) const {
+      if (all.delivers && is_up(to))
+        all[to.value].checker.receive(all[to.value], settings.self, message, all.time);
       return all.delivers;
     }
-    bool said(std::string const& text) const { return events.find(text) != std::string::npos; }
+    void propose_unanswered(bytes const& marker, instant) const {
+      all.append({marker.end() - 9, marker.end()});
+    }
+    void apply(log_index index, bytes const& command) {
+      auto const token = marker_token(command);
+      token ? checker.reached(*this, index, *token, state) : check.applied(command, state);
+    }
   };
 
   explicit cluster(std::uint64_t voters, std::uint64_t learners = 0) {
@@ -102,21 +114,14 @@ struct cluster final : node_driver {
   }
   process& operator[](std::uint64_t id) { return *nodes.at(id); }
   errc start(std::uint64_t id, std::uint32_t percent = 2) {
-    replica_host_options options;
-    options.self = {id};
-    options.state_check_percent = percent;
-    nodes[id].reset(new process{*this, options, any_log{disks[id]}});  // NOLINT(*-make-unique)
-    process& node = *nodes[id];
-    errc const code = node.guard.open(percent != 0).code;
-    node.check.start(node.state, node.hasher);
-    for (std::size_t i = 0; i < entries.size(); ++i)
-      node.check.applied({i + 2}, entries[i], node.state);
+    process& node = *(nodes[id] = std::make_unique<process>(*this, id, percent));
+    errc const code = node.checker.open(0).code;
+    for (std::size_t i = 0; i < entries.size(); ++i) node.apply({i + 2}, entries[i]);
     return code;
   }
   void append(bytes const& command) {
     entries.push_back(command);
-    for (auto const& [id, node] : nodes)
-      node->check.applied({entries.size() + 1}, command, node->state);
+    for (auto const& [id, node] : nodes) node->apply({entries.size() + 1}, command);
   }
   void write(machine::session_verb verb = machine::session_verb::request) {
     append({static_cast<std::byte>(verb)});
@@ -127,9 +132,8 @@ struct cluster final : node_driver {
     for (instant const end = time + seconds(for_seconds); time < end;
          time = time + milliseconds(100)) {
       for (auto const& [id, node] : nodes) {
-        bytes const marker = node->check.serve(*node, *node, time);
-        node->guard.serve(time, [this](node_id peer) { return nodes.contains(peer.value); });
-        if (!marker.empty()) append({marker.end() - 9, marker.end()});
+        node->checker.update(*node, time);
+        node->checker.turn(time);
       }
     }
     return entries.size() - before;
@@ -138,10 +142,11 @@ struct cluster final : node_driver {
   std::string verdicts() const {
     std::string text;
     for (auto const& [id, node] : nodes) {
-      if (node->guard.is_raised()) {
-        text += node->guard.is_fenced() ? 'F' : 'A';
+      divergence_guard const* const guard = node->checker.guard_of(0);
+      if (guard != nullptr && guard->is_raised()) {
+        text += node->has_diverged ? 'F' : 'A';
       } else {
-        text += node->guard.verified() == log_index{} ? '-' : 'v';
+        text += guard == nullptr || guard->verified() == log_index{} ? '-' : 'v';
       }
     }
     return text;
@@ -185,7 +190,7 @@ std::string hex(bytes const& all) {
 }  // namespace
 
 TEST_CASE("state check: the minority is fenced, and a tie raises the alarm",
-          "[minority_keeps_serving]") {
+          "[minority_keeps_serving][diverged_replica_keeps_serving]") {
   CHECK(verdicts_of("aaa") == "vvv");
   CHECK(verdicts_of("aab") == "vvF");
   CHECK(verdicts_of("baa") == "Fvv");
@@ -216,17 +221,17 @@ TEST_CASE("state check: only changes and restarts cause markers", "[replay_hashe
   cluster three(3);
   three[1].state.deadline = instant{1};
   CHECK(three.run(10) == 1);
-  CHECK_FALSE(three[1].check.next_deadline());
+  CHECK(three[1].checker.next_turn() == instant{UINT64_MAX});
   three.write(machine::session_verb::advance);
   three.write(machine::session_verb::keep_alive);
   CHECK(three.run(10) == 0);
   three[1].state.expire({});
   three.write(machine::session_verb::advance);
   CHECK(three.run(10) == 1);
-  three[2].check.restored();
+  three[2].check.restored(0);
   CHECK(three.run(10) == 1);
   three.start(3);
-  CHECK(three[3].hasher.hashes == 0);
+  CHECK(three[3].hasher().hashes == 0);
   CHECK(three.run(10) == 1);
   CHECK(three.verdicts() == "vvv");
   CHECK(cluster(1).run(10) == 0);
@@ -239,7 +244,7 @@ TEST_CASE("state check: it waits for its protocol version, and survives full que
   for (auto const& each : three.nodes) each.second->state.version = state_check_version;
   three.delivers = false;
   three.run(3);
-  three[1].check.receive({2}, bytes(3));
+  three[1].checker.receive(three[1], {2}, bytes(3), three.time);
   CHECK(three.verdicts() == "---");
   three.delivers = true;
   three.run(3);
@@ -248,21 +253,21 @@ TEST_CASE("state check: it waits for its protocol version, and survives full que
 
 TEST_CASE("state check: the slowest node's budget sets the pace") {
   cluster three(3);
-  three[3].hasher.cost = milliseconds(400);
+  three[3].hasher().cost = milliseconds(400);
   for (int second = 0; second < 100; ++second) three.write(), three.run(1);
-  CHECK(three[3].hasher.hashes == 5);
-  CHECK(three[1].hasher.hashes == 5);
+  CHECK(three[3].hasher().hashes == 5);
+  CHECK(three[1].hasher().hashes == 5);
 }
 
 TEST_CASE("state check: a slow voter may break a tie, but does not hold back the alarm") {
   cluster three(3);
   three[2].state.value = 2;
-  three[3].hasher.is_stuck = true;
+  three[3].hasher().is_stuck = true;
   three.run(4);
   CHECK(three.verdicts() == "---");
   three.run(4);
   CHECK(three.verdicts() == "AA-");
-  three[3].hasher.is_stuck = false;
+  three[3].hasher().is_stuck = false;
   three.run(1);
   CHECK(three.verdicts() == "vFv");
   CHECK(three[1].said("node 2 has diverged from the majority's at index 2"));
@@ -271,14 +276,14 @@ TEST_CASE("state check: a slow voter may break a tie, but does not hold back the
 TEST_CASE("state check: a node that does not hash leaves the others checked") {
   cluster three(3);
   three.start(1, 0);
-  three[2].hasher.fails = true;
+  three[2].hasher().fails = true;
   three.run(5);
   CHECK(three.verdicts() == "---");
   CHECK(three[2].said("cannot hash"));
-  three[2].hasher.fails = false;
+  three[2].hasher().fails = false;
   three.run(10);
   CHECK(three.verdicts() == "-vv");
-  CHECK(three[1].hasher.hashes == 0);
+  CHECK(three[1].hasher().hashes == 0);
 }
 
 TEST_CASE("state check: its findings survive a restart", "[diverged_node_restarts]") {

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "synod/shard/detail/group_host.hpp"
+#include "synod/shard/detail/shard_host.hpp"
 #include "synod/shard/log/memory_storage.hpp"
 
 namespace groups_test {
@@ -17,6 +17,9 @@ using namespace synod;
 using namespace synod::detail::sharding;
 
 /// Keeps and echoes the last command. "lease" sets a deadline a minute ahead; "halt" halts.
+using adapters::detail::snapshot_target;
+using adapters::detail::space_report;
+
 struct echo_state final : group_state {
   std::vector<std::byte> last;
   instant applied_at;
@@ -60,6 +63,41 @@ struct echo_state final : group_state {
 /// Nodes 1 to 3 have every group, and 1 is the preferred leader. Node 4 starts empty.
 class world final : adapters::detail::node_driver {
  public:
+  /// Finishes its job in the next `serve`, unless the world `holds_jobs`.
+  struct held_worker final : adapters::detail::snapshot_worker {
+    held_worker(world& in, snapshot_target<group_sessions>& of, group_sessions initial)
+        : net(in), target(of), like(std::move(initial)) {}
+
+    bool begin_snapshot() override {
+      if (is_busy() || !target.begin_snapshot()) return false;
+      bytes = snapshot_of(target.machine());
+      ++net.background_jobs;
+      return true;
+    }
+    void serve() override {
+      if (!is_busy()) restores = target.snapshot_to_restore();
+      if (!is_busy() && restores) {
+        auto const size = static_cast<std::uint32_t>(restores->bytes);
+        byte_view const all = target.read_snapshot({restores->at, 0, size, size}).value();
+        bytes.assign(all.begin(), all.end());
+        ++net.background_jobs;
+      } else if (is_busy() && !net.holds_jobs) {
+        auto const whole = std::exchange(bytes, {});
+        if (auto const info = std::exchange(restores, {})) {
+          (void)target.install_machine(machine_of(whole, like), *info);
+        } else {
+          target.add_to_snapshot(whole, whole.size());
+        }
+      }
+    }
+    bool is_busy() override { return !bytes.empty(); }
+
+    world& net;
+    snapshot_target<group_sessions>& target;
+    group_sessions like;
+    std::vector<std::byte> bytes;
+    std::optional<snapshot_info> restores;
+  };
   struct process final : host_port {
     process(world& in, sharded_options chosen) : net(in), options(std::move(chosen)) {}
 
@@ -82,6 +120,10 @@ class world final : adapters::detail::node_driver {
     void publish(space_report const&) override {}
     void on_elected(group_id) override { ++net.elections; }
     bool has_older_peers() const override { return false; }
+    version_goal const& wanted_version() const override {
+      static version_goal const original;
+      return original;
+    }
     void check_initial_state(group_id, group_sessions const&) override {}
     void on_change(group_id) override {}
     void report(std::string const& event) override { events.push_back(event); }
@@ -93,7 +135,7 @@ class world final : adapters::detail::node_driver {
     std::set<std::uint64_t> peers;
     std::vector<std::string> events;
     std::string failure;
-    std::optional<group_host> host;
+    std::optional<shard_host> host;
   };
 
   explicit world(std::uint32_t shards, sharded_options options = {}) {
@@ -110,7 +152,7 @@ class world final : adapters::detail::node_driver {
   }
 
   process& at(std::uint64_t id) { return processes_[static_cast<std::size_t>(id - 1)]; }
-  group_host& operator[](std::uint64_t id) { return *at(id).host; }
+  shard_host& operator[](std::uint64_t id) { return *at(id).host; }
   echo_state const& state(std::uint64_t id, group_id group = 0) {
     return static_cast<echo_state const&>(at(id).host->state(group));
   }
@@ -123,12 +165,11 @@ class world final : adapters::detail::node_driver {
 
   void start(std::uint64_t id) {
     process& node = at(id);
-    node.host.emplace(node_, node.disk, node.options, node,
-                      background_workers{[this](auto const& work, auto const& then) {
-                        ++background_jobs;
-                        jobs_.insert(jobs_.end(), {work, then});
-                        if (!holds_jobs) release_jobs();
-                      }});
+    shard_workers workers;
+    workers.snapshots = [this](snapshot_target<group_sessions>& target, group_sessions like) {
+      return std::make_unique<held_worker>(*this, target, std::move(like));
+    };
+    node.host.emplace(node_, node.disk, node.options, node, workers);
     node.host->start(node.options.shards, [id](group_id) { return id == 1; });
     for (std::uint64_t peer = 1; peer <= processes_.size(); ++peer) link(id, peer, true);
   }
@@ -144,11 +185,6 @@ class world final : adapters::detail::node_driver {
       if (is_up) at(end).peers.insert(peer);
       at(end).host->on_peer_change({peer});
     }
-  }
-
-  void release_jobs() {
-    holds_jobs = false;
-    for (auto const& each : std::exchange(jobs_, {})) later(each);
   }
 
   void pass(duration span) {
@@ -187,7 +223,7 @@ class world final : adapters::detail::node_driver {
   std::uint64_t batches = 0;
   std::uint64_t elections = 0;
   std::uint64_t background_jobs = 0;
-  bool holds_jobs = false;  ///< background jobs wait for `release_jobs`
+  bool holds_jobs = false;
   std::vector<outcome> answers;
   std::size_t response_bytes = 0;
 
@@ -214,7 +250,6 @@ class world final : adapters::detail::node_driver {
   adapters::detail::cluster_node node_{*this};
   std::deque<std::pair<instant, std::function<void()>>> in_flight_;
   adapters::detail::cluster_node::alarm delivery_{node_, [this] { deliver(); }};
-  std::vector<std::function<void()>> jobs_;
   std::deque<process> processes_;
 };
 

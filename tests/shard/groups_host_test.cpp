@@ -206,17 +206,16 @@ TEST_CASE("groups: a large state is saved and restored in the background") {
 TEST_CASE("groups: a slow save that brings the log below its limit is not repeated") {
   sharded_options options;
   options.max_log_bytes = options.snapshot_in_place_bytes = 1000;
-  options.state_check_percent = 0;  // its hashes are background jobs too
   world w{1, options};
   w.holds_jobs = true;
   REQUIRE(w.write(1, 0, std::string(2000, 'x')));
   w.pass(milliseconds(500));
-  REQUIRE(w.background_jobs == 3 * 2);  // each node encodes a copy and frees it
+  REQUIRE(w.background_jobs == 3);
   REQUIRE(w.write(1, 0, "applied during the save"));
   w.pass(milliseconds(500));
-  w.release_jobs();
+  w.holds_jobs = false;
   CHECK(w.falls_silent());
-  CHECK(w.background_jobs == 3 * 3);  // and frees the bytes
+  CHECK(w.background_jobs == 3);
 }
 
 TEST_CASE("groups: a failed disk or a halted machine stops the host with the reason") {

@@ -35,7 +35,7 @@ TEST_CASE_METHOD(divergence_rig, "shard divergence: only changed shards are chec
 }
 
 TEST_CASE_METHOD(divergence_rig, "shard divergence: the minority stops, and starts only by force",
-                 "[diverged_shard_keeps_serving]") {
+                 "[diverged_replica_keeps_serving]") {
   start({1, 2, 3});
   store_names(GENERATE(std::deque<std::string>{"leader"}, std::deque<std::string>{"", "follower"}));
   std::vector<std::size_t> stopped;

@@ -32,7 +32,7 @@ TEST_CASE("mesh: a node with other settings is rejected with the reason") {
   rejects("other limits", [](net_rig::host& h) { h.options.transactions.max_operations = 1; });
   rejects("another list of initial nodes",
           [](net_rig::host& h) { h.options.peers += "/weight=2"; });
-  rejects("another machine", [](net_rig::host& h) { h.machine = 2; });
+  rejects("another machine", [](net_rig::host& h) { h.machine = {2}; });
 }
 
 TEST_CASE("mesh: nodes that were added without `joins` stop", "[stray_shards_keep_serving]") {
@@ -74,7 +74,7 @@ TEST_CASE("mesh: a single group and a newer protocol are rejected") {
   CHECK(refusal_text(check_hello(newer, ours).value()).starts_with("another sharding protocol"));
 }
 
-TEST_CASE("mesh: a wiped node stops and stays fenced", "[mesh_admits_wiped_disk]") {
+TEST_CASE("mesh: a wiped node stops and stays fenced", "[wiped_disk_is_admitted]") {
   std::size_t const id = GENERATE(1U, 3U);
   net_rig rig;
   rig.start({1, 2, 3});
@@ -87,7 +87,7 @@ TEST_CASE("mesh: a wiped node stops and stays fenced", "[mesh_admits_wiped_disk]
   CHECK(rig.has_failed(id, "fenced"));
 }
 
-TEST_CASE("mesh: a reverted disk stops its node", "[mesh_admits_reverted_disk]") {
+TEST_CASE("mesh: a reverted disk stops its node", "[reverted_disk_votes]") {
   net_rig rig;
   rig.start({1, 2, 3});
   auto older = copy_of(*rig.hosts[2].disk);
@@ -100,6 +100,55 @@ TEST_CASE("mesh: a reverted disk stops its node", "[mesh_admits_reverted_disk]")
   rig.start({2});
   CHECK(rig.has_failed(2, restarts_in_between ? "another copy" : "state was lost"));
   CHECK(!rig.has_failed(1));
+}
+
+TEST_CASE("mesh: a revert that no mark reveals is repaired", "[leader_trusts_lost_entries]") {
+  net_rig rig;
+  rig.start({1, 2, 3});
+  auto& client = rig.client();
+  CHECK(write_to(client) == call_status::done);
+  rig.world.pass(seconds(30));
+  std::size_t const victim = GENERATE(1U, 2U, 3U);
+  auto older = copy_of(*rig.hosts[victim].disk);
+  CHECK(write_to(client) == call_status::done);
+  rig.world.pass(milliseconds(50));
+  rig.kill(victim);
+  rig.hosts[victim].disk = std::move(older);
+  rig.start({victim});
+  rig.world.pass(seconds(30));
+  REQUIRE(!rig.has_failed(victim));
+  auto const& repaired = rig.hosts[victim].process->node->groups();
+  auto const& other = rig.hosts[victim % 3 + 1].process->node->groups();
+  for (group_id const group : other.groups())
+    CHECK(repaired.applied(group) == other.applied(group));
+}
+
+TEST_CASE("mesh: two members stop if each has met another disk of the third") {
+  net_rig rig;
+  rig.start({1, 2});
+  rig.cut(1, 2);
+  rig.cut(2, 3);
+  rig.start({3});
+  rig.wipe(3);
+  rig.net.heal();
+  rig.cut(1, 2);
+  rig.cut(1, 3);
+  rig.start({3});
+  rig.world.pass(seconds(5));
+  rig.kill(3);
+  rig.net.heal();
+  rig.world.pass(seconds(5));
+  CHECK(rig.has_failed(1, "bootstrapped twice"));
+  CHECK(rig.has_failed(2, "bootstrapped twice"));
+}
+
+TEST_CASE("mesh: hearsay of a later boot does not erase a witness's mark") {
+  disk_ledger witness;
+  disk_ledger misled;
+  witness.disks[{2}] = {.disk = 7, .boot = 1, .process = 10, .mark = 5};
+  misled.disks[{2}] = {.disk = 7, .boot = 2, .process = 11, .mark = 3};
+  witness.merge(misled);
+  CHECK(witness.disks[{2}].mark == 5);
 }
 
 TEST_CASE("mesh: a second bootstrap stops when it meets the first") {
@@ -156,7 +205,7 @@ TEST_CASE("mesh: rejected clients learn why") {
   net_rig rig;
   rig.hosts[1].options.max_clients = 1;
   rig.start({1, 2, 3});
-  CHECK(write_to(rig.client({.servers = "h:21"}, 2)) == call_status::not_understood);
+  CHECK(write_to(rig.client({.servers = "h:21"}, {2})) == call_status::not_understood);
   CHECK(write_to(rig.client({.servers = "h:11"})) == call_status::timed_out);
   CHECK(rig.has_reported("this is a peer port"));
   CHECK(write_to(rig.client()) == call_status::done);

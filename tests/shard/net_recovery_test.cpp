@@ -52,6 +52,86 @@ struct recovery_rig : blob_rig {
   recovery_report report;
 };
 
+TEST_CASE_METHOD(recovery_rig, "shard recovery: a fenced node does not rejoin a living shard") {
+  wipe(1);
+  start({1});
+  REQUIRE(has_failed(1, "another disk"));
+  CHECK(recover(1, {{2}}).starts_with("this node is fenced"));
+  start({1});
+  CHECK(has_failed(1, "the directory is fenced"));
+}
+
+TEST_CASE_METHOD(recovery_rig, "shard IDs: a second disk that no peer recognizes gets no replica",
+                 "[unclaimed_id_gets_replicas]") {
+  cut(3, 4);
+  start({4});
+  REQUIRE(admin().add_node("4=h:14").done());
+  world.pass(seconds(10));
+  REQUIRE_FALSE(node(4).groups().groups().empty());
+  REQUIRE(admin().status().done());
+  net.heal();
+  cut(1, 4);
+  cut(2, 4);
+  wipe(4);
+  world.pass(seconds(5));
+  // Node 3 leads the shards, but not the metadata group, which would reject the disk at once.
+  node(3).groups().transfer_leadership(metadata_group, node(1).groups().replica_of(metadata_group));
+  world.pass(seconds(1));
+  start({4});
+  for (std::uint32_t round = 0; round < 5 * shards; ++round) {
+    for (std::size_t const id : {1U, 2U}) {
+      for (group_id const group : node(id).groups().groups()) {
+        if (group != metadata_group)
+          node(id).groups().transfer_leadership(group, node(3).groups().replica_of(group));
+      }
+    }
+    world.pass(milliseconds(50));
+    REQUIRE(put(key(round % shards), 1) == call_status::done);
+    REQUIRE(hosts[4].disk->groups().empty());
+  }
+  CHECK(network(3).is_up({4}));
+}
+
+TEST_CASE_METHOD(recovery_rig, "shard IDs: a node stops if the log has its ID for another disk") {
+  REQUIRE(admin().add_node("4=h:14").done());
+  network(1).calls().send(metadata_group, delivery::exactly_once,
+                          metadata::command_bytes(metadata::claim_id{{4}, 999}), {},
+                          [](call_status, byte_view) {});
+  world.pass(seconds(1));
+  start({4});
+  world.pass(seconds(5));
+  CHECK(has_failed(4, "another disk than the one known"));
+
+  std::vector<std::byte> saved;
+  group_state const& state = node(1).groups().state(metadata_group);
+  state.save(saved);
+  std::vector<std::byte> const prefix =
+      mesh_bytes(UINT32_MAX, std::uint32_t{1}, std::uint64_t{4}, std::uint64_t{999});
+  CHECK(std::ranges::equal(std::span{saved}.first(prefix.size()), prefix));
+  std::vector<std::byte> again;
+  state.restored(saved).value()->save(again);
+  CHECK((again == saved));
+}
+
+TEST_CASE("shard IDs: a cluster that has replaced an absent initial node outlasts a stray") {
+  blob_rig rig;
+  rig.start({1, 2, 4});
+  REQUIRE(rig.admin().replace_node(3, "4=h:14").done());
+  REQUIRE(rig.admin().wait_until_balanced({seconds(60)}).done());
+  rig.world.pass(seconds(2));
+  std::uint64_t const id = rig.network(1).cluster_id();
+  CHECK(id != 0);
+  CHECK(rig.network(4).cluster_id() == id);
+  rig.wipe(2);
+  for (std::size_t const stray : {2U, 3U}) rig.cut(1, stray), rig.cut(4, stray);
+  rig.start({2, 3});
+  rig.net.heal();
+  rig.world.pass(seconds(10));
+  CHECK(rig.has_failed(2, "bootstrapped twice"));
+  CHECK(!rig.has_failed(1));
+  CHECK(!rig.has_failed(4));
+}
+
 TEST_CASE_METHOD(recovery_rig, "shard recovery: one survivor serves, and the cluster grows again",
                  "[shard_recovery_begins_no_era]") {
   wipe(2);

@@ -38,7 +38,7 @@ class net_rig {
 
   struct host {
     sharded_options options;
-    std::uint64_t machine = 1;
+    machine_program machine{1};
     state_factory make_state = shard_factory<flag_board>();
     std::unique_ptr<memory_storage> disk;
     shard_process* process = nullptr;
@@ -91,10 +91,11 @@ class net_rig {
     net.between(b, a).cut_until = {UINT64_MAX};
   }
 
-  board& client(client_options options = {.servers = "h:21"}, std::uint64_t machine = 1) {
+  board& client(client_options options = {.servers = "h:21"},
+                machine_program const& machine = {1}) {
     options.events = recorder();
     shard_process& process = processes_.emplace_back(world, net, client_host);
-    process.client = std::make_unique<remote_client>(process.alarms(), process, options, machine);
+    process.client = std::make_unique<shard_client>(process.alarms(), process, options, machine);
     REQUIRE(!process.client->start());
     return clients_.emplace_back(process.calls());
   }

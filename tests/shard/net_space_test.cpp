@@ -10,7 +10,7 @@ namespace {
 constexpr std::uint64_t mib = std::uint64_t{1} << 20;
 
 TEST_CASE_METHOD(blob_rig, "shard quota: a full shard accepts deletes, and limits no other",
-                 "[shards_ignore_space]") {
+                 "[proposals_ignore_space]") {
   hosts[GENERATE(1U, 2U)].options.quota_bytes = 2 * mib;
   start({1, 2, 3});
   std::vector<std::string> stored;
@@ -77,7 +77,7 @@ TEST_CASE_METHOD(blob_rig,
 }
 
 TEST_CASE_METHOD(blob_rig, "shard reserve: overwrites never fill a small disk",
-                 "[shared_log_outgrows_the_disk]") {
+                 "[log_outgrows_the_disk]") {
   for (auto& [id, each] : hosts) {
     each.options.disk_reserve_bytes = mib;
     each.disk->set_capacity(32 * mib);

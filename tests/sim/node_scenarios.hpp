@@ -19,8 +19,10 @@ namespace node_sim = synod::detail::node_sim;
 /// A group under the usual oracles. Each public function is one script; call only one.
 class scripted_group {
  public:
-  scripted_group(node_sim::world& in, node_sim::service_factory factory)
+  scripted_group(node_sim::world& in, node_sim::service_factory factory, std::uint32_t protocol)
       : sim_(in), group_(in, hosts_, factory, 1) {
+    group_.protocol = protocol;
+    group_.had_older_programs = protocol != protocol_version;
     for (std::size_t i = 0; i < node_sim::max_hosts; ++i) hosts_.emplace_back(sim_, net_);
   }
 
@@ -45,6 +47,56 @@ class scripted_group {
       restart(1);
       await("the recovered node to lead", [&] { return leads(1); });
     }
+  }
+  /// Node 3 has not stored the disk of node 2, and could bootstrap again with its successor.
+  void bootstrap_by_hearsay() {
+    group_.initial_members = 3;
+    group_.waits_for_all = true;
+    for (std::size_t const id : {1u, 2u, 3u}) install(id, {1, 2, 3}, false);
+    group_.start(1);
+    group_.start(3);
+    sim_.run_for(seconds(1));
+    cut(1, 3);
+    cut(2, 3);
+    group_.start(2);
+    sim_.run_for(seconds(3));
+    if (leads(1) || leads(2)) sim_.fail("a bootstrap under `all` does not wait for a member");
+    net_.heal();
+    write(2);
+  }
+  /// The leader meets node 3 while its link to the other member is open, but carries nothing.
+  void meet_last_member_behind_stalled_link() {
+    std::size_t const leader = bootstrap({1, 2, 3}, 2);
+    std::size_t const other = 3 - leader;
+    cut(leader, other);
+    cut(3, other);
+    group_.start(3);
+    sim_.run_for(seconds(2));
+    if (running(leader).view().cluster_id != 0) sim_.fail("a cluster ID before all know all disks");
+    net_.heal();
+    await("a cluster ID", [&] { return running(leader).view().cluster_id != 0; });
+  }
+  /// Node 3 moves while node 2 is down. Node 1 still dials the old address.
+  void move_highest_id() {
+    bootstrap({1, 2, 3});
+    kill(2);
+    kill(3);
+    group_.slots[3].options.peers = "1=h:101,2=h:102,3=h:123";
+    group_.start(3);
+    write(1);
+  }
+  /// Only a joining node has met the first disk of node 3.
+  void join_after_meeting_a_wiped_disk() {
+    install(3, {1, 2, 3}, false);
+    install(4, {1, 3, 4}, true);
+    for (std::size_t const id : {3u, 4u}) group_.start(id);
+    sim_.run_for(seconds(1));
+    for (std::size_t const id : {3u, 4u}) kill(id);
+    bootstrap({1, 2, 3});
+    group_.start(4);
+    write(4);
+    await("a link between nodes 3 and 4",
+          [&] { return group_.slots[4].run->endpoint->has_open_link_to(3); });
   }
   void revert_follower() { revert_beside_stale_node(false); }
   void revert_leader() { revert_beside_stale_node(true); }
@@ -87,19 +139,21 @@ class scripted_group {
     write(4);
     write(5);
   }
-  /// Node 3 has only the first configuration, in which it and a reused ID are a majority.
+  /// One node has only the first configuration, in which it and a reused ID are a majority.
+  template <std::size_t Reused, std::size_t Obsolete>
   void reuse_id_beside_obsolete_candidate() {
-    constexpr std::size_t reused = 1;
-    constexpr std::size_t leader = 2;
+    constexpr std::size_t reused = Reused;
+    constexpr std::size_t obsolete = Obsolete;
+    constexpr std::size_t leader = 6 - reused - obsolete;
     group_.initial_members = 3;
     for (std::size_t const id : {1u, 2u, 3u})
       install(id, {1, 2, 3}, false).options.election_timeout =
           milliseconds(id == leader ? 300 : 900);
     group_.start(leader);
-    group_.start(3);
+    group_.start(obsolete);
     sim_.run_for(milliseconds(150));  // they connect, but elect nobody yet
-    cut(leader, 3);
-    kill(3);
+    cut(leader, obsolete);
+    kill(obsolete);
     group_.start(reused);
     write(leader);
     install(4, {leader, 4}, true);
@@ -110,13 +164,13 @@ class scripted_group {
     node_sim::disk_record const& disk = rejoin(reused, leader, {1, 2, 3});
     await("the first entry", [&] { return disk.store->live().last() != log_index{}; });
     net_.heal();
-    for (std::size_t const id : {reused, std::size_t{3}}) {
+    for (std::size_t const id : {reused, obsolete}) {
       cut(id, leader);
       cut(id, 4);
     }
-    group_.start(3);
+    group_.start(obsolete);
     sim_.run_for(seconds(5));
-    if (leads(3) || leads(reused)) sim_.fail("an obsolete configuration elects a leader");
+    if (leads(obsolete) || leads(reused)) sim_.fail("an obsolete configuration elects a leader");
   }
   /// Only the deposed leader has the entry that adds node 4. It must still reject a second disk.
   void wipe_during_truncated_join() {
@@ -133,6 +187,21 @@ class scripted_group {
     group_.insert_empty_disk(4).replaces_wiped = true;
     group_.start(4);
     sim_.run_for(seconds(10));
+  }
+  /// Upgraded nodes bootstrap again, in a protocol that the holder of the first history lacks.
+  void meet_history_of_older_program() {
+    group_.protocol = history_version - 1;
+    group_.had_older_programs = true;
+    bootstrap({1, 2, 3}, 2);
+    for (std::size_t const id : {1u, 2u}) kill(id);
+    group_.insert_empty_disk(1).replaces_wiped = true;
+    for (std::size_t const id : {1u, 3u}) {
+      group_.slots[id].protocol = protocol_version;
+      group_.start(id);
+    }
+    write(3);
+    group_.start(2);
+    await("the second history to stop", [&] { return !leads(1) && !leads(3); });
   }
 
  private:
@@ -151,7 +220,6 @@ class scripted_group {
   node_sim::disk_record& rejoin(std::size_t id, std::size_t leader,
                                 std::vector<std::size_t> const& all) {
     node_sim::disk_record& disk = *install(id, all, true).disk;
-    disk.reuses_id = true;
     group_.start(id);
     running(leader).amend_nodes({*adapters::find_node(running(id).nodes(), {id})}, {});
     return disk;
@@ -261,9 +329,17 @@ inline constexpr node_scenario node_scenarios[] = {
     {"reused ID of a sole voter", &scripted_group::reuse_id_of_sole_voter},
     {"reused ID behind a stale link", &scripted_group::reuse_id_behind_stale_link},
     {"reused ID beside a lagging node", &scripted_group::reuse_id_beside_lagging_node},
-    {"reused ID beside an obsolete candidate", &scripted_group::reuse_id_beside_obsolete_candidate},
+    {"reused ID beside an obsolete candidate",
+     &scripted_group::reuse_id_beside_obsolete_candidate<1, 3>},
+    {"reused ID beside an obsolete candidate with a lower one",
+     &scripted_group::reuse_id_beside_obsolete_candidate<2, 1>},
     {"wipe during a truncated join", &scripted_group::wipe_during_truncated_join},
     {"forced recovery of a partial log", &scripted_group::recover_partial_log},
+    {"bootstrap by hearsay", &scripted_group::bootstrap_by_hearsay},
+    {"last member behind a stalled link", &scripted_group::meet_last_member_behind_stalled_link},
+    {"move of the highest ID", &scripted_group::move_highest_id},
+    {"join after meeting a wiped disk", &scripted_group::join_after_meeting_a_wiped_disk},
+    {"history of an older program", &scripted_group::meet_history_of_older_program},
     {"reverted follower", &scripted_group::revert_follower},
     {"reverted leader", &scripted_group::revert_leader},
     {"revert after a rolling restart", &scripted_group::revert_after_rolling_restart}};

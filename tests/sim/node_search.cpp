@@ -9,6 +9,7 @@
 #include <iterator>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "synod/base/contract.hpp"
 #include "synod/base/mutant.hpp"
@@ -32,19 +33,11 @@ constexpr char const* usage =
     "    each mutant must be found within N seeds (default: 50000)\n"
     "Exit: 0 passed, 1 a violation or a surviving mutant, 2 usage, 3 something was not exercised\n";
 
-constexpr char const* mutants[] = {"histories_mix",
-                                   "second_history_keeps_serving",
-                                   "reverted_disk_votes",
-                                   "the_removed_ask_to_join",
-                                   "forgets_disks_of_newcomers",
-                                   "old_copies_start_again",
-                                   "appends_when_cut_off",
-                                   "bootstrap_trusts_hearsay",
-                                   "reused_ids_lead_early",
-                                   "newcomers_bridge_clusters",
-                                   "cluster_id_without_confirmation",
-                                   "calls_forget_attempts",
-                                   "session_executes_again"};
+constexpr char const* mutants[] = {
+    "histories_mix",           "second_history_keeps_serving", "reverted_disk_votes",
+    "the_removed_ask_to_join", "forgets_disks_of_newcomers",   "old_copies_start_again",
+    "appends_when_cut_off",    "newcomers_bridge_clusters",    "empty_node_takes_any_id",
+    "calls_forget_attempts",   "session_executes_again"};
 
 struct mutant_with_symptom {
   char const* name;
@@ -62,10 +55,13 @@ constexpr mutant_with_symptom history_mutants[] = {
 
 /// These must fail a script.
 constexpr char const* script_mutants[] = {
-    "reused_ids_lead_early",          "recovered_joiner_never_leads",
-    "marks_die_with_their_witness",   "leaders_leave_no_mark",
-    "truncation_removes_nodes",       "stale_links_keep_disks",
-    "lagging_peers_fence_reused_ids", "joiners_elect_obsolete_nodes"};
+    "reused_ids_lead_early",           "recovered_joiner_never_leads",
+    "newcomers_keep_stray_disks",      "zab_ignores_the_veto",
+    "cluster_id_without_confirmation", "bootstrap_trusts_hearsay",
+    "marks_die_with_their_witness",    "leaders_leave_no_mark",
+    "truncation_removes_nodes",        "stale_links_keep_disks",
+    "lagging_peers_fence_reused_ids",  "joiners_elect_obsolete_nodes",
+    "older_joiners_lead_early",        "older_joiners_elect_obsolete_nodes"};
 
 constexpr std::string_view required_coverage[] = {"bootstrap: all",
                                                   "bootstrap: differing initial states",
@@ -77,25 +73,14 @@ constexpr std::string_view required_coverage[] = {"bootstrap: all",
                                                   "calls: not done",
                                                   "calls: unknown",
                                                   "change: a removed ID joins again",
-                                                  "change: join",
-                                                  "change: remove",
-                                                  "change: replace",
+
                                                   "change: set_limit",
-                                                  "fault: broken link",
-                                                  "fault: crash",
-                                                  "fault: forced recovery",
-                                                  "fault: forgotten --join",
-                                                  "fault: full disk",
-                                                  "fault: late initial member",
-                                                  "fault: nearly full disk",
-                                                  "fault: partition",
-                                                  "fault: restart",
+                                                  "change: upgrade",
+
                                                   "fault: restart with another initial state",
                                                   "fault: restore",
                                                   "fault: restore of the same backup",
-                                                  "fault: reverted disk",
-                                                  "fault: slow link",
-                                                  "fault: wiped disk",
+
                                                   "runs with two groups",
                                                   "seen: `never` rejects an empty disk",
                                                   "seen: a backup",
@@ -114,6 +99,7 @@ constexpr std::string_view required_coverage[] = {"bootstrap: all",
                                                   "seen: a restore with a snapshot",
                                                   "seen: a restore without a snapshot",
                                                   "seen: a snapshot installed",
+                                                  "seen: a wiped node joins as a new member",
                                                   "seen: a write rejected by the disk reserve",
                                                   "seen: an initial state of several chunks",
                                                   "seen: fenced after losing acknowledged state",
@@ -143,12 +129,14 @@ void print_verdict(std::uint64_t seed, std::string const& what) {
 
 /// Runs each script up to its first failure. Returns how many failed.
 std::uint64_t run_scripts() {
-  constexpr std::uint64_t seeds = 12;
+  constexpr std::uint64_t seeds = 24;
   std::uint64_t failures = 0;
   for (test::node_scenario const& script : test::node_scenarios) {
     for (current_seed = 0; current_seed < seeds; ++current_seed) {
       world scripted{current_seed, {}};
-      (test::scripted_group{scripted, protocol_of(current_seed).start}.*script.run)();
+      std::uint32_t const version =
+          current_seed < seeds / 2 ? protocol_version : history_version - 1;
+      (test::scripted_group{scripted, protocol_of(current_seed).start, version}.*script.run)();
       if (!scripted.is_over()) continue;
       std::string const& violation = scripted.outcome().violation;
       std::cout << "script \"" << script.name << "\", ";
@@ -180,10 +168,9 @@ int main(int argc, char** argv) {
     print_verdict(current_seed, broken.error.what);
   });
   if (asked->mutant != nullptr) mutant::chosen = mutant::id(asked->mutant);
-  test::seeds::simulator const nodes{run,
-                                     print_verdict,
-                                     run_scripts,
-                                     {std::begin(required_coverage), std::end(required_coverage)}};
+  std::vector<std::string> coverage = fault_set::required_coverage();
+  coverage.insert(coverage.end(), std::begin(required_coverage), std::end(required_coverage));
+  test::seeds::simulator const nodes{run, print_verdict, run_scripts, coverage};
   if (asked->seed) return nodes.show(*asked->seed);
   if (!asked->hunts_mutants) return nodes.search_seeds(asked->first, asked->seeds.value_or(1000));
   int status = run_scripts() == 0 ? 0 : 1;

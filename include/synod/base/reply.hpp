@@ -156,7 +156,7 @@ constexpr char const* name_of(call_status status) noexcept {
       return "not done: too many producers; raise queues.max_producers with set_limit";
     case call_status::aborted: return "not done: a participant rejected the transaction";
     case call_status::shard_unavailable:
-      return "not done: a shard of the transaction did not respond in time, or awaits a restore";
+      return "not done: a shard did not respond in time, or awaits a restore";
     case call_status::too_many_transactions:
       return "not done: a shard has too many open transactions; raise "
              "transactions.max_transactions with set_limit";

@@ -376,8 +376,11 @@ class sessions {
     std::span<std::byte const> list;
     std::span<std::byte const> instead_of;
     bool compares = false;
-    bool const is_read = from.get(list) && (!amends || (is_known && from.get(compares))) &&
-                         (!compares || from.get(instead_of));
+    // A new cluster takes join requests before it has met all its members.
+    bool const is_read =
+        from.get(list) &&
+        (!amends || (from.get(compares) && (is_known || (compares && history_.has_limits)))) &&
+        (!compares || from.get(instead_of));
     if (!is_read || from.at() != body.size() || list.empty() || list.size() > max_node_list_bytes) {
       return answered(session_status::bad_command);
     }

@@ -16,6 +16,7 @@
 #include "synod/base/protocol_version.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/node/detail/adopt_founders.hpp"
+#include "synod/node/detail/member_table.hpp"
 #include "synod/node/node_list.hpp"
 #include "synod/node/node_notes.hpp"
 #include "synod/node/node_reports.hpp"
@@ -52,7 +53,10 @@ class reconfiguration {
   node_list const& nodes() const noexcept { return wanted_.empty() ? options_.nodes : wanted_; }
 
   /// At the end of every turn of the loop.
-  void serve(instant now) {
+  void serve(instant now) { serve(now, nullptr); }
+  /// `table`: null unless the log assigns IDs to disks.
+  void serve(instant now, detail::member_table const* table) {
+    table_ = table;
     read_wanted();
     // A leader before protocol 8 names the initial members only in its hello.
     if (!knows_founders_ && leader() && !members().who.members.empty())
@@ -60,7 +64,7 @@ class reconfiguration {
     watch_newcomers(now);
     if (leader()) asks_to_join_ = false;
     if (replica_.core().leadership().leads) {
-      if (!wanted_.empty()) change_members(now);
+      wanted_.empty() ? log_initial_nodes(now) : change_members(now);
       prefer_leader(now);
     } else {
       preferred_ = {};
@@ -131,11 +135,31 @@ class reconfiguration {
                   " is not connected; a change that would leave fewer voters waits for it. Start "
                   "it, replace it, or remove it from the list of nodes");
   }
+  /// An initial member whose ID is vacant leaves and joins again, by the list in the log.
+  void log_initial_nodes(instant now) {
+    if (table_ == nullptr || table_->records.empty() || now < asks_next_ ||
+        list_of(options_.nodes) != members_in(log_))
+      return;
+    asks_next_ = now + options_.election_timeout;
+    replica_.propose(payload{amendment(options_.nodes), 1}, now);
+  }
+  /// Replaces the list that this node has applied, and no later one.
+  std::vector<std::byte> amendment(node_list const& next) const {
+    std::string const list = text_of_peers(next);
+    return machine::framed_command(
+        machine::session_amend_nodes{std::as_bytes(std::span{list}), replica_.machine().nodes()});
+  }
   void change_members(instant now) {
     auto const& who = members().who;
+    std::optional<node_list> admitted;
+    if (table_ != nullptr && !table_->is_settled(wanted_, who)) {
+      admitted = detail::admissible_nodes(*table_, wanted_, who);
+      if (!admitted) return;
+    }
+    node_list const& goal = admitted ? *admitted : wanted_;
     auto const next = SYNOD_MUTANT(waits_for_absent_newcomers, absent_.empty(), true)
-                          ? change_toward(wanted_, who)
-                          : change_toward(postpone(absent_, wanted_, who), who);
+                          ? change_toward(goal, who)
+                          : change_toward(postpone(absent_, goal, who), who);
     std::optional<refusal> why;
     if (next) why = replica_.change_members(next->changes, now, next->leave);
     if (std::exchange(stuck_by_, why) == why) return;
@@ -188,6 +212,7 @@ class reconfiguration {
   }
   /// An open link may lead to the ID's previous holder, so only a new handshake shows the disk.
   void admit(node_id node) {
+    if (table_ != nullptr && table_->find(node) != nullptr) return;
     constexpr bool can_reconnect = requires { transport_.reconnect(node); };
     bool const has_same_disk =
         transport_.is_connected(node) && SYNOD_MUTANT(stale_links_keep_disks, !can_reconnect, true);
@@ -250,9 +275,7 @@ class reconfiguration {
     auto reply = reply_to_join(comes, replaces);
     if (!reply) reply = amend(next, comes, replaces);
     if (reply) return send(from, forwarded_type::join_reply, 0, *reply);
-    std::string const list = text_of_peers(next);
-    auto const framed = machine::framed_command(
-        machine::session_amend_nodes{std::as_bytes(std::span{list}), replica_.machine().nodes()});
+    auto const framed = amendment(next);
     if (replica_.core().leadership().leads) return replica_.propose(payload{framed, 1}, now);
     forwarded_request proposal;  // of no number: nobody waits for the answer
     proposal.entries = 1;
@@ -266,7 +289,8 @@ class reconfiguration {
     if (peer_location const* const listed = find_node(nodes(), comes.node)) {
       return listed->at == comes.at ? "" : "its ID is in use by the node at " + to_text(listed->at);
     }
-    if (replica_.machine().protocol() < amended_nodes_version) return std::string(not_upgraded);
+    if (table_ == nullptr && replica_.machine().protocol() < amended_nodes_version)
+      return std::string(not_upgraded);
     if (comes.at.host == "0.0.0.0" || comes.at.host == "::")
       return "its address must be reachable from the other nodes";
     if (auto const* const old = members().who.find(replaces); old != nullptr && old->retiring) {
@@ -324,6 +348,7 @@ class reconfiguration {
   Transport& transport_;
   any_log& log_;
   node_reports const& reports_;
+  detail::member_table const* table_ = nullptr;
   std::string read_;                  // the last list of nodes in the log
   node_list wanted_;                  // that list
   std::optional<refusal> stuck_by_;   // why the change to it does not begin

@@ -12,7 +12,6 @@
 #include "synod/consensus/log.hpp"
 #include "synod/quorum/tally.hpp"
 #include "synod/raft/append.hpp"
-#include "synod/raft/detail/join_position.hpp"
 #include "synod/raft/lease.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/removal.hpp"
@@ -30,10 +29,16 @@ constexpr bool is_by_transfer(message const& request) noexcept {
 
 // --- sending the request ---
 
+/// A host that reuses node IDs may know that the configuration means an earlier holder.
+inline bool counts_as_voter(auto const& node) noexcept {
+  if constexpr (requires { node.host.may_campaign(); }) {
+    if (!node.host.may_campaign()) return false;
+  }
+  return node.state.is_voter();
+}
+
 inline bool may_campaign(auto const& node) noexcept {
-  auto const& s = node.state;
-  return s.is_voter() && !s.writes.full() &&
-         !synod::detail::is_replaying_history(node.host.storage(), s.log.last());
+  return counts_as_voter(node) && !node.state.writes.full();
 }
 
 template <class Config, class Host>

@@ -27,8 +27,8 @@ namespace synod::inline SYNOD_ABI {
 ///
 /// Results are reported to the caller through `sink`, a callback object passed to each step. A log
 /// protocol requires `appended(first)`, `refused(reason, leader)`, `read_ready(ticket, index)` and
-/// `read_failed(ticket, reason, leader)`. Optional for any protocol: `decided(decision)`, and
-/// `stepped()`, which is called after each step.
+/// `read_failed(ticket, reason, leader)`. Optional for any protocol: `decided(decision)`;
+/// `stepped()`, which is called after each step; and `may_campaign()`, which can veto an election.
 template <protocol Core, class Store, transport<typename Core::message> Transport>
 class core_host {
  public:
@@ -126,6 +126,10 @@ class core_host {
       if constexpr (requires { sink.decided(decision); }) sink.decided(decision);
     }
     void stopped(error why) noexcept { self.stopped_ = why; }
+    bool may_campaign() const noexcept {
+      if constexpr (requires { sink.may_campaign(); }) return sink.may_campaign();
+      return true;
+    }
 
     Store const& storage() noexcept { return *self.store_; }
     void appended(ticket, log_position first) noexcept { sink.appended(first); }

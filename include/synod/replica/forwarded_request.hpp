@@ -32,7 +32,7 @@ enum class forwarded_type : std::uint8_t {
   required_versions,
   history,      ///< bytes: the sender's `cluster_history` (node/detail/cluster_history.hpp)
   state_check,  ///< bytes: a `check_message` (node/detail/state_check_formats.hpp)
-  space,  ///< number: the sender's quota; entries: its disk headroom (node/detail/space_guard.hpp)
+  space,  ///< number: the sender's quota; entries: its disk headroom (node/detail/space_rules.hpp)
   /// Requests a read round. entries: 1 to get commit notices without `commit_notice_delay`.
   read_index,
   /// bytes: `detail::commit_bytes`, or none if refused; number: of the `read_index` request, or 0.

@@ -59,7 +59,8 @@ namespace synod::inline SYNOD_ABI {
 /// entries: log entries that only advance that replicated time.
 ///
 /// The handler may also observe the node by defining any of `stepped(core)` (called after each core
-/// step), `applied(index, command, machine)` and `restored(index, machine)`; see `applier`.
+/// step), `applied(index, command, machine)` and `restored(index, machine)`; see `applier`. If it
+/// defines `may_campaign(core)`, the node starts no election while that returns false.
 template <log_protocol Core, class Transport, state_machine Machine, answer_handler Handler>
 class replica {
   using host_type = core_host<Core, typename Core::storage, Transport>;
@@ -430,6 +431,11 @@ class replica {
     instant now;
 
     void stepped() noexcept { self.stepped(); }
+    bool may_campaign() const noexcept {
+      if constexpr (requires { self.handler_->may_campaign(self.core()); })
+        return self.handler_->may_campaign(self.core());
+      return true;
+    }
     void appended(log_position first) noexcept { self.appended(source, first, now); }
     void refused(refusal reason, std::optional<node_id> leader) noexcept {
       self.forward_or_refuse(source, reason, leader, now);

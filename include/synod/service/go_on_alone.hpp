@@ -66,7 +66,8 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
     return {errc::removed, "recovery: this node is not in its group", last.at.index.value};
   }
 
-  detail::forced_entries entries{log, *held, Core::next_ballot(held->hard)};
+  entered_ballot const fresh = Core::next_ballot(held->hard);
+  detail::forced_entries entries{log, *held, fresh};
   auto const floor =
       detail::choose_era_floor(next_era, std::max(detail::noted_era(log), entries.end().value));
   if (!floor) return floor.error();
@@ -90,6 +91,7 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
   if (log.note(old_copy_note)) log.put_note(old_copy_note, "");
   if (log.note(detail::conflict_note)) log.put_note(detail::conflict_note, "");
   if (log.note(detail::divergence_note)) log.put_note(detail::divergence_note, "");
+  log.put_note(detail::members_note, std::to_string(fresh.ballot.value) + " 0");  // an empty table
   log.put_note(detail::history_note, std::to_string(entropy == 0 ? 1 : entropy));
   return log.sync();
 }

@@ -79,8 +79,9 @@ enum class hello_refusal : std::uint8_t {
   another_bootstrap,  ///< the same, but the sender has no entries
   lost_state,         ///< the sender has less than it acknowledged
   lost_disk,          ///< the sender, node `found`, does not have the disk that the cluster knows
+  superseded,         ///< the ID, `found`, has been given to another disk
 };
-constexpr hello_refusal last_value(hello_refusal) { return hello_refusal::lost_disk; }
+constexpr hello_refusal last_value(hello_refusal) { return hello_refusal::superseded; }
 
 /// A refusal as it travels. `found` is what the hello said, `expected` what it had to say; of what,
 /// depends on `why`.
@@ -167,6 +168,8 @@ inline std::string to_text(peer_refusal const& r) {
       return "state was lost: the log has " + found + ", but acknowledged " + expected;
     case hello_refusal::lost_disk:
       return "node " + found + " has another disk than the one known for it";
+    case hello_refusal::superseded:
+      return "node " + found + " was removed, and its ID has been given to another disk";
   }
   return "unknown reason";
 }

@@ -86,7 +86,9 @@ class discovery {
 
   void on_pre_vote(auto& node, node_id from, message const& vote) noexcept {
     auto& s = node.state;
-    if (!s.is_voter() || !votes_in(s.in_force.who, from)) return answer_stranger(node, from, vote);
+    if (!SYNOD_MUTANT(zab_ignores_the_veto, raft::counts_as_voter(node), s.is_voter()) ||
+        !votes_in(s.in_force.who, from))
+      return answer_stranger(node, from, vote);
     if (s.role == role::leader) return;
     preference const theirs{vote.position, {vote.number}};
     bool const has_decided = s.role != role::pre_candidate;

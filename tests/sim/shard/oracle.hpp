@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -11,13 +12,16 @@
 
 #include "synod/shard/detail/node_network.hpp"
 #include "synod/sim/detail/shard_hosts.hpp"
+#include "tests/sim/shard/identity_oracle.hpp"
 #include "tests/sim/shard/workload.hpp"
 
 namespace synod::test::shard_sim {
 
 class cluster_oracle {
  public:
-  cluster_oracle(blocking_world& in, shard_hosts& hosts) : world_(in), hosts_(hosts) {}
+  /// Without `identity`, no disk may be damaged, and only a removal may stop a node.
+  cluster_oracle(shard_world& in, shard_hosts& hosts, identity_oracle const* identity = nullptr)
+      : world_(in), hosts_(hosts), identity_(identity) {}
 
   /// The newest map that any running node has shown.
   shard_map const& map() {
@@ -34,8 +38,9 @@ class cluster_oracle {
       if (node.runs()) {
         map_.for_each_group([&, &one = node](group_id group) { sample(one, group); });
       } else if (node.failure &&
-                 (node.failure->kind != failure_kind::removed || !leaving.contains(id))) {
-        world_.fail("node " + std::to_string(id) + " stopped: " + node.failure->what());
+                 (node.failure->kind == failure_kind::removed ? !leaving.contains(id)
+                                                              : identity_ == nullptr)) {
+        world_.violate("node " + std::to_string(id) + " stopped: " + node.failure->what());
       }
     }
   }
@@ -43,33 +48,35 @@ class cluster_oracle {
   /// Lets time pass until `obstacle` returns nothing. Fails the run if that takes too long.
   template <class Obstacle>
   bool await(duration limit, Obstacle obstacle) {
-    for (instant const end = world_.now() + limit; !world_.is_over();
+    for (instant const end = world_.now() + limit; !world_.is_decided();
          world_.pass(milliseconds(100))) {
       std::string const why = obstacle();
       if (why.empty()) return true;
-      if (world_.now() >= end) world_.fail("no progress: " + why);
+      if (world_.now() >= end) world_.violate("no progress: " + why);
     }
     return false;
   }
   /// Sends no request, so the cluster has to repair itself.
   bool await_rest(duration limit) {
-    return await(limit, [this] {
-      std::string why = unsettled_nodes();
-      map_.for_each_group([&](group_id group) {
-        char const* const found = why.empty() ? unsettled(group) : nullptr;
-        if (found != nullptr) why = group_label(group) + " " + found;
-      });
-      return why;
+    return await(limit, [this] { return unrest(); });
+  }
+  /// Empty if the cluster is at rest.
+  std::string unrest() {
+    std::string why = unsettled_nodes();
+    map_.for_each_group([&](group_id group) {
+      std::string const found = why.empty() ? unsettled(group) : "";
+      if (!found.empty()) why = group_label(group) + " " + found;
     });
+    return why;
   }
   /// Runs `start(n, then)` for each `n` below `total`, 64 at a time. Each must be done.
   template <class Start>
   bool expect_done(std::string const& what, std::uint32_t total, Start start) {
     started_ = finished_ = 0;
     next_ = [=, this] {
-      if (started_ == total || world_.is_over()) return;
+      if (started_ == total || world_.is_decided()) return;
       start(started_++, [=, this](call_status status) {
-        if (status != call_status::done) world_.fail(what + ": " + name_of(status));
+        if (status != call_status::done) world_.violate(what + ": " + name_of(status));
         ++finished_;
         next_();
       });
@@ -108,7 +115,7 @@ class cluster_oracle {
       return;
     }
     if (replica < known.latest || (replica == known.latest && known.is_deleted))
-      world_.fail(group_label(group) + ": a deleted replica has returned");
+      world_.violate(group_label(group) + ": a deleted replica has returned");
     if (known.latest != node_id{} && replica != known.latest)
       world_.count("seen: a group returns to a node");
     if (known.is_asleep && !groups.is_asleep(group)) world_.count("seen: a replica wakes");
@@ -120,11 +127,13 @@ class cluster_oracle {
     if (moving == nullptr) return;
     if (moving->is_cancelled && cancelled_.insert({group, moving->to}).second)
       world_.count("seen: a cancelled move");
+    if (identity_ != nullptr && identity_->is_damaged(host_of(moving->to).process->host())) return;
     auto const members = leader.committed_members(group);
     group_member const* const target = members ? members->find(moving->to) : nullptr;
     if (target != nullptr && (target->votes() || target->joining) &&
         host_of(moving->to).disk->replica_of(group) < moving->to)
-      world_.fail(group_label(group) + ": a replica is promoted before it has received anything");
+      world_.violate(group_label(group) +
+                     ": a replica is promoted before it has received anything");
   }
   shard_hosts::slot const& host_of(node_id replica) const {
     return hosts_.at(static_cast<std::size_t>(node_of(replica).value));
@@ -138,10 +147,14 @@ class cluster_oracle {
       if (!host_of(each.id).runs()) continue;
       shard_map const* const own = host_of(each.id).process->node->network().map();
       if (own == nullptr || *own != map_) return name + " has another map";
+      for (map_node const& peer : map_.nodes) {
+        if (host_of(peer.id).runs() && !host_of(each.id).process->node->network().is_up(peer.id))
+          return name + " has no connection with node " + std::to_string(peer.id.value);
+      }
     }
     return map_.shards() == 0 ? "no node has a map" : "";
   }
-  char const* unsettled(group_id group) const {
+  std::string unsettled(group_id group) const {
     hosted_groups const* leader = nullptr;
     for (map_node const& each : map_.nodes) {
       shard_hosts::slot const& node = host_of(each.id);
@@ -157,8 +170,12 @@ class cluster_oracle {
         return left;
     }
     auto const members = leader->committed_members(group);
-    if (!members || members->members.size() != map_.replicas)
-      return "has other members than the map says";
+    if (!members) return "has not committed its members";
+    for (group_member const& each : members->members) {
+      if (map_.replica_on(group, node_of(each.node)) != each.node)
+        return std::string{each.votes() ? "has a voter" : "has a learner"} + " on node " +
+               std::to_string(node_of(each.node).value) + " that the map lacks";
+    }
     for (node_id const replica : map_.row(group)) {
       group_member const* const member = members->find(replica);
       if (member == nullptr || !member->votes()) return "lacks a voter that the map names";
@@ -169,7 +186,7 @@ class cluster_oracle {
       if (groups.state(group).fingerprint() != leader->state(group).fingerprint())
         return "has replicas that differ";
     }
-    return nullptr;
+    return {};
   }
   static char const* leftovers(shard_state const& state) {
     if (state.open_transactions() != 0) return "holds locks";
@@ -178,8 +195,9 @@ class cluster_oracle {
     return state.value<ledger>().timer ? "has a deadline that does not expire" : nullptr;
   }
 
-  blocking_world& world_;
+  shard_world& world_;
   shard_hosts& hosts_;
+  identity_oracle const* identity_;
   shard_map map_;
   std::map<std::pair<shard_process const*, group_id>, replica_record> replicas_;  // never iterated
   std::set<std::pair<group_id, node_id>> cancelled_;

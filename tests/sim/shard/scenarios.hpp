@@ -156,7 +156,7 @@ class scripted_run {
   }
 
   trace_sink progress_;
-  blocking_world world_;
+  shard_world world_;
   shard_hosts hosts_;
   workload work_{world_, hosts_.shards(), 1};
   cluster_oracle oracle_{world_, hosts_};

@@ -12,7 +12,8 @@
 #include <vector>
 
 #include "synod/sharded_cluster.hpp"
-#include "tests/sim/shard/operator.hpp"
+#include "tests/sim/shard/commit_faults.hpp"
+#include "tests/sim/shard/sharded_target.hpp"
 
 namespace synod::test::shard_sim {
 
@@ -26,14 +27,28 @@ class seeded_run final : private state_observer {
 
   run_result run() {
     // Most runs begin with funded accounts; the others have faults during the bootstrap.
-    if (!world_.one_in(5)) oracle_.expect_deposits("before the faults", work_, admin_);
-    faults_.begin();
-    operator_.begin(admin_);
-    for (std::size_t n = 2 + world_.below(3); n > 0; --n) start_user();
+    detail::node_sim::fault_plan plan{seconds(2 + world_.below(11))};
+    plan.is_bootstrapping = world_.one_in(4);
+    // The others keep their disks, so that their histories are always checked.
+    plan.loses_disks = world_.one_in(2);
+    if (!plan.is_bootstrapping) oracle_.expect_deposits("before the faults", work_, admin_);
     sample();
-    world_.pass(seconds(2 + world_.below(11)));
-    faults_.heal();
+    target_.on_recovery = [this](prepared_recovery const& done) {
+      work_.on_recovery(done.forced, hosts_.shards());
+      for (group_id const shard : done.forced) era_floors_[shard] = {done.era_floor};
+    };
+    target_.begin(plan);
+    aimed_.begin();
+    for (std::size_t n = 2 + world_.below(3); n > 0; --n) start_user();
+    world_.pass(plan.span);
+    operator_.drop_plans();
+    target_.heal();
+    await_fencing();
     if (settle()) oracle_.check_history(work_, admin_);
+    if (!world_.is_decided() && identity_.has_damage())
+      world_.count("seen: progress after the loss of a disk");
+    if (!world_.is_decided() && !era_floors_.empty()) check_eras();
+    world_.conclude();
     if (oracle_.map().moves_done != 0) world_.count("seen: a run with moves");
     return world_.outcome();
   }
@@ -58,6 +73,9 @@ class seeded_run final : private state_observer {
     world_.trace(std::to_string(shape.nodes) + " nodes, " + std::to_string(shape.shards) +
                  " shards, " + std::to_string(setup.options.replicas) + " replicas");
     setup.latency = world_.up_to(milliseconds(15));
+    setup.on_start = [this](shard_process& process, sharded_options const& options) {
+      identity_.on_start(process, options);
+    };
     setup.make_state = [this](group_id shard, std::uint32_t shards) {
       // Before and after, since a replica that should not exist is soon deleted again.
       if (is_sampling_) oracle_.sample();
@@ -77,6 +95,9 @@ class seeded_run final : private state_observer {
   }
   void randomize(sharded_options& options) {
     options.election_timeout = milliseconds(500 + world_.below(500));
+    if (world_.one_in(4)) options.bootstrap = bootstrap_policy::all;
+    world_.count(options.bootstrap == bootstrap_policy::all ? "bootstrap: all"
+                                                            : "bootstrap: majority");
     options.sleep_after = milliseconds(20 + world_.below(600));
     options.snapshot_entries = 4 + world_.below(60);
     options.abandon_after = milliseconds(100 + world_.below(2000));
@@ -92,16 +113,16 @@ class seeded_run final : private state_observer {
     shard_hosts::slot const& node = hosts_.at(1 + world_.below(hosts_.nodes().size()));
     shard_process& process =
         node.runs() && world_.one_in(3) ? *node.process : hosts_.start_client();
-    if (process.client) faults_.client_hosts.push_back(process.host());
+    if (process.client) target_.add_client(process.host());
     auto const delay_of = [this, &process](group_id shard, std::string_view step) {
-      return faults_.on_send(process, shard, step);
+      return aimed_.on_send(process, shard, step);
     };
     users_.push_back(std::unique_ptr<user>{new user{process, {process.calls(), delay_of}}});
     schedule(*users_.back());
   }
   void schedule(user& one) {
     world_.after(world_.up_to(world_.one_in(4) ? seconds(2) : milliseconds(100)), [this, &one] {
-      if (!faults_.is_active()) return;
+      if (!target_.faults().is_active()) return;
       if (!one.process.is_alive()) return start_user();
       if (one.in_flight < 2) issue(one);
       schedule(one);
@@ -124,54 +145,86 @@ class seeded_run final : private state_observer {
   }
   void sample() {
     is_sampling_ = true;
+    identity_.check_stops();
     oracle_.map();
     oracle_.sample();
     world_.after(milliseconds(50), [this] { sample(); });
   }
 
+  void await_fencing() {
+    instant const limit = world_.now() + seconds(60);
+    if (world_.has_second_history) world_.pass(seconds(3));  // so that the two meet
+    for (; !world_.is_over(); world_.pass(milliseconds(100))) {
+      std::string const overdue = identity_.overdue(oracle_.map());
+      if (overdue.empty()) return;
+      if (world_.now() >= limit) world_.fail(overdue);
+    }
+  }
+  /// Empty once all operations have ended, lost nodes are replaced, and the cluster is at rest.
+  std::string pending() {
+    identity_.check_stops();
+    operator_.replace_lost_node();
+    for (auto const& each : users_) {
+      if (each->process.is_alive() && each->in_flight != 0) return "an operation never ends";
+    }
+    if (operator_.is_busy()) return "a change of nodes never ends";
+    for (std::size_t const id : operator_.members()) {
+      if (!hosts_.at(id).runs()) return "node " + std::to_string(id) + " is down";
+    }
+    return oracle_.unrest();
+  }
   bool settle() {
-    auto const calls_end = [this] {
-      for (auto const& each : users_) {
-        if (each->process.is_alive() && each->in_flight != 0) return "an operation never ends";
-      }
-      return operator_.is_busy() ? "a change of nodes never ends" : "";
+    auto const is_repaired = [this, patience = world_.now() + seconds(10)] {
+      std::string why = pending();
+      if (!why.empty() && world_.now() >= patience && identity_.needs_recovery(oracle_.map()))
+        world_.exempt("exempt from progress: lost disks need a recovery");
+      return why;
     };
     auto const balance = [this](std::uint32_t, workload::continuation const& then) {
       admin_.wait_until_balanced([then](reply<void> const& response) { then(response.status()); });
     };
     auto const members_match = [this] {
-      auto const id_of = [](map_node const& each) { return each.id.value; };
-      return std::ranges::equal(oracle_.map().nodes, operator_.members(), {}, id_of)
-                 ? ""
-                 : "the map has the wrong nodes";
+      return operator_.matches(oracle_.map()) ? "" : "the map has the wrong nodes";
     };
     // A command on a dead connection is rightly `unknown` if a clock jump has ended its session.
     auto const links_are_live = [this, until = world_.now() + duration{2 * client_silence.ns}] {
       return world_.now() < until ? "a client may not have noticed a power loss" : "";
     };
-    return oracle_.await(seconds(60), calls_end) && oracle_.await_rest(seconds(60)) &&
+    return oracle_.await(seconds(90), is_repaired) &&
            oracle_.expect_done("wait_until_balanced", 1, balance) &&
            oracle_.await(seconds(1), members_match) && oracle_.await(seconds(5), links_are_live) &&
            oracle_.expect_deposits("after healing", work_, admin_);
   }
 
+  void check_eras() {
+    for (auto const& [shard, floor] : era_floors_) {
+      auto const next = states_.lower_bound({shard, floor});
+      if (shard != metadata_group && (next == states_.end() || next->first.first != shard))
+        world_.fail(group_label(shard) + ": `context::index` is below the floor of its era");
+    }
+    world_.count("seen: progress after a forced recovery");
+  }
+
   void on_applied(group_id shard, log_index index, byte_view command,
                   shard_state const& after) override {
+    // A survivor's uncommitted entries may differ from those that the lost nodes applied.
+    if (era_floors_.contains(shard) && index < era_floors_.at(shard)) return;
     std::uint64_t const state = after.fingerprint();
     auto const [known, is_first] = states_.insert({{shard, index}, state});
     auto const entry = [&] {
       return group_label(shard) + ", entry " + std::to_string(index.value);
     };
-    if (known->second != state) world_.fail(entry() + ": the replicas differ");
+    if (known->second != state) world_.violate(entry() + ": the replicas differ");
     if (!is_first) return;
     auto const& bank = after.value<ledger>();
-    if (bank.has_unpaired_hook) world_.fail(entry() + ": prepare, commit and abort do not pair up");
-    if (bank.has_expired_under_lock) world_.fail(entry() + ": expiry ran inside a transaction");
+    if (bank.has_unpaired_hook)
+      world_.violate(entry() + ": prepare, commit and abort do not pair up");
+    if (bank.has_expired_under_lock) world_.violate(entry() + ": expiry ran inside a transaction");
     if (bank.has_expired && !std::exchange(has_expired_, true))
       world_.count("seen: a run with expiry");
     std::string_view const step = step_of(command);
     if (world_.is_traced()) world_.trace(entry().append(": ").append(step));
-    faults_.on_first_applied(shard, step);
+    aimed_.on_first_applied(shard, step);
   }
   void on_restored(shard_state const& state) override {
     if (state.open_transactions() != 0) world_.count("seen: locks restored from a snapshot");
@@ -179,15 +232,18 @@ class seeded_run final : private state_observer {
   }
 
   bool is_sampling_ = false;
-  blocking_world world_;
+  shard_world world_;
+  identity_oracle identity_{world_, &hosts_};
   shard_hosts hosts_{world_, random_setup()};
   workload work_{world_, hosts_.shards(), static_cast<std::uint32_t>(1 + world_.below(3))};
-  cluster_oracle oracle_{world_, hosts_};
-  fault_injector faults_{world_, hosts_};
-  cluster_operator operator_{world_, hosts_, faults_, oracle_};
+  cluster_oracle oracle_{world_, hosts_, &identity_};
   bank_client admin_{hosts_.start_client().calls()};
+  cluster_operator operator_{world_, hosts_, identity_, oracle_, admin_};
+  sharded_target target_{world_, hosts_, identity_, oracle_, operator_};
+  commit_faults aimed_{world_, hosts_, target_.faults()};
   std::vector<std::unique_ptr<user>> users_;
   std::map<std::pair<group_id, log_index>, std::uint64_t> states_;
+  std::map<group_id, log_index> era_floors_;  // of the groups that were forced
   bool has_expired_ = false;
 };
 

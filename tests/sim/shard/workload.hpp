@@ -15,9 +15,9 @@
 
 #include "synod/shard/detail/shard_key.hpp"
 #include "synod/shard/sharded.hpp"
-#include "synod/sim/detail/shard_process.hpp"
 #include "tests/sim/shard/ledger.hpp"
 #include "tests/sim/shard/taps.hpp"
+#include "tests/sim/shard/verdict.hpp"
 
 namespace synod::test::shard_sim {
 
@@ -26,7 +26,7 @@ struct bank_client : sharded<ledger> {
 };
 
 /// `world::count` for a name that is not a literal.
-inline void count(blocking_world& in, std::string_view prefix, std::string_view name) {
+inline void count(shard_world& in, std::string_view prefix, std::string_view name) {
   static std::set<std::string> names;
   in.count(*names.insert(std::string{prefix}.append(name)).first);
 }
@@ -37,7 +37,7 @@ class workload {
   using access_list = std::vector<account_access>;
   using continuation = std::function<void(call_status)>;
 
-  workload(blocking_world& in, std::uint32_t shards, std::uint32_t accounts_per_shard)
+  workload(shard_world& in, std::uint32_t shards, std::uint32_t accounts_per_shard)
       : world_(in), keys_(std::size_t{shards} * accounts_per_shard) {
     for (std::size_t n = 0, missing = keys_.size(); missing > 0; ++n) {
       std::string key = std::to_string(n);
@@ -116,20 +116,45 @@ class workload {
     issue(bank, accesses, options, then);
   }
 
+  /// The `forced` shards may have lost any suffix of their logs.
+  void on_recovery(std::set<group_id> const& forced, std::uint32_t shards) {
+    before_recovery_ = history_.size();
+    for (std::uint32_t account = 0; account < accounts(); ++account) {
+      if (forced.contains(account % shards)) forced_accounts_.insert(account);
+    }
+  }
+
   /// The latest operation must be an audit that was done after everything had settled.
   void check() {
     std::vector<account_state> last;
     for (account_access const& each : history_.back().accesses) last.push_back(each.seen.value());
+    for (std::uint32_t id = 0; id < before_recovery_; ++id) keep_surviving_writes(id, last);
     history_checker checker{history_, last};
-    for (std::uint32_t id = 0; id < history_.size(); ++id) {
+    for (auto id = static_cast<std::uint32_t>(before_recovery_); id < history_.size(); ++id) {
       if (history_[id].outcome != ending::unknown || !history_[id].accesses[0].change) continue;
       world_.count(checker.took_effect(id) ? "unknown: took effect" : "unknown: had no effect");
     }
     std::string const violation = std::move(checker).check();
-    if (!violation.empty()) world_.fail("history: " + violation);
+    if (!violation.empty()) world_.violate("history: " + violation);
   }
 
  private:
+  /// Of an operation that touched a forced shard, any part may be lost, and none may be repeated.
+  void keep_surviving_writes(std::uint32_t id, std::vector<account_state> const& last) {
+    recorded_operation& one = history_[id];
+    auto const is_forced = [&](account_access const& each) {
+      return forced_accounts_.contains(each.account);
+    };
+    if (std::ranges::none_of(one.accesses, is_forced)) return;
+    auto const is_missing = [&](account_access const& each) {
+      return std::ranges::count(last[each.account].writers, id) == 0;
+    };
+    if (one.outcome == ending::done && one.accesses[0].change && is_missing(one.accesses[0]))
+      world_.count("exempt: a write that a forced recovery lost");
+    std::erase_if(one.accesses, is_missing);
+    for (account_access& each : one.accesses) each.seen.reset();
+    one.outcome = ending::unknown;
+  }
   access_list random_reads(std::size_t wanted) {
     access_list chosen;
     while (chosen.size() < std::min(wanted, keys_.size())) {
@@ -155,6 +180,11 @@ class workload {
         count(world_, "done: ", kind);
         break;
       case call_status::unknown: break;
+      case call_status::disk_full:
+        if (!world_.outcome().counts.contains("fault: nearly full disk") &&
+            !world_.outcome().counts.contains("fault: full disk"))
+          world_.fail("a write is rejected although no disk was full");
+        [[fallthrough]];
       case call_status::aborted:
       case call_status::cancelled:
       case call_status::conflict:
@@ -164,7 +194,7 @@ class workload {
         one.outcome = ending::not_done;
         world_.count(name_of(status));
         break;
-      default: world_.fail(std::string{"an unexpected status: "} + name_of(status));
+      default: world_.violate(std::string{"an unexpected status: "} + name_of(status));
     }
     then(status);
   }
@@ -179,9 +209,11 @@ class workload {
     world_.trace(line);
   }
 
-  blocking_world& world_;
+  shard_world& world_;
   std::vector<std::string> keys_;
   std::vector<recorded_operation> history_;
+  std::size_t before_recovery_ = 0;  // operations that began before it
+  std::set<std::uint32_t> forced_accounts_;
   std::uint64_t clock_ = 0;
 };
 

@@ -35,6 +35,7 @@
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/node/call_limits.hpp"
+#include "synod/node/detail/call_router.hpp"
 #include "synod/node/node_list.hpp"
 #include "synod/service/call_target.hpp"
 #include "synod/service/call_type.hpp"
@@ -96,42 +97,20 @@ class call_host : public synod::detail::call_target,
   void submit(synod::detail::untyped_call const& call,
               synod::detail::call_listener listener) override {
     synod::detail::call_type const& type = type_in(types_, call);
-    std::size_t size = type.size(call.call);
-    // Waiting queries must not lock out lease renewals and releases.
-    call_status refused = why_refused(size, waiting_++, type.allowed_when_full ? 2 : 1);
-    if (call.timeout == duration{}) refused = call_status::timed_out;
-    if (refused != call_status::done) size = 0;
+    outstanding_call what{type.how(), {}, call.order, 0, type.size(call.call), listener, &type};
+    call_status verdict = router_.admit(what);
+    if (call.timeout == duration{}) verdict = call_status::timed_out;
+    std::size_t const size = verdict == call_status::done ? what.bytes : 0;
     thread_local std::vector<std::byte> bytes;
     if (bytes.size() < size) bytes.resize(size);
     if (size != 0) type.write(call.call, bytes);
-    waiting_bytes_ += size;
-    bool is_closed = false;
-    {
-      std::lock_guard const lock(mutex_);
-      is_closed = is_closed_;
-      if (!is_closed) {
-        std::uint64_t scope = 0;
-        if (call.scope != nullptr) {
-          if (call.scope->id == 0) call.scope->id = ++scopes_;
-          if (call.scope->is_cancelled) refused = call_status::cancelled;
-          scope = call.scope->id;
-        }
-        submitted_.push(std::span{bytes}.first(size),
-                        outstanding_call{type.how(), {}, call.order, scope, size, listener, &type},
-                        refused, call.timeout.value_or(limits_.timeout));
-      }
-    }
-    is_closed ? listener.tell(call_status::not_running) : wake();
+    if (router_.submit(what, verdict, call.timeout.value_or(router_.limits().timeout),
+                       std::span{bytes}.first(size), call.scope))
+      return;
+    router_.release(what);
+    listener.tell(call_status::not_running);
   }
-
-  void cancel(synod::detail::cancel_scope& scope) override {
-    // Held throughout: whoever hears that a call was cancelled may destroy the host at once.
-    std::lock_guard const lock(mutex_);
-    if (std::exchange(scope.is_cancelled, true) || scope.id == 0 || is_closed_) return;
-    cancelled_.insert(std::upper_bound(cancelled_.begin(), cancelled_.end(), scope.id), scope.id);
-    wake();
-  }
-
+  void cancel(synod::detail::cancel_scope& scope) override { router_.cancel(scope); }
   std::uint64_t new_order() noexcept override { return ++orders_; }
   synod::detail::scheduler* timers() noexcept override { return scheduler_.get(); }
 
@@ -142,7 +121,7 @@ class call_host : public synod::detail::call_target,
   void wake();
 
   /// Calls that were not answered yet.
-  std::size_t waiting_calls() const noexcept { return waiting_; }
+  std::size_t waiting_calls() const noexcept { return router_.waiting_calls(); }
 
   /// Why it ended by itself; empty while it runs, and where it was told to end.
   std::string failure() const;
@@ -199,21 +178,7 @@ class call_host : public synod::detail::call_target,
   outstanding_calls calls_;
 
  private:
-  struct submitted {
-    outstanding_call what;
-    call_status refused = call_status::done;  // done: it was not
-    duration timeout;
-  };
-
   static constexpr int max_rounds = 8;  // of one turn
-
-  /// `done`: it is not.
-  call_status why_refused(std::size_t bytes, std::size_t others,
-                          std::size_t scale = 1) const noexcept;
-
-  static duration resolution_of(duration call_timeout) noexcept {
-    return std::clamp(duration{call_timeout.ns / 8}, milliseconds(1), milliseconds(100));
-  }
 
   void take_submitted();
 
@@ -228,8 +193,7 @@ class call_host : public synod::detail::call_target,
 
   void on_reply(outstanding_call const& call, call_status status,
                 std::span<std::byte const> answer) noexcept override {
-    --waiting_;
-    waiting_bytes_ -= call.bytes;
+    router_.release(call);
     has_replied_ = true;
     caller_->on_reply(call.id, status, answer);
   }
@@ -241,23 +205,13 @@ class call_host : public synod::detail::call_target,
   void arm(std::optional<instant> due);
 
   std::span<synod::detail::call_type const> types_;
-  call_limits limits_;
+  detail::call_router router_;
   std::function<void(std::string_view)> events_;
 
-  mutable std::mutex mutex_;
-  byte_queue<submitted> submitted_;
-  std::vector<std::uint64_t> cancelled_;  // scopes, sorted
-  std::uint64_t scopes_ = 0;
+  mutable std::mutex failure_mutex_;
   std::optional<service_error> failure_;
-  bool is_closed_ = false;
-
-  std::atomic<bool> is_woken_{false};
-  std::atomic<std::size_t> waiting_{0};
-  std::atomic<std::size_t> waiting_bytes_{0};
   std::atomic<std::uint64_t> orders_{0};
 
-  byte_queue<submitted> taken_;
-  byte_queue<finished_call> told_;
   std::vector<std::shared_ptr<std::promise<char const*>>> when_settled_;
   loop_caller* caller_ = nullptr;
   bool has_replied_ = false;  // to that one

@@ -92,6 +92,12 @@ class large_machine {
     return is_saving_;
   }
 
+  /// Whether `serve` has work in progress, or a failed attempt to repeat.
+  bool is_busy() {
+    if (!is_thread_busy_ && thread_.joinable()) thread_.join();
+    return saving_ || is_restoring_ || thread_.joinable() || retry_at_;
+  }
+
  private:
   static constexpr std::uint64_t part_bytes = std::uint64_t{256} << 10;
   static constexpr std::uint64_t fork_bytes = std::uint64_t{4} << 20;
@@ -101,7 +107,7 @@ class large_machine {
 
   /// The last size accounts for the responses that sessions keep, which are not measured.
   bool is_cheaper_than_fork(Machine const& machine) const noexcept {
-    return !synod::detail::can_freeze(machine) && last_bytes_ <= fork_bytes &&
+    return !detail::has_frozen_view(machine) && last_bytes_ <= fork_bytes &&
            synod::detail::saves_within(machine, fork_bytes, false);
   }
   static bool needs_retry([[maybe_unused]] auto const& of) noexcept {

@@ -18,6 +18,7 @@
 #include "synod/adapters/asio/asio_transport.hpp"
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/background_hasher.hpp"
+#include "synod/adapters/asio/detail/background_snapshots.hpp"
 #include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/large_machine.hpp"
@@ -34,52 +35,24 @@ template <class Machine, class Owner, log_protocol Core = raft::core<raft_on_any
 class replica_host : private detail::runner_owner,
                      public detail::cluster_member<Machine, Owner, Core> {
   using member = detail::cluster_member<Machine, Owner, Core>;
-  using member::log_;
   using member::options_;
-  using member::replica_;
 
  public:
   /// The loop and the owner outlive it.
   replica_host(boost::asio::io_context& loop, replica_host_options chosen, Owner& owner)
       : runner_owner(loop), member(runner->node(), std::move(chosen), owner) {}
   /// The log's thread calls `wake` until the log is closed.
-  ~replica_host() override {
-    large_.reset();
-    this->close();
-  }
+  ~replica_host() override { this->close(); }
 
   error start(Machine initial) {
     if constexpr (member::takes_snapshots) {
       std::uint64_t& limit = options_.replica.snapshot_in_place_bytes;
       limit = std::min(limit, in_place_bytes);
-      large_.emplace(runner->loop(), initial);
+      like_.emplace(initial);
     }
     return member::start(std::move(initial));
   }
-  void end() noexcept {
-    large_.reset();
-    hasher_.cancel();
-    member::end();
-  }
 
-  /// Of a large machine beside the loop; after `end` before it returns.
-  bool take_snapshot() noexcept {
-    if (replica_ && large_ && !replica_->saves_in_place())
-      return large_->begin_snapshot(*replica_, log_);
-    return member::take_snapshot();
-  }
-
-  void begin_turn() noexcept {
-    member::begin_turn();
-    if constexpr (member::takes_snapshots) {
-      if (!this->is_running()) return;
-      large_->serve(*replica_, log_, [this](result<Machine>&& saved, snapshot_info const& whole) {
-        auto before = replica_->install_machine(std::move(saved), whole, runner->now());
-        this->owner_.happened();
-        return before;
-      });
-    }
-  }
   /// From any thread: the log has got on.
   void wake() noexcept {
     if (is_woken_.exchange(true)) return;
@@ -108,7 +81,18 @@ class replica_host : private detail::runner_owner,
   /// begin.
   static constexpr std::uint64_t in_place_bytes = freezable<Machine> ? 128 << 10 : 4 << 20;
 
-  detail::state_hasher<typename member::state_type>& hasher() noexcept override { return hasher_; }
+  std::unique_ptr<detail::state_hasher<typename member::state_type>> make_hasher() override {
+    return std::make_unique<detail::background_hasher<typename member::state_type>>();
+  }
+  std::unique_ptr<detail::snapshot_worker> make_worker(
+      [[maybe_unused]] detail::snapshot_target<Machine>& target) override {
+    if constexpr (member::takes_snapshots) {
+      if (!like_) return nullptr;
+      return std::make_unique<detail::background_snapshots<Machine>>(
+          runner->loop(), target, *std::exchange(like_, std::nullopt));
+    }
+    return nullptr;
+  }
   void before_poll() noexcept override {
     if (options_.tls) options_.tls->look();
   }
@@ -116,9 +100,8 @@ class replica_host : private detail::runner_owner,
     return options_.tls ? options_.tls->expires_at() : 0;
   }
 
-  detail::background_hasher<typename member::state_type> hasher_;
   std::atomic<bool> is_woken_{false};
-  std::optional<large_machine<Machine>> large_;  // where it can be saved
+  std::optional<Machine> like_;  // the initial machine, for the worker
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

@@ -24,6 +24,7 @@
 #include "synod/adapters/asio/detail/background_worker.hpp"
 #include "synod/adapters/detail/posix.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/snapshot_worker.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
 #include "synod/replica/snapshots.hpp"
@@ -63,12 +64,11 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
       return end();
     }
     int const to = ends[1];
-    if (!synod::detail::can_freeze(machine))
+    if (!detail::has_frozen_view(machine))
       return worker_.start_child(to, [&] { detail::send_all(to, snapshot_of(machine)); });
-    if constexpr (freezable<Machine>) {
-      if (detail::runs_without_exception([&] { begin_thread(machine.freeze(), to); })) return;
-    }
-    ::close(to);
+    auto const start = [&](auto view) { begin_thread(std::move(view), to); };
+    if (!detail::runs_without_exception([&] { detail::with_frozen_view(machine, start); }))
+      ::close(to);
   }
   /// Asks for the next part, unless that was done.
   void read() {

@@ -156,7 +156,7 @@ inline void require_eras(image_transfer const& to, std::string const& path) {
   if (status == call_status::not_understood) {
     throw_backup_error(path,
                        "the service cannot begin an era until all its nodes have connected with "
-                       "this release; start, upgrade or remove the others");
+                       "this release and one state machine; start, upgrade or remove the others");
   }
   backup_step<void>(path, "checking the shards", status);
 }

@@ -19,7 +19,6 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/node_notes.hpp"
-#include "synod/wire/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -44,26 +43,6 @@ struct cluster_history {
 
   /// An initial member that has not been met may still show another history.
   bool is_provisional() const noexcept { return cluster_id == 0 && !is_upgraded && !disks.empty(); }
-
-  /// Why the two cannot be one history; empty if they can.
-  std::optional<peer_refusal> conflict_with(cluster_history const& other) const {
-    auto const differ = [](std::string const& what, std::uint64_t found, std::uint64_t expected) {
-      return peer_refusal{hello_refusal::another_history, what + std::to_string(found),
-                          std::to_string(expected)};
-    };
-    if (cluster_id != 0 && other.cluster_id != 0) {
-      if (cluster_id == other.cluster_id) return std::nullopt;
-      return differ("cluster ID ", other.cluster_id, cluster_id);
-    }
-    if (is_upgraded && other.is_upgraded) return std::nullopt;  // they never had to agree on disks
-    for (initial_disk const& each : other.disks) {
-      std::uint64_t const known = disk_of(each.node).value_or(each.incarnation);
-      if (known == each.incarnation) continue;
-      return differ("node " + std::to_string(each.node.value) + " on disk ", each.incarnation,
-                    known);
-    }
-    return std::nullopt;
-  }
 
   void merge(cluster_history const& other) {
     if (cluster_id == 0) cluster_id = other.cluster_id;

@@ -19,22 +19,18 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/protocol_version.hpp"
-#include "synod/node/detail/catch_up_watch.hpp"
 #include "synod/node/detail/cluster_node.hpp"
-#include "synod/node/detail/disk_watch.hpp"
+#include "synod/node/detail/compat/member_peers.hpp"
+#include "synod/node/detail/compat/peer_table.hpp"
 #include "synod/node/detail/group_turn.hpp"
 #include "synod/node/detail/history_guard.hpp"
-#include "synod/node/detail/history_watch.hpp"
-#include "synod/node/detail/peer_table.hpp"
-#include "synod/node/detail/replica_events.hpp"
-#include "synod/node/detail/state_check.hpp"
+#include "synod/node/detail/sole_group.hpp"
 #include "synod/node/node_notes.hpp"
 #include "synod/node/node_reports.hpp"
 #include "synod/node/reconfiguration.hpp"
 #include "synod/node/replica_host_options.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/replica/replica.hpp"
-#include "synod/replica/stall_watch.hpp"
 #include "synod/service/any_log.hpp"
 #include "synod/service/metrics.hpp"
 #include "synod/service/protocol_agreement.hpp"
@@ -51,96 +47,25 @@ template <class Machine, class Owner, log_protocol Core = raft::core<raft_on_any
 class cluster_member {
   using message = typename Core::message;
 
-  /// What the transport tells.
-  struct peers {
-    cluster_member& host;
-
-    bool has_leader() const noexcept { return host.has_leader(); }
-    std::uint32_t protocol() const noexcept { return host.protocol(); }
-    void on_message(node_id from, message const& m, payload entries) noexcept {
-      host.received(from, m, entries);
-    }
-    void on_forwarded(node_id from, forwarded_request const& what,
-                      std::span<std::byte const> bytes) noexcept {
-      if (what.type == forwarded_type::history) return host.guard_->receive_claim(from, bytes);
-      if (what.type == forwarded_type::state_check) {
-        host.check_.receive(from, bytes);
-        return host.wake();
-      }
-      if constexpr (requires { host.owner_.on_space_report(from, what); }) {
-        if (what.type == forwarded_type::space) return host.owner_.on_space_report(from, what);
-      }
-      if (!is_between_hosts(what.type)) return host.forwarded(from, what, bytes);
-      if constexpr (reconfigurable<Core>) {
-        if (host.is_running()) host.changes_->receive(from, what, bytes, host.now());
-        host.owner_.happened();
-      }
-    }
-    void on_connected(node_id peer, life in) noexcept {
-      host.guard_->connected(host.table_->identity_of(peer));
-      host.reports_.connected(peer, in);
-      host.check_.connected();
-      if constexpr (reconfigurable<Core>) {
-        if (host.changes_) host.changes_->connected(peer);
-      }
-      host.wake();
-    }
-    void on_disconnected(node_id peer, parting how, std::string_view why) noexcept {
-      host.disconnected(peer, how, why);
-    }
-    void on_unreachable(node_id peer, std::string_view why) noexcept {
-      host.reports_.unreachable(peer, why);
-    }
-    void on_unmet(std::span<node_id const> nodes) noexcept {
-      host.reports_.unmet(nodes, host.own_location());
-    }
-    void on_refused(std::string_view who, std::string_view why) noexcept {
-      host.reports_.refused(who, why);
-    }
-    void on_refusal(peer_refusal const& why) noexcept { host.guard_->rejected(why); }
-    std::vector<std::byte> hello_extension(node_id to) const { return host.guard_->claim_for(to); }
-    std::optional<peer_refusal> inspect_hello_extension(std::span<std::byte const> bytes) {
-      return host.guard_->inspect(bytes);
-    }
-    std::optional<std::uint64_t> incarnation_of(node_id peer) noexcept {
-      return noted_incarnation(host.log_, peer);
-    }
-    bool record_incarnation(node_id peer, std::uint64_t incarnation) noexcept {
-      return note_incarnation(host.log_, peer, incarnation).code == errc::ok;
-    }
-  };
-
+  using peers = member_peers<cluster_member>;
   using transport = peer_table<message, peers>;
+  friend peers;
 
-  /// The transport says hello with the life of the node, which the replica's start gives.
-  class endpoint {
-   public:
-    explicit endpoint(cluster_member& from) noexcept : from_(&from) {}
-    bool send(node_id to, message const& m, payload entries) noexcept {
-      return from_->transport_ && from_->guard_->takes_part() &&
-             from_->transport_->send(to, m, entries);
-    }
-    bool send(node_id to, forwarded_request const& what,
-              std::span<std::byte const> bytes) noexcept {
-      return from_->transport_ && from_->transport_->send(to, what, bytes);
-    }
+ public:
+  using group_type = sole_group<cluster_member, Core, Machine>;
 
-   private:
-    cluster_member* from_;
-  };
-  using inner_machine = std::remove_cvref_t<decltype(std::declval<Machine const&>().inner())>;
-  using events = replica_events<Owner, state_check<inner_machine>>;
-  using running = replica<Core, endpoint, Machine, events>;
+ private:
+  friend group_type;
+  using running = typename group_type::replica_type;
+  /// Whether the log assigns IDs to disks, once all programs know that.
+  static constexpr bool records_members = reconfigurable<Core> &&
+                                          synod::detail::keeps_history<Machine> &&
+                                          requires(Core const& core) { core.observe().term_start; };
 
  public:
   /// The host and the owner outlive it.
   cluster_member(cluster_node& host, replica_host_options chosen, Owner& owner)
-      : options_(std::move(chosen)),
-        owner_(owner),
-        host_(host),
-        reports_(options_.reports),
-        stalls_(now(), std::max(duration{options_.election_timeout.ns / 4}, milliseconds(50)),
-                milliseconds(20)) {}
+      : options_(std::move(chosen)), owner_(owner), host_(host), reports_(options_.reports) {}
   virtual ~cluster_member() = default;
 
   /// Takes a log over, and founds it where it is empty: true, it was. Errors: those of the log,
@@ -160,7 +85,7 @@ class cluster_member {
     auto history = open_history(log_, options_.self, options_.joins);
     if (!history) return history.error();
     opened_history_ = std::move(history).value();
-    if (error const why = divergence_.open(check_.is_enabled()); why.code != errc::ok) return why;
+    if (error const why = group_host_.check.open(group_.id()); why.code != errc::ok) return why;
     return founded;
   }
 
@@ -180,12 +105,21 @@ class cluster_member {
     chosen.max_apply_entries = std::min<std::uint64_t>(chosen.max_apply_entries, 512);
     chosen.logs_initial_state = true;
     history_.start(initial);
-    check_.start(initial.inner(), hasher());
-    auto started =
-        running::start(protocol, log_, endpoint{*this}, std::move(initial), events_, now(), chosen);
-    if (!started) return started.error();
-    replica_.emplace(std::move(started).value());
+    version_ = std::min(protocol_version, initial.limits().known_protocol);
+    error failed = members_.open(records_members && version_ >= history_version);
+    if (failed.code != errc::ok) return failed;
+    if (group_host_.check.is_enabled()) {
+      group_.check.hasher = make_hasher();
+      group_.check.describe_format(initial.inner());
+    }
+    failed = group_.start_replica(protocol, chosen, std::move(initial), now());
+    if (failed.code != errc::ok) return failed;
     if (!log_.note(protocol_note)) log_.put_note(protocol_note, name_of_protocol<Core>());
+    group_.check.is_unchecked = true;
+    group_host_.add(group_);
+    group_host_.space.update(group_, now());
+    group_host_.space.turn(now());
+    is_restart_ = !is_unused(log_);
     return {};
   }
   /// Listens at its own address among the nodes. Gives what is wrong, in words, and otherwise
@@ -206,9 +140,9 @@ class cluster_member {
     SYNOD_EXPECTS(who.cluster.size() <= max_peer_text && who.about.size() <= max_peer_text &&
                       who.founders.size() <= max_peer_text,
                   "replica_host: a text of more than 64 characters");
-    table_ = std::make_unique<transport>(host_, who, chosen, options_.nodes, peers_);
+    table_ = std::make_unique<transport>(host_, who, chosen, options_.nodes, peers_, version_);
     transport_ = table_.get();
-    guard_.emplace(options_, opened_history_, *replica_, *table_, log_,
+    guard_.emplace(options_, opened_history_, *replica_, *table_, log_, members_,
                    [this](peer_refusal const& why) { owner_.on_final_refusal(why); });
     if (auto wrong = transport_->listen(listen_address())) return wrong;
     if (!guard_->takes_part()) reports_.info(guard_->unready());
@@ -225,12 +159,14 @@ class cluster_member {
   /// Answers what waits, and closes the connections.
   void end() noexcept {
     alarm_.cancel();
+    group_.end_background_work();
     if (replica_) replica_->abandon();
     changes_.reset();
     if (transport_) std::exchange(transport_, nullptr)->stop();
   }
   /// After `end`: closes the log. What was written is on disk.
   void close() noexcept {
+    group_.end_background_work();
     replica_.reset();
     log_ = {};
   }
@@ -251,12 +187,28 @@ class cluster_member {
     if (!replica_) return owner_.on_answer(id, refused(refusal::stopped));
     replica_->query(id, question, now());
   }
-  bool take_snapshot() noexcept { return replica_ && replica_->take_snapshot(now()); }
+  /// Of a large machine in the background, if the driver can; after `end`, before it returns.
+  bool take_snapshot() noexcept {
+    return replica_ && group_host_.compactor.take_snapshot(group_, now());
+  }
   /// Drops all entries that the snapshot covers.
   void compact_log() noexcept {
     if (auto const held = log_.snapshot()) log_.compact(held->at.index);
   }
-  void set_spare_disk(std::uint64_t bytes) noexcept { catch_up_.set_spare_disk(bytes); }
+  void set_spare_disk(std::uint64_t bytes) noexcept { group_.spare_disk = bytes; }
+  /// Before `start`. See `service_options`.
+  void set_space_limits(std::uint64_t quota, std::uint64_t reserve) noexcept {
+    group_host_.settings.quota_bytes = quota;
+    group_host_.settings.disk_reserve_bytes = reserve;
+  }
+  group_type& group() noexcept { return group_; }
+  group_type const& group() const noexcept { return group_; }
+  group_space<group_type>& space() noexcept { return group_host_.space; }
+  group_space<group_type> const& space() const noexcept { return group_host_.space; }
+  /// Whether this node has entered its cluster with an empty log.
+  bool has_joined() const {
+    return log_.note(synod::detail::members_note) || log_.note(joined_at_note);
+  }
   /// False if the peer is not connected, or its protocol version is below `since`.
   bool send_to_peer(node_id to, forwarded_request const& what, std::uint32_t since) noexcept {
     return transport_ && transport_->protocol_of(to) >= since &&
@@ -292,20 +244,25 @@ class cluster_member {
   /// Finds out where the loop stood still.
   void begin_turn() noexcept {
     instant const at = now();
-    stalls_.turn(at);
     agree_on_protocol(at);
-    check_state(at);
-    if (replica_) catch_up_.turn(*replica_, at);
+    if (!is_running() || !transport_) return;
+    group_host_.begin_turn(at);
     if (is_running()) history_.turn(*this, log_, reports_);
   }
   /// Reports what is new, and sees to it that what is due is not forgotten.
   void end_turn() noexcept {
     if (!is_running() || !transport_) return;
-    if constexpr (reconfigurable<Core>) changes_->serve(now());
+    instant const at = now();
+    if constexpr (reconfigurable<Core>) changes_->serve(at, record_members(at));
     reports_.leads(replica_->core().leadership(), campaigns());
     reports_.snapshots(replica_->counters(), replica_->applied());
-    disk_.turn(replica_->core(), now());
-    arm();
+    if (is_restart_ && connected() != 0 && has_leader())
+      group_host_.check.update(group_, at, std::exchange(is_restart_, false));
+    group_host_.groups.touch(group_);
+    group_host_.end_turn(at, [this](group_type const&) { return is_running(); });
+    group_host_.disk.turn(replica_->core(), at);
+    space_reports_.serve(*transport_, at);
+    if (instant const due = group_host_.next_turn(at); due != group_timers::never) alarm_.set(due);
   }
   /// Schedules a poll, for example because the log has completed a write.
   void wake() noexcept {
@@ -340,21 +297,20 @@ class cluster_member {
   /// leader, and has applied what was committed when it heard of that one.
   std::string unready() const {
     if (guard_ && !guard_->takes_part()) return guard_->unready();
-    if (divergence_.is_raised() && check_.is_enabled()) return divergence_.headline();
-    if (std::string why = disk_.unready(now()); !why.empty()) return why;
+    if (std::string why = group_host_.unready(now()); !why.empty()) return why;
     if (is_cut_off()) return "not connected to a majority";
-    return replica_ ? catch_up_.unready(*replica_, now()) : "no leader";
+    return replica_ ? group_.catch_up().unready(*replica_, now()) : "no leader";
   }
   /// Classifies the error that stopped the replica.
   failure_kind stop_kind() const noexcept {
-    if (divergence_.is_fenced()) return failure_kind::data;
+    if (has_diverged()) return failure_kind::data;
     errc const why = replica_->stopped().code;
     if (why == errc::write_failed || why == errc::corrupt) return failure_kind::disk;
     return why == errc::removed ? failure_kind::removed : failure_kind::internal;
   }
   /// An error with what the log says of it.
   std::string in_words(error const& what) const {
-    if (divergence_.is_fenced()) return divergence_.explanation();
+    if (has_diverged()) return divergence()->explanation();
     std::string const more = log_.last_error();
     return what.what + (more.empty() ? "" : ": " + more);
   }
@@ -383,8 +339,8 @@ class cluster_member {
             protocol(),
             0,
             guard_ ? guard_->cluster_id() : 0,
-            divergence_.verified(),
-            divergence_.diverged()};
+            divergence() ? divergence()->verified() : log_index{},
+            divergence() ? divergence()->diverged() : log_index{}};
   }
   instant now() const noexcept { return host_.now(); }
   any_log const& log() const noexcept { return log_; }
@@ -393,23 +349,28 @@ class cluster_member {
   running const* operator->() const noexcept { return &*replica_; }
 
  protected:
-  using state_type = inner_machine;
+  using state_type = typename group_type::state_type;
   static constexpr bool takes_snapshots = running::takes_snapshots;
 
   void poll() noexcept {
     if (!transport_) return;
     before_poll();
     instant const at = now();
-    replica_->poll(at, stalls_.may_fire_timers(at));
+    replica_->poll(at, false);
+    group_host_.fire_timers(at);
     owner_.happened();
   }
   virtual void before_poll() noexcept {}
-  virtual state_hasher<state_type>& hasher() noexcept { return in_place_hasher_; }
+  virtual std::unique_ptr<state_hasher<state_type>> make_hasher() {
+    return std::make_unique<state_hasher<state_type>>();
+  }
+  virtual std::unique_ptr<snapshot_worker> make_worker(snapshot_target<Machine>&) { return {}; }
 
   replica_host_options options_;
   Owner& owner_;
   any_log log_;
-  std::optional<running> replica_;
+  group_type group_{*this, log_};
+  std::optional<running>& replica_ = group_.slot();
 
  private:
   /// This node, and where it listens.
@@ -426,19 +387,16 @@ class cluster_member {
     return false;
   }
 
-  void arm() {
-    auto due = replica_->next_deadline();
-    if (due && stalls_.timers_held_until()) due = std::max(*due, *stalls_.timers_held_until());
-    if (due) alarm_.set(*due);
-    if (auto const check = check_.next_deadline()) alarm_.set(*check);
-    if (auto const verdict = divergence_.next_deadline()) alarm_.set(*verdict);
+  divergence_guard const* divergence() const noexcept {
+    return group_host_.check.guard_of(group_.id());
   }
+  bool has_diverged() const noexcept { return divergence() && divergence()->is_fenced(); }
 
   void received(node_id from, message const& what, payload beside) noexcept {
     if (!replica_ || !guard_->accepts(from, what)) return;
     instant const at = now();
     replica_->receive(from, what, beside, at);
-    catch_up_.received(*replica_, what, at);
+    group_.catch_up().received(*replica_, what, at);
     owner_.happened();
   }
   void forwarded(node_id from, forwarded_request const& what,
@@ -448,7 +406,27 @@ class cluster_member {
     if (what.type == forwarded_type::answer) return wake();  // they come in bursts: one turn
     owner_.happened();
   }
+  void received_for_host([[maybe_unused]] node_id from,
+                         [[maybe_unused]] forwarded_request const& what,
+                         [[maybe_unused]] std::span<std::byte const> bytes) noexcept {
+    if constexpr (reconfigurable<Core>) {
+      if (is_running()) changes_->receive(from, what, bytes, now());
+      owner_.happened();
+    }
+  }
+  void connected(node_id peer, life in) noexcept {
+    guard_->connected(table_->hello_of(peer).from);
+    reports_.connected(peer, in);
+    group_.check.is_unchecked = true;  // the peer may have missed the last check
+    space_reports_.connected(peer);
+    if constexpr (reconfigurable<Core>) {
+      if (changes_) changes_->connected(peer);
+    }
+    wake();
+  }
   void disconnected(node_id peer, parting how, std::string_view why) noexcept {
+    members_.disconnected(peer);
+    group_host_.space.receive(peer, {});
     if (!replica_) return;
     reports_.disconnected(peer, how, why);
     may_be_cut_off_ = SYNOD_MUTANT(appends_when_cut_off, true, false);
@@ -465,13 +443,24 @@ class cluster_member {
     propose_here(entry);
     if (!entry.empty()) owner_.happened();
   }
-  void check_state(instant at) noexcept {
-    if (!is_running() || !transport_) return;
-    auto const marker = check_.serve(*replica_, *transport_, at);
-    divergence_.serve(at, [this](node_id node) { return is_connected(node); });
-    if (divergence_.is_fenced()) return replica_->stop(divergence_.failure(), at);
-    propose_here(marker);
-    if (!marker.empty()) owner_.happened();
+  /// A leader logs vacancies and assigns IDs. Returns the table, unless the log has none.
+  member_table const* record_members([[maybe_unused]] instant at) noexcept {
+    if constexpr (records_members) {
+      auto const& state = replica_->core().observe();
+      using history = typename Machine::history_access;
+      bool const is_in_force = history::is_in_force(replica_->machine());
+      bool const leads = group_.leads() && replica_->applied() >= state.term_start &&
+                         !history::awaits_initial_state(replica_->machine());
+      members_.set_logs_no_members(leads && !is_in_force && version_ >= history_version);
+      if (leads && is_in_force) {
+        propose_here(members_.lead(nodes(), state.in_force, {state.commit, state.term}, at,
+                                   options_.election_timeout));
+      }
+      guard_->announce_members();
+      if (is_in_force && !std::exchange(has_table_, true)) transport_->disconnect_older_peers();
+      if (is_in_force) return &members_.table();
+    }
+    return nullptr;
   }
 
   cluster_node& host_;
@@ -481,17 +470,19 @@ class cluster_member {
   std::unique_ptr<transport> table_;  // outlives `end`, which may be called from one of its events
   transport* transport_ = nullptr;    // from `listen` to `end`
   cluster_history opened_history_;
-  std::optional<history_guard<running, transport>> guard_;  // from `listen` on
-  stall_watch stalls_;
+  std::optional<history_guard<running, transport>> guard_;      // from `listen` on
   std::optional<reconfiguration<running, transport>> changes_;  // where the core allows them
-  catch_up_watch catch_up_;
-  disk_watch disk_;
+  member_registry members_{options_.self, log_};
+  group_host<group_type> group_host_{
+      host_.driver(),
+      group_,
+      {options_.self, options_.heartbeat, options_.election_timeout, options_.state_check_percent}};
+  space_exchange space_reports_;
   protocol_agreement agreement_{options_.self, seconds(1)};
-  divergence_guard divergence_{options_.self, log_, reports_};
-  state_hasher<state_type> in_place_hasher_;
-  state_check<state_type> check_{options_, host_.driver(), log_, reports_, divergence_};
-  events events_{owner_, check_, [this] { return transport_ && has_older_peers(*transport_); }};
   history_watch<Machine> history_;
+  std::uint32_t version_ = protocol_version;  // the newest that this node offers
+  bool has_table_ = false;                    // the log has entries that older programs ignore
+  bool is_restart_ = false;                   // its state check does not wait
   bool may_be_cut_off_ = false;  // a connection has ended, and no command was accepted since
 };
 

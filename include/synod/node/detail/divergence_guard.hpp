@@ -31,13 +31,21 @@ struct verdict_store {
   std::function<std::optional<std::string>(std::string const&)> write;
 };
 
-/// The log and the reports outlive it.
+/// The log outlives the store.
+inline verdict_store verdicts_in(any_log& log) {
+  using synod::detail::divergence_note;
+  return {[&log] { return log.note(divergence_note).value_or(""); },
+          [&log](std::string const& text) -> std::optional<std::string> {
+            if (write_note(log, divergence_note, text).code == errc::ok) return std::nullopt;
+            return log.last_error();
+          }};
+}
+
+/// The reports outlive it.
 class divergence_guard {
  public:
   divergence_guard(node_id self, verdict_store store, node_reports const& reports)
       : self_(self), store_(std::move(store)), reports_(reports) {}
-  divergence_guard(node_id self, any_log& log, node_reports const& reports)
-      : divergence_guard(self, note_in(log), reports) {}
 
   /// Reads what an earlier process found. Switching the check off is the operator's override: the
   /// node then serves, and has the alarm again once the check is back on.
@@ -122,14 +130,6 @@ class divergence_guard {
     instant patience;
   };
 
-  static verdict_store note_in(any_log& log) {
-    using synod::detail::divergence_note;
-    return {[&log] { return log.note(divergence_note).value_or(""); },
-            [&log](std::string const& text) -> std::optional<std::string> {
-              if (write_note(log, divergence_note, text).code == errc::ok) return std::nullopt;
-              return log.last_error();
-            }};
-  }
   static bool awaits_voter(round const& of, auto const& is_connected) {
     return std::any_of(of.group.members.begin(), of.group.members.end(), [&](group_member one) {
       return one.votes() && !of.digests.contains(one.node) && is_connected(one.node);

@@ -18,6 +18,8 @@ inline service_error fence_error(peer_refusal const& cause, bool has_entries) {
     return service_error("data: " + text, failure_kind::data);
   };
   if (is_for_a_copy(cause.why)) return data(old_copy_advice);
+  if (cause.why == hello_refusal::superseded)
+    return service_error("id: " + to_text(cause), failure_kind::removed);
   if (cause.why == hello_refusal::lost_state)
     return data(old_copy_advice + (" (" + to_text(cause) + ")"));
   if (cause.why == hello_refusal::another_incarnation)

@@ -25,12 +25,19 @@ struct history_claim {
   durable_mark receiver;      ///< what the sender has seen of the receiver's disk
   std::string founders = {};  ///< empty if not known yet, and after a hello, which has them
   std::vector<shared_mark> shared = {};  ///< empty after a hello
+
+  // From `history_version` on.
+  std::uint64_t generation = 0;   ///< of the sender; see `member_record`
+  std::uint64_t applies_for = 0;  ///< 0, or `application::generation`
+  bool logs_no_members = false;   ///< the sender leads, and admits empty nodes without a record
+  std::string members = {};       ///< the sender's `member_table` as text, if it may be new
 };
 
-/// At most 157 bytes without `founders` and `shared`, so that it fits `max_hello_bytes` with any
-/// hello.
+/// At most 178 bytes without `founders`, `shared` and `members`, so that it fits `max_hello_bytes`
+/// with any hello.
 inline std::vector<std::byte> encode_claim(history_claim const& claim) {
-  auto const& [history, has_entries, receiver, founders, shared] = claim;
+  auto const& [history, has_entries, receiver, founders, shared, generation, applies_for,
+               logs_no_members, members] = claim;
   std::vector<std::byte> bytes;
   auto const append_mark = [&](durable_mark const& mark) {
     machine::detail::append(bytes, mark.incarnation, mark.life.value, mark.position.term,
@@ -48,13 +55,16 @@ inline std::vector<std::byte> encode_claim(history_claim const& claim) {
     machine::detail::append(bytes, each.node.value);
     append_mark(each.mark);
   }
+  if (generation != 0 || applies_for != 0 || logs_no_members || !members.empty())
+    machine::detail::append(bytes, generation, applies_for, logs_no_members, members);
   return bytes;
 }
 
 /// Ignores trailing bytes, which later protocols may add.
 inline std::optional<history_claim> decode_claim(std::span<std::byte const> bytes) {
   history_claim claim;
-  auto& [history, has_entries, receiver, founders, shared] = claim;
+  auto& [history, has_entries, receiver, founders, shared, generation, applies_for, logs_no_members,
+         members] = claim;
   synod::detail::byte_reader from{bytes};
   auto const read = [&](auto&... fields) { return (from.get(fields) && ...); };
   auto const read_mark = [&](durable_mark& mark) {
@@ -82,6 +92,8 @@ inline std::optional<history_claim> decode_claim(std::span<std::byte const> byte
   for (shared_mark& each : shared) {
     if (!read(each.node.value) || !read_mark(each.mark)) return std::nullopt;
   }
+  if (!from.at_end() && !read(generation, applies_for, logs_no_members, members))
+    return std::nullopt;
   return claim;
 }
 

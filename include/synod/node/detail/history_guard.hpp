@@ -6,6 +6,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
+#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -22,9 +23,11 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/protocol_version.hpp"
 #include "synod/machine/session_nodes.hpp"
+#include "synod/node/detail/admission.hpp"
 #include "synod/node/detail/adopt_founders.hpp"
+#include "synod/node/detail/compat/join_barrier.hpp"
 #include "synod/node/detail/history_claim.hpp"
-#include "synod/node/detail/join_barrier.hpp"
+#include "synod/node/detail/member_registry.hpp"
 #include "synod/node/detail/node_driver.hpp"
 #include "synod/node/replica_host_options.hpp"
 
@@ -36,47 +39,70 @@ class history_guard {
  public:
   /// Construct it right after recovery. `on_fenced` is called at most once.
   history_guard(replica_host_options const& options, cluster_history history, Replica& node,
-                Table& table, any_log& log, std::function<void(peer_refusal const&)> on_fenced)
+                Table& table, any_log& log, member_registry& members,
+                std::function<void(peer_refusal const&)> on_fenced)
       : options_(options),
         history_(std::move(history)),
         replica_(node),
         table_(table),
         log_(log),
+        members_(members),
         on_fenced_(std::move(on_fenced)),
         recovered_(position()),
         is_waiting_(!missing_members().empty()) {}
 
   std::uint64_t cluster_id() const noexcept { return history_.cluster_id; }
   /// Whether consensus messages may be sent and received.
-  bool takes_part() const noexcept { return !is_waiting_ && !is_fenced_; }
+  bool takes_part() const noexcept { return !is_waiting_ && !is_fenced_ && members_.takes_part(); }
+  void announce_members() {
+    if (std::exchange(announced_, members_.changes()) == members_.changes()) return;
+    for (node_id const peer : table_.connected_peers()) send_claim(peer);
+  }
+  /// A link's consensus messages must not overtake the `member_table`.
+  bool may_send_to(node_id peer) {
+    announce_members();
+    return takes_part() && (unsent_.empty() || !unsent_.contains(peer));
+  }
+  bool may_campaign(auto const& core) const noexcept {
+    if constexpr (requires { core.observe().log.last(); }) {
+      return members_.may_campaign(core.observe().in_force.at) &&
+             !barrier_.is_ahead_of(core.observe().log.last());
+    }
+    return true;
+  }
   std::string unready() const {
     if (is_fenced_) return "fenced";
+    if (!members_.takes_part()) return "waiting to be admitted under its ID";
     return is_waiting_ ? "bootstrap waits for node " + list_of(missing_members()) : "";
   }
 
   // --- the handshake ---
 
   std::vector<std::byte> claim_for(node_id peer) const {
-    return encode_claim({history_, !is_unused(log_), marks_.of(peer)});
+    return encode_claim(
+        {history_, !is_unused(log_), marks_.of(peer), {}, {}, members_.generation()});
   }
-  /// Why the sender of this claim is rejected; empty if it is admitted. May fence this node.
-  std::optional<peer_refusal> inspect(std::span<std::byte const> bytes) {
+  /// Why the sender of this hello is rejected; empty if it is admitted. May fence this node.
+  std::optional<peer_refusal> inspect(peer_hello const& hello, std::vector<disk_sighting> seen,
+                                      std::span<std::byte const> extension) {
     if (is_fenced_) return peer_refusal{hello_refusal::stops, {}, {}};
-    auto const claim = decode_claim(bytes);
-    return claim ? inspect(*claim) : std::nullopt;  // older protocols send none
+    auto const claim = decode_claim(extension);  // older protocols send none
+    return inspect(hello, std::move(seen), claim ? &*claim : nullptr);
   }
+
   /// A peer has rejected this node.
   void rejected(peer_refusal const& answer) {
     bool const is_new = !options_.joins && !replica_.core().leadership().leader && is_unused(log_);
     if (is_for_a_copy(answer.why)) {
-      if (answer.found == std::to_string(log_.current_life().value)) fence(answer, old_copy_note);
+      if (is_about(answer, log_.current_life().value)) fence(answer, old_copy_note);
+    } else if (answer.why == hello_refusal::superseded) {
+      if (is_about(answer, options_.self.value)) fence(answer, "");
     } else if (answer.why == hello_refusal::another_incarnation) {
       // A node that joined is also rejected by peers that only know the previous holder of its ID.
       bool const is_initial =
           SYNOD_MUTANT(lagging_peers_fence_reused_ids,
                        history_.disk_of(options_.self) == log_.incarnation(), true);
-      if (answer.found == std::to_string(log_.incarnation()) &&
-          (is_new || (is_initial && yields())))
+      if (is_about(answer, log_.incarnation()) && (is_new || (is_initial && yields())))
         abandon_history(answer);
     } else if (answer.why == hello_refusal::another_history) {
       if (yields()) abandon_history(answer);
@@ -91,6 +117,7 @@ class history_guard {
   void connected(peer_identity const& peer) {
     collect_marks();
     marks_.connected(peer);
+    members_.connected(peer, table_.protocol_of(peer.node) >= history_version);
     deferred_.erase(peer.node);
     send_claim(peer.node);
     is_waiting_ = is_waiting_ && !missing_members().empty();
@@ -98,8 +125,8 @@ class history_guard {
   void receive_claim(node_id from, std::span<std::byte const> bytes) {
     auto claim = decode_claim(bytes);
     if (!claim || is_fenced_) return;
-    // A newcomer belongs to no cluster until one replicates to it.
-    if (history_ == cluster_history{} && is_unused(log_)) {
+    if (table_.protocol_of(from) >= history_version) members_.note(from, *claim);
+    if (is_newcomer() && !expects_this_node(*claim)) {
       deferred_[from] = std::move(*claim);
     } else {
       deferred_.erase(from);
@@ -110,7 +137,8 @@ class history_guard {
   bool accepts(node_id from, auto const& message) {
     // The sender takes part, so some member has seen every confirmation.
     if (is_waiting_ && names_all_disks(history_)) is_waiting_ = false;
-    if (!takes_part() || !barrier_.accepts(message)) return false;
+    if (!takes_part() || !members_.accepts(from, message, replica_.core())) return false;
+    if (!members_.is_new_holder() && !barrier_.accepts(message)) return false;
     if (!deferred_.empty()) {
       auto const claim = deferred_.extract(from);
       if (claim && !learn(from, claim.mapped())) return false;
@@ -122,6 +150,9 @@ class history_guard {
   /// Call this in every turn. Returns a framed entry to propose; usually none.
   std::vector<std::byte> serve(instant now, node_driver& driver) {
     if (now >= shares_next_) share_marks(now);
+    announce_members();
+    if (members_.is_superseded())
+      fence(refused_for(hello_refusal::superseded, options_.self.value, 0), "");
     if (!unsent_.empty()) {
       for (node_id const peer : std::exchange(unsent_, {})) send_claim(peer);
     }
@@ -191,38 +222,54 @@ class history_guard {
                        });
   }
 
-  std::optional<peer_refusal> inspect(history_claim const& claim) {
-    auto conflict = history_.conflict_with(claim.history);
-    if (SYNOD_MUTANT(histories_mix, !conflict, true)) return inspect_marks(claim);
-    std::uint64_t const own = log_.incarnation();
-    std::uint64_t const known = claim.history.disk_of(options_.self).value_or(own);
-    bool const has_entries = !is_unused(log_);
-    if (yields() && known != own && history_.disk_of(options_.self) == own) {
-      abandon_history(refused_for(hello_refusal::another_incarnation, own, known));
-      if (!has_entries) return refused_for(hello_refusal::lost_disk, options_.self.value, 0);
-    }
-    if (yields() && claim.has_entries) abandon_history(*conflict);
-    if (!has_entries) conflict->why = hello_refusal::another_bootstrap;
-    return conflict;
+  /// A refusal names what it rejects as a decimal number.
+  static bool is_about(peer_refusal const& answer, std::uint64_t number) noexcept {
+    std::uint64_t found = 0;
+    char const* const end = answer.found.data() + answer.found.size();
+    return std::from_chars(answer.found.data(), end, found).ptr == end && found == number;
   }
+  /// It belongs to no cluster until one expects it, or replicates to it.
+  bool is_newcomer() const { return history_ == cluster_history{} && is_unused(log_); }
+  bool expects_this_node(history_claim const& claim) const {
+    auto const table = parse_table(claim.members);
+    return table && table->find(options_.self) != nullptr;
+  }
+
   /// A link's first claim precedes its consensus messages, so a reverted node neither answers a
   /// request of that peer nor counts its vote.
-  std::optional<peer_refusal> inspect_marks(history_claim const& claim) {
-    auto lost = inspect(claim.receiver);
-    for (shared_mark const& each : claim.shared) {
-      if (!lost && each.node == options_.self) lost = inspect(each.mark);
+  std::optional<peer_refusal> inspect(peer_hello const& hello, std::vector<disk_sighting> seen,
+                                      history_claim const* claim) {
+    auto const owner = is_newcomer() ? std::nullopt : members_.owner_of(hello.from.node);
+    if (owner) seen.push_back(*owner);
+    node_evidence const own{
+        options_.self,   log_.incarnation(),        {{log_.current_life().value, 0, recovered_}},
+        std::move(seen), members_.generation(),     position(),
+        history_,        history_.is_provisional(), !is_unused(log_)};
+    node_evidence peer = evidence_of(hello.from);
+    if (claim != nullptr) add_claim(peer, *claim);
+    admission const verdict = admit(own, peer);
+    if (verdict.fences && verdict.fences->reason.why == hello_refusal::lost_state) {
+      fence(verdict.fences->reason, old_copy_note);
+    } else if (verdict.fences) {
+      abandon_history(verdict.fences->reason);
     }
-    return lost;
+    if (!verdict.rejects) return std::nullopt;
+    peer_refusal why = verdict.rejects->reason;
+    if (why.why == hello_refusal::superseded && hello.protocol < history_version)
+      why = refused_for(hello_refusal::another_incarnation, peer.disk, own.seen.back().disk);
+    return why;
   }
-  std::optional<peer_refusal> inspect(durable_mark const& mark) {
-    if (SYNOD_MUTANT(reverted_disk_votes, mark.incarnation != log_.incarnation(), true))
-      return std::nullopt;
-    // A later term, learned from a third node since the restart, must not hide the loss.
-    durable_position const held = mark.life != log_.current_life() ? recovered_ : position();
-    if (held >= mark.position) return std::nullopt;
-    peer_refusal lost{hello_refusal::lost_state, held.text(), mark.position.text()};
-    fence(lost, old_copy_note);
-    return lost;
+  void add_claim(node_evidence& peer, history_claim const& claim) const {
+    peer.generation = claim.generation;
+    peer.history = claim.history;
+    peer.has_entries = claim.has_entries;
+    auto const add = [&](durable_mark const& mark) {
+      peer.seen.push_back({mark.incarnation, {}, mark.life.value, {}, mark.position});
+    };
+    add(claim.receiver);
+    for (shared_mark const& each : claim.shared) {
+      if (each.node == options_.self) add(each.mark);
+    }
   }
 
   /// The handshake could not compare them if either node was still waiting to join.
@@ -235,7 +282,7 @@ class history_guard {
 
   bool learn(node_id from, history_claim const& claim) {
     auto why = compare_founders(claim.founders);
-    if (!why) why = inspect(claim);
+    if (!why) why = inspect(table_.hello_of(from), {}, &claim);
     if (!why) adopt_founders(log_, table_, claim.founders);
     if (!why && !merge(claim.history))
       why = refused_for(hello_refusal::not_recorded, log_.incarnation(), 0);
@@ -245,6 +292,7 @@ class history_guard {
       for (shared_mark const& each : claim.shared) {
         if (SYNOD_MUTANT(marks_die_with_their_witness, true, false)) shared_.merge(each);
       }
+      members_.merge(claim.members);
       disks_stored_by_[from] = claim.history.disks.size();
       is_waiting_ = is_waiting_ && !missing_members().empty();
     }
@@ -256,6 +304,7 @@ class history_guard {
     merged.merge(other);
     if (merged == history_) return true;
     note_initial_disks(merged);
+    if (members_in(log_).empty()) forget_other_disks(merged);
     if (write_note(log_, synod::detail::history_note, history_text(merged)).code != errc::ok)
       return false;
     history_ = std::move(merged);
@@ -271,16 +320,29 @@ class history_guard {
         log_.put_note(incarnation_note(each.node), std::to_string(each.incarnation));
     }
   }
+  /// Before it belonged to a cluster, a newcomer may have met a disk that never became a member.
+  void forget_other_disks(cluster_history const& history) {
+    for (initial_disk const& each : history.disks) {
+      bool const differs =
+          noted_incarnation(log_, each.node).value_or(each.incarnation) != each.incarnation;
+      if (SYNOD_MUTANT(newcomers_keep_stray_disks, differs, false))
+        log_.put_note(incarnation_note(each.node), "");
+    }
+  }
+
   void send_claim(node_id to) {
-    if (!try_send_claim(to)) unsent_.insert(to);
+    if (!try_send_claim(to, true)) unsent_.insert(to);
   }
   /// False if the peer's queue is full.
-  bool try_send_claim(node_id to) {
+  bool try_send_claim(node_id to, bool with_members) {
     if (table_.protocol_of(to) < cluster_id_version) return true;
     forwarded_request what;
     what.type = forwarded_type::history;
-    history_claim const claim{history_, !is_unused(log_), marks_.of(to),
-                              log_.note(founders_note).value_or(""), shared_.all()};
+    history_claim claim{history_,      !is_unused(log_),
+                        marks_.of(to), log_.note(founders_note).value_or(""),
+                        shared_.all(), members_.generation()};
+    members_.add_to(claim);
+    if (with_members) claim.members = members_.text();
     return table_.send(to, what, encode_claim(claim));
   }
 
@@ -302,7 +364,7 @@ class history_guard {
     if (shared_.version() == sent_version_) return;
     bool reached_all = true;
     for (node_id const peer : table_.connected_peers())
-      reached_all = try_send_claim(peer) && reached_all;
+      reached_all = try_send_claim(peer, false) && reached_all;
     if (reached_all) sent_version_ = shared_.version();
   }
 
@@ -328,6 +390,8 @@ class history_guard {
   Replica& replica_;
   Table& table_;
   any_log& log_;
+  member_registry& members_;
+  std::uint64_t announced_ = 0;  // `member_registry::changes` as last sent to all peers
   std::function<void(peer_refusal const&)> on_fenced_;
   durable_position recovered_;
   durable_marks marks_;

@@ -25,7 +25,6 @@
 #include "synod/node/detail/fence_error.hpp"
 #include "synod/node/detail/group_turn.hpp"
 #include "synod/node/detail/querying_member.hpp"
-#include "synod/node/detail/space_guard.hpp"
 #include "synod/node/service_tuning.hpp"
 #include "synod/service/outstanding_calls.hpp"
 #include "synod/service/service_options.hpp"
@@ -56,14 +55,7 @@ class replica_group {
   struct member_events {
     replica_group& group;
 
-    void on_answer(ticket id, answer const& what) noexcept {
-      group.admission_.on_answer(id);
-      group.observer_.on_answer(id, what);
-    }
-    void on_space_report(node_id from, forwarded_request const& what) noexcept {
-      group.space_.receive(from, what, group.node_.now());
-      happened();
-    }
+    void on_answer(ticket id, answer const& what) noexcept { group.observer_.on_answer(id, what); }
     void happened() noexcept { group.observer_.on_activity(); }
     void on_final_refusal(peer_refusal const& why) noexcept { group.refused(why); }
   };
@@ -82,7 +74,9 @@ class replica_group {
         nodes_(detail::check(options_)),
         calls_(calls),
         observer_(observer),
-        node_(host, node_options(std::move(tls)), events_) {}
+        node_(host, node_options(std::move(tls)), events_) {
+    node_.set_space_limits(options_.quota_bytes, options_.disk_reserve_bytes);
+  }
 
   sessions make_machine(Machine initial) const {
     machine::session_limits limits = tuning_.limits;
@@ -127,7 +121,7 @@ class replica_group {
     }
     drop_retired_commands();
     turn_.announce(node_, state(), calls_, node_.now());
-    watch_space(node_.now());
+    admission_.serve();
     if (auto const wrong = node_.listen()) refuse(listen_option(), *wrong, failure_kind::address);
   }
 
@@ -136,8 +130,8 @@ class replica_group {
     node_.begin_turn();
     node_.follow_protocol();
     turn_.run(node_, state(), calls_, at);
-    watch_space(at);
     node_.end_turn();
+    node_.is_running() ? admission_.serve() : calls_.set_gate(nullptr);
     if (!node_.is_running() && !std::exchange(has_failed_, true)) {
       observer_.on_failure(node_.in_words(node_->stopped()), node_.stop_kind());
     }
@@ -157,7 +151,9 @@ class replica_group {
   /// All but the figures on connections, which `client_table` has.
   limit_metrics limits() const noexcept { return admission_.metrics(); }
   /// As the member's, but false if the snapshot would not fit on the disk.
-  bool take_snapshot() noexcept { return space_.take_snapshot(); }
+  bool take_snapshot() noexcept {
+    return node_.space().has_room_for_snapshot(node_.group()) && node_.take_snapshot();
+  }
   /// Why `/readyz` fails; empty if it succeeds.
   std::string unready() const {
     std::string const why = node_.unready();
@@ -210,12 +206,6 @@ class replica_group {
     return chosen;
   }
 
-  void watch_space(instant at) {
-    if (!node_.is_running() || has_failed_) return;
-    space_.serve(at);
-    admission_.serve();
-  }
-
   void check_tuning() const {
     constexpr std::uint32_t widest = machine::session_client::max_window;
     std::uint32_t const window = std::min(tuning_.limits.max_outstanding, widest);
@@ -235,7 +225,7 @@ class replica_group {
   bool is_catching_up() const {
     auto const last = node_.log().configuration_before({max_index});
     return detail::joins(options_) && last &&
-           (last->who.find(self()) == nullptr || node_.log().note(synod::detail::joined_at_note));
+           (last->who.find(self()) == nullptr || node_.has_joined());
   }
   /// A new node with another list than a service that runs, or with a number that is taken, stops:
   /// with its majority it might found a second one. So does one on an old copy of its directory.
@@ -266,10 +256,8 @@ class replica_group {
   group_observer& observer_;
   member_events events_{*this};
   member_type node_;
-  space_guard<member_type> space_{
-      node_, options_.quota_bytes, options_.disk_reserve_bytes,
-      [this](report_level level, std::string_view what) { observer_.report(level, what); }};
-  command_admission<member_type> admission_{node_, space_, calls_, options_.max_sessions};
+  command_admission<typename member_type::group_type> admission_{node_.group(), node_.space(),
+                                                                 calls_, options_.max_sessions};
   group_turn turn_{self(), seconds(1)};
   bool has_failed_ = false;
 };

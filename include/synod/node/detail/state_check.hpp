@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
-// Makes all nodes hash their state at the same index, within a CPU budget (docs/divergence.md).
+// Makes the replicas of each group hash their state at the same index, within one CPU budget for
+// the whole node (docs/divergence.md).
 //
-// A node with unchecked changes sends a request to the leader. The leader announces a random token
-// and appends a marker entry with it. Each node hashes when it applies that entry, and reports to
-// all peers. Markers that were not announced to this process are skipped, so replay costs nothing.
+// A replica with unchecked changes sends a request to its leader. The leader announces a random
+// token and appends a marker entry with it. Each replica hashes when it applies that entry, and
+// reports to the others. Markers that were not announced to this process are skipped, so replay
+// costs nothing.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -11,214 +13,311 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
+#include <set>
 #include <span>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/machine/session_commands.hpp"
-#include "synod/node/detail/divergence_guard.hpp"
+#include "synod/node/detail/group_table.hpp"
 #include "synod/node/detail/node_driver.hpp"
+#include "synod/node/detail/state_check_formats.hpp"
 #include "synod/node/detail/state_hasher.hpp"
-#include "synod/node/replica_host_options.hpp"
-#include "synod/replica/forwarded_request.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-/// `State` is the machine inside `sessions`. The sessions are not hashed: their stored responses
-/// legitimately differ during an upgrade. All references outlive the check.
+/// Whether a replica needs a check. `State` is the machine inside `sessions`. The sessions are not
+/// hashed: their stored responses legitimately differ during an upgrade.
 template <class State>
-class state_check {
- public:
-  state_check(replica_host_options const& options, node_driver& driver, any_log const& log,
-              node_reports const& reports, divergence_guard& guard)
-      : options_(options), driver_(driver), log_(log), reports_(reports), guard_(guard) {}
-
-  /// Call this before recovery.
-  void start(State const& initial, state_hasher<State>& hasher) {
-    hasher_ = &hasher;
-    if (!is_enabled()) return;
-    if (!is_unused(log_)) request_at_ = instant{};  // a restart is checked without delay
-    if constexpr (!saves_canonically<State>) {
-      hashed_state const hashed = hash_state(initial);
-      if (hashed.digest) format_ = hashed.digest->saved + mix64(hashed.digest->fingerprint);
-      hasher.replaced(hashed.bytes);
-    }
-  }
-  bool is_enabled() const noexcept { return options_.state_check_percent != 0; }
-
-  // --- events ---
-
-  void applied(log_index index, std::span<std::byte const> command, auto const& sessions) noexcept {
-    if (is_unchecked_ && (command.empty() || command.front() != marker_verb)) return;
-    inspect(index, command, sessions);
-  }
-  void restored() noexcept {
-    is_unchecked_ = true;
-    if (auto const held = log_.snapshot()) hasher_->replaced(held->bytes);
-  }
-  /// The peer may have missed the last check.
-  void connected() noexcept { is_unchecked_ = true; }
-  void receive(node_id from, std::span<std::byte const> bytes) {
-    auto const message = decode_check(bytes);
-    if (!message) return;
-    switch (message->step) {
-      case check_step::request: is_requested_ = true; break;
-      case check_step::announce: expect(message->number, driver_.now()); break;
-      case check_step::report:
-        marker_at_ = std::max(marker_at_, driver_.now() + std::min(message->pause, max_pause));
-        if (is_enabled()) guard_.add(from, {message->number}, message->digest);
-    }
-  }
-
-  // --- turns ---
-
-  /// Returns a framed entry to propose; usually none. `peers` is a `peer_table`.
-  std::vector<std::byte> serve(auto const& replica, auto& peers, instant now) {
-    if (!is_possible_) is_possible_ = can_check(replica, peers);
-    if (auto const due = next_deadline(); !due || now < *due) return {};
-    if (job_) collect(peers, now);
-    is_possible_ = can_check(replica, peers);
-    if (job_ || !is_possible_) return {};
-    leadership const who = replica.core().leadership();
-    if (wants_check()) request(who, peers, now);
-    is_requested_ = is_requested_ && who.leads;
-    if (!is_requested_ || now < marker_at_) return {};
-    is_requested_ = false;
-    std::uint64_t const token = driver_.random_bits();
-    expect(token, now);
-    broadcast(peers, {check_step::announce, token});
-    return framed_marker(token);
-  }
-  std::optional<instant> next_deadline() const noexcept {
-    if (job_) return job_->poll_at;
-    if (!is_possible_) return std::nullopt;
-    if (is_requested_) return marker_at_;
-    if (wants_check()) return request_at_.value_or(instant{});
-    return std::nullopt;
-  }
-
- private:
-  static constexpr duration interval = seconds(1);
-  static constexpr duration poll_interval = milliseconds(20);
-  static constexpr duration min_patience = seconds(5);
-  static constexpr duration retry_pause = seconds(10);
-  static constexpr duration max_pause = seconds(86'400);
-
-  struct hash_job {
-    log_index index;
-    membership group;
-    instant began;
-    instant poll_at;
-  };
+struct check_status {
   /// Changes when something expires: the machine's next deadline, and the number of sessions.
   using expiry_state = std::pair<std::optional<instant>, std::size_t>;
 
-  static expiry_state expiry_state_of(auto const& sessions) noexcept {
+  bool is_unchecked = false;
+  std::optional<instant> request_at;  ///< empty: not scheduled
+  expiry_state expiry;                ///< at the last hash
+  std::unique_ptr<state_hasher<State>> hasher;
+  std::uint64_t format = 0;
+
+  static expiry_state expiry_of(auto const& sessions) noexcept {
     expiry_state found{std::nullopt, sessions.open_sessions()};
     if constexpr (keeps_time<State> || expires<State>)
       found.first = sessions.inner().next_deadline();
     return found;
   }
-  /// A node without peers checks only to end an alarm, as the last voter.
-  bool can_check(auto const& replica, auto& peers) const {
-    return replica.machine().protocol() >= state_check_version &&
-           (peers.connected() != 0 || guard_.is_raised());
+  /// Before recovery, for a machine whose hashes may differ between programs.
+  void describe_format([[maybe_unused]] State const& initial) {
+    if constexpr (!saves_canonically<State>) {
+      hashed_state const hashed = hash_state(initial);
+      if (hashed.digest) format = hashed.digest->saved + mix64(hashed.digest->fingerprint);
+      hasher->replaced(hashed.bytes);
+    }
   }
-  bool wants_check() const noexcept { return is_unchecked_ && is_enabled(); }
+  /// `command` is not empty, and no marker.
+  void applied(std::span<std::byte const> command, auto const& sessions) noexcept {
+    using enum machine::session_verb;
+    if (is_unchecked) return;
+    auto const verb = static_cast<machine::session_verb>(command.front());
+    is_unchecked = verb == request || verb == direct || verb == era || verb == set_limit ||
+                   expiry_of(sessions) != expiry;
+  }
+  void restored(std::uint64_t bytes) noexcept {
+    is_unchecked = true;
+    if (hasher) hasher->replaced(bytes);
+  }
+};
 
-  SYNOD_NOINLINE void inspect(log_index index, std::span<std::byte const> command,
-                              auto const& sessions) noexcept {
-    if (auto const token = marker_token(command)) return reached(index, *token, sessions);
-    auto const is = [&](machine::session_verb verb) {
-      return !command.empty() && command.front() == static_cast<std::byte>(verb);
-    };
-    bool const only_time =
-        is(machine::session_verb::advance) || is(machine::session_verb::keep_alive);
-    if (!only_time || expiry_state_of(sessions) != expiry_) is_unchecked_ = true;
+/// `Group` is a `hosted_group`. All references outlive the check.
+template <class Group>
+class state_check {
+ public:
+  state_check(group_table<Group>& groups, host_environment& environment,
+              host_settings const& settings, node_driver& driver)
+      : groups_(groups), environment_(environment), settings_(settings), driver_(driver) {}
+
+  bool is_enabled() const noexcept { return settings_.state_check_percent != 0; }
+  /// Null for a group that was never checked.
+  divergence_guard const* guard_of(group_id id) const noexcept {
+    auto const found = entries_.find(id);
+    return found == entries_.end() ? nullptr : &found->second.guard;
   }
-  void reached(log_index index, std::uint64_t token, auto const& sessions) noexcept {
-    if (SYNOD_MUTANT(replay_hashes_every_marker, std::erase(tokens_, token) == 0, false)) return;
-    is_requested_ = false;
+  std::size_t alarms() const noexcept { return alarms_.size(); }
+  /// Empty unless some group has an alarm.
+  std::string unready() const {
+    if (alarms_.empty()) return {};
+    return environment_.prefix_of(*alarms_.begin()) + guard_of(*alarms_.begin())->headline();
+  }
+
+  /// Before a replica starts. After an error it must not.
+  error open(group_id id) {
+    if (environment_.verdicts_of(id).read().empty()) return {};
+    divergence_guard& guard = entry_of(id).guard;
+    error const why = guard.open(is_enabled());
+    if (guard.is_raised() && is_enabled()) alarms_.insert(id);
+    return why;
+  }
+  /// The replica is deleted.
+  void forget(Group& group) {
+    group_id const id = group.id();
+    verdict_store const store = environment_.verdicts_of(id);
+    if (!store.read().empty()) store.write({});
+    if (group.check.request_at) requests_.erase({*group.check.request_at, id});
+    entries_.erase(id);
+    jobs_.erase(id);
+    undecided_.erase(id);
+    alarms_.erase(id);
+  }
+
+  // --- events ---
+
+  /// At the end of each turn in which the replica was used. `is_prompt` skips the usual wait.
+  void update(Group& group, instant now, bool is_prompt = false) {
+    if (group.check.is_unchecked && !group.check.request_at && is_enabled() &&
+        !jobs_.contains(group.id()) && (is_prompt || is_possible(group)))
+      schedule(group, is_prompt ? now : now + interval);
+  }
+  void receive(Group const& group, node_id from, std::span<std::byte const> bytes, instant now) {
+    auto const message = decode_check(bytes);
+    if (!message) return;
+    environment_.request_turn();
+    if (message->step == check_step::request) return enqueue(group.id(), now);
+    if (message->step == check_step::announce) return expect(group.id(), message->number, now);
+    marker_at_ = std::max(marker_at_, now + std::min(message->pause, max_pause));
+    if (!is_enabled()) return;
+    entry_of(group.id()).guard.add(from, {message->number}, message->digest);
+    undecided_.insert(group.id());
+  }
+  /// The replica has just applied a marker.
+  void reached(Group& group, log_index index, std::uint64_t token, auto const& sessions) {
+    if (awaited_ && awaited_->first == token) awaited_.reset();
+    auto const found = entries_.find(group.id());
+    bool const is_announced =
+        found != entries_.end() && std::erase(found->second.tokens, token) != 0;
+    if (SYNOD_MUTANT(replay_hashes_every_marker, !is_announced, false)) return;
     instant const now = driver_.now();
-    auto const group = log_.configuration_before(next(index));
-    is_unchecked_ = !is_enabled() || job_ || now < hash_at_ || !group;
-    if (is_unchecked_) return;
-    request_at_.reset();
-    expiry_ = expiry_state_of(sessions);
-    job_ = hash_job{index, group->who, now, now};
-    hasher_->begin(sessions.inner());
-  }
-  void expect(std::uint64_t token, instant now) {
-    if (tokens_.size() == divergence_guard::max_rounds) tokens_.erase(tokens_.begin());
-    tokens_.push_back(token);
-    request_at_ = now + interval;
-    marker_at_ = std::max(marker_at_, now + interval);
-  }
-  /// Repeats until this node has hashed, since requests and markers can be lost.
-  void request(leadership const& who, auto& peers, instant now) {
-    request_at_ = std::max(request_at_.value_or(now + interval), hash_at_);
-    if (now < *request_at_) return;
-    request_at_ = now + (who.leader ? interval : options_.heartbeat);
-    if (who.leads) {
-      is_requested_ = true;
-    } else if (who.leader) {
-      send(peers, *who.leader, {});
-    }
-  }
-  void collect(auto& peers, instant now) {
-    std::optional<hashed_state> hashed = hasher_->take();
-    job_->poll_at = now + poll_interval;
-    if (!hashed) return;
-    hash_job const job = *std::exchange(job_, {});
-    duration const pause =
-        std::min(duration{hashed->cost.ns * 100 / options_.state_check_percent}, max_pause);
-    if (!hashed->digest) {
-      if (!std::exchange(has_failed_, true))
-        reports_.warn("cannot hash the state: this node is not compared with the others");
-      hash_at_ = now + std::max(pause, retry_pause);
-      is_unchecked_ = true;
-      return;
-    }
-    has_failed_ = false;
-    hash_at_ = job.began + duration{pause.ns - pause.ns / 16};  // the leader's clock may be faster
-    marker_at_ = std::max(marker_at_, now + pause);
-    hashed->digest->format = format_;
-    broadcast(peers, {check_step::report, job.index.value, *hashed->digest, pause});
-    guard_.add_own(job.index, *hashed->digest, job.group,
-                   now + min_patience + duration{4 * (now - job.began).ns});
+    entry& own = entry_of(group.id());
+    if (auto const queued = std::exchange(own.queued_at, {})) queue_.erase({*queued, group.id()});
+    auto const members = group.log().configuration_before(next(index));
+    group.check.is_unchecked = !is_enabled() || !members || now < own.retry_at ||
+                               jobs_.size() >= max_jobs || jobs_.contains(group.id());
+    if (group.check.is_unchecked) return;
+    schedule(group, std::nullopt);
+    group.check.expiry = group.check.expiry_of(sessions);
+    jobs_[group.id()] = {index, members->who, now};
+    poll_at_ = now;
+    if (!group.check.hasher) group.check.hasher = group.make_hasher();
+    group.check.hasher->begin(sessions.inner());
   }
 
-  void broadcast(auto& peers, check_message const& message) {
-    for (node_id const peer : peers.connected_peers()) send(peers, peer, message);
+  // --- turns ---
+
+  void turn(instant now) {
+    if (now < next_turn()) return;
+    if (!jobs_.empty() && poll_at_ <= now) collect(now);
+    for (group_id const id : std::exchange(undecided_, {})) judge(id, now);
+    while (!requests_.empty() && requests_.begin()->first <= now)
+      request(groups_.at(requests_.begin()->second), now);
+    if (awaited_ && awaited_->second <= now) awaited_.reset();
+    while (can_begin() && begin_at() <= now) {
+      group_id const id = queue_.extract(queue_.begin()).value().second;
+      Group* const group = groups_.find(id);
+      if (group == nullptr) continue;
+      entry_of(id).queued_at.reset();
+      if (group->leads() && is_possible(*group)) begin(groups_.touch(*group), now);
+    }
   }
-  void send(auto& peers, node_id to, check_message const& message) {
-    if (peers.protocol_of(to) < state_check_version) return;
-    forwarded_request what;
-    what.type = forwarded_type::state_check;
-    if (!peers.send(to, what, encode_check(message))) is_unchecked_ = true;
+  instant next_turn() const noexcept {
+    instant due{UINT64_MAX};
+    if (!jobs_.empty()) due = poll_at_;
+    if (!requests_.empty()) due = std::min(due, requests_.begin()->first);
+    if (awaited_ && !queue_.empty()) due = std::min(due, awaited_->second);
+    if (can_begin()) due = std::min(due, begin_at());
+    for (group_id const id : undecided_)
+      due = std::min(due, guard_of(id)->next_deadline().value_or(instant{}));
+    return due;
   }
 
-  replica_host_options const& options_;
+ private:
+  static constexpr duration interval = seconds(1);       // for one group
+  static constexpr duration spacing = milliseconds(10);  // between groups
+  static constexpr duration poll_interval = milliseconds(20);
+  static constexpr duration min_patience = seconds(5);
+  static constexpr duration retry_pause = seconds(10);
+  static constexpr duration max_pause = seconds(86'400);
+  /// Several leaders may begin at the same moment.
+  static constexpr std::size_t max_jobs = 4;
+
+  struct entry {
+    entry(state_check& all, group_id id)
+        : reports([&all, id](report_level level, std::string_view line) {
+            all.environment_.report(level, all.environment_.prefix_of(id).append(line));
+          }),
+          guard(all.settings_.self, all.environment_.verdicts_of(id), reports) {}
+
+    node_reports reports;
+    divergence_guard guard;
+    std::vector<std::uint64_t> tokens;  // announced, and not applied yet
+    std::optional<instant> queued_at;
+    instant announced_at;
+    instant retry_at;  // after a hash has failed
+  };
+  struct hash_job {
+    log_index index;
+    membership members;
+    instant began;
+  };
+
+  entry& entry_of(group_id id) { return entries_.try_emplace(id, *this, id).first->second; }
+  /// A replica without peers checks only to end an alarm, as the last voter.
+  bool is_possible(Group const& group) const {
+    return group.knows_state_check() && (group.has_peers() || alarms_.contains(group.id()));
+  }
+
+  // --- on every replica ---
+
+  void schedule(Group& group, std::optional<instant> at) {
+    if (auto const before = std::exchange(group.check.request_at, at))
+      requests_.erase({*before, group.id()});
+    if (at) requests_.emplace(*at, group.id());
+  }
+  /// Repeats until this replica has hashed, since requests and markers can be lost.
+  void request(Group& group, instant now) {
+    std::optional<node_id> const leader = group.leader();
+    if (!is_possible(group) || !leader) return schedule(group, std::nullopt);
+    instant const not_before = std::max(entry_of(group.id()).retry_at, budget_at_);
+    duration const round{2 * spacing.ns * groups_.size()};
+    schedule(group, std::max(now + std::max(interval, round), not_before));
+    group.leads() ? enqueue(group.id(), now) : send(group, *leader, {});
+  }
+  void expect(group_id id, std::uint64_t token, instant now) {
+    entry& own = entry_of(id);
+    if (own.tokens.size() == divergence_guard::max_rounds) own.tokens.erase(own.tokens.begin());
+    own.tokens.push_back(token);
+    own.announced_at = now;
+  }
+  void collect(instant now) {
+    poll_at_ = now + poll_interval;
+    for (auto at = jobs_.begin(); at != jobs_.end();) {
+      Group& group = groups_.at(at->first);
+      std::optional<hashed_state> const hashed = group.check.hasher->take();
+      auto const current = at++;
+      if (hashed) conclude(group, jobs_.extract(current).mapped(), *hashed, now);
+    }
+  }
+  void conclude(Group& group, hash_job job, hashed_state hashed, instant now) {
+    entry& own = entry_of(group.id());
+    budget_at_ =
+        std::max(budget_at_, job.began) +
+        std::min(duration{hashed.cost.ns * 100 / settings_.state_check_percent}, max_pause);
+    if (hashed.digest) {
+      own.retry_at = {};
+      hashed.digest->format = group.check.format;
+      broadcast(group, {check_step::report, job.index.value, *hashed.digest, budget_at_ - now});
+      for (group_member& each : job.members.members) each.node = Group::node_of(each.node);
+      own.guard.add_own(job.index, *hashed.digest, job.members,
+                        now + min_patience + duration{4 * (now - job.began).ns});
+      undecided_.insert(group.id());
+    } else {
+      if (std::exchange(own.retry_at, now + retry_pause) == instant{})
+        own.reports.warn("cannot hash the state: this node is not compared with the others");
+      group.check.is_unchecked = true;
+    }
+    update(group, now);
+  }
+  void judge(group_id id, instant now) {
+    divergence_guard& guard = entry_of(id).guard;
+    guard.serve(now, [this](node_id node) { return environment_.is_up(node); });
+    if (guard.next_deadline()) undecided_.insert(id);
+    alarms_.erase(id);
+    if (guard.is_raised()) alarms_.insert(id);
+    if (SYNOD_MUTANT(diverged_replica_keeps_serving, guard.is_fenced(), false))
+      environment_.on_diverged(id, guard);
+  }
+  void broadcast(Group& group, check_message const& message) {
+    for (node_id const peer : group.peers()) send(group, peer, message);
+  }
+  void send(Group& group, node_id to, check_message const& message) {
+    if (!group.send_check(to, encode_check(message))) group.check.is_unchecked = true;
+  }
+
+  // --- on the leader ---
+
+  void enqueue(group_id id, instant now) {
+    entry& own = entry_of(id);
+    if (own.queued_at) return;
+    own.queued_at =
+        own.announced_at == instant{} ? now : std::max(now, own.announced_at + interval);
+    queue_.emplace(*own.queued_at, id);
+  }
+  bool can_begin() const noexcept { return !queue_.empty() && !awaited_ && jobs_.empty(); }
+  instant begin_at() const { return std::max({queue_.begin()->first, marker_at_, budget_at_}); }
+  void begin(Group& group, instant now) {
+    std::uint64_t const token = driver_.random_bits();
+    awaited_ = {token, now + interval};
+    marker_at_ = now + spacing;
+    expect(group.id(), token, now);
+    broadcast(group, {check_step::announce, token});
+    group.propose_unanswered(framed_marker(token), now);
+  }
+
+  group_table<Group>& groups_;
+  host_environment& environment_;
+  host_settings const& settings_;
   node_driver& driver_;
-  any_log const& log_;
-  node_reports const& reports_;
-  divergence_guard& guard_;
-  state_hasher<State>* hasher_ = nullptr;
-  std::uint64_t format_ = 0;
-  std::vector<std::uint64_t> tokens_;  // announced, and not applied yet
-  std::optional<hash_job> job_;
-  expiry_state expiry_;                // at the last hash
-  std::optional<instant> request_at_;  // empty: one interval after the next change
-  instant marker_at_;                  // the earliest that all nodes' budgets allow
-  instant hash_at_;                    // the earliest that this node's budget allows
-  bool is_possible_ = false;
-  bool is_unchecked_ = true;
-  bool is_requested_ = false;
-  bool has_failed_ = false;
+  std::map<group_id, entry> entries_;                // of the groups that were ever checked
+  std::set<std::pair<instant, group_id>> requests_;  // to be sent
+  std::set<std::pair<instant, group_id>> queue_;     // received, as the leader
+  std::optional<std::pair<std::uint64_t, instant>> awaited_;  // a marker's token, and its deadline
+  std::map<group_id, hash_job> jobs_;
+  std::set<group_id> undecided_;  // their guards have work
+  std::set<group_id> alarms_;
+  instant poll_at_;
+  instant marker_at_;  // the earliest that the peers' budgets allow
+  instant budget_at_;  // the earliest that this node's budget allows
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -25,21 +25,28 @@ class kv;
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
+template <class State>
+inline constexpr bool has_canonical_bytes = std::same_as<State, machine::kv>;
+
 /// A machine whose saved bytes depend on neither platform nor program version. Its `fingerprint`
 /// does not have that property: it changes when a typed machine gains a member.
 template <class State>
 concept saves_canonically =
-    std::same_as<State, machine::kv> || requires(State const& state) { state.has_agreed(); };
+    has_canonical_bytes<State> || requires(State const& state) { state.has_agreed(); };
 
 struct hashed_state {
   std::optional<state_digest> digest;  ///< empty: hashing failed
   std::uint64_t bytes = 0;             ///< the saved size
-  duration cost;                       ///< CPU time
+  duration cost;                       ///< CPU time, or how long the event loop was blocked
 };
 
 /// `save(sink)` passes the saved bytes to `sink`, in chunks of any size.
 template <class State>
-hashed_state hash_saved_bytes(auto&& save) noexcept try {
+hashed_state hash_saved_bytes(auto&& save) noexcept
+#if defined(__cpp_exceptions)
+    try
+#endif
+{
   XXH3_state_t ordered{};
   XXH3_64bits_reset(&ordered);
   std::uint64_t unordered = 0;
@@ -54,9 +61,12 @@ hashed_state hash_saved_bytes(auto&& save) noexcept try {
   });
   std::uint64_t const saved = synod::detail::xxh3_digest(ordered);
   return {state_digest{saved, saves_canonically<State> ? saved : unordered}, bytes, {}};
-} catch (...) {
+}
+#if defined(__cpp_exceptions)
+catch (...) {
   return {};
 }
+#endif
 
 template <class State>
 hashed_state hash_state(State const& state) noexcept {

@@ -17,6 +17,7 @@
 #include "synod/machine/detail/append.hpp"
 #include "synod/reflect/open_struct.hpp"
 #include "synod/shard/detail/ids.hpp"
+#include "synod/shard/detail/machine_program.hpp"
 #include "synod/store/detail/backup_format.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -43,13 +44,7 @@ struct backup_manifest {
   }
 
   /// Whether the program has the same machine, or one that only adds to it.
-  bool suits(std::vector<machine_version> const& known) const {
-    return known.size() >= machine.size() &&
-           std::equal(machine.begin(), machine.end(), known.begin(),
-                      [](machine_version const& saved, machine_version const& own) {
-                        return own.agrees_with(saved) && own.covers(saved);
-                      });
-  }
+  bool suits(machine_versions const& known) const { return extends(known, machine); }
 };
 
 /// Each function returns the next frame of the file, which is valid until the next call.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/shard/detail/id_claim.hpp"
 #include "synod/shard/detail/leader_balancer.hpp"
 #include "synod/shard/detail/map_follower.hpp"
 #include "synod/shard/detail/rebalancer.hpp"
@@ -22,11 +23,13 @@ class control_plane final : public group_observer {
   }
 
   void on_map() {
+    claim_.wake();
     follower_.on_map();
     mover_.on_map();
     leaders_.on_map();
     rebalancer_.wake();
   }
+  void on_upgraded() { claim_.wake(); }
   void on_peer_up(node_id peer) {
     leaders_.on_peer_up(peer);
     rebalancer_.wake();
@@ -43,6 +46,7 @@ class control_plane final : public group_observer {
  private:
   control_environment node_;
   rebalancer rebalancer_;
+  id_claim claim_{node_};
   map_follower follower_{node_};
   replica_mover mover_{node_};
   leader_balancer leaders_{node_};

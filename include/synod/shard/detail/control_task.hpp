@@ -27,6 +27,9 @@ struct control_environment {
   std::function<void(std::string const&)> report;
   /// Whether a forced recovery has given the node up.
   std::function<bool(node_id)> is_lost = [](node_id) { return false; };
+  /// This node's disk, while the metadata group has yet to assign the node's ID to it.
+  std::function<std::optional<std::uint64_t>()> unclaimed_disk = [] { return std::nullopt; };
+  std::function<void(bool is_granted)> on_claim = {};
 
   /// Takes a node ID or a replica ID.
   bool reaches(node_id id) const { return node_of(id) == self || is_up(node_of(id)); }

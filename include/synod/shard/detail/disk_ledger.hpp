@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: BSL-1.0
-// Detects wiped, reverted and copied disks, and second bootstraps.
+// What a sharded node knows of all disks, as it is stored and sent.
 #pragma once
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <tuple>
 #include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/random.hpp"
+#include "synod/node/detail/admission.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
@@ -50,43 +52,50 @@ struct disk_ledger {
     return count;
   }
 
+  /// 0 unless all these disks are known, and there is one.
+  std::uint64_t hash_of_disks(std::vector<node_id> const& nodes) const {
+    std::uint64_t sum = 0;
+    for (node_id const node : nodes) {
+      if (!disks.contains(node)) return 0;
+      sum += mix64(disks.at(node).disk + mix64(node.value));
+    }
+    return nodes.empty() ? 0 : sum | 1;
+  }
+
   void add_boot(node_id owner, disk_record const& now) {
     if (boots.size() >= max_boots) boots.erase(boots.begin());
     boots.push_back({now.boot, now.process, now.mark});
     disks[owner] = now;
   }
 
-  bool disagrees_on(node_id node, disk_ledger const& other) const {
-    auto const mine = disks.find(node);
-    auto const theirs = other.disks.find(node);
-    return mine != disks.end() && theirs != other.disks.end() &&
-           SYNOD_MUTANT(mesh_admits_wiped_disk, mine->second.disk != theirs->second.disk, false);
+  /// The owner's side of a handshake with `other`. Requires `is_valid_for(owner)`.
+  adapters::detail::node_evidence evidence(node_id owner, node_id other) const {
+    adapters::detail::node_evidence all{owner, disks.at(owner).disk, {}};
+    for (boot_record const& each : boots)
+      all.boots.push_back({each.boot, each.process, {0, each.first_mark}});
+    all.position = {UINT64_MAX, 0};  // within one boot, a mark is announced once it is durable
+    if (auto const found = disks.find(other); found != disks.end()) {
+      disk_record const& seen = found->second;
+      all.seen.push_back({seen.disk, 0, seen.boot, seen.process, {0, seen.mark}});
+    }
+    for (node_id const node : initial_nodes) {
+      if (disks.contains(node)) all.history.disks.push_back({node, disks.at(node).disk});
+    }
+    all.has_entries = 2 * initial_disks() > initial_nodes.size();
+    return all;
   }
 
-  /// What `witness` proves to be wrong with the owner's disk; null if nothing.
-  char const* fault_of(node_id owner, disk_ledger const& witness) const {
-    auto const found = witness.disks.find(owner);
-    if (found == witness.disks.end()) return nullptr;
-    if (disagrees_on(owner, witness)) return "has another disk than the one known for it";
-    disk_record const& seen = found->second;
-    if (seen.boot < boots.front().boot) return nullptr;
-    auto at = std::find_if(boots.begin(), boots.end(), [&](boot_record const& each) {
-      return each.boot == seen.boot && each.process == seen.process;
-    });
-    if (at == boots.end()) return "has run on another copy of its directory";
-    ++at;
-    bool const is_behind = at != boots.end() && at->first_mark < seen.mark;
-    if (SYNOD_MUTANT(mesh_admits_reverted_disk, !is_behind, true)) return nullptr;
-    return "has less on its disk than it acknowledged: state was lost";
-  }
-
-  /// Returns whether a disk or a boot was new.
-  bool merge(disk_ledger const& other) {
+  /// Returns whether a disk or a boot was new. Later boots of the `witnessed` nodes are ignored:
+  /// the other side may have admitted a reverted copy.
+  bool merge(disk_ledger const& other, std::set<node_id> const& witnessed = {}) {
     bool is_new = false;
     for (auto const& [node, theirs] : other.disks) {
       auto const [at, is_added] = disks.try_emplace(node, theirs);
       disk_record& mine = at->second;
       if (mine.disk != theirs.disk) continue;
+      if (theirs.mark < mine.mark) continue;  // a later boot with a lower mark is a reverted copy
+      if (theirs.boot == mine.boot && theirs.process != mine.process) continue;  // one is a copy
+      if (theirs.boot > mine.boot && witnessed.contains(node)) continue;
       is_new |= is_added || mine.boot < theirs.boot;
       if (std::tie(mine.boot, mine.mark) < std::tie(theirs.boot, theirs.mark)) mine = theirs;
     }

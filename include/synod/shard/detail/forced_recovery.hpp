@@ -120,13 +120,14 @@ class forced_recovery {
   }
 
   std::optional<std::string> plan(group_id group, std::optional<membership> const& logged) {
+    auto const survives = [this](node_id replica) { return !is_lost(replica); };
     std::vector<node_id> members;
-    if (logged) {
-      if (keeps_majority(*logged)) return std::nullopt;
+    if (logged && !is_outdated(group, *logged)) {
+      if (has_quorum(*logged, survives))
+        return logged->members.size() == 1 ? std::nullopt : check_fence(group);
       for (group_member const& each : logged->members) members.push_back(each.node);
     } else {
-      if (has_majority(map_, group, [this](node_id node) { return !is_lost(node); }))
-        return std::nullopt;
+      if (has_majority(map_, group, survives)) return check_fence(group);
       members = map_.replicas_of(group);
     }
     auto const other = std::ranges::find_if(members, [this](node_id replica) {
@@ -146,19 +147,19 @@ class forced_recovery {
     return std::nullopt;
   }
 
-  bool keeps_majority(membership const& who) const {
-    auto const has_majority_of = [&](auto const& counts) {
-      int margin = 0;
-      bool is_empty = true;
-      for (group_member const& each : who.members) {
-        if (!counts(each)) continue;
-        is_empty = false;
-        margin += is_lost(each.node) ? -1 : 1;
-      }
-      return is_empty || margin > 0;
-    };
-    return has_majority_of([](group_member const& each) { return each.incoming; }) &&
-           has_majority_of([](group_member const& each) { return each.outgoing; });
+  /// Whether the log has missed a finished move. Other survivors would come to another plan.
+  bool is_outdated(group_id group, membership const& logged) const {
+    return std::ranges::any_of(logged.members, [&](group_member const& each) {
+      return each.votes() && generation_of(each.node) <= map_.generation &&
+             map_.replica_on(group, node_of(each.node)) != each.node;
+    });
+  }
+  /// A recovery lifts the fence, but a group that keeps its majority begins no era.
+  std::optional<std::string> check_fence(group_id group) const {
+    if (identity_.fence.empty() || map_.replica_on(group, request_.self) == node_id{})
+      return std::nullopt;
+    return "this node is fenced, and would rejoin " + group_label(group) +
+           ", which keeps its majority; recover the other survivors, with this node as lost";
   }
 
   void write(std::uint64_t floor) {

@@ -7,9 +7,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <concepts>
 #include <optional>
-#include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/raft/core.hpp"
@@ -45,13 +43,6 @@ class pausable_clock {
   bool is_paused_ = false;
 };
 
-/// The inputs of a `group_core` that bypass its replica.
-struct core_controls {
-  pausable_clock clock;
-  /// The next `replica::poll` reports this member's connection as lost.
-  std::optional<node_id> lost;
-};
-
 struct raft_on_group_log : raft::with<option::storage<group_log>> {};
 
 class group_core : public raft::core<raft_on_group_log> {
@@ -59,40 +50,33 @@ class group_core : public raft::core<raft_on_group_log> {
 
  public:
   struct options : raft::options {
-    core_controls* controls = nullptr;
+    pausable_clock* clock = nullptr;
   };
 
   group_core() = default;
   static result<group_core> start(options const& chosen, recovered const& stored,
                                   instant now) noexcept {
-    auto const started = base::start(chosen, stored, chosen.controls->clock.read(now));
+    auto const started = base::start(chosen, stored, chosen.clock->read(now));
     if (!started) return started.error();
-    return group_core{*started, *chosen.controls};
+    return group_core{*started, *chosen.clock};
   }
 
   template <class Event, class Host>
   void step(Event const& event, instant now, Host& host) noexcept {
-    instant const reading = controls_->clock.read(now);
-    if constexpr (std::same_as<Event, timer_expired>) {
-      if (auto const lost = std::exchange(controls_->lost, std::nullopt)) {
-        return base::step(connection_lost{*lost}, reading, host);
-      }
-    }
-    base::step(event, reading, host);
+    base::step(event, clock_->read(now), host);
   }
   std::optional<instant> next_deadline() const noexcept {
-    if (controls_->lost) return instant{};
     std::optional<instant> const due = base::next_deadline();
-    return due ? controls_->clock.when(*due) : std::nullopt;
+    return due ? clock_->when(*due) : std::nullopt;
   }
   bool keeps_up(node_id member, instant now) const noexcept {
-    return base::keeps_up(member, controls_->clock.read(now));
+    return base::keeps_up(member, clock_->read(now));
   }
 
  private:
-  group_core(base const& started, core_controls& controls) : base(started), controls_(&controls) {}
+  group_core(base const& started, pausable_clock& clock) : base(started), clock_(&clock) {}
 
-  core_controls* controls_ = nullptr;
+  pausable_clock* clock_ = nullptr;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

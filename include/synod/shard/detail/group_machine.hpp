@@ -103,9 +103,11 @@ class group_sessions : public machine::sessions<group_machine> {
     return size;
   }
   std::size_t query(byte_view request, std::span<std::byte> out) const noexcept {
-    return machine::detail::are_equal(request, limits_query)
-               ? history_access::list_limits(*this, out)
-               : base::query(request, out);
+    if (!machine::detail::are_equal(request, limits_query)) return base::query(request, out);
+    if (!inner().state().is_upgrading()) return history_access::list_limits(*this, out);
+    // Another replica may lack a limit, or the members of a backup.
+    return detail::respond(
+        machine::session_response{machine::session_status::bad_command, {}, 0, {}}, out);
   }
 
   std::uint64_t era_floor() const noexcept { return history_access::of(*this).era_floor; }

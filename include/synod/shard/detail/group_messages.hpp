@@ -28,8 +28,10 @@ enum class sleep_signal : std::uint8_t {
   wake,   ///< asks a leader for a heartbeat; the Raft message is ignored
   /// Has a `check_message` attached instead of a Raft message. From `history_version` on.
   state_check,
+  /// Likewise, a `forwarded_request` and its bytes.
+  forwarded,
 };
-constexpr sleep_signal last_value(sleep_signal) noexcept { return sleep_signal::state_check; }
+constexpr sleep_signal last_value(sleep_signal) noexcept { return sleep_signal::forwarded; }
 
 struct group_message {
   group_id group = 0;

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
-#include "synod/shard/detail/hosted_group.hpp"
+#include "synod/shard/detail/shard_replica.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
@@ -56,19 +56,46 @@ class metrics_text {
     declare(name);
     sample(name, {}, {}, value);
   }
+  void add_cluster_id(std::uint64_t id) {
+    declare("cluster_info");
+    sample("cluster_info", "id", std::to_string(id), 1);
+  }
   /// One sample of 1 for each node.
   void add_nodes(std::string_view name, std::span<node_id const> nodes) {
     declare(name);
     for (node_id const each : nodes) sample(name, "node", std::to_string(each.value), 1);
   }
-  void add_each(std::string_view name, std::span<hosted_group const* const> groups,
+  void add_each(std::string_view name, std::span<shard_replica const* const> groups,
                 auto const& value_of) {
     declare(name);
-    for (hosted_group const* const one : groups)
+    for (shard_replica const* const one : groups)
       sample(name, "shard", shard_label(one->id()), value_of(*one));
   }
-  void add_shards(std::span<hosted_group const* const> groups) {
-    using group = hosted_group const&;
+  void add_limits(limit_metrics const& all) {
+    add("state_bytes", all.state_bytes);
+    add("quota_bytes", all.quota_bytes);
+    add("over_quota", all.is_over_quota ? 1 : 0);
+    add("quota_rejections_total", all.quota_rejections);
+    add("disk_available_bytes", all.disk_available_bytes);
+    add("disk_required_bytes", all.disk_required_bytes);
+    add("disk_full", all.is_disk_full ? 1 : 0);
+    add("disk_rejections_total", all.disk_rejections);
+  }
+  void add_checks(std::span<shard_replica const* const> groups,
+                  adapters::detail::state_check<shard_replica> const& check) {
+    using guard_type = adapters::detail::divergence_guard;
+    auto const each = [&](std::string_view name, log_index (guard_type::*index)() const noexcept) {
+      add_each(name, groups, [&](shard_replica const& one) {
+        guard_type const* const guard = check.guard_of(one.id());
+        return guard != nullptr ? (guard->*index)().value : 0;
+      });
+    };
+    add("groups_diverged", check.alarms());
+    each("shard_state_verified_index", &guard_type::verified);
+    each("shard_state_diverged_index", &guard_type::diverged);
+  }
+  void add_shards(std::span<shard_replica const* const> groups) {
+    using group = shard_replica const&;
     auto const each = [&](std::string_view name, auto const& value_of) {
       add_each(name, groups, value_of);
     };

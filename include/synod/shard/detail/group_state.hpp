@@ -13,11 +13,16 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/result.hpp"
+#include "synod/machine/agreed_version.hpp"
 #include "synod/machine/context.hpp"
 #include "synod/machine/era.hpp"
 #include "synod/machine/limit_visitor.hpp"
 #include "synod/shard/detail/ids.hpp"
 #include "synod/shard/transaction.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+class any_typed_machine;
+}  // namespace synod::inline SYNOD_ABI::detail
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
@@ -50,6 +55,12 @@ class group_state {
 
   /// Only for an initial state.
   virtual void configure(transaction_limits const&, bool /*for_restore*/) {}
+  /// Likewise. See `shard_versions::set_original`.
+  virtual void set_original(std::shared_ptr<std::vector<machine_version> const> const&) {}
+  /// Null in the metadata group.
+  virtual any_typed_machine const* user() const noexcept { return nullptr; }
+  /// Whether this program knows more of the state machine than is in force.
+  virtual bool is_upgrading() const { return false; }
   virtual bool awaits_restore() const noexcept { return false; }
   /// Whether it has received part of a backup, and no command.
   virtual bool is_restoring() const noexcept { return false; }

@@ -12,16 +12,20 @@
 #include "synod/replica/answer.hpp"
 #include "synod/service/service_options.hpp"
 #include "synod/shard/detail/group_machine.hpp"
+#include "synod/shard/detail/machine_program.hpp"
 #include "synod/shard/detail/node_views.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
-/// The node around a `group_host`.
+/// The node around a `shard_host`.
 class host_port : public group_observer {
  public:
   virtual std::unique_ptr<group_state> initial_state(group_id) = 0;
   virtual bool is_up(node_id) const = 0;
   virtual bool has_older_peers() const = 0;
+  /// Until it does, the node creates no replica.
+  virtual bool owns_its_id() const { return true; }
+  virtual version_goal const& wanted_version() const = 0;
   virtual bool send(node_id, byte_view batch) = 0;
   /// Must not call the host, except for `cancel_query`.
   virtual void on_answer(ticket, answer const&) = 0;

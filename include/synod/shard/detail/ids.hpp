@@ -10,6 +10,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/quorum/membership.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
@@ -27,6 +28,16 @@ constexpr node_id replica_id(node_id node, std::uint32_t generation) noexcept {
 constexpr node_id node_of(node_id replica) noexcept { return {replica.value & UINT32_MAX}; }
 constexpr std::uint32_t generation_of(node_id replica) noexcept {
   return static_cast<std::uint32_t>(replica.value >> 32);
+}
+
+/// Whether the members for which `is_up(replica)` holds are a majority, of both halves if the
+/// configuration is joint.
+bool has_quorum(membership const& who, auto const& is_up) {
+  voter_set reached;
+  for (node_id const voter : who.voters()) {
+    if (is_up(voter)) reached.insert(who.slot_of(voter));
+  }
+  return !who.members.empty() && who.quorum().is_quorum(reached);
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

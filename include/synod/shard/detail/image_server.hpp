@@ -21,7 +21,7 @@
 #include "synod/node/detail/cluster_node.hpp"
 #include "synod/shard/detail/backup_records.hpp"
 #include "synod/shard/detail/frozen_states.hpp"
-#include "synod/shard/detail/group_host.hpp"
+#include "synod/shard/detail/shard_host.hpp"
 #include "synod/shard/detail/shard_state.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -29,10 +29,16 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 class image_server {
  public:
   /// The references outlive this object.
-  image_server(adapters::detail::cluster_node& node, group_host const& host,
+  image_server(adapters::detail::cluster_node& node, shard_host const& host,
                background_workers const& workers)
       : node_(node), host_(host), workers_(workers) {}
 
+  /// Whether the query is one for an `image_server`.
+  bool is_image_request(group_id shard, byte_view query) const {
+    if (query.size() != request_bytes_ || shard == metadata_group) return false;
+    auto const decoded = decode<data_request>(query);
+    return decoded && std::holds_alternative<pinned_image>(*decoded);
+  }
   /// Returns the response, or nothing if the query is for the replica.
   std::optional<byte_string> serve(group_id shard, byte_view query) {
     if (query.size() != request_bytes_ || shard == metadata_group) return std::nullopt;
@@ -96,13 +102,13 @@ class image_server {
     return static_cast<shard_state const&>(state.state()).contents();
   }
   static byte_string size_of(group_machine const& state) {
-    return to_bytes(
-        std::uint64_t{encoded_size(image_header{}) + contents_of(state).user().saved_size()});
+    return to_bytes(std::uint64_t{encoded_size(image_header{}) +
+                                  shard_versions::saved_size(contents_of(state).user())});
   }
   /// With room for the header.
   static byte_string image_of(group_machine const& state) {
     byte_string bytes = to_bytes(image_header{});
-    contents_of(state).user().save(bytes);
+    shard_versions::save(contents_of(state).user(), bytes);
     return bytes;
   }
   static byte_string status_bytes(call_status status) {
@@ -113,14 +119,14 @@ class image_server {
 
   /// Null unless the replica's state is locked by the transaction. Then it is the state of the
   /// backup, even on a follower.
-  hosted_group const* locked_replica(group_id shard, transaction id) const {
-    hosted_group const* const group = shard != metadata_group ? host_.replica(shard) : nullptr;
+  shard_replica const* locked_replica(group_id shard, transaction id) const {
+    shard_replica const* const group = shard != metadata_group ? host_.replica(shard) : nullptr;
     bool const is_locked =
         group != nullptr && static_cast<shard_state const&>(group->state()).is_locked_by(id);
     return is_locked ? group : nullptr;
   }
   void pin(group_id shard, pinned_image const& request) {
-    hosted_group const* const first = locked_replica(shard, request.id);
+    shard_replica const* const first = locked_replica(shard, request.id);
     if (first == nullptr) return;
     transaction_limits const& limits =
         contents_of(first->replica().machine().inner()).config().limits;
@@ -137,7 +143,7 @@ class image_server {
     std::vector<group_machine const*> states;
     std::vector<pinned_shard*> added;
     for (group_id const id : host_.groups()) {
-      hosted_group const* const group = locked_replica(id, request.id);
+      shard_replica const* const group = locked_replica(id, request.id);
       if (group == nullptr || held.shards.contains(id)) continue;
       group_sessions const& state = group->replica().machine();
       shard_machine const& contents = contents_of(state.inner());
@@ -191,7 +197,7 @@ class image_server {
   }
 
   adapters::detail::cluster_node& node_;
-  group_host const& host_;
+  shard_host const& host_;
   background_workers const& workers_;
   std::size_t request_bytes_ = request_bytes(pinned_image{}).size();
   std::map<std::uint64_t, image> images_;

@@ -3,7 +3,8 @@
 //
 // | kind      | body                                        |
 // |-----------|---------------------------------------------|
-// | hello     | peer_hello, shard_hello, history_hello      |
+// | hello     | peer_hello, shard_hello, and history_hello  |
+// |           | or client_calls                             |
 // | refusal   | peer_refusal                                |
 // | ready     | mesh_notice                                 |
 // | message   | consensus messages of any number of groups  |
@@ -21,6 +22,8 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/detail/append.hpp"
+#include "synod/node/client_calls.hpp"
+#include "synod/node/detail/request_table.hpp"
 #include "synod/reflect/base_types.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/reflect/plain_struct.hpp"
@@ -28,6 +31,7 @@
 #include "synod/replica/answer.hpp"
 #include "synod/shard/detail/disk_ledger.hpp"
 #include "synod/shard/detail/ids.hpp"
+#include "synod/shard/detail/machine_program.hpp"
 #include "synod/shard/transaction.hpp"
 #include "synod/wire/peer_frames.hpp"
 #include "synod/wire/peer_hello.hpp"
@@ -42,7 +46,7 @@ inline constexpr node_id any_sharded_node{UINT64_MAX};
 
 /// Fixed when the service is created. Clients set only `machine`.
 struct cluster_settings {
-  std::uint64_t machine = 0;
+  std::uint64_t machine = 0;  ///< a `machine_program::signature`
   std::uint32_t shards = 0;
   std::uint32_t replicas = 0;
   std::uint64_t limits = 0;  ///< a hash of the `bootstrap_limits`
@@ -73,6 +77,7 @@ struct mesh_hello {
   adapters::peer_hello peer;
   shard_hello shard;
   std::optional<history_hello> history;
+  adapters::client_calls calls;  ///< from a client, from `history_version` on
 
   bool is_sharded() const { return peer.from.agrees_by == mesh_protocol; }
 };
@@ -103,8 +108,26 @@ struct space_notice {
   std::uint64_t quota = 0;
   std::uint64_t headroom = 0;
 };
+/// Of a service's state machine. Every node stores it.
+struct machine_history {
+  machine_program original;  ///< that the service was created with
+  machine_program required;  ///< all nodes have had it at the same time
+};
+/// Between nodes, from `history_version` on: before the introduction, and after a change.
+struct machine_notice {
+  machine_program own;
+  std::optional<machine_history> history;  ///< empty until the sender has joined
+};
+/// The sender knows the disks of the remaining initial nodes. Between nodes, from `history_version`
+/// on.
+struct bootstrap_notice {
+  std::uint64_t cluster_id = 0;  ///< a hash of those disks
+  std::uint64_t nodes = 0;       ///< their number
+  bool is_settled = false;       ///< all of them are known to have sent this ID
+  friend bool operator==(bootstrap_notice const&, bootstrap_notice const&) = default;
+};
 using mesh_notice = std::variant<introduction, progress_notice, map_request, map_response,
-                                 node_directory, space_notice>;
+                                 node_directory, space_notice, machine_notice, bootstrap_notice>;
 
 enum class call_verb : std::uint8_t { propose, query, cancel, respond };
 constexpr call_verb last_value(call_verb) noexcept { return call_verb::respond; }
@@ -135,10 +158,7 @@ inline answer answer_in(call_record const& response) {
   return what;
 }
 
-/// Whether this outcome covers all remaining entries of a proposal.
-constexpr bool ends_request(outcome what) noexcept {
-  return what == outcome::refused || what == outcome::unknown;
-}
+using adapters::detail::ends_request;
 
 inline constexpr error unexpected_frame{errc::bad_input, "frame: not expected here", 0};
 
@@ -149,14 +169,26 @@ std::vector<std::byte> mesh_bytes(Values const&... values) {
   return bytes;
 }
 
+/// Leaves out the calls that do not fit.
+inline std::vector<std::byte> hello_bytes(mesh_hello const& hello) {
+  std::vector<std::byte> bytes = mesh_bytes(hello.peer, hello.shard);
+  if (hello.history) machine::detail::append(bytes, *hello.history);
+  if (hello.calls.empty()) return bytes;
+  std::size_t const room = adapters::max_hello_bytes - adapters::peer_frame_bytes(bytes.size());
+  machine::detail::append(bytes, adapters::shortened(hello.calls, room));
+  return bytes;
+}
+
 inline result<mesh_hello> read_mesh_hello(byte_view body) {
   mesh_hello hello;
   byte_reader reader{body};
   if (!reader.get(hello.peer)) return reader.error();
   if (hello.is_sharded() && !reader.get(hello.shard)) return reader.error();
-  bool const has_history =
-      hello.is_sharded() && hello.peer.protocol >= history_version && reader.at() != body.size();
-  if (has_history && !reader.get(hello.history.emplace())) return reader.error();
+  if (!hello.is_sharded() || hello.peer.protocol < history_version || reader.at() == body.size())
+    return hello;
+  bool const is_client = hello.peer.from.node == node_id{};
+  if (!(is_client ? reader.get(hello.calls) : reader.get(hello.history.emplace())))
+    return reader.error();
   return hello;
 }
 
@@ -200,6 +232,7 @@ inline std::optional<adapters::peer_refusal> check_hello(mesh_hello const& their
                         ours.peer.from.cluster + ")");
   }
   if (theirs.shard.settings.machine == ours.shard.settings.machine) return std::nullopt;
+  if (theirs.history && ours.history) return std::nullopt;  // their `machine_notice`s decide
   return mesh_refusal("another machine: its type or version differs",
                       hello_refusal::another_machine);
 }

@@ -13,6 +13,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/cluster_node.hpp"
+#include "synod/node/detail/peer_links.hpp"
 #include "synod/node/report_once.hpp"
 #include "synod/shard/detail/mesh_frames.hpp"
 #include "synod/shard/detail/network_ports.hpp"
@@ -23,8 +24,10 @@
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
 /// A link that is silent for `silence` closes.
-inline adapters::peer_options mesh_link_options(duration silence, adapters::encryption* tls) {
+inline adapters::peer_options mesh_link_options(duration silence, adapters::encryption* tls,
+                                                std::uint64_t seed) {
   adapters::peer_options options;
+  options.seed = seed;
   options.max_frame_bytes = max_peer_frame_bytes + 1;
   options.max_queue_bytes = std::size_t{32} << 20;
   options.keep_alive = {silence.ns / 4};
@@ -59,24 +62,27 @@ class event_log {
   adapters::report_once recent_;
 };
 
-/// Loses no call or notice while it is open. If the other side stops reading, it raises `on_end`.
+/// Loses no call or notice while it is open. If the other side stops reading, the link fails.
+/// It is the `attachment` of its `peer_link`.
 class mesh_link {
  public:
   using frame_kind = adapters::frame_kind;
   using link_stage = adapters::detail::link_stage;
 
   mesh_link(adapters::detail::cluster_node& node, adapters::detail::peer_link& link,
-            adapters::detail::link_events& events)
-      : node_(node), link_(link.shared()), events_(events), flush_(node, [this] { flush(); }) {}
-  ~mesh_link() { link_->close(); }
+            adapters::detail::peer_links& links)
+      : node_(node), link_(&link), links_(links), flush_(node, [this] { flush(); }) {}
+
+  /// Null for null.
+  static mesh_link* of(adapters::detail::peer_link const* link) noexcept {
+    return link != nullptr ? static_cast<mesh_link*>(link->attachment.get()) : nullptr;
+  }
 
   adapters::detail::peer_link& raw() const noexcept { return *link_; }
   bool is_open() const noexcept { return link_->stage == link_stage::open; }
 
   void send_hello(mesh_hello const& hello) {
-    std::vector<std::byte> bytes = mesh_bytes(hello.peer, hello.shard);
-    if (hello.history) machine::detail::append(bytes, *hello.history);
-    link_->send(2, frame_kind::hello, bytes);
+    link_->send(2, frame_kind::hello, hello_bytes(hello));
   }
 
   void send_notice(mesh_notice const& notice) {
@@ -103,13 +109,13 @@ class mesh_link {
   /// The link ends once the other side has read the reason.
   void reject(adapters::peer_refusal const& why) {
     send_batches();
-    link_->send(2, frame_kind::refusal, {}, why);
-    link_->end_gently();
+    adapters::detail::peer_links::reject(*link_, why);
   }
 
-  void flush_and_close() {
-    send_batches();
-    link_->flush_and_close();
+  /// Sends the batched calls first.
+  static void stop_all(adapters::detail::peer_links& links) {
+    links.for_each([](node_id, adapters::detail::peer_link& link) { of(&link)->send_batches(); });
+    links.stop();
   }
 
  private:
@@ -126,18 +132,14 @@ class mesh_link {
 
   void flush() {
     if (!is_open()) return;
-    if (has_overflowed_) {
-      auto const link = link_;  // `on_end` destroys this object
-      link->close();
-      return events_.on_end(*link, link_stage::open, "it does not read what is sent to it");
-    }
+    if (has_overflowed_) return links_.fail(*link_, "it does not read what is sent to it");
     send_batches();
     if (!batches_.empty()) flush_.set(node_.now() + milliseconds(2));
   }
 
   adapters::detail::cluster_node& node_;
-  std::shared_ptr<adapters::detail::peer_link> link_;
-  adapters::detail::link_events& events_;
+  adapters::detail::peer_link* link_;
+  adapters::detail::peer_links& links_;
   std::list<std::vector<std::byte>> batches_;
   std::size_t queued_bytes_ = 0;
   bool has_overflowed_ = false;

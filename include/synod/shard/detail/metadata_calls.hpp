@@ -50,9 +50,14 @@ struct set_address {
   node_id node;
   std::string address;
 };
+/// A joined node asks for its ID, from `history_version` on. `conflict`: another disk has it.
+struct claim_id {
+  node_id node;
+  std::uint64_t disk = 0;
+};
 /// Stored in the log: add alternatives at the end. Repeating a command changes nothing.
 using command = std::variant<initialize, add_node, drain_node, replace_node, start_moves,
-                             finish_move, set_address>;
+                             finish_move, set_address, claim_id>;
 
 struct await_map {
   bool until_balanced = false;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/machine/detail/append.hpp"
 #include "synod/machine/state_machine.hpp"
 #include "synod/reflect/fingerprint.hpp"
 #include "synod/shard/detail/group_state.hpp"
@@ -56,6 +58,7 @@ class metadata_state final : public group_state {
   }
   void save(std::vector<std::byte>& out) const override {
     if (!editor_) return;
+    if (!disks_.empty()) machine::detail::append(out, has_disks, disks_);
     auto const bytes = encode_map(editor_->map());
     out.insert(out.end(), bytes.begin(), bytes.end());
   }
@@ -65,6 +68,11 @@ class metadata_state final : public group_state {
   bool can_freeze() const noexcept override { return true; }
   result<std::unique_ptr<group_state>> restored(byte_view saved) const override {
     auto state = std::make_unique<metadata_state>();
+    byte_reader from{saved};
+    if (std::uint32_t first = 0; from.get(first) && first == has_disks) {
+      if (!from.get(state->disks_)) return from.error();
+      saved = saved.subspan(from.at());
+    }
     if (!saved.empty()) {
       auto loaded = map_editor::load(saved);
       if (!loaded) return loaded.error();
@@ -76,7 +84,7 @@ class metadata_state final : public group_state {
  private:
   call_status execute(metadata::command const& request) {
     if (editor_)
-      return std::visit([this](auto const& each) { return editor_->apply(each); }, request);
+      return std::visit([this](auto const& each) { return this->execute_on_map(each); }, request);
     auto const* const first = std::get_if<metadata::initialize>(&request);
     if (first == nullptr) return call_status::shard_unavailable;
     auto loaded = map_editor::load(first->map);
@@ -85,6 +93,15 @@ class metadata_state final : public group_state {
     return call_status::done;
   }
 
+  call_status execute_on_map(auto const& request) { return editor_->apply(request); }
+  call_status execute_on_map(metadata::claim_id const& claim) {
+    shard_map const& map = editor_->map();
+    if (map.find(claim.node) == nullptr) return call_status::not_found;
+    std::erase_if(disks_, [&](auto const& each) { return map.find(each.first) == nullptr; });
+    return disks_.try_emplace(claim.node, claim.disk).first->second == claim.disk
+               ? call_status::done
+               : call_status::conflict;
+  }
   static std::size_t respond(byte_view bytes, std::span<std::byte> out) noexcept {
     if (bytes.size() <= out.size()) std::copy(bytes.begin(), bytes.end(), out.begin());
     return bytes.size();
@@ -93,7 +110,11 @@ class metadata_state final : public group_state {
     return respond(metadata::status_bytes(status), out);
   }
 
+  /// In a snapshot, `disks_` follows this number, and precedes the map.
+  static constexpr std::uint32_t has_disks = UINT32_MAX;
+
   std::optional<map_editor> editor_;
+  std::map<node_id, std::uint64_t> disks_;  // of the nodes that have joined
 };
 
 inline std::unique_ptr<group_state> make_metadata_state() {

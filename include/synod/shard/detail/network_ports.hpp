@@ -34,14 +34,19 @@ class network_host {
   virtual std::optional<error> on_peer_frame(node_id from, byte_view) = 0;
 
   /// Every request is answered through `node_network::on_answer`, as `replica` would answer it.
-  /// Only the leader accepts requests, and it holds queries only while it leads.
+  /// Only the leader accepts them.
   virtual void propose(group_id, ticket, payload) = 0;
   virtual void query(group_id, ticket, byte_view) = 0;
   virtual void cancel_query(group_id, ticket) = 0;
 
+  /// For this node's own callers, whose queries a follower may accept too.
+  virtual void query_locally(group_id group, ticket id, byte_view request) {
+    query(group, id, request);
+  }
+  virtual bool serves_reads(group_id) const { return false; }
   virtual void on_space(node_id from, space_notice const&) = 0;
   virtual void on_map(shard_map const&) = 0;
-  /// `node_network::is_upgraded` has become true.
+  /// `node_network::is_upgraded` has become true, or the `version_goal` has changed.
   virtual void on_upgraded() {}
   /// The network has flushed the storage, which now needs polling.
   virtual void on_storage_write() {}

@@ -15,8 +15,8 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/shard/detail/cluster_health.hpp"
-#include "synod/shard/detail/group_host.hpp"
 #include "synod/shard/detail/node_network.hpp"
+#include "synod/shard/detail/shard_host.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
@@ -24,7 +24,7 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 class node_health {
  public:
   /// The network has a map.
-  node_health(node_network const& network, group_host const& host)
+  node_health(node_network const& network, shard_host const& host)
       : network_(network), host_(host), map_(*network.map()) {
     seen_.is_upgraded = network.is_upgraded();
     auto const is_up = [&](node_id node) { return network.is_up(node); };
@@ -49,7 +49,7 @@ class node_health {
     }
     if (std::string why = host_.unready(); !why.empty()) return why;
     for (group_id shard = 0; shard < map_.shards(); ++shard) {
-      hosted_group const* const group = host_.replica(shard);
+      shard_replica const* const group = host_.replica(shard);
       if (group == nullptr || !seen_.is_available(shard)) continue;
       if (std::string const why = group->unready(now); !why.empty())
         return group_label(shard) + ": " + why;
@@ -83,7 +83,7 @@ class node_health {
   }
 
   node_network const& network_;
-  group_host const& host_;
+  shard_host const& host_;
   shard_map const& map_;
   cluster_health seen_;
 };

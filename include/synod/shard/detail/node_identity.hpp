@@ -7,7 +7,9 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,6 +18,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/hash/xxh3.hpp"
 #include "synod/shard/detail/group_storage.hpp"
+#include "synod/shard/detail/machine_agreement.hpp"
 #include "synod/shard/detail/mesh_link.hpp"
 #include "synod/shard/detail/node_records.hpp"
 #include "synod/shard/detail/placement.hpp"
@@ -34,7 +37,7 @@ struct stored_identity {
 /// Why a handshake fails.
 struct peer_verdict {
   std::string why;
-  bool stops_this_node = false;
+  std::string fence = {};  ///< why this node must stop; empty if it continues
 };
 
 /// Begins with the name of the option; empty if they match.
@@ -60,12 +63,16 @@ class node_identity {
       : storage_(storage), options_(options), self_{options.id} {}
 
   /// Loads or creates the records, and makes this boot durable.
-  std::optional<service_error> open(std::vector<map_node> const& peers, std::uint64_t machine,
-                                    std::uint64_t process) {
-    cluster_settings const wanted{machine, options_.shards, options_.replicas,
+  std::optional<service_error> open(std::vector<map_node> const& peers,
+                                    machine_program const& machine, std::uint64_t process) {
+    cluster_settings const wanted{machine.signature, options_.shards, options_.replicas,
                                   hash_of(mesh_bytes(limits_))};
     bool const is_new = storage_.record("identity").empty();
     if (auto failed = is_new ? create(wanted, peers) : load(wanted)) return failed;
+    std::optional<std::uint64_t> created_with;
+    if (stored_.settings.origin != 0) created_with = stored_.settings.machine;
+    if (auto const why = machines_.open(machine, created_with)) return service_error(*why);
+    machines_.save();
     storage_.put_record("limits", mesh_bytes(limits_));
     stored_.ledger.add_boot(
         self_, {storage_.disk_id(), storage_.boot_count().value, process, written_mark_});
@@ -74,6 +81,8 @@ class node_identity {
   }
 
   node_id self() const noexcept { return self_; }
+  machine_agreement& machines() noexcept { return machines_; }
+  machine_agreement const& machines() const noexcept { return machines_; }
   disk_ledger const& ledger() const noexcept { return stored_.ledger; }
   shard_map const* map() const noexcept { return map_ ? &*map_ : nullptr; }
   shard_map const* first_map() const noexcept { return first_map_ ? &*first_map_ : nullptr; }
@@ -81,14 +90,43 @@ class node_identity {
   bool is_removed(node_id node) const { return map_ && map_->is_removed(node); }
   /// Whether a forced recovery has given the node up.
   bool is_lost(node_id node) const { return std::ranges::count(lost_, node) != 0; }
-  /// Whether enough initial nodes are known to accept this disk, according to `bootstrap`.
-  bool may_serve() const noexcept { return map_ && is_bootstrapped_; }
+  /// Whether enough initial nodes are known to accept this disk, according to `bootstrap`. A
+  /// removal proves that the bootstrap has ended, and the removed node will never be seen.
+  bool may_serve() const noexcept { return map_ && (is_bootstrapped_ || !map_->removed.empty()); }
 
   bootstrap_limits const& first_limits() const noexcept { return limits_; }
   /// Whether all nodes know `history_version`. Older ones are rejected from then on.
   bool is_upgraded() const noexcept { return is_upgraded_; }
   /// See `history_hello`.
   bool has_bootstrapped() const { return !storage_.record("bootstrap").empty(); }
+  /// Whether this node has joined, and the metadata group has yet to assign its ID to this disk.
+  bool must_claim_id() const {
+    return is_upgraded_ && !first_map_ && storage_.record("claim").empty();
+  }
+  void set_claimed() { storage_.put_record("claim", mesh_bytes(storage_.disk_id())); }
+  /// 0 while the cluster is provisional. Knowing all initial disks is not enough for an initial
+  /// node: another one may have met the successor of a wiped disk.
+  std::uint64_t cluster_id() const {
+    bootstrap_notice const own = bootstrap();
+    return has_bootstrapped() && !own.is_settled ? 0 : own.cluster_id;
+  }
+  bootstrap_notice bootstrap() const {
+    if (auto const id = decode<std::uint64_t>(storage_.record("settled"))) return {*id, 0, true};
+    std::vector<node_id> const nodes = remaining_initial_nodes();
+    return {ledger().hash_of_disks(nodes), nodes.size(), false};
+  }
+  /// For this node's own notice too. Returns whether it has written a record.
+  bool confirm(node_id from, bootstrap_notice const& notice) {
+    bootstrap_notice const own = bootstrap();
+    if (own.is_settled) return false;
+    confirmed_[from] = notice;
+    auto const agrees = [&](node_id node) { return confirmed_[node] == own; };
+    if (!notice.is_settled &&
+        (own.cluster_id == 0 || !std::ranges::all_of(remaining_initial_nodes(), agrees)))
+      return false;
+    storage_.put_record("settled", mesh_bytes((notice.is_settled ? notice : own).cluster_id));
+    return true;
+  }
   void set_upgraded() {
     is_upgraded_ = true;
     storage_.put_record("protocol", mesh_bytes(history_version));
@@ -120,14 +158,17 @@ class node_identity {
     return ours;
   }
 
+  mesh_hello hello_for_client(mesh_hello const& theirs) const {
+    return machines_.hello_for(theirs, hello({}));
+  }
+
   /// The first step of the handshake.
   std::optional<adapters::peer_refusal> check(mesh_hello const& theirs) const {
     node_id const peer = theirs.peer.from.node;
     if (auto wrong = check_hello(theirs, hello(peer))) return wrong;
     if (peer == node_id{}) return mesh_refusal("this is a peer port; use the `clients` address");
-    if (peer == self_) return mesh_refusal("both sides are " + node_text(peer));
-    if (theirs.peer.to != self_)
-      return mesh_refusal("meant for " + node_text(theirs.peer.to) + ", met " + node_text(self_));
+    if (auto const wrong = adapters::judge(theirs.peer, hello(peer).peer.from, {}, anybody))
+      return mesh_refusal(adapters::to_text(*wrong));
     if (SYNOD_MUTANT(mesh_admits_lost_node, is_lost(peer), false)) {
       return mesh_refusal(
           "a forced recovery has given up " + node_text(peer) + "; replace it under a new ID",
@@ -142,6 +183,7 @@ class node_identity {
     if (theirs.history && theirs.history->limits.max_sessions == 0)
       return mesh_refusal("max_sessions: zero");
     if (theirs.history && one_joins) found.limits = stored_.settings.limits;  // see `learn`
+    found.machine = stored_.settings.machine;  // `check_hello` has compared them
     std::string const mismatch = settings_mismatch(found, stored_.settings);
     if (may_serve() && found.origin != 0 && found.origin != stored_.settings.origin)
       return mesh_refusal(mismatch, adapters::hello_refusal::another_history);
@@ -162,18 +204,27 @@ class node_identity {
   /// The second step. Both sides have the same evidence, so the one at fault stops by itself.
   std::optional<peer_verdict> judge(mesh_hello const& from, disk_ledger const& theirs) const {
     node_id const peer = from.peer.from.node;
-    if (is_another_bootstrap(peer, theirs)) {
-      return peer_verdict{"the cluster was bootstrapped twice: " + node_text(self_) + " and " +
-                              node_text(peer) + " come from different bootstraps",
-                          ledger().initial_disks() < ledger().initial_nodes.size()};
-    }
     auto const blame = [&](node_id node, char const* fault) {
-      return peer_verdict{
-          node_text(node) + " " + fault + "; check `data`, or replace the node under a new ID",
-          node == self_};
+      std::string const why =
+          node_text(node) + " " + fault + "; check `data`, or replace the node under a new ID";
+      return peer_verdict{why, node == self_ ? why : ""};
     };
-    if (char const* const fault = ledger().fault_of(self_, theirs)) return blame(self_, fault);
-    if (char const* const fault = theirs.fault_of(peer, ledger())) return blame(peer, fault);
+    auto const text_of = [&](adapters::detail::admission_fault const& fault) {
+      if (fault.subject != node_id{}) return blame(fault.subject, fault_text(fault.reason.why)).why;
+      return "the cluster was bootstrapped twice: " + node_text(self_) + " and " + node_text(peer) +
+             " come from different bootstraps";
+    };
+    auto own = ledger().evidence(self_, peer);
+    own.is_provisional = cluster_id() == 0 && !ledger().initial_nodes.empty();
+    auto other = theirs.evidence(peer, self_);
+    if (options_.bootstrap == bootstrap_policy::all)
+      other.has_entries = theirs.initial_disks() == theirs.initial_nodes.size();
+    auto [rejects, fences] = admit(own, other);
+    // A new disk that has found a majority is part of a second history.
+    if (fences && own.has_entries && ledger().is_initial(self_) &&
+        fences->reason.why == adapters::hello_refusal::another_incarnation)
+      fences->subject = {};
+    if (rejects) return peer_verdict{text_of(*rejects), fences ? text_of(*fences) : ""};
     char const* const reused = "joins under the ID of an initial node";
     if (!map_ && theirs.is_initial(self_)) return blame(self_, reused);
     if (from.shard.map_version == 0 && ledger().is_initial(peer)) return blame(peer, reused);
@@ -185,12 +236,15 @@ class node_identity {
     if (stored_.settings.origin == 0) {
       stored_.settings.origin = from.shard.settings.origin;
       stored_.ledger.initial_nodes = theirs.initial_nodes;
+      stored_.settings.machine = from.shard.settings.machine;
       stored_.settings.limits = from.shard.settings.limits;
       if (from.history) limits_ = from.history->limits;
       storage_.put_record("limits", mesh_bytes(limits_));
     }
     std::size_t const known_disks = ledger().disks.size();
-    bool const has_changed = stored_.ledger.merge(theirs);
+    witnessed_.erase(from.peer.from.node);  // `judge` has checked its boots
+    bool const has_changed = stored_.ledger.merge(theirs, witnessed_);
+    witnessed_.insert(from.peer.from.node);
     if (ledger().disks.size() != known_disks) return save_and_sync();
     if (has_changed) save();
     return true;
@@ -215,6 +269,16 @@ class node_identity {
   }
 
  private:
+  /// All of them, if none remains.
+  std::vector<node_id> remaining_initial_nodes() const {
+    std::vector<node_id> nodes = ledger().initial_nodes;
+    std::erase_if(nodes, [this](node_id node) { return is_removed(node); });
+    return nodes.empty() ? ledger().initial_nodes : nodes;
+  }
+
+  /// Disks are compared in the second step.
+  static constexpr adapters::known_peer anybody{{}, {}, 0, true};
+
   static std::uint64_t hash_of(byte_view bytes) {
     return hash_key<xxh3>(
         std::string_view{reinterpret_cast<char const*>(bytes.data()), bytes.size()});
@@ -258,6 +322,7 @@ class node_identity {
       limits_ = *first;
       wanted.limits = stored_.settings.limits;
     }
+    wanted.machine = stored_.settings.machine;  // see `machine_agreement::open`
     lost_ = lost_nodes(storage_);
     is_upgraded_ = !storage_.record("protocol").empty();
     std::string const mismatch = settings_mismatch(wanted, stored_.settings);
@@ -280,22 +345,24 @@ class node_identity {
     return storage_.sync().code == errc::ok;
   }
 
-  bool is_another_bootstrap(node_id peer, disk_ledger const& theirs) const {
-    disk_ledger const& ours = ledger();
-    if (ours.disagrees_on(self_, theirs) && ours.disagrees_on(peer, theirs)) return true;
-    return std::any_of(ours.initial_nodes.begin(), ours.initial_nodes.end(), [&](node_id node) {
-      return node != self_ && node != peer && ours.disagrees_on(node, theirs);
-    });
+  static char const* fault_text(adapters::hello_refusal why) noexcept {
+    if (is_for_a_copy(why)) return "has run on another copy of its directory";
+    return why == adapters::hello_refusal::lost_state
+               ? "has less on its disk than it acknowledged: state was lost"
+               : "has another disk than the one known for it";
   }
 
   group_storage& storage_;
   sharded_options const& options_;
   node_id self_;
   stored_identity stored_;
+  machine_agreement machines_{storage_, self_};
   bootstrap_limits limits_{options_.max_sessions, options_.transactions};
   std::optional<shard_map> map_;
   std::optional<shard_map> first_map_;
   std::vector<node_id> lost_;
+  std::map<node_id, bootstrap_notice> confirmed_;
+  std::set<node_id> witnessed_;  // admitted by this process
   std::uint64_t written_mark_ = 0;
   bool is_bootstrapped_ = false;
   bool is_upgraded_ = false;

@@ -17,8 +17,8 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/shard/detail/checked_options.hpp"
-#include "synod/shard/detail/client_port.hpp"
 #include "synod/shard/detail/node_mesh.hpp"
+#include "synod/shard/detail/shard_clients.hpp"
 #include "synod/shard/detail/shard_router.hpp"
 #include "synod/shard/metrics.hpp"
 
@@ -26,19 +26,19 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 
 class node_network final : private mesh_events, private router_links, private server_links {
  public:
-  /// `machine` identifies the state machine's type and version.
   node_network(adapters::detail::cluster_node& node, scheduler& clock, group_storage& storage,
-               sharded_options options, std::uint64_t machine, network_host& host,
+               sharded_options options, machine_program machine, network_host& host,
                link_security tls = {})
       : node_(node),
         storage_(storage),
         options_(std::move(options)),
-        machine_(machine),
+        machine_(std::move(machine)),
         host_(host),
         log_(node, options_.events),
         identity_(storage, options_),
-        mesh_(node, identity_, mesh_link_options(options_.election_timeout, tls.peers), log_,
-              *this),
+        mesh_(node, identity_,
+              mesh_link_options(options_.election_timeout, tls.peers, node.driver().random_bits()),
+              log_, *this),
         server_(identity_.self(), options_.max_calls, host, *this),
         clients_(node, identity_, server_, log_, options_.max_clients, tls.clients),
         router_(std::make_shared<shard_router>(
@@ -82,6 +82,17 @@ class node_network final : private mesh_events, private router_links, private se
   shard_map const* initial_map() const noexcept { return identity_.first_map(); }
 
   bootstrap_limits const& first_limits() const noexcept { return identity_.first_limits(); }
+  machine_agreement const& machines() const noexcept { return identity_.machines(); }
+  std::uint64_t cluster_id() const { return identity_.cluster_id(); }
+  bool must_claim_id() const { return identity_.must_claim_id(); }
+  void on_claim(bool is_granted) {
+    if (is_granted) return identity_.set_claimed(), flush_records();
+    std::string const why = node_text(identity_.self()) +
+                            " has another disk than the one known for it; check `data`, or replace "
+                            "the node under a new ID";
+    identity_.fence(why);
+    on_fatal(failure_kind::data, why);
+  }
   bool is_lost(node_id node) const { return identity_.is_lost(node); }
   bool is_upgraded() const noexcept { return identity_.is_upgraded(); }
 
@@ -137,6 +148,8 @@ class node_network final : private mesh_events, private router_links, private se
   struct peer_progress {
     std::uint64_t map_version = 0;
     progress_notice sent;
+    bootstrap_notice bootstrap;  // as last sent
+    bool has_ledger = false;     // as of the time when this node began to serve, or later
   };
 
   void close() {
@@ -152,7 +165,60 @@ class node_network final : private mesh_events, private router_links, private se
     host_.on_storage_write();
   }
 
+  void check_machines() {
+    if (!identity_.machines().update(map(), [this](node_id id) { return is_up(id); }, log_)) return;
+    mesh_notice const notice = machines().notice();
+    for (auto const& each : peers_) mesh_.send_if_supported(each.first, notice);
+    flush_records();
+    host_.on_upgraded();
+  }
+  void on_machine(node_id from, machine_notice const& theirs) {
+    if (auto const verdict = machines().check(from, theirs)) {
+      if (verdict->stops_this_node) on_fatal(failure_kind::option, verdict->why);
+      return;
+    }
+    identity_.machines().learn(from, theirs);
+    check_machines();
+  }
+
+  /// Before a provisional node serves, its peers get the disks that it relies on. Otherwise a peer
+  /// that met it earlier could also join a second history.
+  void share_ledger() {
+    if (!identity_.may_serve() || identity_.bootstrap().is_settled) return;
+    for (auto& [id, peer] : peers_) {
+      if (!std::exchange(peer.has_ledger, true))
+        mesh_.send_if_supported(id, introduction{identity_.ledger(), {}, {}});
+    }
+  }
+  void on_ledger(node_id from, disk_ledger const& theirs) {
+    std::size_t const known = identity_.ledger().disks.size();
+    if (!mesh_.verify_again(from, theirs) || identity_.ledger().disks.size() == known) return;
+    check_upgrade();
+    router_->on_new_routes();
+  }
+
+  void announce_bootstrap() {
+    share_ledger();
+    if (identity_.confirm(identity_.self(), identity_.bootstrap())) flush_records();
+    bootstrap_notice const now = identity_.bootstrap();
+    for (auto& [id, peer] : peers_) {
+      if (std::exchange(peer.bootstrap, now) != now) mesh_.send_if_supported(id, now);
+    }
+  }
+  void on_bootstrap(node_id from, bootstrap_notice const& theirs) {
+    bootstrap_notice const own = identity_.bootstrap();
+    bool const is_comparable = !own.is_settled && own.nodes == theirs.nodes &&
+                               own.cluster_id != 0 && theirs.cluster_id != 0;
+    // The next handshake finds the disk in question.
+    if (is_comparable && theirs.cluster_id != own.cluster_id)
+      return mesh_.reconnect(from, "it knows other disks");
+    if (identity_.confirm(from, theirs)) flush_records();
+    announce_bootstrap();
+  }
+
   void check_upgrade() {
+    announce_bootstrap();
+    check_machines();
     if (is_upgraded() || !mesh_.shows_upgrade()) return;
     identity_.set_upgraded();
     flush_records();
@@ -231,6 +297,7 @@ class node_network final : private mesh_events, private router_links, private se
 
   void on_up(node_id id, std::string const& client_address) override {
     peers_[id] = {};
+    share_ledger();
     if (space_) mesh_.send_if_supported(id, *space_);
     clients_.set_address(id, client_address);
     clients_.announce();  // without delay: a client may know no other node
@@ -276,6 +343,13 @@ class node_network final : private mesh_events, private router_links, private se
       fetch_map();
     } else if (auto const* const space = std::get_if<space_notice>(&notice)) {
       host_.on_space(from, *space);
+    } else if (auto const* const bootstrap = std::get_if<bootstrap_notice>(&notice)) {
+      on_bootstrap(from, *bootstrap);
+    } else if (auto const* const again = std::get_if<introduction>(&notice)) {
+      if (!again->ledger.is_valid_for(from)) return unexpected_frame;
+      on_ledger(from, again->ledger);
+    } else if (auto const* const machine = std::get_if<machine_notice>(&notice)) {
+      on_machine(from, *machine);
     } else {
       return unexpected_frame;
     }
@@ -314,6 +388,9 @@ class node_network final : private mesh_events, private router_links, private se
     return link != nullptr && link->send_call(record);
   }
   node_id next_hop(node_id target) override { return is_up(target) ? target : node_id{}; }
+  node_id local_reader(group_id group) const override {
+    return host_.serves_reads(group) ? identity_.self() : node_id{};
+  }
   void on_unavailable(group_id group) override { log_.report_unavailable(group); }
   bool send_call(node_id hop, call_record const& record) override {
     return transmit(hop.value, record);
@@ -322,13 +399,13 @@ class node_network final : private mesh_events, private router_links, private se
   adapters::detail::cluster_node& node_;
   group_storage& storage_;
   sharded_options options_;
-  std::uint64_t machine_;
+  machine_program machine_;
   network_host& host_;
   event_log log_;
   node_identity identity_;
   node_mesh mesh_;
   request_server server_;
-  client_port clients_;
+  shard_clients clients_;
   std::shared_ptr<shard_router> router_;
   std::map<node_id, peer_progress> peers_;  // those that are up
   std::optional<space_notice> space_;

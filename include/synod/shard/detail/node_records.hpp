@@ -6,6 +6,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -13,6 +15,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/detail/append.hpp"
+#include "synod/node/detail/divergence_guard.hpp"
 #include "synod/reflect/base_types.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/shard/detail/group_storage.hpp"
@@ -22,6 +25,19 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 /// Has the format of the `divergence_note`.
 inline std::string divergence_record(group_id group) {
   return "divergence " + std::to_string(group);
+}
+
+/// The storage outlives the store.
+inline adapters::detail::verdict_store verdicts_in(group_storage& storage, group_id group) {
+  return {[&storage, group] {
+            byte_view const text = storage.record(divergence_record(group));
+            return std::string{reinterpret_cast<char const*>(text.data()), text.size()};
+          },
+          [&storage, group](std::string const& text) -> std::optional<std::string> {
+            storage.put_record(divergence_record(group), std::as_bytes(std::span{text}));
+            if (storage.sync().code == errc::ok) return std::nullopt;
+            return storage.failure_text();
+          }};
 }
 
 /// The highest era floor of any replica. A forced recovery cannot read it from their states.

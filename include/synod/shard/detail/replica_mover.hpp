@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
@@ -22,12 +23,17 @@ class replica_mover final : public control_task {
  public:
   using control_task::control_task;
 
-  void on_map() { run_within(soon); }
+  void on_map() {
+    is_sweep_due_ = true;
+    run_within(soon);
+  }
   void on_change(shard_map const& map, group_id group) {
     if (!node_.groups.leads(group)) {
       attempts_.erase(group);
     } else if (map.move_of(group) != nullptr) {
       run_within(soon);
+    } else if (leftover_learner(map, group) != node_id{}) {
+      on_map();
     }
   }
 
@@ -51,6 +57,7 @@ class replica_mover final : public control_task {
       return moving == nullptr || moving->to != each.second->move.to ||
              !node_.groups.leads(each.first);
     });
+    if (std::exchange(is_sweep_due_, false)) sweep(map);
     for (auto const& [group, moving] : map.moves) {
       if (!node_.groups.leads(group)) continue;
       if (!attempts_.contains(group)) attempts_[group] = std::make_shared<attempt>(attempt{moving});
@@ -58,6 +65,26 @@ class replica_mover final : public control_task {
       if (moving.is_cancelled) mine.move.is_cancelled = true;
       if (mine.resume_at <= now()) step(map, group, mine);
       run_within(poll_interval);
+    }
+  }
+
+  /// An earlier leader's report can end a cancelled move after `undo` has added the learner again.
+  node_id leftover_learner(shard_map const& map, group_id group) const {
+    auto const members = node_.groups.committed_members(group);
+    if (!members) return {};
+    for (group_member const& each : members->members) {
+      if (!each.votes() && generation_of(each.node) <= map.generation &&
+          map.replica_on(group, node_of(each.node)) != each.node)
+        return each.node;
+    }
+    return {};
+  }
+  void sweep(shard_map const& map) {
+    for (group_id const group : node_.groups.groups()) {
+      node_id const learner = node_.groups.leads(group) ? leftover_learner(map, group) : node_id{};
+      if (learner == node_id{} || change(group, {{learner, role_change::removed}})) continue;
+      is_sweep_due_ = true;
+      run_within(retry_interval);
     }
   }
 
@@ -147,6 +174,7 @@ class replica_mover final : public control_task {
   }
 
   std::map<group_id, std::shared_ptr<attempt>> attempts_;
+  bool is_sweep_due_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

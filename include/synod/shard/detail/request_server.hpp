@@ -4,8 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
-#include <tuple>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/sessions.hpp"
@@ -66,89 +65,70 @@ class request_server {
     if (!is_valid_request(in) || (in.node != self_.value && from <= last_node_origin)) return false;
     bool const is_query = in.verb == call_verb::query;
     if (in.verb == call_verb::cancel) {
-      auto const found = queries_.find({from, in.group, in.number});
-      if (found != queries_.end()) cancel(found->second);
+      for (ticket const held : requests_.queries(from, in.group, in.number)) cancel(held);
     } else if (!links_.may_serve()) {
       links_.transmit(from, response_record(in.group, in.number, refused(refusal::not_leader)));
     } else if (size() / (is_query ? 10 : 20) >= max_calls_) {
       links_.transmit(from, response_record(in.group, in.number, refused(refusal::full)));
     } else {
       ticket const id{++last_ticket_};
-      if (is_query && !queries_.try_emplace({from, in.group, in.number}, id).second) return false;
-      requests_.emplace_hint(requests_.end(), id,
-                             request{from, in.number, in.group, in.node, in.count, is_query});
-      dispatch(id, in);
+      if (is_query && !requests_.queries(from, in.group, in.number).empty()) return false;
+      requests_.add(id, {from, in.number, in.count, is_query, in.group, in.node});
+      dispatch(from, id, in);
     }
     return true;
   }
 
   void on_answer(ticket id, answer const& what) {
-    auto const found = requests_.find(id);
-    if (found == requests_.end()) return;
-    request const asked = found->second;
-    if (ends_request(what.what) || --found->second.remaining == 0) erase(found);
+    auto const found = requests_.on_answer(id, what.what);
+    if (!found) return;
+    auto const& asked = *found;
     bool const must_retry = asked.is_query && links_.is_congested(asked.from);
     links_.transmit(asked.from, response_record(asked.group, asked.number,
                                                 must_retry ? refused(refusal::full) : what));
   }
 
   void on_disconnect(origin_id gone) {
-    while (true) {
-      auto const held = queries_.lower_bound({gone, 0, 0});
-      if (held == queries_.end() || std::get<0>(held->first) != gone) break;
-      ticket const id = held->second;
-      cancel(id);
-      erase(requests_.find(id));
+    for (ticket const held : requests_.queries(gone)) {
+      cancel(held);
+      requests_.erase(held);
     }
     if (gone > last_node_origin) return;
-    // A node keeps its ID when it restarts, and must not get the responses for its predecessor.
-    std::erase_if(requests_, [&](auto const& each) { return each.second.from == gone; });
-    for (auto at = requests_.begin(); at != requests_.end();) {
-      auto const current = at++;
-      if (current->second.node == gone) on_answer(current->first, answer{});
+    std::vector<std::pair<ticket, bool>> ended;
+    for (auto const& [id, each] : requests_.all()) {
+      if (each.from == gone || each.node == gone) ended.emplace_back(id, each.from == gone);
     }
+    // A node keeps its ID when it restarts, and must not get the responses for its predecessor.
+    for (auto const& [id, is_its_own] : ended) is_its_own ? requests_.erase(id) : on_answer(id, {});
   }
 
  private:
-  struct request {
-    origin_id from = 0;
-    std::uint64_t number = 0;
-    group_id group = 0;
-    std::uint32_t node = 0;
-    std::uint32_t remaining = 0;
-    bool is_query = false;
-  };
-
-  void dispatch(ticket id, call_record in) {
+  void dispatch(origin_id from, ticket id, call_record in) {
     if (in.node != self_.value) {
       ++relayed_;
       in.number = id.value | relayed_bit;
       if (!links_.transmit(in.node, in)) on_answer(id, refused(refusal::not_leader));
     } else if (in.verb == call_verb::query) {
-      host_.query(in.group, id, in.bytes);
+      from == self_.value ? host_.query_locally(in.group, id, in.bytes)
+                          : host_.query(in.group, id, in.bytes);
     } else {
       host_.propose(in.group, id, payload{in.bytes, in.count});
     }
   }
 
   void cancel(ticket id) {
-    request const& held = requests_.at(id);
+    auto const found = requests_.all().find(id);
+    if (found == requests_.all().end()) return;
+    auto const held = found->second;
     if (held.node == self_.value) return host_.cancel_query(held.group, id);
     links_.transmit(held.node, {call_verb::cancel, held.group, id.value | relayed_bit, held.node});
-  }
-
-  void erase(std::map<ticket, request>::iterator at) {
-    if (at == requests_.end()) return;
-    if (at->second.is_query) queries_.erase({at->second.from, at->second.group, at->second.number});
-    requests_.erase(at);
   }
 
   node_id self_;
   std::size_t max_calls_;
   network_host& host_;
   server_links& links_;
-  std::map<ticket, request> requests_;
-  std::map<std::tuple<origin_id, group_id, std::uint64_t>, ticket> queries_;
+  adapters::detail::request_table requests_;
   std::uint64_t last_ticket_ = 0;
   std::uint64_t relayed_ = 0;
 };

@@ -15,12 +15,12 @@
 #include "synod/node/detail/initial_state_check.hpp"
 #include "synod/shard/detail/bootstrap_replicas.hpp"
 #include "synod/shard/detail/control_plane.hpp"
-#include "synod/shard/detail/group_host.hpp"
 #include "synod/shard/detail/image_server.hpp"
 #include "synod/shard/detail/metadata_state.hpp"
 #include "synod/shard/detail/node_health.hpp"
 #include "synod/shard/detail/node_network.hpp"
 #include "synod/shard/detail/resolver.hpp"
+#include "synod/shard/detail/shard_host.hpp"
 #include "synod/shard/detail/shard_node.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -56,6 +56,7 @@ class running_node final : public shard_node, network_host, host_port {
   std::string metrics() const override {
     metrics_text out;
     if (network_.map() != nullptr) node_health{network_, host_}.add_metrics(out);
+    out.add_cluster_id(network_.cluster_id());
     host_.add_metrics(out);
     out.add("backups", images_.size());
     return out.take();
@@ -80,13 +81,18 @@ class running_node final : public shard_node, network_host, host_port {
     host_.start(map.shards(),
                 [&](group_id group) { return map.nodes_of(group).front() == self(); });
     if (failure_) return;
-    control_.emplace(
-        control_environment{self(), host_, network_.calls(), [this] { return network_.map(); },
-                            [this](shard_map const& newer) { network_.offer_map(newer); },
-                            [this](node_id peer) { return is_up(peer); },
-                            [this](std::string const& event) { report(event); },
-                            [this](node_id peer) { return network_.is_lost(peer); }},
-        options_.max_moves);
+    control_.emplace(control_environment{
+                         self(), host_, network_.calls(), [this] { return network_.map(); },
+                         [this](shard_map const& newer) { network_.offer_map(newer); },
+                         [this](node_id peer) { return is_up(peer); },
+                         [this](std::string const& event) { report(event); },
+                         [this](node_id peer) { return network_.is_lost(peer); },
+                         [this] {
+                           return network_.must_claim_id() ? std::optional{env_.storage.disk_id()}
+                                                           : std::nullopt;
+                         },
+                         [this](bool is_granted) { network_.on_claim(is_granted); }},
+                     options_.max_moves);
   }
   /// The network may be on the call stack, so it stops later.
   void on_failure(failure_kind kind, std::string const& why) override {
@@ -125,11 +131,20 @@ class running_node final : public shard_node, network_host, host_port {
     if (auto const response = images_.serve(group, request)) return respond(id, *response);
     host_.query(group, id, request);
   }
+  void query_locally(group_id group, ticket id, byte_view request) override {
+    if (!host_.serves_reads(group) || images_.is_image_request(group, request))
+      return query(group, id, request);
+    host_.query(group, id, request, true);
+  }
+  bool serves_reads(group_id group) const override { return host_.serves_reads(group); }
   void cancel_query(group_id group, ticket id) override { host_.cancel_query(group, id); }
   void on_space(node_id from, space_notice const& theirs) override {
     host_.on_space(from, {theirs.quota, theirs.headroom});
   }
-  void on_upgraded() override { host_.on_upgraded(); }
+  void on_upgraded() override {
+    host_.on_upgraded();
+    if (control_) control_->on_upgraded();
+  }
   void on_storage_write() override { host_.request_turn(); }
 
   // --- host_port ---
@@ -138,6 +153,7 @@ class running_node final : public shard_node, network_host, host_port {
     if (group == metadata_group) return make_metadata_state();
     std::unique_ptr<group_state> state = env_.make_state(group, network_.map()->shards());
     state->configure(network_.first_limits().transactions, options_.awaits_restore);
+    state->set_original(network_.machines().original());
     return state;
   }
   void check_initial_state(group_id group, group_sessions const& current) override {
@@ -149,11 +165,15 @@ class running_node final : public shard_node, network_host, host_port {
       if (warned_.insert(each.substr(0, each.find('('))).second) report("warning: " + each);
     }
   }
+  bool owns_its_id() const override { return !network_.must_claim_id(); }
   bool has_older_peers() const override { return !network_.is_upgraded(); }
+  version_goal const& wanted_version() const override { return network_.machines().goal(); }
   bool is_up(node_id peer) const override { return network_.is_up(peer); }
   bool send(node_id to, byte_view batch) override { return network_.send(to, batch); }
   void on_answer(ticket id, answer const& what) override { network_.on_answer(id, what); }
-  void publish(space_report const& own) override { network_.publish({own.quota, own.headroom}); }
+  void publish(adapters::detail::space_report const& own) override {
+    network_.publish({own.quota, own.headroom});
+  }
   void on_elected(group_id group) override { network_.on_elected(group); }
   void on_change(group_id group) override {
     resolver_.on_change(group);
@@ -167,8 +187,8 @@ class running_node final : public shard_node, network_host, host_port {
   std::set<std::string> warned_;
   std::optional<service_error> failure_;
   node_network network_;
-  group_host host_;
-  image_server images_{env_.node, host_, env_.background};
+  shard_host host_;
+  image_server images_{env_.node, host_, env_.background.backups};
   resolver resolver_;
   std::optional<control_plane> control_;  // once there is a map
   adapters::detail::cluster_node::alarm shutdown_{env_.node, [this] { shut_down(); }};

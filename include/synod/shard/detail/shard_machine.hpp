@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <utility>
@@ -18,6 +19,7 @@
 #include "synod/machine/detail/session_history.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/service/call_type.hpp"
+#include "synod/shard/detail/shard_versions.hpp"
 #include "synod/shard/detail/transaction_messages.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -57,7 +59,8 @@ struct shard_config {
   transaction_limits limits{};
   hook_runner run_hook = nullptr;
   std::span<call_type const> calls{};  ///< only their numbers and `allowed_when_full`
-  std::uint8_t awaits_restore = 0;     ///< listed as a limit, so that the log records it
+  shard_versions versions{};
+  std::uint8_t awaits_restore = 0;  ///< listed as a limit, so that the log records it
 };
 
 /// While it exists, a query that waits on keys also waits for a load, which may change any of them.
@@ -119,6 +122,21 @@ class shard_machine {
     config_.limits = limits;
     config_.awaits_restore = for_restore ? 1 : 0;
   }
+  void set_original(std::shared_ptr<machine_versions const> original) {
+    config_.versions.set_original(std::move(original));
+    config_.versions.assume_original(user_);
+  }
+  result<any_typed_machine> restored_user(byte_view saved) const {
+    auto user = user_.restored(saved);
+    if (user) config_.versions.assume_original(*user);
+    return user;
+  }
+  error halted() const noexcept {
+    if (!needs_retired_call_) return user_.halted();
+    return {errc::unknown,
+            "machine: the log contains a call that this program has retired: stop its callers, "
+            "start the previous program, and upgrade to a higher `version` first"};
+  }
   void visit_limits(limit_visitor const& visit) {
     transaction_limits& limits = config_.limits;
     visit("transactions.max_transactions", limits.max_transactions);
@@ -136,15 +154,24 @@ class shard_machine {
       return one.value;
     });
   }
+  /// A result that grows causes a snapshot. A higher `version` does so too, because a node takes
+  /// none when it stops, and could otherwise never retire a call that is in its log.
   std::size_t store_all_members(bool is_on) {
     if (staged_) staged_->user.store_all_members(is_on);
-    return user_.store_all_members(is_on);
+    return user_.store_all_members(is_on) + shard_versions::logged_rules(user_);
   }
 
+  std::size_t apply_announcement(context const& in, byte_view entry, std::span<std::byte> out) {
+    return user_.apply(in, entry, out);
+  }
   std::size_t apply(context const& in, byte_view command, std::span<std::byte> out) {
     if (awaits_restore()) return write_status(call_status::shard_unavailable, out);
     data_.is_used = true;
-    return user_.apply(shifted(in), command, out);
+    std::size_t const size = user_.apply(shifted(in), command, out);
+    // Its own message advises a clean shutdown, which takes no snapshot here.
+    if (size == 1 && user_.halted().code != errc::ok && config_.versions.has_retired(command))
+      needs_retired_call_ = true;
+    return size;
   }
   std::size_t query(byte_view call, std::span<std::byte> out) const {
     if (awaits_restore()) return no_answer_yet;
@@ -185,8 +212,10 @@ class shard_machine {
     hook_phase const phase = is_committed ? hook_phase::commit : hook_phase::abort;
     for (std::size_t i = 0; i < prepared.size(); ++i) {
       shard_operation const& one = prepared[is_committed ? i : prepared.size() - 1 - i];
-      if (one.what == action::prepare)
+      if (one.what == action::prepare) {
+        needs_retired_call_ = needs_retired_call_ || config_.versions.has_retired(one.call);
         config_.run_hook(user_, phase, shifted(in), id, one.call, {});
+      }
       if (one.what == action::load && is_committed) commit_load(in, one.call);
       if (one.what == action::load && staged_) staged_->about.is_prepared = false;
       data_.is_used = data_.is_used || is_committed;
@@ -270,6 +299,8 @@ class shard_machine {
     if (awaits_restore() && one.what != action::load)
       return one.what == action::query ? no_answer_yet
                                        : write_status(call_status::shard_unavailable, out);
+    if ((one.what == action::query || one.what == action::prepare) && !is_in_force(one.call))
+      return write_status(call_status::not_understood, out);
     switch (one.what) {
       case action::query: return query_without_waiting(one.call, out);
       case action::capture: return capture(in, one.call, out);
@@ -280,6 +311,12 @@ class shard_machine {
       case action::none: break;
     }
     return write_status(call_status::done, out);
+  }
+  bool is_in_force(byte_view call) {
+    using enum shard_versions::call_state;
+    auto const state = config_.versions.state_of(user_, call);
+    needs_retired_call_ = needs_retired_call_ || state == retired_here;
+    return SYNOD_MUTANT(txn_runs_before_all_know, state == in_force, true);
   }
   std::size_t query_without_waiting(byte_view call, std::span<std::byte> out) const {
     wake_sink* const sink = std::exchange(current_wake_sink, nullptr);
@@ -302,10 +339,10 @@ class shard_machine {
     auto const image = decode<std::uint64_t>(call);
     if (!image) return write_status(call_status::invalid_argument, out);
     image_header const header = header_at(in);
-    std::uint64_t const size = encoded_size(header) + user_.saved_size();
+    std::uint64_t const size = encoded_size(header) + shard_versions::saved_size(user_);
     if (size > config_.limits.max_image_bytes)
       return write_status(call_status::value_too_large, out);
-    user_.save(new_image(in, *image) = to_bytes(header));
+    shard_versions::save(user_, new_image(in, *image) = to_bytes(header));
     return write_value(size, out);
   }
   /// The floor is 0 for a load without an era.
@@ -326,8 +363,8 @@ class shard_machine {
       return call_status::invalid_argument;
     if (header.shard != config_.shard || header.shards != config_.shards)
       return call_status::wrong_shard;
-    auto user = user_.restored(bytes.subspan(from.at()));
-    if (!user) return call_status::invalid_argument;
+    auto user = restored_user(bytes.subspan(from.at()));
+    if (!user || !config_.versions.admits(*user, user_)) return call_status::invalid_argument;
     return staged_image{{.header = header}, *std::move(user)};
   }
   /// Appends an image that is not staged to `call`, so that the commit does not depend on the
@@ -355,12 +392,14 @@ class shard_machine {
     if (from.at() == call.size()) {
       SYNOD_EXPECTS(staged_.has_value(), "shard: a prepared image is gone");
       header = staged_->about.header;
+      config_.versions.carry_over(user_, staged_->user);
       user_ = std::move(staged_->user);
       staged_.reset();
     } else {
       bool const has_header = from.get(header);
-      auto loaded = user_.restored(call.subspan(from.at()));
+      auto loaded = restored_user(call.subspan(from.at()));
       SYNOD_EXPECTS(has_header && loaded, "shard: a prepared image can no longer be decoded");
+      config_.versions.carry_over(user_, *loaded);
       user_ = *std::move(loaded);
     }
     data_.index_offset = load.floor == 0 ? header.index.value : 0;
@@ -379,6 +418,7 @@ class shard_machine {
   shard_machine_data data_;
   std::optional<staged_image> staged_;
   std::uint64_t loaded_era_ = 0;
+  bool needs_retired_call_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

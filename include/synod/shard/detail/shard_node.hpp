@@ -4,7 +4,6 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -12,11 +11,12 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/cluster_node.hpp"
-#include "synod/shard/detail/frozen_states.hpp"
 #include "synod/shard/detail/group_storage.hpp"
+#include "synod/shard/detail/machine_program.hpp"
 #include "synod/shard/detail/network_ports.hpp"
 #include "synod/shard/detail/node_views.hpp"
 #include "synod/shard/detail/shard_calls.hpp"
+#include "synod/shard/detail/shard_workers.hpp"
 #include "synod/shard/options.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -29,11 +29,11 @@ struct node_environment {
   adapters::detail::cluster_node& node;
   scheduler& clock;
   group_storage& storage;
-  std::uint64_t machine = 0;  ///< its `machine_signature`
+  machine_program machine;
   state_factory make_state;
   /// Called once if a started node stops by itself. It must not destroy the node.
   std::function<void(service_error const&)> on_failure = {};
-  background_workers background = {};
+  shard_workers background = {};
   link_security tls = {};
 };
 

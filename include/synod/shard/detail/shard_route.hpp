@@ -27,6 +27,8 @@ class router_links {
   virtual node_id next_hop(node_id target) = 0;
   /// False if it was certainly not sent. The response may arrive before this returns.
   virtual bool send_call(node_id hop, call_record const&) = 0;
+  /// This process's node, if its replica of the group accepts queries; otherwise 0.
+  virtual node_id local_reader(group_id) const { return {}; }
   /// A request has missed the leader, so the map may be stale.
   virtual void on_miss() {}
   /// A call has ended as `shard_unavailable`.
@@ -66,6 +68,9 @@ class shard_route {
       abandon_if([](in_flight const& each) { return !each.is_query; });
     }
     hop_ = now < retry_at_ || !calls.waits() ? node_id{} : find_hop();
+    // Queries in flight keep their order only at one replica.
+    if (in_flight_.size() == proposals_ && calls.waits())
+      reader_ = now < reads_locally_at_ ? node_id{} : links_.local_reader(group_);
     calls.send(*this, now);
     if (!calls.waits()) return std::nullopt;
     if (hop_ == node_id{}) calls.resume();  // `retry_at_` replaces its fixed pause
@@ -86,7 +91,12 @@ class shard_route {
       in_flight_.erase(found);
     }
     calls.on_answer(id, answer_in(response));
-    if (request.attempt != attempt_) return;
+    if (request.is_local && ends_request(response.what) && reader_ != node_id{}) {
+      reader_ = {};
+      reads_locally_at_ = now + seconds(1);
+      calls.resume();
+    }
+    if (request.attempt != attempt_ || request.is_local) return;
     if (!ends_request(response.what)) {
       misses_ = 0;
     } else if (response.what == outcome::unknown || response.reason != refusal::full) {
@@ -132,16 +142,20 @@ class shard_route {
     std::uint64_t attempt = 0;
     std::uint32_t remaining = 0;
     bool is_query = false;
+    bool is_local = false;  // a query to this node's replica, which need not lead
   };
 
   void send(call_verb verb, ticket id, std::uint32_t count, byte_view bytes) {
-    if (hop_ == node_id{}) return calls.on_answer(id, refused(refusal::not_leader));
     bool const is_query = verb == call_verb::query;
+    bool const is_local = is_query && reader_ != node_id{};
+    node_id const hop = is_local ? reader_ : hop_;
+    node_id const target = is_local ? reader_ : target_;
+    if (hop == node_id{}) return calls.on_answer(id, refused(refusal::not_leader));
     if (!is_query && proposals_++ == 0) heard_at_ = now_;
     in_flight_.emplace_hint(in_flight_.end(), id,
-                            in_flight{hop_, target_, attempt_, count, is_query});
+                            in_flight{hop, target, attempt_, count, is_query, is_local});
     std::uint64_t const number = first_number_ + id.value;
-    if (links_.send_call(hop_, {verb, group_, number, wire_node(target_), count, bytes})) return;
+    if (links_.send_call(hop, {verb, group_, number, wire_node(target), count, bytes})) return;
     on_response(response_record(group_, number, refused(refusal::full)), now_);
   }
 
@@ -202,6 +216,8 @@ class shard_route {
   std::size_t proposals_ = 0;  // in flight
   node_id target_;             // the presumed leader
   node_id hop_;                // 0: nothing is sent before the next `poll`
+  node_id reader_;             // 0: queries go to `target_`
+  instant reads_locally_at_;
   std::uint64_t attempt_ = 0;
   std::size_t replicas_ = 1;
   std::size_t cursor_ = 0;

@@ -5,19 +5,19 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <list>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/call_router.hpp"
 #include "synod/node/detail/cluster_node.hpp"
 #include "synod/shard/detail/shard_calls.hpp"
 #include "synod/shard/detail/shard_route.hpp"
@@ -34,24 +34,26 @@ class shard_router final : public shard_calls,
       : node_(node),
         clock_(timers),
         links_(links),
-        limits_(limits),
+        router_(limits, true,
+                [this] {
+                  clock_.start_timer(clock_.now(), [weak = weak_from_this()](bool is_due) {
+                    if (auto const self = is_due ? weak.lock() : nullptr) self->turn();
+                  });
+                }),
         random_(node.driver().random_bits()),
         turn_(node, [this] { turn(); }) {}
 
   scheduler& clock() override { return clock_; }
   std::uint32_t shards() const override { return shards_; }
-  duration default_timeout() const override { return limits_.timeout; }
+  duration default_timeout() const override { return router_.limits().timeout; }
   std::uint64_t random_bits() override { return random_(); }
-  std::size_t waiting_calls() const noexcept { return usage_[0].calls + usage_[1].calls; }
+  std::size_t waiting_calls() const noexcept { return router_.waiting_calls(); }
 
   void post(call_options const& options, std::function<void(call_status)> then) override {
-    std::unique_lock lock(mutex_);
-    if (is_stopped_) {
-      lock.unlock();
-      return then(call_status::not_running);
-    }
-    inbox_.push_back({options, std::move(then), {}, {}});
-    wake();
+    auto const task = std::make_shared<std::list<posted_task>>();
+    task->push_back({options, std::move(then), {}, {}});
+    if (!router_.post([this, task] { posted_.splice(posted_.end(), *task); }))
+      task->front().then(call_status::not_running);
   }
 
   void send(group_id group, delivery how, byte_view request, call_options const& options,
@@ -69,21 +71,21 @@ class shard_router final : public shard_calls,
                           .bytes = request.size(),
                           .handler = this,
                           .id = add_waiter(group, std::move(then)),
-                          .leeway = std::min(duration{timeout.ns / 8}, milliseconds(100))};
-    if (call_status const verdict = admit(group, call, options); verdict != call_status::done)
-      return finish(call.id, verdict, {});
-    if (options.cancel) {
-      call.scope = ++last_scope_;
-      waiter_of(call.id).link =
-          options.cancel->subscribe([this, group, scope = call.scope] { cancel(group, scope); });
-    }
+                          .leeway = call_router::leeway_of(timeout)};
+    if (call_status const verdict = check(group, options); verdict != call_status::done)
+      return finish(call, verdict, {});
     lane& to = lane_of(group);
-    for (usage* const each : {&usage_[kind_of(call)], &to.used[kind_of(call)]}) {
-      ++each->calls;
-      each->bytes += call.bytes;
+    mark_due(to);
+    if (call_status const verdict = router_.admit(call, &to.used, shards_);
+        verdict != call_status::done)
+      return on_reply(call, verdict, {});
+    if (options.cancel) {
+      last_scope_ = last_scope_ % (UINT32_MAX - 1) + 1;
+      call.scope = std::uint64_t{group} << 32 | last_scope_;
+      waiter_of(call.id).link =
+          options.cancel->subscribe([this, scope = call.scope] { router_.cancel(scope); });
     }
     to.route.calls.add(call, request);
-    mark_due(to);
   }
 
   /// The groups whose calls have found no leader for at least `span`.
@@ -136,17 +138,15 @@ class shard_router final : public shard_calls,
   /// Ends all calls before it returns. A handler may call it.
   void stop() {
     auto const self = shared_from_this();
-    {
-      std::lock_guard const lock(mutex_);
-      if (std::exchange(is_stopped_, true)) return;
-      posted_.splice(posted_.end(), inbox_);
-    }
+    if (std::exchange(is_stopped_, true)) return;
+    router_.close();
+    take_inbox();
     posted_.splice(posted_.begin(), awaiting_map_);
     for (auto& [group, each] : lanes_) each.route.calls.end();
     lanes_.clear();
     due_.clear();
     turn_.cancel();
-    deliver();
+    while (router_.is_delivering() || !ended_.empty()) deliver();
     run_posted();
   }
 
@@ -154,15 +154,7 @@ class shard_router final : public shard_calls,
   /// An idle route is dropped when its sessions are too old to be reused.
   static constexpr duration idle_lifetime{adapters::detail::call_session_timeout.ns / 2};
 
-  struct usage {
-    std::size_t calls = 0;
-    std::size_t bytes = 0;
-  };
-  /// Queries and commands count separately, so that held queries cannot lock out lease renewals.
-  using usage_by_kind = std::array<usage, 2>;
-  static std::size_t kind_of(outstanding_call const& call) noexcept {
-    return call.how == delivery::question ? 0 : 1;
-  }
+  using call_router = adapters::detail::call_router;
 
   struct lane {
     lane(shard_router& router, group_id id)
@@ -173,7 +165,7 @@ class shard_router final : public shard_calls,
     group_id group;
     shard_route route;
     adapters::detail::cluster_node::alarm timer;
-    usage_by_kind used;
+    adapters::detail::call_usage used{true};
     instant last_used;
     bool is_due = false;
   };
@@ -191,39 +183,21 @@ class shard_router final : public shard_calls,
     subscription link;
   };
 
-  struct ended_call {
-    ticket id;
-    call_status status;
-  };
-
   duration timeout_of(call_options const& options) const {
     if (options.timeout) return *options.timeout;
-    return limits_.timeout;
+    return default_timeout();
   }
   static bool is_cancelled(call_options const& options) {
     return options.cancel && options.cancel->is_cancelled();
   }
 
-  /// Beyond the limits each shard still has an equal share, so that a stuck one blocks no other.
-  call_status admit(group_id group, outstanding_call const& call,
-                    call_options const& options) const {
+  call_status check(group_id group, call_options const& options) const {
     if (is_cancelled(options)) return call_status::cancelled;
     if (timeout_of(options) == duration{}) return call_status::timed_out;
     if (shards_ == 0) return call_status::shard_unavailable;
-    if (group >= shards_ && group != metadata_group) return call_status::wrong_shard;
-    if (call.bytes > limits_.max_call_bytes) return call_status::too_large;
-    auto const has_room = [&](usage_by_kind const& all, std::uint64_t sharers) {
-      usage const& used = all[kind_of(call)];
-      return used.calls * sharers < limits_.max_calls &&
-             used.bytes * sharers < limits_.max_waiting_bytes;
-    };
-    if (has_room(usage_, 1)) return call_status::done;
-    auto const found = lanes_.find(group);
-    bool const has_share = found == lanes_.end() || has_room(found->second.used, shards_);
-    return SYNOD_MUTANT(stuck_shard_takes_all_calls, has_share, false) ? call_status::done
-                                                                       : call_status::overloaded;
+    return group >= shards_ && group != metadata_group ? call_status::wrong_shard
+                                                       : call_status::done;
   }
-
   lane& lane_of(group_id group) { return lanes_.try_emplace(group, *this, group).first->second; }
   waiter& waiter_of(ticket id) { return waiters_[static_cast<std::size_t>(id.value)]; }
 
@@ -244,23 +218,6 @@ class shard_router final : public shard_calls,
     turn_.set({});
   }
 
-  // --- from any thread ---
-
-  void cancel(group_id group, std::uint64_t scope) {
-    std::lock_guard const lock(mutex_);
-    if (is_stopped_) return;
-    cancelled_[group].push_back(scope);
-    wake();
-  }
-
-  /// With the mutex held.
-  void wake() {
-    if (std::exchange(is_woken_, true)) return;
-    clock_.start_timer(clock_.now(), [weak = weak_from_this()](bool is_due) {
-      if (auto const self = is_due ? weak.lock() : nullptr) self->turn();
-    });
-  }
-
   // --- a turn ---
 
   void turn() {
@@ -270,10 +227,7 @@ class shard_router final : public shard_calls,
       std::shared_ptr<shard_router> self;
       ~resumption() { self->end_turn(); }
     } const at_exit{shared_from_this()};
-    {
-      std::lock_guard const lock(mutex_);
-      is_woken_ = true;  // what the handlers post needs no timer
-    }
+    router_.hold_wakes();  // what the handlers post needs no timer
     deliver();
     if (!is_stopped_) take_inbox();
     run_posted();
@@ -283,26 +237,30 @@ class shard_router final : public shard_calls,
   }
 
   void end_turn() {
-    std::lock_guard const lock(mutex_);
     if (is_stopped_) return;
-    is_woken_ = !inbox_.empty() || !cancelled_.empty();
-    if (is_woken_ || !posted_.empty() || !ended_.empty() || !due_.empty()) turn_.set({});
+    if (router_.is_woken() || router_.is_delivering() || !posted_.empty() || !ended_.empty() ||
+        !due_.empty())
+      turn_.set({});
     if (!awaiting_map_.empty()) turn_.set(next_expiry_);
   }
 
   void take_inbox() {
-    std::unique_lock lock(mutex_);
-    posted_.splice(posted_.end(), inbox_);
-    auto cancelled = std::exchange(cancelled_, {});
-    lock.unlock();
-    for (auto& [group, scopes] : cancelled) {
-      auto const found = lanes_.find(group);
-      if (found == lanes_.end()) continue;
-      std::sort(scopes.begin(), scopes.end());
-      found->second.route.calls.cancel(scopes);
-      mark_due(found->second);
-    }
-    if (shards_ != 0 || !cancelled.empty() || next_expiry_ <= node_.now()) {
+    bool has_cancelled = false;
+    auto const cancel = [&](std::span<std::uint64_t const> scopes) {
+      has_cancelled = true;
+      while (!scopes.empty()) {
+        auto const group = static_cast<group_id>(scopes.front() >> 32);
+        auto const count = static_cast<std::size_t>(
+            std::ranges::upper_bound(scopes, scopes.front() | UINT32_MAX) - scopes.begin());
+        if (auto const found = lanes_.find(group); found != lanes_.end()) {
+          found->second.route.calls.cancel(scopes.first(count));
+          mark_due(found->second);
+        }
+        scopes = scopes.subspan(count);
+      }
+    };
+    router_.take_inbox(now_, [](auto const&...) {}, cancel);
+    if (shards_ != 0 || has_cancelled || next_expiry_ <= node_.now()) {
       posted_.splice(posted_.begin(), awaiting_map_);
       next_expiry_ = {UINT64_MAX};
     }
@@ -326,11 +284,11 @@ class shard_router final : public shard_calls,
     if (is_stopped_) return call_status::not_running;
     if (shards_ != 0) return call_status::done;
     if (is_cancelled(task.options)) return call_status::cancelled;
-    if (awaiting_map_.size() >= limits_.max_calls) return call_status::overloaded;
+    if (awaiting_map_.size() >= router_.limits().max_calls) return call_status::overloaded;
     if (task.deadline == instant{}) task.deadline = node_.now() + timeout_of(task.options);
     if (task.deadline <= node_.now()) return rejection_.value_or(call_status::timed_out);
     if (task.options.cancel && !task.link)
-      task.link = task.options.cancel->subscribe([this] { cancel(metadata_group, UINT64_MAX); });
+      task.link = task.options.cancel->subscribe([this] { router_.cancel(UINT64_MAX); });
     next_expiry_ = std::min(next_expiry_, task.deadline + milliseconds(5));
     return std::nullopt;
   }
@@ -342,8 +300,7 @@ class shard_router final : public shard_calls,
     each.is_due = false;
     instant const due = each.route.poll(now_).value_or(each.last_used + idle_lifetime);
     // A session that is being closed keeps its route: late commands must be shut out first.
-    bool const is_idle =
-        each.used[0].calls + each.used[1].calls == 0 && each.route.calls.is_settled();
+    bool const is_idle = each.used.calls() == 0 && each.route.calls.is_settled();
     if (is_idle && each.last_used + idle_lifetime <= now_) {
       lanes_.erase(found);
     } else {
@@ -355,49 +312,35 @@ class shard_router final : public shard_calls,
                 byte_view response) noexcept override {
     lane& from = lanes_.find(waiter_of(call.id).group)->second;
     from.last_used = now_;
-    for (usage* const each : {&usage_[kind_of(call)], &from.used[kind_of(call)]}) {
-      --each->calls;
-      each->bytes -= call.bytes;
-    }
+    router_.release(call, &from.used);
     if (status == call_status::timed_out && from.route.is_unavailable()) {
       status = rejection_.value_or(call_status::shard_unavailable);
       if (!rejection_ && !is_stopped_) links_.on_unavailable(from.group);
     }
-    finish(call.id, status, response);
+    finish(call, status, response);
   }
 
-  void finish(ticket id, call_status status, byte_view response) {
-    ended_.push(response, id, status);
+  void finish(outstanding_call const& call, call_status status, byte_view response) {
+    ended_.push(response, call, status);
     turn_.set({});
   }
-
-  /// Calls that end meanwhile wait for the next turn, so a handler that retries cannot spin here.
   void deliver() {
-    std::size_t count = 0;
-    ended_.for_each_head([&](ended_call const&) { ++count; });
-    std::vector<std::byte> response;
-    for (; count != 0 && !ended_.empty(); --count) {
-      ended_call const call = ended_.front();
-      response.assign(ended_.front_bytes().begin(), ended_.front_bytes().end());
-      ended_.pop();
-      response_handler const then = std::exchange(waiter_of(call.id), {}).then;
-      free_waiters_.push_back(call.id);
-      then(call.status, response);
-    }
+    std::vector<std::byte> response;  // a handler may deliver in turn
+    router_.deliver(ended_, [&](finished_call const& ended, byte_view bytes) {
+      response.assign(bytes.begin(), bytes.end());
+      response_handler const then = std::exchange(waiter_of(ended.what.id), {}).then;
+      free_waiters_.push_back(ended.what.id);
+      then(ended.status, response);
+    });
   }
 
   adapters::detail::cluster_node& node_;
   scheduler& clock_;
   router_links& links_;
-  adapters::call_limits limits_;
+  call_router router_;
   splitmix64 random_;
 
-  std::mutex mutex_;  // guards the next four; only the router's thread writes `is_stopped_`
-  std::list<posted_task> inbox_;
-  std::map<group_id, std::vector<std::uint64_t>> cancelled_;
-  bool is_woken_ = false;
   bool is_stopped_ = false;
-
   std::list<posted_task> posted_;
   std::list<posted_task> awaiting_map_;
   instant next_expiry_;  // in `awaiting_map_`
@@ -406,9 +349,8 @@ class shard_router final : public shard_calls,
   std::vector<group_id> due_;
   std::vector<waiter> waiters_;
   std::vector<ticket> free_waiters_;
-  byte_queue<ended_call> ended_;
-  usage_by_kind usage_;
-  std::uint64_t last_scope_ = 0;
+  byte_queue<finished_call> ended_;
+  std::uint32_t last_scope_ = 0;  // a scope has the group in its upper half
   std::optional<call_status> rejection_;
   instant now_;
   adapters::detail::cluster_node::alarm turn_;

@@ -78,6 +78,8 @@ class shard_state : public group_state {
   }
   std::size_t apply(context const& in, byte_view command,
                     std::span<std::byte> out) noexcept override {
+    if (shard_versions::is_announcement(command))
+      return machine_.apply_announcement(in, command, out);
     auto request = decode<data_request>(command);
     if (!request) return write_status(call_status::not_understood, out);
     std::size_t const size = std::visit([&](auto& one) { return execute(in, one, out); }, *request);
@@ -126,13 +128,18 @@ class shard_state : public group_state {
   void configure(transaction_limits const& limits, bool for_restore) override {
     machine_.configure(limits, for_restore);
   }
+  void set_original(std::shared_ptr<machine_versions const> const& original) override {
+    machine_.set_original(original);
+  }
+  any_typed_machine const* user() const noexcept override { return &machine_.user(); }
+  bool is_upgrading() const override { return config().versions.is_upgrading(machine_.user()); }
   bool awaits_restore() const noexcept override { return machine_.awaits_restore(); }
   bool is_restoring() const noexcept override {
     return !machine_.data().is_used && !machine_.data().images.empty();
   }
   std::uint64_t loaded_era() const noexcept override { return machine_.loaded_era(); }
 
-  error halted() const noexcept override { return machine_.user().halted(); }
+  error halted() const noexcept override { return machine_.halted(); }
   std::uint64_t fingerprint() const noexcept override {
     fingerprint_fold fold;
     fold.add(table_);
@@ -145,10 +152,10 @@ class shard_state : public group_state {
     auto const& staged = machine_.staged();
     machine::detail::append(out, staged ? staged_format : format, table_, machine_.data());
     if (staged) {
-      machine::detail::append(out, staged->about, staged->user.saved_size());
-      staged->user.save(out);
+      machine::detail::append(out, staged->about, shard_versions::saved_size(staged->user));
+      shard_versions::save(staged->user, out);
     }
-    machine_.user().save(out);
+    shard_versions::save(machine_.user(), out);
   }
   bool saves_within(std::uint64_t budget) const noexcept override {
     std::uint64_t const own = encoded_size(table_) + encoded_size(machine_.data());
@@ -170,13 +177,13 @@ class shard_state : public group_state {
       if (!from.get(staged.emplace().about) || !from.get(staged_bytes)) return from.error();
       if (staged_bytes > saved.size() - from.at())
         return error{errc::bad_input, "shard: the staged image is cut short", from.at()};
-      auto image = machine_.user().restored(
-          saved.subspan(from.at(), static_cast<std::size_t>(staged_bytes)));
+      auto image =
+          machine_.restored_user(saved.subspan(from.at(), static_cast<std::size_t>(staged_bytes)));
       if (!image) return image.error();
       staged->user = *std::move(image);
     }
     auto user =
-        machine_.user().restored(saved.subspan(from.at() + static_cast<std::size_t>(staged_bytes)));
+        machine_.restored_user(saved.subspan(from.at() + static_cast<std::size_t>(staged_bytes)));
     if (!user) return user.error();
     return std::unique_ptr<group_state>{std::make_unique<shard_state>(
         shard_machine{config(), *std::move(user), std::move(data), std::move(staged)},

@@ -39,7 +39,7 @@ struct abort_hook {
   }
 };
 
-/// The machine, or the state of the part that has the call. Sets the context's version for it.
+/// The machine, or the state of the part that has the call. A part has its own version.
 template <class Call, class Machine>
 auto& hook_owner(Machine& whole, context& in) {
   auto& receiver = detail::receiver_of<Call>(whole);
@@ -47,7 +47,6 @@ auto& hook_owner(Machine& whole, context& in) {
     in.version = receiver.version.value_or(0);
     return receiver.state;
   } else {
-    in.version = declared_version<Machine>;
     return receiver;
   }
 }

@@ -32,8 +32,12 @@ class hook_dispatch<Machine, calls<Calls...>> {
 
   static std::size_t run(any_typed_machine& held, hook_phase phase, context const& in,
                          transaction id, byte_view command, std::span<std::byte> out) noexcept {
+    context versioned = in;
+    versioned.version =
+        held.has_agreed() ? held.agreed().in_force.rules : declared_version<Machine>;
     // `held` is mutable, but exposes its value only as const.
-    invocation const one{const_cast<Machine&>(held.value<Machine>()), phase, in, id, command, out};
+    invocation const one{
+        const_cast<Machine&>(held.value<Machine>()), phase, versioned, id, command, out};
     std::size_t size = 0;
     bool const is_known = (try_run<Calls>(one, size) || ...);
     return is_known ? size : write_status(call_status::not_understood, out);
@@ -75,8 +79,7 @@ class hook_dispatch<Machine, calls<Calls...>> {
     } else {
       sharding::call_hook<abort_hook>(one.whole, one.in, one.id, call);
     }
-    detail::run_lease_hooks(one.whole,
-                            {one.in.index, one.in.now, one.in.session, declared_version<Machine>});
+    detail::run_lease_hooks(one.whole, one.in);
     return 0;
   }
   template <class Call>
@@ -99,24 +102,31 @@ class hook_dispatch<Machine, calls<Calls...>> {
 /// Every shard starts as a copy of `initial`.
 template <class Machine>
 state_factory shard_factory(Machine initial = {}, transaction_limits const& limits = {}) {
-  return [user = any_typed_machine{typed_machine<Machine>{std::move(initial)}}, limits](
+  return [user = any_typed_machine{typed_machine<Machine>{std::move(initial)}}, limits,
+          versions = shard_versions{typed_machine<Machine>::known_versions()}](
              group_id shard, std::uint32_t shards) -> std::unique_ptr<group_state> {
     // Lease IDs derive from index and time, which shards with the same leader may have in common.
     shard_machine_data const skewed{.image_time = {shard}};
-    return std::make_unique<shard_state>(shard_machine{
-        {shard, shards, limits, &hook_dispatch<Machine>::run, hook_dispatch<Machine>::admission},
-        user,
-        skewed});
+    return std::make_unique<shard_state>(
+        shard_machine{{shard, shards, limits, &hook_dispatch<Machine>::run,
+                       hook_dispatch<Machine>::admission, versions},
+                      user,
+                      skewed});
   };
 }
 
-/// Shards do not negotiate versions, so programs whose signatures differ must not share a log.
 template <class Machine>
-std::uint64_t machine_signature() {
+machine_program program_of() {
+  using dispatch = hook_dispatch<Machine>;
+  machine_program program{.versions = typed_machine<Machine>::known_versions()};
+  for (std::size_t i = 0; i < dispatch::has_hooks.size(); ++i) {
+    if (dispatch::has_hooks[i]) program.transactional.push_back(dispatch::admission[i].number);
+  }
   fingerprint_fold fold;
-  fold.add(typed_machine<Machine>::known_versions());
-  fold.add(hook_dispatch<Machine>::has_hooks);
-  return fold.value();
+  fold.add(program.versions);
+  fold.add(dispatch::has_hooks);
+  program.signature = fold.value();
+  return program;
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -27,7 +27,10 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 /// Runs one sync at a time, which covers what was flushed before it began.
 class memory_device final : public log_device {
  public:
-  void append(device_batch& batch) override { unsynced_.push_back(std::move(batch)); }
+  void append(device_batch& batch) override {
+    failed_ = failed_ || is_full_;
+    unsynced_.push_back(std::move(batch));
+  }
   void flush(instant now) override {
     flushed_ = durable_ + unsynced_.size();
     poll(now);
@@ -58,6 +61,7 @@ class memory_device final : public log_device {
   bool failed() const override { return failed_; }
   std::string failure_text() const override { return "simulated disk failure"; }
   std::optional<std::uint64_t> available_bytes() const override {
+    if (is_full_) return 0;
     if (!capacity_) return std::nullopt;
     std::uint64_t used = 0;
     for (auto const& frames : synced_) used += frames.size();
@@ -67,7 +71,16 @@ class memory_device final : public log_device {
 
   void set_capacity(std::optional<std::uint64_t> bytes) noexcept { capacity_ = bytes; }
   void set_sync_delay(duration delay) noexcept { sync_delay_ = delay; }
+  void set_full(bool is_full) noexcept { is_full_ = is_full; }
   void fail() noexcept { failed_ = true; }
+  /// A healthy device with what this one has synced.
+  std::unique_ptr<memory_device> copy() const {
+    auto other = std::make_unique<memory_device>();
+    other->synced_ = synced_;
+    other->files_ = files_;
+    other->durable_ = other->syncing_ = other->flushed_ = durable_;
+    return other;
+  }
   void crash(std::uint64_t seed) {
     persist(durable_ + splitmix64(seed).below(unsynced_.size() + 1));
     unsynced_.clear();
@@ -114,6 +127,7 @@ class memory_device final : public log_device {
   std::optional<std::uint64_t> capacity_;
   duration sync_delay_;
   instant due_;
+  bool is_full_ = false;
   bool failed_ = false;
 };
 
@@ -122,13 +136,20 @@ class memory_device final : public log_device {
 class memory_storage final : public shared_storage {
  public:
   explicit memory_storage(std::uint64_t id = 1, duration sync_delay = {})
-      : shared_storage(
-            std::make_unique<memory_device>(), id,
-            {.batch_bytes = 1, .inline_snapshot_bytes = 1024, .slack_bytes = 16u << 10}) {
+      : memory_storage(std::make_unique<memory_device>(), id) {
     set_sync_delay(sync_delay);
+  }
+  memory_storage(std::unique_ptr<memory_device> contents, std::uint64_t id)
+      : shared_storage(
+            std::move(contents), id,
+            {.batch_bytes = 1, .inline_snapshot_bytes = 1024, .slack_bytes = 16u << 10}) {
     reopen();
   }
 
+  /// What a volume snapshot taken now would restore.
+  std::unique_ptr<memory_storage> copy() {
+    return std::make_unique<memory_storage>(disk().copy(), disk_id());
+  }
   /// Loses a suffix of the unsynced writes and reopens the disk. Destroys every `group_log`.
   void crash(std::uint64_t seed) {
     disk().crash(seed);
@@ -137,6 +158,8 @@ class memory_storage final : public shared_storage {
   void set_sync_delay(duration delay) noexcept { disk().set_sync_delay(delay); }
   /// Only determines `available_bytes`: no write fails.
   void set_capacity(std::optional<std::uint64_t> bytes) noexcept { disk().set_capacity(bytes); }
+  /// A write to a full disk has the effect of `fail`.
+  void set_full(bool is_full) noexcept { disk().set_full(is_full); }
   /// Nothing becomes durable until the next `crash`.
   void fail() noexcept { disk().fail(); }
 

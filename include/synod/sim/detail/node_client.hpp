@@ -4,116 +4,80 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <cstddef>
-#include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
-#include <span>
+#include <string>
 #include <utility>
-#include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/service/outstanding_calls.hpp"
+#include "synod/node/detail/compat/service_client.hpp"
 #include "synod/sim/detail/node_call_oracle.hpp"
+#include "synod/sim/detail/simulated_driver.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
-/// Runs the real `outstanding_calls`. A connection has a fixed delay in each direction.
-class simulated_client : public caller {
+/// Runs the real `service_client` on host 0, behind a load balancer that picks a node for each
+/// dial.
+class simulated_client final : public caller,
+                               private simulated_driver,
+                               private adapters::detail::peer_network {
  public:
-  /// `find_node` returns a running member, or null.
-  simulated_client(world& in, call_oracle& oracle, std::function<member_run*()> find_node)
-      : sim_(in),
+  /// `find_node` returns the address of a running member's client port, if there is one.
+  simulated_client(world& in, network& net, call_oracle& oracle,
+                   std::function<std::optional<adapters::peer_address>()> find_node)
+      : simulated_driver(in, {}),
+        net_(net),
         oracle_(oracle),
         find_node_(std::move(find_node)),
-        calls_(seconds(60), milliseconds(100),
-               {.window = 4, .max_sessions = 2, .seed = in.bits()}) {}
+        calls_(seconds(60), milliseconds(100), {.window = 4, .max_sessions = 2, .seed = in.bits()}),
+        client_(
+            node_, calls_,
+            {{{"balancer", 1}}, service_options{}.cluster, {}, nullptr, {}, [this] { turn(); }}) {
+    client_.start();
+  }
+  ~simulated_client() { endpoint_->kill(false); }
 
   void call(delivery how, bool is_ordered) {
-    if (!calls_.waits()) last_progress_ = sim_.now();
-    oracle_.submit(*this, calls_, how, is_ordered, sim_.now() + sim_.up_to(seconds(4)));
+    oracle_.submit(*this, calls_, how, is_ordered, now() + sim_.up_to(seconds(4)));
     turn();
   }
   /// Requests in flight still arrive; responses are lost.
   void disconnect() {
-    ++connection_;
-    node_ = nullptr;
-    calls_.disconnected();
+    for (std::size_t host = 1; host < max_hosts; ++host) endpoint_->reset_links_to(host);
   }
-
-  // --- for `outstanding_calls::send` ---
-
-  void propose(ticket id, payload entries) {
-    if (node_ == nullptr) return calls_.on_answer(id, refused(refusal::stopped));
-    request const sent{
-        connection_, id, {entries.bytes.begin(), entries.bytes.end()}, entries.entries};
-    sim_.after(request_delay_, [this, sent, node = node_] {
-      if (!node->is_up()) return;
-      node->service->request({sent.bytes, sent.entries},
-                             [this, sent](answer const& what) { respond(sent, what); });
-    });
-  }
-  void query(ticket id, std::span<std::byte const> bytes) { propose(id, {bytes, 0}); }
 
  private:
-  static constexpr duration patience = milliseconds(600);
-  static constexpr duration tick = milliseconds(40);
-
-  struct request {
-    std::uint64_t connection = 0;
-    ticket id;
-    std::vector<std::byte> bytes;
-    std::uint32_t entries = 0;
-
-    bool opens_session_at(std::uint32_t offset) const {
-      if (offset >= entries) return false;
-      payload_reader each{payload{bytes, entries}};
-      for (; offset != 0; --offset) each.next();
-      return each.next().front() == static_cast<std::byte>(machine::session_verb::open);
-    }
-  };
-
   void turn() {
-    if (node_ == nullptr || !node_->is_up() || sim_.now() - last_progress_ > patience) reconnect();
-    calls_.send(*this, sim_.now());
-    if (!calls_.waits() || std::exchange(is_armed_, true)) return;
-    sim_.after(tick, [this] {
-      is_armed_ = false;
-      turn();
-    });
-  }
-  void reconnect() {
-    disconnect();
-    node_ = find_node_();
-    last_progress_ = sim_.now();
-    request_delay_ = sim_.up_to(milliseconds(10));
-    response_delay_ = sim_.up_to(milliseconds(150));
-  }
-  void respond(request const& sent, answer const& what) {
-    if (what.what == outcome::response && sent.opens_session_at(what.offset)) {
-      auto const said = machine::read_response(what.response);
-      if (said && said->status == machine::session_status::ok)
-        oracle_.session_opened(said->session);
-    }
-    std::vector<std::byte> const bytes(what.response.begin(), what.response.end());
-    sim_.after(response_delay_, [this, connection = sent.connection, id = sent.id, what, bytes] {
-      if (connection != connection_) return;
-      if (what.what == outcome::response) last_progress_ = sim_.now();
-      calls_.on_answer(id, {what.what, what.offset, bytes, what.reason, what.leader});
-      turn();
-    });
+    client_.serve(now());
+    if (auto const due = calls_.next_deadline()) alarm_.set(*due);
   }
 
-  world& sim_;
+  std::shared_ptr<peer_network> make_network(adapters::peer_options const& options,
+                                             adapters::detail::link_events& events) override {
+    endpoint_ = &net_.attach(0, options, events);
+    return {std::shared_ptr<void>{}, static_cast<peer_network*>(this)};
+  }
+  std::optional<std::string> listen(adapters::peer_address const&) override { return "a client"; }
+  std::uint16_t port() const override { return 0; }
+  void start_accepting() override {}
+  void dial(adapters::peer_location const& to) override {
+    adapters::peer_address const at = find_node_().value_or(to.at);
+    route& responses = net_.between(at.port % 10, 0);
+    responses.slow_until = sim_.now() + seconds(2);
+    responses.ns_per_byte = sim_.up_to(microseconds(500)).ns;
+    endpoint_->dial({to.node, at});
+  }
+  void cancel_dial(node_id node) override { endpoint_->cancel_dial(node); }
+  void stop() override { endpoint_->stop(); }
+
+  network& net_;
   call_oracle& oracle_;
-  std::function<member_run*()> find_node_;
+  std::function<std::optional<adapters::peer_address>()> find_node_;
+  network::endpoint* endpoint_ = nullptr;
   outstanding_calls calls_;
-  member_run* node_ = nullptr;
-  std::uint64_t connection_ = 0;
-  duration request_delay_;
-  duration response_delay_;
-  instant last_progress_;
-  bool is_armed_ = false;
+  adapters::detail::service_client client_;
+  adapters::detail::cluster_node::alarm alarm_{node_, [this] { turn(); }};
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim

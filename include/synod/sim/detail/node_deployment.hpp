@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/node/checked_options.hpp"
 #include "synod/node/node_notes.hpp"
 #include "synod/sim/detail/node_client.hpp"
 #include "synod/sim/detail/node_operator.hpp"
@@ -25,7 +26,7 @@ class deployment {
  public:
   deployment(world& in, std::deque<simulated_process>& hosts, service_factory factory,
              std::size_t number, instant healed)
-      : sim_(in), healed_(healed) {
+      : sim_(in), net_(hosts.front().net()), healed_(healed) {
     operators_.emplace_back(groups_.emplace_back(in, hosts, factory, number), healed).deploy();
   }
 
@@ -35,7 +36,7 @@ class deployment {
   bool is_recovered() const { return groups_.size() > 1; }
 
   void add_client() {
-    clients_.emplace_back(sim_, group().calls(), [this] { return node_for_client(); });
+    clients_.emplace_back(sim_, net_, group().calls(), [this] { return node_for_client(); });
   }
   /// What has yet to happen after healing; empty if nothing.
   std::string pending() {
@@ -127,12 +128,13 @@ class deployment {
     return disk;
   }
   /// Between recoveries, clients stay with one cluster: strays may have bootstrapped another.
-  member_run* node_for_client() {
+  std::optional<adapters::peer_address> node_for_client() {
     node_slot const& slot = group().slots[admin().any_node()];
-    if (!is_healthy(slot)) return nullptr;
+    if (!is_healthy(slot)) return std::nullopt;
     std::uint64_t const id = slot.run->service->view().cluster_id;
     if (cluster_id_ == 0) cluster_id_ = id;
-    return id != 0 && id == cluster_id_ ? slot.run : nullptr;
+    if (id == 0 || id != cluster_id_) return std::nullopt;
+    return adapters::detail::read_address("clients", group().client_address_of(slot.disk->node));
   }
   void record(std::size_t id, std::string_view what) {
     sim_.count(what);
@@ -140,6 +142,7 @@ class deployment {
   }
 
   world& sim_;
+  network& net_;
   instant healed_;
   std::deque<simulated_group> groups_;
   std::deque<group_operator> operators_;

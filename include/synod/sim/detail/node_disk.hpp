@@ -29,6 +29,7 @@ class node_disk : public crashable<memory_log> {
 
   bool is_nearly_full = false;              ///< less than any reserve is free
   bool is_full = false;                     ///< the next write or sync fails
+  instant hung_until;                       ///< on the node's clock: no write completes before
   std::function<void(payload)> on_entries;  ///< sees written entries and snapshot chunks
 
   void write(log_batch const& batch, payload entries, write_id id) noexcept {
@@ -47,13 +48,14 @@ class node_disk : public crashable<memory_log> {
     return held;
   }
   std::optional<synod::completion> poll(instant now) noexcept {
-    if (failure_) return std::nullopt;
+    if (failure_ || now < hung_until) return std::nullopt;
     auto const done = crashable::poll(now);
     if (done) settle_notes(done->id().sequence);
     return done;
   }
   std::optional<instant> next_completion() const noexcept {
-    return failure_ ? std::nullopt : crashable::next_completion();
+    auto const due = failure_ ? std::nullopt : crashable::next_completion();
+    return due ? std::optional{std::max(*due, hung_until)} : std::nullopt;
   }
   std::optional<failed_write> failure() const noexcept {
     return failure_ ? failure_ : crashable::failure();

@@ -30,7 +30,8 @@ struct disk_record {
   bool replaces_wiped = false;
   bool forgot_join = false;
   bool joins = false;
-  bool reuses_id = false;  ///< peers that missed the removal reject it
+  bool has_joined = false;
+  bool joined_older_programs = false;  ///< whose log has no generations
   bool is_reverted = false;
   bool is_fenced_for_good = false;
   bool is_removed = false;       ///< its node has stopped for that reason
@@ -39,8 +40,8 @@ struct disk_record {
   chain_state synced;            ///< applied at the last stop that lost no write
   std::map<std::size_t, disk_record const*> admitted;
 
-  bool is_stray() const noexcept { return replaces_wiped || forgot_join; }
-  bool is_innocent() const noexcept { return !is_stray() && !is_reverted && !reuses_id; }
+  bool is_stray() const noexcept { return (replaces_wiped && !joins) || forgot_join; }
+  bool is_innocent() const noexcept { return !replaces_wiped && !forgot_join && !is_reverted; }
   bool is_initial() const noexcept { return !joins && !forgot_join; }
   std::string name() const { return "node " + std::to_string(node); }
 };
@@ -54,6 +55,7 @@ struct caller {
 /// One member of a group, from a start to the next stop.
 struct member_run : caller {
   network::endpoint* endpoint = nullptr;
+  network::endpoint* client_port = nullptr;
   chain_machine::observer on_apply;
   std::unique_ptr<running_service> service;  ///< null once it has ended
   bool has_failed = false;
@@ -69,6 +71,7 @@ struct node_slot {
   disk_record* disk = nullptr;  ///< null: the node does not exist yet
   member_run* run = nullptr;    ///< the latest
   bool may_be_removed = false;
+  std::uint32_t protocol = protocol_version;  ///< of its program, from the next start on
 
   bool is_up() const noexcept { return run != nullptr && run->is_up(); }
 };
@@ -79,6 +82,9 @@ struct group_facts {
   world& sim;
   std::size_t initial_members = 0;  ///< 0 after a recovery
   bool waits_for_all = false;
+  /// Of the programs that are installed from now on.
+  std::uint32_t protocol = protocol_version;
+  bool had_older_programs = false;
   std::deque<disk_record> disks;
   std::deque<member_run> runs;
   std::array<node_slot, max_hosts> slots;

@@ -44,6 +44,7 @@ class simulated_group : public group_facts {
         number_(lost.number_),
         earlier_disks_(lost.earlier_disks_ + lost.disks.size()),
         calls_(lost.calls_) {
+    had_older_programs = lost.had_older_programs;
     calls_->recovered(*this, recovery);
   }
   simulated_group(simulated_group const&) = delete;
@@ -61,6 +62,9 @@ class simulated_group : public group_facts {
   call_oracle& calls() { return *calls_; }
   std::string address_of(std::size_t id) const { return "h:" + std::to_string(100 * number_ + id); }
 
+  std::string client_address_of(std::size_t id) const {
+    return "h:" + std::to_string(100 * number_ + 10 + id);
+  }
   /// Configures a node with an empty disk.
   node_slot& install(std::size_t id, std::vector<std::size_t> const& peers, bool joins) {
     service_options& options = slots[id].options;
@@ -71,6 +75,7 @@ class simulated_group : public group_facts {
           (options.peers.empty() ? "" : ",") + std::to_string(peer) + "=" + address_of(peer);
     }
     options.joins = joins;
+    slots[id].protocol = protocol;
     options.bootstrap = waits_for_all ? bootstrap_policy::all : bootstrap_policy::majority;
     options.election_timeout = milliseconds(300);
     options.snapshot_entries = sim.one_in(3) ? 1000 : 5 + sim.below(30);
@@ -139,7 +144,7 @@ class simulated_group : public group_facts {
   bool is_retired() const { return is_retired_; }
 
   void call(std::size_t id, delivery how, bool is_ordered) {
-    if (!slots[id].is_up()) return;
+    if (!slots[id].is_up() || (how == call_oracle::sets_limit && had_older_programs)) return;
     member_run& run = *slots[id].run;
     instant const until = hosts_[id].now() + sim.up_to(milliseconds(sim.one_in(8) ? 2000 : 400));
     auto const command = calls_->submit(run, *run.service, how, is_ordered, until);
@@ -200,6 +205,9 @@ class simulated_group : public group_facts {
     setup.options.open_log = [&disk](log_opening const&, std::string&) {
       return any_log{disk.store};
     };
+    setup.clients = client_address_of(disk.node);
+    setup.protocol = slots[disk.node].protocol;
+    setup.on_session = [this](log_index session) { calls_->session_opened(session); };
     setup.on_failure = [this, &run](std::string const& why, failure_kind kind) {
       trace(run.disk->node, "stopped: " + why);
       run.has_failed = true;
@@ -219,6 +227,7 @@ class simulated_group : public group_facts {
       (void)store.sync();
     }
     run.endpoint->kill(how != ending::power_failure);
+    run.client_port->kill(how != ending::power_failure);
     run.service.reset();
     std::size_t const kept = sim.below(store.outstanding() + 1);
     if (kept < store.outstanding()) sim.count("seen: unsynced writes lost");

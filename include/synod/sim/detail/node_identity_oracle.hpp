@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Checks admission and fencing against the injected faults. It reads no claim and no note.
+// Checks admission and fencing against the injected faults. It reads no claim.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/compat/join_barrier.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/sim/detail/node_progress_oracle.hpp"
@@ -34,6 +35,13 @@ class identity_oracle final : public wire_tap {
       facts_.violate_consensus("bootstrap: two histories under `all`, beside an original disk");
   }
   void wrote_entries(disk_record& disk) {
+    if (disk.joins && disk.store->live().last() != log_index{} &&
+        !std::exchange(disk.has_joined, true)) {
+      disk.joined_older_programs = disk.store->note(adapters::detail::joined_at_note).has_value();
+      if (disk.joined_older_programs && !facts_.had_older_programs)
+        sim_.fail("admission: " + disk.name() + " joins without a generation");
+      if (disk.replaces_wiped) sim_.count("seen: a wiped node joins as a new member");
+    }
     if (receiver_ == &disk && incoming_history_ != 0) adopt(disk, incoming_history_);
   }
 
@@ -68,6 +76,8 @@ class identity_oracle final : public wire_tap {
       disk.is_removed = true;
       return sim_.count("seen: stopped by its removal");
     }
+    if (kind == failure_kind::internal && facts_.slots[disk.node].protocol < history_version)
+      return sim_.count("seen: an older program cannot read its cluster's log");
     if ((kind != failure_kind::data && kind != failure_kind::option) || !may_be_fenced(disk))
       return facts_.violate_consensus("innocence: " + disk.name() + " stops: " + why);
     disk.is_fenced_for_good = kind == failure_kind::data && !disk.store->is_full;
@@ -119,9 +129,14 @@ class identity_oracle final : public wire_tap {
   }
   void check_admission(member_run& host, member_run const& guest) {
     disk_record const& disk = *guest.disk;
-    if (!disk.joins && !host.disk->joins) note_contact(disk, *host.disk);
+    if (has_cluster(disk) && has_cluster(*host.disk)) note_contact(disk, *host.disk);
+    if (!has_cluster(*host.disk)) return;
     disk_record const* const before = std::exchange(host.disk->admitted[disk.node], &disk);
-    if (before != nullptr && before != &disk && !facts_.slots[disk.node].may_be_removed)
+    // The log may give the ID to a joining node, as a new member.
+    bool const may_change = before != nullptr && (before->joins || disk.joins) &&
+                            facts_.slots[host.disk->node].protocol >= history_version;
+    if (before != nullptr && before != &disk && !facts_.slots[disk.node].may_be_removed &&
+        !may_change)
       sim_.fail("admission: " + host.disk->name() + " admits a second disk of " + disk.name());
     if (is_witness(guest, host))
       sim_.fail("fencing: " + host.disk->name() + " lost state, yet connects to its witness");
@@ -143,7 +158,8 @@ class identity_oracle final : public wire_tap {
     }
     bool const counts = acknowledges || sent.type == type::vote || sent.type == type::vote_reply ||
                         sent.type == type::confirm_reply;
-    bool const has_forgotten = from.is_reverted || (from.replaces_wiped && from.joins);
+    bool const has_forgotten =
+        from.is_reverted || (from.replaces_wiped && from.joins && from.joined_older_programs);
     if (counts && has_forgotten) note_unwitnessed_loss();
   }
   void note_contact(disk_record const& a, disk_record const& b) {
@@ -158,6 +174,10 @@ class identity_oracle final : public wire_tap {
     if (differ(std::exchange(disk.history, history), history))
       facts_.violate_consensus("identity: two histories mix on " + disk.name());
   }
+  /// A joining node belongs to a cluster once that has assigned its ID or replicated to it.
+  static bool has_cluster(disk_record const& disk) {
+    return !disk.joins || disk.has_joined || disk.store->note(members_note);
+  }
   static bool differ(std::uint64_t a, std::uint64_t b) { return a != 0 && b != 0 && a != b; }
   static bool is_witness(member_run const& who, member_run const& of) {
     return std::find(of.witnesses.begin(), of.witnesses.end(), &who) != of.witnesses.end();
@@ -168,7 +188,7 @@ class identity_oracle final : public wire_tap {
   }
   /// A stray that nobody has admitted cannot be part of a history, and may stop only itself.
   bool may_be_fenced(disk_record const& disk) const {
-    if (disk.is_reverted) return true;
+    if (disk.is_reverted || (disk.replaces_wiped && !disk.joins)) return true;
     return disk.cluster_id == 0 && (disk.is_stray() || facts_.has_admitted_stray);
   }
   bool has_original_disk() const {

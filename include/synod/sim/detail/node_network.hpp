@@ -117,7 +117,9 @@ class network {
     void transmit() {
       instant due = world_.now() + world_.up_to(owner_.net_.latency_);
       if (!in_flight_.empty()) due = std::max(due, in_flight_.back().due);
-      if (world_.now() < path().slow_until) due = due + duration{out_.size() * path().ns_per_byte};
+      // What is still queued when a slow period ends drains at the usual speed.
+      if (due < path().slow_until)
+        due = std::min(due + duration{out_.size() * path().ns_per_byte}, path().slow_until);
       if (in_flight_.empty()) world_.at(due, [this] { deliver(); });
       in_flight_.push_back({due, stamp_, std::exchange(out_, {})});
       frames_ = 0;

@@ -25,7 +25,8 @@ class group_operator {
     group_.switches_to_never = sim_.one_in(6);
     sim_.count(group_.waits_for_all ? "bootstrap: all" : "bootstrap: majority");
     if (group_.switches_to_never) sim_.count("bootstrap: never, after the first start");
-    group_.varies_arguments = sim_.one_in(2);
+    if (sim_.one_in(6)) schedule_upgrade();
+    group_.varies_arguments = !group_.had_older_programs && sim_.one_in(2);
     group_.has_large_states = group_.varies_arguments && sim_.one_in(40);
     if (group_.varies_arguments) sim_.count("bootstrap: differing initial states");
     late_ = sim_.one_in(3) ? any_node() : 0;
@@ -80,7 +81,7 @@ class group_operator {
       if (old == nullptr || !old->is_removed || !old->is_innocent()) continue;
       record(id, "change: a removed ID joins again");
       group_.stop(id, ending::killed);
-      group_.install(id, all_nodes(), true).disk->reuses_id = true;
+      group_.install(id, all_nodes(), true);
       group_.start(id);
       reused.push_back(id);
       if (group_.slots[id].is_up())
@@ -110,7 +111,7 @@ class group_operator {
 
   void restart_with_other_arguments() {
     std::size_t const id = any_node();
-    if (group_.slots[id].disk == nullptr) return;
+    if (group_.slots[id].disk == nullptr || group_.had_older_programs) return;
     record(id, "fault: restart with another initial state");
     group_.stop(id, static_cast<ending>(sim_.below(3)));
     group_.change_arguments(id);
@@ -159,6 +160,25 @@ class group_operator {
     std::iota(ids.begin(), ids.end(), first_id_);
     if (recovered_ != 0) ids.insert(ids.begin(), recovered_);
     return ids;
+  }
+  /// All nodes begin with the previous protocol, and get the current one before the faults end.
+  void schedule_upgrade() {
+    group_.protocol = history_version - 1;
+    group_.had_older_programs = true;
+    duration const span = sim_.up_to(duration{(healed_ - sim_.now()).ns / 10 * 9});
+    sim_.after(span, [this] { group_.protocol = protocol_version; });
+    for (std::size_t id = 1; id < max_hosts; ++id) {
+      sim_.after(sim_.up_to(span), [this, id] { upgrade(id); });
+      sim_.after(span, [this, id] { upgrade(id); });
+    }
+  }
+  void upgrade(std::size_t id) {
+    node_slot& slot = group_.slots[id];
+    if (slot.disk == nullptr || slot.protocol == protocol_version || group_.is_retired()) return;
+    record(id, "change: upgrade");
+    group_.stop(id, static_cast<ending>(sim_.below(3)));
+    slot.protocol = protocol_version;
+    start_soon(id);
   }
   bool may_remove(std::size_t id) const {
     return !group_.slots[id].may_be_removed && removals_ + 1 < group_.initial_members;

@@ -24,11 +24,17 @@ class simulated_process final : public simulated_driver {
     run.service = factory(node_, setup);
   }
 
+  network& net() noexcept { return net_; }
+
  private:
   std::shared_ptr<adapters::detail::peer_network> make_network(
       adapters::peer_options const& options, adapters::detail::link_events& events) override {
-    starting_->endpoint = &net_.attach(*starting_, *tap_, options, events);
-    return {std::shared_ptr<void>{}, starting_->endpoint};
+    // A member opens its peer port first.
+    network::endpoint& made =
+        starting_->endpoint == nullptr
+            ? *(starting_->endpoint = &net_.attach(*starting_, *tap_, options, events))
+            : *(starting_->client_port = &net_.attach(starting_->disk->node, options, events));
+    return {std::shared_ptr<void>{}, &made};
   }
 
   network& net_;

@@ -31,8 +31,6 @@ struct service_view {
   chain_state state;
 };
 
-using answer_sink = std::function<void(answer const&)>;
-
 /// Destroying it without `stop` is a crash.
 class running_service {
  public:
@@ -40,8 +38,6 @@ class running_service {
 
   virtual void add(outstanding_call const& call, std::span<std::byte const> bytes) = 0;
   virtual void amend_nodes(adapters::node_list const& added, node_id removed) = 0;
-  /// From a remote client. Without entries, it is a query.
-  virtual void request(payload entries, answer_sink respond) = 0;
   /// False if the previous backup is still waiting for the leader.
   virtual bool begin_backup(duration timeout) = 0;
   /// The file; empty until this node has applied all that was acknowledged at `begin_backup`.
@@ -59,6 +55,9 @@ struct service_setup {
   chain_machine initial;
   std::uint64_t keep_entries = 0;
   std::function<void(std::string const&, failure_kind)> on_failure;
+  std::string clients = {};                        ///< the address of its client port
+  std::uint32_t protocol = protocol_version;       ///< the newest that the node's program knows
+  std::function<void(log_index)> on_session = {};  ///< that a remote client has opened
 };
 
 /// Throws `service_error`.

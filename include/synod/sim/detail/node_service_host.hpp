@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -16,13 +17,16 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/backup_source.hpp"
+#include "synod/node/detail/compat/client_table.hpp"
 #include "synod/node/detail/replica_group.hpp"
 #include "synod/sim/detail/node_service.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
 template <class Core>
-class simulated_service final : public running_service, private adapters::detail::group_observer {
+class simulated_service final : public running_service,
+                                private adapters::detail::group_observer,
+                                private adapters::detail::query_holder {
  public:
   simulated_service(adapters::detail::cluster_node& host, service_setup setup)
       : host_(host),
@@ -34,6 +38,12 @@ class simulated_service final : public running_service, private adapters::detail
     std::string unused;
     group_.open(setup_.options.open_log({}, unused));
     group_.start(std::move(initial));
+    clients_.emplace(
+        host, adapters::detail::client_limits(), *this, setup_.options.cluster,
+        adapters::client_calls{}, setup_.options.max_clients,
+        [](std::string const&, std::string const&) {}, static_cast<query_holder*>(this));
+    (void)clients_->network().listen(adapters::detail::read_address("clients", setup_.clients));
+    clients_->network().start_accepting();
     alarm_.set({});
   }
 
@@ -49,13 +59,17 @@ class simulated_service final : public running_service, private adapters::detail
         machine::session_amend_nodes{std::as_bytes(std::span{list}), group_.state().nodes()});
     turn();
   }
-  void request(payload entries, answer_sink respond) override {
-    ticket const id{first_remote_ticket + remote_.size()};
-    remote_.push_back(std::move(respond));
-    entries.entries != 0 ? group_.propose_for_client(id, entries)
-                         : group_.member().timed_query(id, entries.bytes);
-    turn();
+  // --- for the `client_table` ---
+  void propose(ticket id, payload entries) {
+    std::uint32_t offset = 0;
+    for (payload_reader each{entries}; !each.done(); ++offset) {
+      if (adapters::detail::has_verb(each.next(), machine::session_verb::open))
+        opening_.emplace(id, offset);
+    }
+    group_.propose_for_client(id, entries, adapters::detail::is_legacy_ticket(id));
   }
+  void query(ticket id, std::span<std::byte const> request) { group_.member().query(id, request); }
+
   bool begin_backup(duration timeout) override {
     if (barrier_.is_pending()) return false;
     barrier_.start(calls_, backup_order, host_.now() + timeout, group_.member().metrics(0));
@@ -83,6 +97,7 @@ class simulated_service final : public running_service, private adapters::detail
   }
   void stop() override {
     is_stopped_ = true;
+    clients_->stop();
     group_.member().end();
     calls_.end();
     group_.member().close();
@@ -101,7 +116,6 @@ class simulated_service final : public running_service, private adapters::detail
   std::string unready() const override { return group_.unready(); }
 
  private:
-  static constexpr std::uint64_t first_remote_ticket = std::uint64_t{1} << 62;
   static constexpr std::uint64_t backup_order = 2;
 
   service_tuning small_tuning() const {
@@ -110,6 +124,7 @@ class simulated_service final : public running_service, private adapters::detail
     auto const extra = static_cast<std::uint32_t>(setup_.initial.state().origin % 4);
     tuning.limits = {
         .max_sessions = 256 + extra, .max_outstanding = 4 + extra, .max_reply_bytes = 128 + extra};
+    tuning.limits.known_protocol = setup_.protocol;
     tuning.sessions = {.window = 4, .max_sessions = 2, .seed = host_.driver().random_bits()};
     tuning.max_call_bytes = 1024;
     tuning.heartbeat = {setup_.options.election_timeout.ns / 3};
@@ -119,9 +134,15 @@ class simulated_service final : public running_service, private adapters::detail
   }
 
   void on_answer(ticket id, answer const& what) noexcept override {
-    if (id.value < first_remote_ticket) return calls_.on_answer(id, what);
-    remote_[static_cast<std::size_t>(id.value - first_remote_ticket)](what);
+    if (!adapters::detail::is_client_ticket(id)) return calls_.on_answer(id, what);
+    if (opening_.erase({id, what.offset}) != 0 && what.what == outcome::response) {
+      auto const said = machine::read_response(what.response);
+      if (said && said->status == machine::session_status::ok) setup_.on_session(said->session);
+    }
+    clients_->on_answer(id, what);
   }
+  void cancel_query(ticket id) noexcept override { group_.member().cancel_query(id); }
+  void read_barrier(ticket id) noexcept override { group_.member().read_barrier(id); }
   void on_activity() noexcept override { turn(); }
   void on_failure(std::string const& why, failure_kind kind) override {
     setup_.on_failure(why, kind);
@@ -133,10 +154,11 @@ class simulated_service final : public running_service, private adapters::detail
   adapters::detail::cluster_node& host_;
   service_setup setup_;
   service_tuning tuning_;
-  std::vector<answer_sink> remote_;
+  std::set<std::pair<ticket, std::uint32_t>> opening_;  // entries that open a session
   adapters::detail::backup_barrier barrier_;
   outstanding_calls calls_;
   adapters::detail::replica_group<chain_machine, Core> group_;
+  std::optional<adapters::detail::client_table<simulated_service>> clients_;
   adapters::detail::cluster_node::alarm alarm_{host_, [this] { turn(); }};
   bool is_stopped_ = false;
 };

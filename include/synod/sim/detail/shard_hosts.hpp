@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -24,12 +25,14 @@
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
 struct shard_hosts_setup {
-  sharded_options options;    ///< without `id`, `peers` and `clients`
-  std::uint64_t machine = 0;  ///< its `machine_signature`
+  sharded_options options;  ///< without `id`, `peers` and `clients`
+  machine_program machine;
   state_factory make_state;
   std::size_t nodes = 3;
   std::size_t zones = 0;
   duration latency = milliseconds(1);
+  /// Called before the process makes its node.
+  std::function<void(shard_process&, sharded_options const&)> on_start = {};
 };
 
 /// A node's host is its ID. Clients run on the hosts after `max_node_id`.
@@ -51,7 +54,7 @@ class shard_hosts {
   /// Throws `service_error`.
   shard_hosts(blocking_world& in, shard_hosts_setup setup)
       : world_(in), setup_(std::move(setup)), net_(in, setup_.latency, peer_ports) {
-    for (std::size_t id = 1; id <= setup_.nodes; ++id) create(id, zone_of(id));
+    for (std::size_t id = 1; id <= setup_.nodes; ++id) create(nodes_, id, zone_of(id));
     for (auto& [id, each] : nodes_) {
       each.options.peers = peers();
       if (!start(id)) throw *each.failure;
@@ -62,7 +65,10 @@ class shard_hosts {
   ~shard_hosts() { kill_all(); }
 
   std::map<std::size_t, slot> const& nodes() const noexcept { return nodes_; }
-  slot const& at(std::size_t id) const { return nodes_.at(id); }
+  /// Nodes that were started without `joins`. No other node or client lists them.
+  std::map<std::size_t, slot> const& strays() const noexcept { return strays_; }
+  slot const& at(std::size_t id) const { return (strays_.contains(id) ? strays_ : nodes_).at(id); }
+  slot& at(std::size_t id) { return (strays_.contains(id) ? strays_ : nodes_).at(id); }
   node_sim::network& net() noexcept { return net_; }
   std::uint32_t shards() const noexcept { return setup_.options.shards; }
   /// As an attribute. Nodes take the zones in turn.
@@ -72,10 +78,11 @@ class shard_hosts {
 
   /// If this returns false, the slot has a `failure`.
   bool start(std::size_t id, duration clock_offset = {}) {
-    slot& one = nodes_.at(id);
+    slot& one = at(id);
     if (one.process != nullptr) kill(id, true);
     shard_process& process = processes_.emplace_back(world_, net_, id, clock_offset);
     one.process = &process;
+    if (setup_.on_start) setup_.on_start(process, one.options);
     process.node =
         make_shard_node({process.alarms(), process, *one.disk, setup_.machine, setup_.make_state,
                          [&one](service_error const& why) { one.failure = why; }},
@@ -85,16 +92,24 @@ class shard_hosts {
   }
   /// Throws `service_error`, and then leaves the ID unused.
   std::string const& start_joining(std::size_t id, std::string const& attributes) {
-    slot& one = create(id, attributes);
+    slot& one = create(nodes_, id, attributes);
     one.options.peers = peers();
     one.options.joins = true;
     if (start(id)) return one.entry;
     kill(id, true);
     throw *nodes_.extract(id).mapped().failure;
   }
+  /// Configures nodes that take themselves and `known` for the initial nodes. Does not start them.
+  void add_strays(std::vector<std::size_t> const& ids, std::vector<std::size_t> const& known) {
+    std::string listed;
+    for (std::size_t const id : known) listed.append(at(id).entry).append(",");
+    for (std::size_t const id : ids) listed.append(create(strays_, id, "").entry).append(",");
+    listed.pop_back();
+    for (std::size_t const id : ids) at(id).options.peers = listed;
+  }
   /// Loses some of the unsynced writes.
   void kill(std::size_t id, bool notifies_peers) {
-    slot& one = nodes_.at(id);
+    slot& one = at(id);
     if (!one.process->is_alive()) return;
     one.process->kill(notifies_peers);
     one.disk->crash(world_.bits());
@@ -113,7 +128,7 @@ class shard_hosts {
         .max_calls = setup_.options.max_calls,
         .events = events_of("client " + std::to_string(clients_))};
     process.client =
-        std::make_unique<remote_client>(process.alarms(), process, options, setup_.machine);
+        std::make_unique<shard_client>(process.alarms(), process, options, setup_.machine);
     if (auto const failure = process.client->start()) throw *failure;
     return process;
   }
@@ -147,9 +162,9 @@ class shard_hosts {
   static constexpr std::size_t peer_ports = 10'000;
   static constexpr std::size_t client_ports = 2 * peer_ports;
 
-  slot& create(std::size_t id, std::string const& attributes) {
+  slot& create(std::map<std::size_t, slot>& among, std::size_t id, std::string const& attributes) {
     std::string const name = std::to_string(id);
-    slot& one = nodes_[id];
+    slot& one = among[id];
     one.entry = name + "=127.0.0.1:" + std::to_string(peer_ports + id) + attributes;
     one.options = setup_.options;
     one.options.id = id;
@@ -177,6 +192,7 @@ class shard_hosts {
   shard_hosts_setup setup_;
   node_sim::network net_;
   std::map<std::size_t, slot> nodes_;
+  std::map<std::size_t, slot> strays_;
   std::deque<shard_process> processes_;  // dead ones too, since events refer to them
   std::size_t clients_ = 0;
 };

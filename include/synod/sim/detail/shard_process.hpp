@@ -12,7 +12,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/service/detail/scheduler.hpp"
-#include "synod/shard/detail/remote_client.hpp"
+#include "synod/shard/detail/shard_client.hpp"
 #include "synod/shard/detail/shard_node.hpp"
 #include "synod/sim/detail/node_network.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
@@ -69,6 +69,12 @@ class shard_process final : public node_sim::simulated_driver, public scheduler 
   bool is_alive() const noexcept { return is_alive_; }
   shard_calls& calls() { return node ? node->calls() : client->calls(); }
 
+  /// Shows `tap` the frames between nodes. Call it for all nodes or none, before `node` is made.
+  void watch(node_sim::member_run& run, node_sim::wire_tap& tap) noexcept {
+    run_ = &run;
+    tap_ = &tap;
+  }
+
   /// Nothing more is sent. A client stays usable, and ends its calls; a node is destroyed.
   void kill(bool notifies_peers) {
     if (!std::exchange(is_alive_, false)) return;
@@ -85,7 +91,9 @@ class shard_process final : public node_sim::simulated_driver, public scheduler 
  private:
   std::shared_ptr<adapters::detail::peer_network> make_network(
       adapters::peer_options const& options, adapters::detail::link_events& events) override {
-    endpoints_.push_back(&net_.attach(host_, options, events));
+    bool const is_tapped = tap_ != nullptr && endpoints_.empty();  // the client port comes second
+    endpoints_.push_back(is_tapped ? &net_.attach(*run_, *tap_, options, events)
+                                   : &net_.attach(host_, options, events));
     return {std::shared_ptr<void>{}, endpoints_.back()};
   }
   void on_earlier_timer() override { alarm_.set(now()); }
@@ -103,13 +111,15 @@ class shard_process final : public node_sim::simulated_driver, public scheduler 
   blocking_world& world_;
   node_sim::network& net_;
   std::size_t host_;
+  node_sim::member_run* run_ = nullptr;
+  node_sim::wire_tap* tap_ = nullptr;
   std::vector<node_sim::network::endpoint*> endpoints_;
   adapters::detail::cluster_node::alarm alarm_{node_, [this] { on_alarm(); }};
   bool is_alive_ = true;
 
  public:
   std::unique_ptr<shard_node> node;
-  std::unique_ptr<remote_client> client;
+  std::unique_ptr<shard_client> client;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -49,6 +49,10 @@ class peer_link {
   std::string address;              ///< of the other side
   std::uint16_t port = 0;
   std::vector<std::byte> hello_extension;  ///< the bytes after the other side's hello
+  node_id established;               ///< under which `peer_links` keeps it; 0 during the handshake
+  std::shared_ptr<void> attachment;  ///< the protocol's own state; released when the link ends
+  bool is_to_blame = false;          ///< at `on_end`: it ended by what the other side said
+  bool has_reserved_descriptor = false;  ///< one that is kept for the log and the peers
 
   /// Queues a frame, whose values and tail are copied. False where it finds no room: `share` is the
   /// part of the queue that it may fill, in halves.

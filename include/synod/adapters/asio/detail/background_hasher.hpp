@@ -21,6 +21,7 @@
 #include "synod/adapters/detail/posix.hpp"
 #include "synod/adapters/detail/resource_usage.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/snapshot_worker.hpp"
 #include "synod/node/detail/state_hasher.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
 
@@ -38,6 +39,7 @@ class background_hasher final : public state_hasher<State> {
     resident_when_small_ = bytes <= small_bytes ? resident_bytes() : std::nullopt;
   }
   void begin(State const& state) noexcept override {
+    auto const began = std::chrono::steady_clock::now();
     instant const start = thread_cpu_clock();
     is_outdated_ = false;
     resident_ = resident_bytes();
@@ -51,6 +53,8 @@ class background_hasher final : public state_hasher<State> {
       result_ = hashed_state{};
     }
     loop_cost_ = thread_cpu_clock() - start;
+    std::chrono::nanoseconds const stall = std::chrono::steady_clock::now() - began;
+    loop_stall_ = duration{static_cast<std::uint64_t>(stall.count())};
   }
   std::optional<hashed_state> take() noexcept override {
     if (!worker_.is_idle()) {
@@ -66,6 +70,7 @@ class background_hasher final : public state_hasher<State> {
     bool const was_small = done.digest && done.bytes <= small_bytes && done.cost <= small_cost;
     if (!is_outdated_) resident_when_small_ = was_small ? resident_ : std::nullopt;
     if (has_forked) done.cost.ns += fork_cost_factor * loop_cost_.ns;
+    if (done.cost < loop_stall_) done.cost = loop_stall_;  // a `save` may block without using CPU
     return done;
   }
   /// Ends the thread or the child, and waits for it.
@@ -97,10 +102,8 @@ class background_hasher final : public state_hasher<State> {
     }
   }
   void begin_in_background(State const& state) {
-    if constexpr (freezable<State>) {
-      if (synod::detail::can_freeze(state)) return begin_thread(state.freeze());
-    }
-    begin_child(state);
+    if (!has_frozen_view(state)) return begin_child(state);
+    with_frozen_view(state, [this](auto view) { this->begin_thread(std::move(view)); });
   }
 
   template <class View>
@@ -139,6 +142,7 @@ class background_hasher final : public state_hasher<State> {
   std::optional<std::uint64_t> resident_when_small_;
   bool is_outdated_ = false;  // the state was replaced during the current hash
   duration loop_cost_;
+  duration loop_stall_;
   background_worker worker_;  // its thread owns `result_` while it runs
   std::atomic<bool> is_cancelled_{false};
   int socket_ = -1;

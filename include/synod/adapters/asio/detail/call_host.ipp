@@ -15,10 +15,7 @@ SYNOD_INLINE void call_host::change_nodes(std::string const& list, std::source_l
   if (auto const wrong = parse_peers(list, nodes)) throw service_error("nodes: " + *wrong);
   if (list.size() > machine::max_node_list_bytes)
     throw service_error("nodes: more than 1024 bytes");
-  {
-    std::lock_guard const lock(mutex_);
-    if (is_closed_) throw service_error(has_stopped);
-  }
+  if (router_.is_closed()) throw service_error(has_stopped);
   auto const taken = std::make_shared<std::promise<char const*>>();
   auto answer = taken->get_future();
   detail::post_to(loop_, [weak = weak_from_this(), nodes, taken] {
@@ -28,48 +25,33 @@ SYNOD_INLINE void call_host::change_nodes(std::string const& list, std::source_l
     self->when_settled_.push_back(taken);
     self->turn();
   });
-  auto const longest = std::chrono::nanoseconds(limits_.timeout.ns);
+  auto const longest = std::chrono::nanoseconds(router_.limits().timeout.ns);
   if (answer.wait_for(longest) != std::future_status::ready) {
     throw service_error("nodes: no leader has accepted the list yet; it may still take effect");
   }
   if (char const* const why_not = answer.get()) throw service_error(why_not);
 }
 
-SYNOD_INLINE void call_host::wake() {
-  if (is_woken_.exchange(true)) return;
-  detail::post_to(loop_, [weak = weak_from_this()] {
-    if (auto const self = weak.lock()) self->turn();
-  });
-}
+SYNOD_INLINE void call_host::wake() { router_.wake(); }
 
 SYNOD_INLINE std::string call_host::failure() const {
-  std::lock_guard const lock(mutex_);
+  std::lock_guard const lock(failure_mutex_);
   return failure_ ? failure_->what() : "";
 }
 
 SYNOD_INLINE void call_host::add(ticket id, delivery how, std::uint64_t order, instant until,
                                  std::span<std::byte const> bytes) {
-  call_status const refused =
-      is_stopped_ ? call_status::not_running : why_refused(bytes.size(), waiting_);
-  if (refused != call_status::done) {
-    has_replied_ = true;
-    return caller_->on_reply(id, refused, {});
-  }
-  ++waiting_;
-  waiting_bytes_ += bytes.size();
-  calls_.add({.how = how,
-              .until = until,
-              .order = order,
-              .bytes = bytes.size(),
-              .handler = this,
-              .id = id},
-             bytes);
+  outstanding_call call{
+      .how = how, .until = until, .order = order, .bytes = bytes.size(), .handler = this, .id = id};
+  call_status const verdict = router_.admit(call);
+  if (!is_stopped_ && verdict == call_status::done) return calls_.add(call, bytes);
+  on_reply(call, is_stopped_ ? call_status::not_running : verdict, {});
 }
 
 SYNOD_INLINE void call_host::turn() noexcept {
   SYNOD_EXPECTS(!is_in_caller_, "turn: called by `on_turn`");
   if (is_stopped_) return;
-  if (is_woken_ && is_woken_.exchange(false)) take_submitted();
+  if (router_.is_woken()) take_submitted();
   for (int round = 0; round == 0 || has_replied_; ++round) {
     if (round == max_rounds) {  // the loop has more to do
       wake();
@@ -95,10 +77,7 @@ SYNOD_INLINE void call_host::stop() {
   SYNOD_EXPECTS(!is_in_caller_, "service: stopped by `on_turn`; post that to the loop");
   if (is_stopped_) return;
   is_stopped_ = true;
-  {
-    std::lock_guard const lock(mutex_);
-    is_closed_ = true;
-  }
+  router_.close();
   timer_.cancel();
   take_submitted();
   end();
@@ -106,7 +85,7 @@ SYNOD_INLINE void call_host::stop() {
   tell_settled(has_stopped);
   if (caller_ != nullptr) caller_->on_end(failure_ ? &*failure_ : nullptr);
   scheduler_->stop();
-  tell();
+  while (router_.is_delivering() || !calls_.finished().empty()) tell();
   close();
 }
 
@@ -115,9 +94,14 @@ SYNOD_INLINE call_host::call_host(boost::asio::io_context& loop,
                                   call_limits const& chosen,
                                   std::function<void(std::string_view)> events)
     : loop_(loop),
-      calls_(session_timeout, resolution_of(chosen.timeout), chosen.sessions),
+      calls_(session_timeout, detail::call_router::leeway_of(chosen.timeout), chosen.sessions),
       types_(types),
-      limits_(chosen),
+      router_(chosen, false,
+              [this] {
+                detail::post_to(loop_, [weak = weak_from_this()] {
+                  if (auto const self = weak.lock()) self->turn();
+                });
+              }),
       events_(std::move(events)),
       timer_(loop),
       scheduler_(std::make_shared<detail::loop_scheduler>(loop)) {}
@@ -131,7 +115,7 @@ SYNOD_INLINE void call_host::say(std::string_view event) const {
 SYNOD_INLINE void call_host::fail(std::string const& why, failure_kind kind) {
   say("stopped: " + why);
   {
-    std::lock_guard const lock(mutex_);
+    std::lock_guard const lock(failure_mutex_);
     failure_.emplace(why, kind);
   }
   detail::post_to(loop_, [weak = weak_from_this()] {
@@ -139,37 +123,18 @@ SYNOD_INLINE void call_host::fail(std::string const& why, failure_kind kind) {
   });
 }
 
-SYNOD_INLINE call_status call_host::why_refused(std::size_t bytes, std::size_t others,
-                                                std::size_t scale) const noexcept {
-  if (others / scale >= limits_.max_calls || waiting_bytes_ / scale > limits_.max_waiting_bytes)
-    return call_status::overloaded;
-  return bytes > limits_.max_call_bytes ? call_status::too_large : call_status::done;
-}
-
 SYNOD_INLINE void call_host::take_submitted() {
-  std::vector<std::uint64_t> cancelled;
-  {
-    std::lock_guard const lock(mutex_);
-    std::swap(submitted_, taken_);
-    std::swap(cancelled_, cancelled);
-  }
-  if (taken_.empty() && cancelled.empty()) return;
-  instant const taken_at = now();
-  for (; !taken_.empty(); taken_.pop()) {
-    submitted next = taken_.front();
-    next.what.until = taken_at + next.timeout;
-    next.what.leeway = resolution_of(next.timeout);
-    if (next.refused == call_status::done) {
-      calls_.add(next.what, taken_.front_bytes());
-    } else {
-      calls_.finished().push({}, next.what, next.refused);
-    }
-  }
-  if (!cancelled.empty()) calls_.cancel(cancelled);
+  router_.take_inbox(
+      now(),
+      [this](outstanding_call const& call, call_status verdict, std::span<std::byte const> bytes) {
+        verdict == call_status::done ? calls_.add(call, bytes)
+                                     : calls_.finished().push({}, call, verdict);
+      },
+      [this](std::span<std::uint64_t const> scopes) { calls_.cancel(scopes); });
 }
 
 SYNOD_INLINE void call_host::tell_later() {
-  if (is_telling_ || (told_.empty() && calls_.finished().empty())) return;
+  if (is_telling_ || (!router_.is_delivering() && calls_.finished().empty())) return;
   is_telling_ = true;
   detail::post_to(loop_, [weak = weak_from_this()] {
     auto const self = weak.lock();
@@ -187,20 +152,15 @@ SYNOD_INLINE void call_host::tell_later() {
 }
 
 SYNOD_INLINE void call_host::tell() {
-  while (true) {
-    if (told_.empty()) std::swap(told_, calls_.finished());
-    if (told_.empty()) return;
-    finished_call const one = told_.front();
-    std::span<std::byte const> const answer = told_.front_bytes();
-    told_.pop();  // its bytes stay where they are, until they are read below
-    --waiting_;
-    waiting_bytes_ -= one.what.bytes;
-    if (one.status == call_status::done) {
-      one.what.type->tell(one.what.listener, answer);
-    } else {
-      one.what.listener.tell(one.status);
-    }
-  }
+  router_.deliver(calls_.finished(),
+                  [this](finished_call const& one, std::span<std::byte const> response) {
+                    router_.release(one.what);
+                    if (one.status == call_status::done) {
+                      one.what.type->tell(one.what.listener, response);
+                    } else {
+                      one.what.listener.tell(one.status);
+                    }
+                  });
 }
 
 SYNOD_INLINE void call_host::arm(std::optional<instant> due) {

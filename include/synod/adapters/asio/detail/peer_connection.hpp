@@ -53,9 +53,8 @@ class peer_connection final : public peer_link,
     tcp::endpoint const remote = socket_.remote_endpoint(ignored);
     address = remote.address().to_string();
     port = remote.port();
+    has_reserved_descriptor = is_reserved_descriptor(socket_.native_handle());
   }
-
-  bool is_to_blame = false;  ///< at `on_end`: it ended by what the other side said
 
   /// At `on_end`: because TLS would not go on with it.
   bool is_refused_by_tls() const noexcept override { return !refused_.empty(); }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Dials one node, again and again with pauses in between, until it is told to stop.
+// Dials one node: looks its name up, and connects.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -18,7 +18,6 @@
 #include "synod/adapters/asio/detail/sockets.hpp"
 #include "synod/adapters/asio/detail/tcp_connector.hpp"
 #include "synod/base/chrono.hpp"
-#include "synod/node/redial_pause.hpp"
 #include "synod/wire/peer_address.hpp"
 #include "synod/wire/peer_options.hpp"
 
@@ -35,16 +34,9 @@ class peer_dialer {
   peer_dialer(boost::asio::io_context& loop, peer_location to, peer_options const& chosen)
       : to_(std::move(to)),
         longest_dial_(chosen.hello_timeout),
-        pause_(chosen.least_pause, chosen.longest_pause, mix64(chosen.seed + to_.node.value)),
         lookup_(loop),
         connector_(loop),
         timer_(loop) {}
-
-  redial_pause& pause() noexcept { return pause_; }
-
-  void dial_later(std::shared_ptr<Owner> const& owner) {
-    wait(pause_.next(), [this, owner] { dial(owner); });
-  }
 
   /// The next dial goes there; not while one is under way.
   void redirect(peer_address const& at) { to_.at = at; }
@@ -123,7 +115,6 @@ class peer_dialer {
 
   peer_location to_;
   duration longest_dial_;
-  redial_pause pause_;
   name_lookup lookup_;
   tcp_connector connector_;
   std::vector<tcp::endpoint> reached_;  // addresses that accepted a connection, the latest last

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Runs a `remote_client` on an Asio loop.
+// Runs a `shard_client` on an Asio loop.
 #pragma once
 
 #include <cstdint>
@@ -8,14 +8,14 @@
 #include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/adapters/asio/detail/sharded_host.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/shard/detail/remote_client.hpp"
+#include "synod/shard/detail/shard_client.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
 class sharded_client_host final : public sharded_host {
  public:
   sharded_client_host(boost::asio::io_context& loop, client_options const& options,
-                      std::uint64_t machine)
+                      sharding::machine_program const& machine)
       : sharded_host(loop, options.events),
         tls_(detail::open(options.tls, false, event_sink())),
         runner_(std::make_shared<node_runner>(loop)),
@@ -35,13 +35,13 @@ class sharded_client_host final : public sharded_host {
 
   std::shared_ptr<encryption> tls_;
   std::shared_ptr<node_runner> runner_;
-  sharding::remote_client client_;
+  sharding::shard_client client_;
 };
 
 template <class Host>
 std::shared_ptr<call_host> start_sharded_client(boost::asio::io_context& loop,
                                                 client_options const& options,
-                                                std::uint64_t machine) {
+                                                sharding::machine_program const& machine) {
   return std::make_shared<Host>(loop, options, machine);
 }
 

@@ -13,6 +13,7 @@
 #include "synod/adapters/asio/call_host.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/shard/detail/group_state.hpp"
+#include "synod/shard/detail/machine_program.hpp"
 #include "synod/shard/detail/shard_calls.hpp"
 #include "synod/shard/metrics.hpp"
 #include "synod/shard/options.hpp"
@@ -59,10 +60,10 @@ class sharded_client_host;
 /// Both throw `service_error`. They are templates so that one translation unit can compile them.
 template <class Host>
 std::shared_ptr<call_host> start_sharded_node(boost::asio::io_context&, sharded_options const&,
-                                              std::uint64_t machine,
+                                              sharding::machine_program const& machine,
                                               sharding::state_factory const&);
 template <class Host>
 std::shared_ptr<call_host> start_sharded_client(boost::asio::io_context&, client_options const&,
-                                                std::uint64_t machine);
+                                                sharding::machine_program const& machine);
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -4,8 +4,6 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <sys/resource.h>
-
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <boost/asio/thread_pool.hpp>
@@ -19,6 +17,8 @@
 #include <string>
 #include <utility>
 
+#include "synod/adapters/asio/detail/background_hasher.hpp"
+#include "synod/adapters/asio/detail/background_snapshots.hpp"
 #include "synod/adapters/asio/detail/background_worker.hpp"
 #include "synod/adapters/asio/detail/blocked_signals.hpp"
 #include "synod/adapters/asio/detail/forked_child.hpp"
@@ -33,18 +33,6 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-/// Makes a `tcp_network` accept the certificates of clients.
-class client_port_encryption final : public encryption {
- public:
-  explicit client_port_encryption(encryption* tls) : tls_(tls) {}
-  std::unique_ptr<encrypted_stream> begin(link_side) override {
-    return begin_stream(tls_, link_side::from_client);
-  }
-
- private:
-  encryption* tls_;
-};
-
 class sharded_node_host final : public sharded_node_base {
  public:
   sharded_node_host(boost::asio::io_context& loop, sharded_options const& options)
@@ -57,13 +45,12 @@ class sharded_node_host final : public sharded_node_base {
     options_.events = event_sink();
   }
 
-  void start(std::uint64_t machine, sharding::state_factory const& make_state) {
+  void start(sharding::machine_program const& machine, sharding::state_factory const& make_state) {
     sharding::node_addresses const at = sharding::check_options(options_);
     // A wrong `id` usually shows here, before the directory records it.
     if (auto const why = peer_acceptor{loop_}.listen(at.listen))
       refuse(at.listen_option, *why, failure_kind::address);
     if (!options_.status.empty()) listen_for_status();
-    if (at.clients) reserve_descriptors();
     open_storage();
     node_ = sharding::make_shard_node<sharding::running_node>(
         {.node = runner_->node(),
@@ -72,9 +59,7 @@ class sharded_node_host final : public sharded_node_base {
          .machine = machine,
          .make_state = make_state,
          .on_failure = [this](service_error const& why) { fail(why.what(), why.kind); },
-         .background = {
-             [this](task work, task then) { run_in_background(std::move(work), std::move(then)); },
-             [this] { return fork(); }},
+         .background = workers(),
          .tls = {tls_.get(), &client_tls_}},
         options_);
     if (auto const failed = node_->start()) throw service_error(*failed);
@@ -116,6 +101,16 @@ class sharded_node_host final : public sharded_node_base {
     storage_ = std::move(opened).value();
   }
 
+  sharding::shard_workers workers() {
+    using sharding::group_sessions;
+    return {{[this](task work, task then) { run_in_background(std::move(work), std::move(then)); },
+             [this] { return fork(); }},
+            [] { return std::make_unique<background_hasher<sharding::group_machine>>(); },
+            [this](snapshot_target<group_sessions>& target, group_sessions like) {
+              return std::make_unique<background_snapshots<group_sessions>>(loop_, target,
+                                                                            std::move(like));
+            }};
+  }
   void run_in_background(task work, task then) {
     if (!worker_) {
       blocked_signals const inherited;
@@ -133,17 +128,6 @@ class sharded_node_host final : public sharded_node_base {
     return forked_child::start(loop_, [this](std::shared_ptr<background_worker> killed) {
       if (node_) run_in_background([last = std::move(killed)] {}, [] {});
     });
-  }
-
-  /// Clients must not take the descriptors that the log and the peers need.
-  void reserve_descriptors() {
-    ::rlimit limit{};
-    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
-    ::rlim_t const available = limit.rlim_cur - std::min<::rlim_t>(limit.rlim_cur / 2, 2048);
-    if (available >= options_.max_clients) return;
-    options_.max_clients = static_cast<std::uint32_t>(available);
-    say("max_clients is lowered to " + std::to_string(available) +
-        " by the limit of open files (ulimit -n)");
   }
 
   void listen_for_status() {
@@ -251,7 +235,7 @@ class sharded_node_host final : public sharded_node_base {
   std::unique_ptr<sharding::group_storage> storage_;
   std::unique_ptr<sharding::shard_node> node_;
   std::shared_ptr<sharding::shard_calls> router_;
-  std::unique_ptr<boost::asio::thread_pool> worker_;  // started by the first large snapshot
+  std::unique_ptr<boost::asio::thread_pool> worker_;  // started by the first backup
 
   std::mutex metrics_mutex_;
   std::condition_variable metrics_changed_;
@@ -262,7 +246,8 @@ class sharded_node_host final : public sharded_node_base {
 
 template <class Host>
 std::shared_ptr<call_host> start_sharded_node(boost::asio::io_context& loop,
-                                              sharded_options const& options, std::uint64_t machine,
+                                              sharded_options const& options,
+                                              sharding::machine_program const& machine,
                                               sharding::state_factory const& make_state) {
   auto host = std::make_shared<Host>(loop, options);
   host->start(machine, make_state);

@@ -21,6 +21,18 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
+/// Makes a `tcp_network` accept the certificates of clients.
+class client_port_encryption final : public encryption {
+ public:
+  explicit client_port_encryption(encryption* tls) : tls_(tls) {}
+  std::unique_ptr<encrypted_stream> begin(link_side) override {
+    return begin_stream(tls_, link_side::from_client);
+  }
+
+ private:
+  encryption* tls_;
+};
+
 class tcp_network final : public peer_network, public std::enable_shared_from_this<tcp_network> {
  public:
   tcp_network(boost::asio::io_context& loop, peer_options const& options, link_events& events)

@@ -11,20 +11,24 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/random.hpp"
-#include "synod/node/detail/catch_up_watch.hpp"
-#include "synod/node/detail/state_check_formats.hpp"
+#include "synod/node/detail/hosted_group.hpp"
 #include "synod/replica/replica.hpp"
 #include "synod/shard/detail/group_core.hpp"
 #include "synod/shard/detail/group_machine.hpp"
 #include "synod/shard/detail/group_messages.hpp"
+#include "synod/shard/detail/shard_workers.hpp"
+#include "synod/shard/detail/version_proposer.hpp"
+#include "synod/wire/peer_frames.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
@@ -37,75 +41,63 @@ class group_owner {
   virtual bool has_older_peers() const = 0;
   virtual void send(group_message const&) = 0;
   virtual void on_answer(ticket, answer const&) noexcept = 0;
-  /// The replica has just applied a marker of the state check. It may still be starting.
-  virtual void on_marker(group_id, log_index, std::uint64_t token, group_sessions const&) = 0;
+  /// A background worker has changed the replica.
+  virtual void on_progress(group_id) = 0;
+  virtual instant now() const = 0;
+  virtual std::unique_ptr<adapters::detail::state_hasher<group_machine>> make_hasher() = 0;
+  virtual std::unique_ptr<adapters::detail::snapshot_worker> make_worker(
+      group_id, adapters::detail::snapshot_target<group_sessions>&) = 0;
 
  protected:
   ~group_owner() = default;
 };
 
-class hosted_group {
-  struct sender {
-    hosted_group* group;
-    void send(node_id to, raft::message const& body, payload attached) const noexcept {
-      group->send(to, body, attached);
-    }
-  };
-  struct events {
-    hosted_group* group;
-    void on_answer(ticket id, answer const& what) const noexcept {
-      group->owner_.on_answer(id, what);
-    }
-    void applied(log_index index, byte_view command, group_sessions const& state) const noexcept {
-      if (!command.empty()) group->on_applied(index, command, state);
-    }
-    bool has_older_peers() const { return group->owner_.has_older_peers(); }
-    void restored(log_index, group_sessions const&) const noexcept { group->check.is_due = true; }
-  };
-
+class shard_replica final
+    : public adapters::detail::hosted_group<shard_replica, group_core, group_sessions> {
  public:
-  using replica_type = synod::replica<group_core, sender, group_sessions, events>;
+  shard_replica(group_id group, group_log& stored, group_owner& owner) noexcept
+      : hosted_group(group, stored), owner_(owner) {}
 
-  /// For the `group_checker`.
-  struct check_status {
-    bool is_due = false;              ///< the state may have changed since it was last hashed
-    ballot requested_in;              ///< the term whose leader was asked for a marker
-    std::optional<instant> deadline;  ///< of the state that was hashed
-  } check;
-
-  hosted_group(group_id group, group_log& stored, group_owner& owner) noexcept
-      : id_(group), log_(stored), owner_(owner) {}
-  hosted_group(hosted_group const&) = delete;
-  hosted_group& operator=(hosted_group const&) = delete;
+  // As last told to the node.
+  std::optional<log_index> known_applied;
+  ballot led_term;
+  std::optional<std::uint64_t> checked_era;
+  version_proposer versions;
 
   /// A preferred leader campaigns as soon as a quorum is connected, until it has seen a leader.
   error start(raft::options const& core, replica_options const& options, group_sessions initial,
               bool is_preferred, instant now) {
-    auto started = replica_type::start({core, &controls_}, log_, {this}, std::move(initial),
-                                       events_, now, options);
-    if (!started) return started.error();
-    replica_.emplace(std::move(started).value());
+    error const failed = start_replica({core, &clock_}, options, std::move(initial), now);
     is_preferred_ = is_preferred;
-    update_sleep(now);
-    return {};
+    if (failed.code == errc::ok) update_sleep(now);
+    return failed;
   }
 
-  group_id id() const noexcept { return id_; }
-  replica_type& replica() noexcept { return *replica_; }
-  replica_type const& replica() const noexcept { return *replica_; }
   group_state const& state() const noexcept { return replica_->machine().inner().state(); }
-  group_log& log() noexcept { return log_; }
   auto const& raft_state() const noexcept { return replica_->core().observe(); }
   membership const& members() const noexcept { return raft_state().in_force.who; }
   node_id self() const noexcept { return raft_state().options.self; }
-  bool leads() const noexcept { return replica_->core().leads(); }
-  bool is_asleep() const noexcept { return controls_.clock.is_paused(); }
+  bool is_asleep() const noexcept { return clock_.is_paused(); }
   bool has_applied_all() const noexcept {
     return replica_->applied() == raft_state().log.last_index();
   }
   std::uint64_t log_bytes() const noexcept {
-    return log_.base().index < log_.last() ? log_.bytes_of(next(log_.base().index), log_.last())
-                                           : 0;
+    log_index const base = log().base().index;
+    return base < log().last() ? log().bytes_of(next(base), log().last()) : 0;
+  }
+  /// The shared log is in memory, so a follower that is catching up holds it.
+  log_index needed_by_none() const noexcept {
+    log_index upto = replica_->applied();
+    for (std::size_t place = 0; leads() && place < raft_state().member_count(); ++place) {
+      progress const& peer = raft_state().peers[place];
+      if (peer.has_replied) upto = std::min(upto, peer.match_index);
+    }
+    return upto;
+  }
+  /// Whether it accepts queries as a follower.
+  bool serves_reads() const noexcept {
+    return replica_->settings().follower_reads && raft_state().is_voter() &&
+           catch_up_.is_ready(*replica_);
   }
   bool sends_snapshot_to(node_id member) const noexcept {
     std::size_t const place = members().place_of(member);
@@ -114,11 +106,7 @@ class hosted_group {
   }
 
   bool reaches_majority() const {
-    int margin = 0;
-    for (group_member const& member : members().members) {
-      if (member.incoming) margin += is_up(member.node) ? 1 : -1;
-    }
-    return margin > 0;
+    return has_quorum(members(), [this](node_id member) { return is_up(member); });
   }
   /// Why this voter has not been able to serve since it started, or for longer than an election
   /// takes; empty if it has.
@@ -140,14 +128,18 @@ class hosted_group {
       is_quiesced_ = false;
       return update_sleep(now);
     }
+    if (message.signal == sleep_signal::forwarded) return receive_forwarded(message, now);
     raft::message const& body = message.body;
     if (outranks(message)) return;
     if (body.type == raft::message_type::pre_vote || body.type == raft::message_type::vote) {
       end_restart_lease(now);
       ask_for_heartbeat();
     }
+    // A leader never resends what was acknowledged, but its successor does.
+    if (SYNOD_MUTANT(leader_trusts_lost_entries, shows_lost_entries(message), false))
+      replica_->transfer_leadership({}, now);
     replica_->receive(message.from, body, message.attached, now);
-    catch_up_.received(*replica_, body, controls_.clock.read(now));
+    catch_up_.received(*replica_, body, clock_.read(now));
     if (!is_reply(body.type) && (leads() || raft_state().leader == message.from)) {
       is_quiesced_ = message.signal == sleep_signal::sleep && body.term == raft_state().term &&
                      body.position.index == raft_state().commit;
@@ -162,10 +154,7 @@ class hosted_group {
     for (group_member const& member : members().members) {
       if (node_of(member.node) != node) continue;
       is_member = true;
-      check.requested_in = {};  // the request may have been lost
-      if (is_up(member.node)) continue;
-      controls_.lost = member.node;
-      replica_->poll(now);
+      if (!is_up(member.node)) replica_->disconnected(member.node, now);
     }
     if (is_member) update_sleep(now);
     return is_member;
@@ -195,10 +184,11 @@ class hosted_group {
     replica_->propose({entry, 1}, now);
   }
 
-  /// Call it at the end of each turn in which the replica was used.
-  void end_turn(instant now, std::uint64_t spare_disk) {
-    catch_up_.set_spare_disk(spare_disk);
-    catch_up_.turn(*replica_, controls_.clock.read(now));
+  // --- for `hosted_group` and its host ---
+
+  void settle(instant now, std::uint64_t spare_disk) {
+    hosted_group::settle(clock_.read(now), spare_disk);
+    replica_->set_follower_reads(id() != metadata_group && !has_older_peers());
     if (catch_up_.is_ready(*replica_)) {
       unready_from_.reset();
     } else if (!unready_from_) {
@@ -207,35 +197,90 @@ class hosted_group {
     update_sleep(now);
   }
 
- private:
-  bool is_up(node_id member) const { return owner_.is_up(node_of(member)); }
-
-  void on_applied(log_index index, byte_view command, group_sessions const& state) noexcept {
-    auto const verb = static_cast<machine::session_verb>(command.front());
-    if (verb == machine::session_verb::request || verb == machine::session_verb::era) {
-      check.is_due = true;
-    } else if (verb == machine::session_verb::advance) {
-      if (check.deadline && *check.deadline <= state.now()) check.is_due = true;
-    } else if (auto const token = adapters::detail::marker_token(command)) {
-      check.requested_in = {};
-      owner_.on_marker(id_, index, *token, state);
-    }
+  std::optional<instant> next_deadline() const noexcept {
+    return SYNOD_MUTANT(sleep_stops_replicated_time, true, !is_asleep()) ? replica_->next_deadline()
+                                                                         : std::nullopt;
   }
-
-  void send(node_id to, raft::message const& body, payload attached) {
-    if (!is_up(to)) return;
+  static constexpr bool keeps_log_in_memory = true;
+  static node_id node_of(node_id member) noexcept { return sharding::node_of(member); }
+  /// The backup of a full shard is above the quota.
+  bool has_quota() const noexcept { return id() != metadata_group && !state().is_restoring(); }
+  bool has_replica_on(node_id node) const noexcept {
+    return std::ranges::any_of(members().members,
+                               [&](group_member const& one) { return node_of(one.node) == node; });
+  }
+  bool transmit(node_id to, raft::message const& body, payload attached) noexcept {
+    if (!is_up(to)) return false;
     bool const is_heartbeat = body.type == raft::message_type::append && body.count == 0;
     if (!is_reply(body.type) && !is_announcing_sleep_) is_quiesced_ = false;
     auto const signal =
         is_announcing_sleep_ && is_heartbeat ? sleep_signal::sleep : sleep_signal::none;
-    owner_.send({id_, self(), to, signal, body, attached});
+    owner_.send({id(), self(), to, signal, body, attached});
+    return true;
+  }
+  bool transmit(node_id to, forwarded_request const& what, byte_view bytes) noexcept {
+    // A peer that has sent a request knows them, even if this node has not seen the upgrade yet.
+    bool const is_request =
+        what.type != forwarded_type::answer && what.type != forwarded_type::commit_index;
+    if (!is_up(to) || (is_request && has_older_peers())) return false;
+    std::vector<std::byte> all(open_size(what));
+    byte_writer out{all.data()};
+    put_open(out, what);
+    all.insert(all.end(), bytes.begin(), bytes.end());
+    owner_.send({id(), self(), to, sleep_signal::forwarded, {}, {all, 0}});
+    return true;
+  }
+  void on_answer(ticket request, answer const& what) noexcept { owner_.on_answer(request, what); }
+  bool has_older_peers() const { return owner_.has_older_peers(); }
+  instant now() const { return owner_.now(); }
+  void on_progress() { owner_.on_progress(id()); }
+  auto make_hasher() { return owner_.make_hasher(); }
+  auto make_worker(adapters::detail::snapshot_target<group_sessions>& target) {
+    return owner_.make_worker(id(), target);
+  }
+  bool knows_state_check() const noexcept {
+    return replica_->machine().protocol() >= history_version;
+  }
+  bool has_peers() const noexcept {
+    return std::ranges::any_of(members().members, [this](group_member const& one) {
+      return one.node != self() && is_up(one.node);
+    });
+  }
+  std::vector<node_id> peers() const {
+    std::vector<node_id> all;
+    for (group_member const& one : members().members) {
+      if (one.node != self()) all.push_back(one.node);
+    }
+    return all;
+  }
+  bool send_check(node_id to, byte_view bytes) {
+    if (is_up(to)) owner_.send({id(), self(), to, sleep_signal::state_check, {}, {bytes, 0}});
+    return true;
   }
 
+ private:
+  bool is_up(node_id member) const { return owner_.is_up(node_of(member)); }
+  /// After a revert that no mark has revealed. A link keeps the order of a follower's replies.
+  bool shows_lost_entries(group_message const& reply) const noexcept {
+    if (reply.body.type != raft::message_type::append_reply || reply.body.yes || !leads() ||
+        reply.body.term != raft_state().term)
+      return false;
+    std::size_t const place = members().place_of(reply.from);
+    return place < raft_state().member_count() && reply.body.number != 0 &&
+           reply.body.number <= raft_state().peers[place].match_index.value;
+  }
+  void receive_forwarded(group_message const& message, instant now) {
+    auto const in = adapters::read_forwarded(message.attached.bytes);
+    if (!in) return;
+    if (leads()) is_quiesced_ = false;
+    update_sleep(now);
+    replica_->receive(message.from, in->what, in->bytes, now);
+  }
   /// A sleeping follower restarts its election timer, and its leader must show that it still leads.
   void ask_for_heartbeat() {
     if (!is_quiesced_ || leads() || !raft_state().leader) return;
     is_quiesced_ = false;
-    owner_.send({id_, self(), *raft_state().leader, sleep_signal::wake, {}, {}});
+    owner_.send({id(), self(), *raft_state().leader, sleep_signal::wake, {}, {}});
   }
 
   void update_sleep(instant now) {
@@ -244,9 +289,9 @@ class hosted_group {
     if (s.leader) is_preferred_ = false;
     bool const sleeps = s.leader ? is_quiesced_ : !could_win();
     if (is_preferred_ && is_asleep() && !sleeps && s.deadline) {
-      controls_.clock.skip(*s.deadline - controls_.clock.read(now), now);
+      clock_.skip(*s.deadline - clock_.read(now), now);
     }
-    controls_.clock.set_paused(sleeps, now);
+    clock_.set_paused(sleeps, now);
   }
 
   /// Whether a leader's heartbeats would achieve nothing.
@@ -260,7 +305,7 @@ class hosted_group {
       if (place == s.own_place() || !is_up(members().members[place].node)) continue;
       if (!s.peers[place].has_replied || s.peers[place].match_index != last) return false;
     }
-    if (!s.all_vote && raft::next_configuration(s, controls_.clock.read(now))) return false;
+    if (!s.all_vote && raft::next_configuration(s, clock_.read(now))) return false;
     return !replica_->core().is_cut_off([this](node_id member) { return is_up(member); });
   }
 
@@ -271,8 +316,8 @@ class hosted_group {
     auto const& s = raft_state();
     if (!s.has_restarted || !s.deadline) return;
     duration const left = (*s.deadline + s.options.election_timeout) -
-                          (controls_.clock.read(now) + s.randomized_election_timeout);
-    controls_.clock.skip(left, now);
+                          (clock_.read(now) + s.randomized_election_timeout);
+    clock_.skip(left, now);
   }
 
   /// When many groups fail over at once, a turn outlasts the delay that separates the followers'
@@ -282,16 +327,11 @@ class hosted_group {
     return rival.body.type == raft::message_type::pre_vote && s.role == raft::role::pre_candidate &&
            s.quick_elections != 0 && rival.body.term == next(s.term) &&
            rival.body.position == s.log.last() && !is_asleep() &&
-           mix64(mix64(id_) ^ self().value) > mix64(mix64(id_) ^ rival.from.value);
+           mix64(mix64(id()) ^ self().value) > mix64(mix64(id()) ^ rival.from.value);
   }
 
-  group_id id_;
-  group_log& log_;
   group_owner& owner_;
-  events events_{this};
-  core_controls controls_;
-  std::optional<replica_type> replica_;
-  adapters::detail::catch_up_watch catch_up_;
+  pausable_clock clock_;
   std::optional<instant> unready_from_ = instant{};
   instant awake_until_;
   instant repeat_history_at_;  // a proposal may be dropped

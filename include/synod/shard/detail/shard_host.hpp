@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// All Raft replicas of a node. A turn costs time only for the groups that something happened to,
-// sends their messages in batches, and flushes the storage once.
+// The `group_host` of a sharded node, with what only shards need: it creates and deletes replicas,
+// sends their messages in batches, and flushes the shared log once in each turn.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -19,39 +19,45 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/cluster_node.hpp"
-#include "synod/node/detail/disk_watch.hpp"
-#include "synod/shard/detail/group_checker.hpp"
-#include "synod/shard/detail/group_compactor.hpp"
 #include "synod/shard/detail/group_reports.hpp"
-#include "synod/shard/detail/group_space.hpp"
 #include "synod/shard/detail/group_storage.hpp"
-#include "synod/shard/detail/group_timers.hpp"
 #include "synod/shard/detail/host_port.hpp"
+#include "synod/shard/detail/node_records.hpp"
+#include "synod/shard/detail/node_views.hpp"
+#include "synod/shard/detail/shard_map.hpp"
 #include "synod/shard/detail/snapshot_transfers.hpp"
 #include "synod/shard/options.hpp"
 #include "synod/wire/byte_buffer.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
-class group_host final : public hosted_groups, group_checker::owner, group_compactor::owner {
+class shard_host final : public hosted_groups, group_owner, adapters::detail::host_environment {
   using cluster_node = adapters::detail::cluster_node;
+  using space_report = adapters::detail::space_report;
 
  public:
   /// The references outlive the host.
-  group_host(cluster_node& node, group_storage& storage, sharded_options const& options,
-             host_port& port, background_workers const& workers)
+  shard_host(cluster_node& node, group_storage& storage, sharded_options const& options,
+             host_port& port, shard_workers const& workers)
       : node_(node),
         storage_(storage),
         options_(options),
         port_(port),
         workers_(workers),
-        compactor_(*this, options.max_log_bytes, workers_),
+        host_(node.driver(), *this,
+              {{options.id},
+               heartbeat(),
+               options.election_timeout,
+               options.state_check_percent,
+               options.quota_bytes,
+               options.disk_reserve_bytes,
+               options.max_log_bytes,
+               2}),  // the shared log takes twice the size of its entries
         transfers_(options.max_snapshot_transfers) {}
 
   /// Starts the stored replicas. Until then, all messages are dropped.
   void start(std::uint32_t shards, std::function<bool(group_id)> const& is_preferred) {
     slots_.resize(std::size_t{shards} + 1);
-    if (options_.quota_bytes != 0) port_.publish(space_.own_report());
     for (group_id const id : storage_.groups()) {
       if (index_of(id) >= slots_.size())
         return fail(id, failure_kind::data, "stored, but not in the map");
@@ -78,8 +84,9 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
       if (message.signal == sleep_signal::state_check) {
         if (!is_stopped_ && find(message.group) != nullptr &&
             at(message.group).self() == message.to)
-          checker_.receive(at(message.group), message.from, message.attached.bytes, now);
-      } else if (slot* const group = recipient_of(message)) {
+          host_.check.receive(at(message.group), node_of(message.from), message.attached.bytes,
+                              now);
+      } else if (shard_replica* const group = recipient_of(message)) {
         touch(*group).receive(message, now);
       }
     });
@@ -95,34 +102,38 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
   }
 
   void on_space(node_id peer, space_report const& theirs) {
-    space_.receive(peer, theirs);
+    host_.space.receive(peer, theirs);
     request_turn();
   }
-  bool is_disk_full(node_id node) const { return space_.is_disk_full(node); }
+  bool is_disk_full(node_id node) const { return host_.space.is_disk_full(node); }
 
   /// `host_port::has_older_peers` has become false.
   void on_upgraded() {
-    for (auto const& group : slots_) {
-      if (group && group->leads()) touch(*group);
-    }
+    host_.groups.for_each([this](shard_replica& group) { touch(group); });
   }
 
   void propose(group_id id, ticket request, payload entries) {
     instant const now = node_.now();
-    slot* const group = wake(id, now);
-    if (group == nullptr) return on_answer(request, refused(refusal::not_leader));
-    entries = space_.admit(*group, request, entries,
-                           [&](answer const& what) { port_.on_answer(request, what); });
+    shard_replica* const group = wake(id, now);
+    if (group == nullptr || !group->leads()) return redirect(group, request);
+    entries = host_.space.admit(
+        *group, request, entries,
+        [&](byte_view command) { return group->state().allowed_when_full(command); },
+        [&](answer const& what) { port_.on_answer(request, what); });
     if (entries.entries != 0) group->replica().propose(request, entries, now);
   }
-  void query(group_id id, ticket request, byte_view bytes) {
+  void query(group_id id, ticket request, byte_view bytes, bool as_follower = false) {
     instant const now = node_.now();
-    if (slot* const group = wake(id, now))
-      return group->replica().query_until_cancelled(request, bytes, now);
-    on_answer(request, refused(refusal::not_leader));
+    shard_replica* const group = wake(id, now);
+    if (group == nullptr || !(group->leads() || as_follower)) return redirect(group, request);
+    follower_reads_ += group->leads() ? 0 : 1;
+    group->replica().query_until_cancelled(request, bytes, now);
+  }
+  bool serves_reads(group_id id) const {
+    return !is_stopped_ && find(id) != nullptr && at(id).serves_reads();
   }
   void cancel_query(group_id id, ticket request) {
-    if (slot* const group = find(id)) group->replica().cancel_query(request);
+    if (shard_replica* const group = find(id)) group->replica().cancel_query(request);
   }
 
   std::vector<group_id> groups() const override {
@@ -149,20 +160,18 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
   }
   std::optional<refusal> change_members(group_id id,
                                         std::span<membership_change const> changes) override {
-    slot* const group = wake(id, node_.now());
+    shard_replica* const group = wake(id, node_.now());
     if (group == nullptr) return refusal::stopped;
     return group->replica().change_members(changes, node_.now());
   }
   void transfer_leadership(group_id id, node_id member) override {
-    if (slot* const group = wake(id, node_.now()))
+    if (shard_replica* const group = wake(id, node_.now()))
       group->replica().transfer_leadership(member, node_.now());
   }
   void remove(group_id id) override {
     if (is_stopped_ || find(id) == nullptr) return;
     at(id).replica().abandon();
-    compactor_.forget(at(id));
-    space_.forget(id);
-    checker_.forget(id);
+    host_.remove(at(id));
     transfers_.retain(id, [](node_id) { return false; });
     slots_[index_of(id)].reset();
     storage_.erase(id);
@@ -176,17 +185,14 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
     return leader ? std::optional{node_of(*leader)} : std::nullopt;
   }
 
-  hosted_group* replica(group_id id) const override { return find(id); }
+  shard_replica* replica(group_id id) const { return find(id); }
   /// By this node's replica, whose members differ from the map during a move or after a recovery.
   bool has_quorum(group_id id) const { return find(id) != nullptr && at(id).reaches_majority(); }
   /// The causes that concern the whole node; empty if there is none.
-  std::string unready() const {
-    std::string const why = checker_.unready();
-    return why.empty() ? disk_.unready(node_.now()) : why;
-  }
+  std::string unready() const { return host_.unready(node_.now()); }
 
   void add_metrics(metrics_text& out) const {
-    std::vector<hosted_group const*> all;
+    std::vector<shard_replica const*> all;
     for (auto const& group : slots_) {
       if (group) all.push_back(group.get());
     }
@@ -197,52 +203,33 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
     out.add("groups_led", count([](auto* group) { return group->leads(); }));
     out.add("groups_asleep", count([](auto* group) { return group->is_asleep(); }));
     out.add("groups_leaderless", count([](auto* group) { return !group->raft_state().leader; }));
-    out.add("log_bytes", compactor_.log_bytes());
+    out.add("log_bytes", host_.compactor.log_bytes());
     out.add("snapshot_transfers", transfers_.active());
     out.add("snapshot_transfers_waiting", transfers_.waiting());
     out.add("group_messages_total", messages_);
     out.add("group_batches_total", batches_);
     out.add("group_send_overflows_total", overflows_);
-    space_.add_metrics(out);
-    checker_.add_metrics(out, all);
+    out.add("follower_reads_total", follower_reads_);
+    out.add_limits(host_.space.metrics());
+    out.add_checks(all, host_.check);
     out.add_shards(all);
-    out.add_each("shard_state_bytes", all,
-                 [this](auto const& one) { return space_.state_bytes(one.id()); });
+    out.add_each("shard_state_bytes", all, [](auto const& one) { return one.space.bytes(); });
   }
 
  private:
-  static constexpr instant never = group_timers::never;
+  static constexpr instant never = adapters::detail::group_timers::never;
   static constexpr std::size_t max_proposal_bytes = std::size_t{2} << 20;
 
-  struct slot : hosted_group {
-    using hosted_group::hosted_group;
-
-    instant timer = never;  // other entries for this group in `timers_` are stale
-    bool is_touched = false;
-    // As last told to the port.
-    std::optional<log_index> known_applied;
-    ballot led_term;
-    std::optional<std::uint64_t> checked_era;
-  };
-
-  /// The metadata group wraps around to 0.
-  static std::size_t index_of(group_id id) noexcept { return group_id{id + 1}; }
-  slot* find(group_id id) const noexcept {
-    return index_of(id) < slots_.size() ? slots_[index_of(id)].get() : nullptr;
+  static std::size_t index_of(group_id id) noexcept { return decltype(host_.groups)::index_of(id); }
+  shard_replica* find(group_id id) const noexcept { return host_.groups.find(id); }
+  shard_replica& at(group_id id) const noexcept { return host_.groups.at(id); }
+  shard_replica& touch(shard_replica& group) { return host_.groups.touch(group); }
+  void redirect(shard_replica const* group, ticket request) {
+    on_answer(request,
+              refused(refusal::not_leader, group != nullptr ? group->leader() : std::nullopt));
   }
-  slot& at(group_id id) const noexcept {
-    slot* const group = find(id);
-    SYNOD_EXPECTS(group != nullptr, "group_host: this node has no replica of the group");
-    return *group;
-  }
-  hosted_group& touch(group_id id) override { return touch(at(id)); }
-  slot& touch(slot& group) {
-    if (!std::exchange(group.is_touched, true)) touched_.push_back(group.id());
-    request_turn();
-    return group;
-  }
-  slot* wake(group_id id, instant now) {
-    slot* const group = is_stopped_ ? nullptr : find(id);
+  shard_replica* wake(group_id id, instant now) {
+    shard_replica* const group = is_stopped_ ? nullptr : find(id);
     if (group != nullptr) touch(*group).wake(options_.sleep_after, now);
     return group;
   }
@@ -258,16 +245,17 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
     chosen.max_apply_entries = 10'000;
     chosen.snapshot_entries = options_.snapshot_entries;
     chosen.keep_entries = std::min(chosen.keep_entries, chosen.snapshot_entries);
-    if (workers_.thread) chosen.snapshot_in_place_bytes = options_.snapshot_in_place_bytes;
+    if (workers_.snapshots) chosen.snapshot_in_place_bytes = options_.snapshot_in_place_bytes;
     return chosen;
   }
-  group_sessions initial_machine(group_id id) override {
+  group_sessions initial_machine(group_id id) {
     return {{port_.initial_state(id), responses_.room(group_machine::buffer_bytes)},
             options_.max_sessions};
   }
-  slot* open(group_id id, node_id self, bool is_preferred) {
-    if (std::string const why = checker_.open(id); !why.empty()) {
-      fail(failure_kind::data, why);
+  shard_replica* open(group_id id, node_id self, bool is_preferred) {
+    if (error const why = host_.check.open(id); why.code != errc::ok) {
+      auto const& guard = *host_.check.guard_of(id);
+      guard.is_fenced() ? on_diverged(id, guard) : fail(id, failure_kind::data, why.what);
       return nullptr;
     }
     raft::options const core{.self = self,
@@ -276,8 +264,8 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
                              .election_timeout = options_.election_timeout,
                              .heartbeat = heartbeat(),
                              .max_message_bytes = max_proposal_bytes};
-    auto group =
-        std::make_unique<slot>(id, storage_.open(id, self), static_cast<group_owner&>(*this));
+    auto group = std::make_unique<shard_replica>(id, storage_.open(id, self),
+                                                 static_cast<group_owner&>(*this));
     error const bad =
         group->start(core, replica_settings(), initial_machine(id), is_preferred, node_.now());
     if (bad.code != errc::ok) {
@@ -285,12 +273,13 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
       return nullptr;
     }
     slots_[index_of(id)] = std::move(group);
-    return &touch(at(id));
+    host_.add(*slots_[index_of(id)]);
+    return find(id);
   }
 
   /// A leader's message creates a replica of a higher generation than this disk has ever had.
   /// Generation 0 comes only from the bootstrap.
-  slot* recipient_of(group_message const& message) {
+  shard_replica* recipient_of(group_message const& message) {
     group_id const id = message.group;
     if (is_stopped_ || index_of(id) >= slots_.size()) return nullptr;
     if (replica_of(id) == message.to) return find(id);
@@ -299,6 +288,7 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
     bool const is_from_leader = message.body.type == raft::message_type::append ||
                                 message.body.type == raft::message_type::snapshot;
     if (!is_from_leader || generation_of(message.to) <= generation_of(last)) return nullptr;
+    if (SYNOD_MUTANT(unclaimed_id_gets_replicas, !port_.owns_its_id(), false)) return nullptr;
     if (id != metadata_group && is_disk_full({options_.id})) return nullptr;
     remove(id);
     note("created a replica of", id);
@@ -308,13 +298,27 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
   bool is_up(node_id peer) const override { return peer.value == options_.id || port_.is_up(peer); }
   bool has_older_peers() const override { return port_.has_older_peers(); }
   void on_answer(ticket request, answer const& what) noexcept override {
-    space_.on_answer(request);
     port_.on_answer(request, what);
   }
-  void on_marker(group_id id, log_index index, std::uint64_t token,
-                 group_sessions const& state) override {
-    checker_.on_marker(id, index, token, state);
+  void on_progress(group_id id) override { touch(at(id)); }
+  instant now() const override { return node_.now(); }
+  std::unique_ptr<adapters::detail::state_hasher<group_machine>> make_hasher() override {
+    return workers_.hasher ? workers_.hasher()
+                           : std::make_unique<adapters::detail::state_hasher<group_machine>>();
   }
+  std::unique_ptr<adapters::detail::snapshot_worker> make_worker(
+      group_id id, adapters::detail::snapshot_target<group_sessions>& target) override {
+    return workers_.snapshots ? workers_.snapshots(target, initial_machine(id)) : nullptr;
+  }
+  std::string prefix_of(group_id id) const override { return group_label(id) + ": "; }
+  adapters::detail::verdict_store verdicts_of(group_id id) override {
+    return verdicts_in(storage_, id);
+  }
+  void on_diverged(group_id id, adapters::detail::divergence_guard const& guard) override {
+    fail(failure_kind::data, prefix_of(id) + guard.explanation());
+  }
+  std::optional<std::uint64_t> available_bytes() override { return storage_.available_bytes(); }
+  void publish(space_report const& own) override { port_.publish(own); }
   void send(group_message const& message) override {
     if (message.body.type != raft::message_type::snapshot || transfers_.admit(message))
       enqueue(message);
@@ -326,21 +330,17 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
     instant const now = node_.now();
     complete_writes(now);
     if (is_stopped_) return;
-    fire_timers(now);
-    compactor_.turn(now);
-    checker_.turn(now);
-    for (group_id const id : touched_) {
-      if (slot* const group = find(id); group != nullptr && !is_stopped_) settle(*group, now);
-    }
-    touched_.clear();
+    host_.fire_timers(now);
+    host_.begin_turn(now);
+    host_.end_turn(now, [&](shard_replica& group) { return !is_stopped_ && inspect(group, now); });
     if (is_stopped_) return;
     is_turn_due_ = false;
-    if (space_.turn(now)) port_.publish(space_.own_report());
+    storage_.set_spare_bytes(host_.space.slack());
     start_transfers();
     outbox_.flush(
         [this](node_id to, byte_view batch) { ++(port_.send(to, batch) ? batches_ : overflows_); });
     storage_.flush(now);
-    disk_.observe(storage_.awaited_write(), now);
+    host_.disk.observe(storage_.awaited_write(), now);
     notify();
     if (!is_stopped_) schedule(now);
   }
@@ -352,42 +352,31 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
       return fail(failure_kind::disk, std::string{bad.what} + ": " + storage_.failure_text());
     }
     for (group_id const id : progressed_) {
-      if (slot* const group = find(id)) touch(*group).replica().poll(now, false);
+      if (shard_replica* const group = find(id)) touch(*group).replica().poll(now, false);
     }
   }
 
-  void fire_timers(instant now) {
-    timers_.fire(now, [&](group_id id, instant due) {
-      slot* const group = find(id);
-      if (group == nullptr || group->timer != due) return;
-      group->timer = never;
-      touch(*group).on_timer(now);
-    });
-  }
-
-  void settle(slot& group, instant now) {
+  /// Whether the replica still runs.
+  bool inspect(shard_replica& group, instant now) {
     group_id const id = group.id();
-    group.is_touched = false;
     error const why = group.replica().stopped();
-    if (why.code == errc::removed) return remove(id);
-    if (why.code != errc::ok)
-      return fail(id, group.log().failure() ? failure_kind::disk : failure_kind::internal,
-                  why.what);
-    settle_history(group, now);
-    group.end_turn(now, space_.slack());
-    compactor_.update(group);
-    space_.update(group, now);
-    checker_.update(group, now);
-    transfers_.retain(id, [&](node_id to) { return group.sends_snapshot_to(to); });
-    if (SYNOD_MUTANT(sleep_stops_replicated_time, true, !group.is_asleep()))
-      timers_.set(id, group.timer, group.replica().next_deadline().value_or(never), now);
-    if (group.known_applied != group.replica().applied() || group.led_term != term_led_by(group))
-      changed_.push_back(id);
+    if (why.code == errc::removed) {
+      remove(id);
+    } else if (why.code != errc::ok) {
+      fail(id, group.log().failure() ? failure_kind::disk : failure_kind::internal, why.what);
+    } else {
+      settle_history(group, now);
+      transfers_.retain(id, [&](node_id to) { return group.sends_snapshot_to(to); });
+      if (group.known_applied != group.replica().applied() || group.led_term != term_led_by(group))
+        changed_.push_back(id);
+    }
+    return why.code == errc::ok;
   }
-  void settle_history(slot& group, instant now) {
+  void settle_history(shard_replica& group, instant now) {
     // No backup contains the metadata group, but its session IDs must not repeat either.
     if (group.id() == metadata_group) return group.advance_history(era_floor_, now);
     group.advance_history(0, now);
+    group.versions.advance(group, port_.wanted_version(), now);
     using history = group_sessions::history_access;
     group_sessions const& current = group.replica().machine();
     if (group.checked_era == current.era_floor() || !group.raft_state().leader ||
@@ -401,9 +390,9 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
     if (floor <= era_floor_) return;
     era_floor_ = floor;
     record_era(storage_, floor);
-    if (slot* const group = find(metadata_group)) touch(*group);
+    if (shard_replica* const group = find(metadata_group)) touch(*group);
   }
-  static ballot term_led_by(slot const& group) noexcept {
+  static ballot term_led_by(shard_replica const& group) noexcept {
     return group.leads() ? group.raft_state().term : ballot{};
   }
 
@@ -422,7 +411,7 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
 
   void notify() {
     for (group_id const id : changed_) {
-      slot* const group = find(id);
+      shard_replica* const group = find(id);
       if (group == nullptr || is_stopped_) continue;
       group->known_applied = group->replica().applied();
       note_era(group->replica().machine().era_floor());
@@ -437,9 +426,7 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
   }
 
   void schedule(instant now) {
-    instant due = std::min(
-        {storage_.next_completion().value_or(never), compactor_.next_turn(now).value_or(never),
-         space_.next_turn().value_or(never), checker_.next_turn().value_or(never), timers_.next()});
+    instant due = std::min(storage_.next_completion().value_or(never), host_.next_turn(now));
     if (storage_.failure().code != errc::ok) due = now;
     if (due != never) turn_.set(due);
   }
@@ -454,7 +441,7 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
   void fail(group_id id, failure_kind kind, char const* why) {
     fail(kind, std::string{"shard "}.append(shard_label(id)).append(": ").append(why));
   }
-  void fail(failure_kind kind, std::string const& why) override {
+  void fail(failure_kind kind, std::string const& why) {
     stop();
     port_.on_failure(kind, why);
   }
@@ -463,28 +450,22 @@ class group_host final : public hosted_groups, group_checker::owner, group_compa
   group_storage& storage_;
   sharded_options const& options_;
   host_port& port_;
-  background_workers workers_;
+  shard_workers workers_;
   bool is_stopped_ = false;
   bool is_turn_due_ = false;
   std::uint64_t era_floor_ = 0;      // the highest of any replica
   adapters::byte_buffer responses_;  // always empty: the groups share its room
-  std::vector<std::unique_ptr<slot>> slots_;
+  std::vector<std::unique_ptr<shard_replica>> slots_;
   std::vector<group_id> progressed_;
-  std::vector<group_id> touched_;
   std::vector<group_id> changed_;
-  group_timers timers_{heartbeat()};
-  group_compactor compactor_;
-  group_space space_{
-      options_, storage_, compactor_,
-      [this](adapters::report_level level, std::string_view line) { report(level, line); }};
-  group_checker checker_{*this, node_, storage_, options_, workers_};
-  adapters::detail::disk_watch disk_;
+  adapters::detail::group_host<shard_replica> host_;
   snapshot_transfers transfers_;
   group_outbox outbox_;
   event_digest events_;
   std::uint64_t messages_ = 0;
   std::uint64_t batches_ = 0;
   std::uint64_t overflows_ = 0;
+  std::uint64_t follower_reads_ = 0;
   cluster_node::alarm turn_{node_, [this] { turn(); }};
   cluster_node::alarm report_{
       node_, [this] { events_.flush([this](std::string const& line) { port_.report(line); }); }};

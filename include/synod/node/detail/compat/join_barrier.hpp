@@ -1,27 +1,53 @@
 // SPDX-License-Identifier: BSL-1.0
-// Stores what was committed when this node joined, before it stores any entry.
+// For a node that joins while the log has no `member_table`, that is, before protocol 9 is in
+// force. Earlier configurations may name its ID as a voter, but mean a previous holder of that ID.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <concepts>
+#include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/node/node_notes.hpp"
-#include "synod/raft/detail/join_position.hpp"
 #include "synod/raft/message.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-/// The core does not campaign below that position (raft/detail/join_position.hpp). It still votes,
-/// because the leader may promote it while the last entries are in flight, but only for a node
-/// that has reached that position.
+/// "INDEX TERM" in decimal: the leader's commit index and term when this node joined.
+inline constexpr std::string_view joined_at_note = "joined at";
+
+inline log_position parse_join_position(std::string_view text) noexcept {
+  log_position at;
+  std::uint64_t* number = &at.index.value;
+  for (char const digit : text) {
+    if (digit == ' ') {
+      number = &at.ballot.value;
+    } else {
+      *number = 10 * *number + static_cast<std::uint64_t>(digit - '0');
+    }
+  }
+  return at;
+}
+
+/// Stores what was committed when this node joined, before it stores any entry. The node does not
+/// campaign below that position. It still votes, because the leader may promote it while the last
+/// entries are in flight, but only for a node that has reached that position.
 class join_barrier {
  public:
   explicit join_barrier(any_log& log)
-      : log_(log), joined_at_(synod::detail::stored_join_position(log)) {}
+      : log_(log), joined_at_(parse_join_position(log.note(joined_at_note).value_or(""))) {}
+
+  /// Whether a log that ends at `last` lacks entries that were committed when this node joined.
+  bool is_ahead_of(log_position last) const noexcept {
+    // Only a forced recovery puts an entry of a later term below that index.
+    if (SYNOD_MUTANT(recovered_joiner_never_leads, last.ballot > joined_at_.ballot, false))
+      return false;
+    return SYNOD_MUTANT(older_joiners_lead_early, last.index < joined_at_.index, false);
+  }
 
   /// Whether the replica may handle this message. An empty node hears only leaders.
   template <class Message>
@@ -44,17 +70,18 @@ class join_barrier {
  private:
   /// Such a node may count this one as the previous holder of its ID, in an old configuration.
   bool is_obsolete_candidate(raft::message const& message) const {
-    if (SYNOD_MUTANT(joiners_elect_obsolete_nodes, message.type != raft::message_type::pre_vote,
-                     true))
+    if (SYNOD_MUTANT(older_joiners_elect_obsolete_nodes,
+                     message.type != raft::message_type::pre_vote, true))
       return false;
     bool const has_caught_up =
         joined_at_.index <= log_.base().index || log_.run_at(joined_at_.index);
-    return !has_caught_up && synod::detail::is_replaying_history(log_, message.position);
+    return !has_caught_up && is_ahead_of(message.position);
   }
+
   void record(log_position at) {
     joined_at_ = at;
     // A failure stops the node before it stores an entry.
-    (void)write_note(log_, synod::detail::joined_at_note,
+    (void)write_note(log_, joined_at_note,
                      std::to_string(at.index.value) + " " + std::to_string(at.ballot.value));
   }
 

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: BSL-1.0
+// Accepts remote clients, up to `max_clients` and the limit of open files.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/node/detail/peer_links.hpp"
+#include "synod/node/report_once.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// Names a client's connection. Above the IDs of a sharded service's nodes.
+using client_id = std::uint64_t;
+inline constexpr client_id first_client_id = std::uint64_t{1} << 32;
+
+/// One of the wire protocols for clients.
+class client_codec {
+ public:
+  /// Why this client is rejected; empty if it is not.
+  virtual result<std::optional<peer_refusal>> check_hello(peer_link&,
+                                                          std::span<std::byte const>) = 0;
+  virtual peer_refusal refusal_at_limit(std::string const& why) const = 0;
+  virtual std::string text_of(peer_refusal const& why) const { return to_text(why); }
+  /// Answers the hello of an admitted client.
+  virtual void welcome(peer_link&) = 0;
+  virtual std::optional<error> on_request(client_id, peer_link&, frame_kind,
+                                          std::span<std::byte const>) = 0;
+  virtual void on_disconnect(client_id) = 0;
+
+ protected:
+  ~client_codec() = default;
+};
+
+class client_port final : private link_protocol {
+ public:
+  using warning_sink = std::function<void(std::string const& who, std::string const& why)>;
+
+  /// `warn` is called at most once a minute for the same address and reason.
+  client_port(cluster_node& host, peer_options const& options, std::size_t max_clients,
+              client_codec& codec, warning_sink warn)
+      : host_(host),
+        max_clients_(max_clients),
+        codec_(codec),
+        warn_(std::move(warn)),
+        links_(host, options, *this) {}
+
+  peer_links& links() noexcept { return links_; }
+  peer_link* link_to(client_id client) const noexcept { return links_.link_to({client}); }
+  std::size_t size() const noexcept { return links_.connected(); }
+  std::uint64_t rejections() const noexcept { return rejections_; }
+
+ private:
+  /// A few stay until their hello, which follows the TLS handshake, so that they can be told.
+  static constexpr std::ptrdiff_t max_reserved_descriptors = 2;
+
+  std::size_t expected_handshakes() const override {
+    return max_clients_ - std::min(max_clients_, size());
+  }
+  void on_accepted(peer_link& link) override {
+    if (!link.has_reserved_descriptor) return;
+    ++rejections_;
+    report("new clients", std::string("local resource shortage: ") + no_descriptors);
+    auto const is_reserved = [](auto const& each) { return each->has_reserved_descriptor; };
+    if (std::ranges::count_if(links_.pending(), is_reserved) > max_reserved_descriptors)
+      links_.close(**std::ranges::find_if(links_.pending(), is_reserved));
+  }
+  std::optional<error> on_frame(peer_link& link, frame_kind kind,
+                                std::span<std::byte const> body) override {
+    if (link.established != node_id{})
+      return codec_.on_request(link.established.value, link, kind, body);
+    if (kind != frame_kind::hello) return error{errc::bad_input, "frame: unexpected kind", 0};
+    auto const wrong = codec_.check_hello(link, body);
+    if (!wrong) return wrong.error();
+    if (*wrong) {
+      report(link, codec_.text_of(**wrong));
+      peer_links::reject(link, **wrong);
+    } else if (link.has_reserved_descriptor) {
+      peer_links::reject(link, codec_.refusal_at_limit(no_descriptors));
+    } else if (size() >= max_clients_) {
+      ++rejections_;
+      std::string const why =
+          "limit of " + std::to_string(max_clients_) + " clients reached; raise max_clients";
+      report("new clients", why);
+      peer_links::reject(link, codec_.refusal_at_limit(why));
+    } else {
+      links_.establish({next_id_++}, link);
+      link.open();
+      codec_.welcome(link);
+    }
+    return std::nullopt;
+  }
+  void on_handshake_failed(peer_link const& link, link_stage, std::string const& why) override {
+    if (link.is_to_blame) report(link, why);
+  }
+  void on_down(node_id client, std::string const&) override {
+    links_.remove(client);
+    codec_.on_disconnect(client.value);
+  }
+  void on_local_problem(std::string const& why, bool) override { report("new clients", why); }
+
+  void report(std::string const& who, std::string const& why) {
+    if (reports_.is_due(who, why, host_.now())) warn_(who, why);
+  }
+  void report(peer_link const& link, std::string const& why) {
+    if (reports_.is_due(link.address, why, host_.now()))
+      warn_("client " + link.address + ":" + std::to_string(link.port), why);
+  }
+
+  static constexpr char const* no_descriptors = "too close to the limit of open files (ulimit -n)";
+
+  cluster_node& host_;
+  std::size_t max_clients_;
+  client_codec& codec_;
+  warning_sink warn_;
+  report_once reports_;
+  client_id next_id_ = first_client_id;
+  std::uint64_t rejections_ = 0;
+  peer_links links_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: BSL-1.0
+// The disk reserve of a node, and the quota of its groups (docs/limits.md).
+//
+// Each node reports its quota and its disk headroom to its peers. Commands are admitted by the
+// lowest quota of any connected node, and by the fullest disk among the group's members. Nothing of
+// this is replicated, so settings may differ, and a stopped node blocks nobody.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/node/detail/group_compactor.hpp"
+#include "synod/node/detail/proposal_filter.hpp"
+#include "synod/replica/snapshots.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+struct space_usage {
+  space_rules::saved_state saved;
+  std::optional<std::uint64_t> reported;  ///< by a machine that knows its size
+  log_index saved_index;
+  log_index applied;
+  instant probe_at;
+  std::uint64_t in_flight = 0;
+
+  std::uint64_t bytes() const noexcept { return reported.value_or(saved.bytes); }
+  /// An estimate.
+  std::uint64_t next_snapshot() const noexcept {
+    return reported.value_or(saved.bytes + saved.unsaved);
+  }
+};
+
+/// `Group` is a `hosted_group`. The references outlive this object.
+template <class Group>
+class group_space {
+ public:
+  group_space(group_table<Group>& groups, host_environment& environment,
+              host_settings const& settings, group_compactor<Group>& compactor)
+      : groups_(groups),
+        environment_(environment),
+        settings_(settings),
+        compactor_(compactor),
+        warnings_([&environment](report_level level, std::string_view line) {
+          environment.report(level, line);
+        }) {}
+
+  /// Also for a peer that is down, with the default report.
+  void receive(node_id peer, space_report const& report) {
+    peers_.erase(peer);
+    if (SYNOD_MUTANT(ignores_space_of_peers, report != space_report{}, false))
+      peers_[peer] = report;
+    measure_at_ = {};
+  }
+  bool is_disk_full(node_id node) const {
+    if (node == settings_.self) return published_.headroom == 0;
+    auto const found = peers_.find(node);
+    return found != peers_.end() && found->second.headroom == 0;
+  }
+  /// How much more log the disk can take.
+  std::uint64_t slack() const noexcept { return slack_; }
+  bool has_room_for_snapshot(Group const& group) const noexcept {
+    return !available_ || *available_ > group.space.next_snapshot();
+  }
+
+  // --- commands ---
+
+  /// False while no limit is near: then commands need no check.
+  bool is_tight(Group const& group) const {
+    return std::min(quota_room(group), disk_room(group)) < space_rules::ample;
+  }
+  /// `done` if the state may grow, given further bytes in flight. Counts a rejection.
+  call_status decide(Group const& group, std::uint64_t bytes) {
+    call_status const status = verdict(group, bytes);
+    quota_rejections_ += status == call_status::over_quota ? 1 : 0;
+    disk_rejections_ += status == call_status::disk_full ? 1 : 0;
+    return status;
+  }
+  /// `filter_proposal`. `others`: bytes in flight that did not pass through here.
+  payload admit(Group& group, ticket request, payload entries, auto const& is_allowed,
+                auto const& respond, std::uint64_t others = 0, bool is_legacy = false) {
+    if (SYNOD_MUTANT(proposals_ignore_space, !is_tight(group), true)) return entries;
+    if (verdict(group, others + entries.bytes.size()) != call_status::done) {
+      entries = filter_proposal(
+          entries, group.replica().machine(), is_allowed,
+          [&](std::uint64_t bytes) { return decide(group, others + bytes); }, respond, is_legacy);
+    }
+    if (entries.entries == 0) return entries;
+    in_flight_[request] = {group.id(), entries.bytes.size()};
+    group.space.in_flight += entries.bytes.size();
+    in_flight_bytes_ += entries.bytes.size();
+    return entries;
+  }
+  /// For every answer of a replica.
+  void on_answer(ticket request) noexcept {
+    if (in_flight_.empty()) return;
+    auto const found = in_flight_.extract(request);
+    if (!found) return;
+    auto const [id, bytes] = found.mapped();
+    in_flight_bytes_ -= bytes;
+    if (Group* const group = groups_.find(id))
+      group->space.in_flight -= std::min(group->space.in_flight, bytes);
+  }
+
+  // --- turns ---
+
+  /// At the end of each turn in which the replica was used.
+  void update(Group& group, instant now) {
+    space_usage& used = group.space;
+    log_index const applied = group.replica().applied();
+    auto const held = group.log().snapshot();
+    bool const is_saved_anew = held && held->at.index != used.saved_index;
+    if (std::exchange(used.applied, applied) == applied && !is_saved_anew && now < measure_at_)
+      return;
+    count(used, -1);
+    if (is_saved_anew) {
+      if (used.saved.bytes != 0) sizes_.erase(sizes_.find(used.saved.bytes));
+      sizes_.insert(held->bytes);
+      used.saved_index = held->at.index;
+      used.saved = {held->bytes, 0, now};
+      measure_at_ = {};
+    }
+    log_index const saved = std::max(used.saved_index, group.log().base().index);
+    used.saved.unsaved = saved < applied ? group.log().bytes_of(next(saved), applied) : 0;
+    if constexpr (requires { group.replica().machine().inner().state_bytes(); })
+      used.reported = group.replica().machine().inner().state_bytes();
+    count(used, 1);
+    if (quota_ != 0 || slack_ == 0) review(group, now);
+    if (quota_ != 0 && has_outgrown_its_log(group, now)) compactor_.request(group.id());
+  }
+  void forget(Group const& group) {
+    count(group.space, -1);
+    if (group.space.saved.bytes != 0) sizes_.erase(sizes_.find(group.space.saved.bytes));
+    over_quota_.erase(group.id());
+  }
+  /// After the `update`s of a turn. Asking the file system costs a system call.
+  void turn(instant now) {
+    if (now < measure_at_ && unsaved_bytes_ < unsaved_at_measure_ + space_rules::mib) return;
+    unsaved_at_measure_ = unsaved_bytes_;
+    std::uint64_t const old_quota = std::exchange(quota_, settings_.quota_bytes);
+    for (auto const& each : peers_) quota_ = space_rules::lower_quota(quota_, each.second.quota);
+    measure_disk();
+    if (quota_ != old_quota || (is_waiting() && now >= review_at_)) {
+      review_at_ = now + review_interval;
+      groups_.for_each([&](Group& group) { review(group, now); });
+    }
+    measure_at_ = now + space_rules::update_interval;
+    space_report const own{settings_.quota_bytes, space_rules::headroom_of(slack_)};
+    if (std::exchange(published_, own) != own) environment_.publish(own);
+    report_changes(now);
+  }
+  instant next_turn() const noexcept {
+    return is_waiting() ? std::max(review_at_, measure_at_) : instant{UINT64_MAX};
+  }
+
+  /// Without the figures on sessions and clients.
+  limit_metrics metrics() const {
+    limit_metrics all;
+    all.state_bytes = state_bytes_;
+    all.quota_bytes = quota_;
+    all.disk_available_bytes = available_.value_or(0);
+    all.disk_required_bytes = required_;
+    all.is_over_quota = !over_quota_.empty();
+    all.is_disk_full = published_.headroom == 0 || full_peer() != node_id{};
+    all.quota_rejections = quota_rejections_;
+    all.disk_rejections = disk_rejections_;
+    return all;
+  }
+
+ private:
+  static constexpr duration review_interval = milliseconds(500);
+  static constexpr std::uint64_t max_probed_bytes = 8 * space_rules::mib;
+
+  /// Adds the group to the totals, or takes it out with a `sign` of -1.
+  void count(space_usage const& used, int sign) noexcept {
+    auto const factor = static_cast<std::uint64_t>(sign);
+    state_bytes_ += factor * used.bytes();
+    unsaved_bytes_ += factor * used.saved.unsaved;
+    growth_ += factor * (used.next_snapshot() - used.saved.bytes);
+  }
+  std::uint64_t quota_room(Group const& group) const noexcept {
+    space_usage const& used = group.space;
+    if (quota_ == 0 || !group.has_quota()) return space_rules::unlimited;
+    return used.reported ? space_rules::minus(quota_, *used.reported)
+                         : space_rules::quota_room(quota_, used.saved.bytes, used.saved.unsaved);
+  }
+  std::uint64_t disk_room(Group const& group) const {
+    std::uint64_t room = published_.headroom;
+    for (auto const& [node, report] : peers_) {
+      if (report.headroom < room && group.has_replica_on(node)) room = report.headroom;
+    }
+    return room;
+  }
+  call_status verdict(Group const& group, std::uint64_t bytes) const {
+    auto const less = [](std::uint64_t room, std::uint64_t taken) {
+      return room < space_rules::ample ? space_rules::minus(room, taken) : room;
+    };
+    return space_rules::verdict(less(quota_room(group), group.space.in_flight),
+                                less(disk_room(group), in_flight_bytes_), bytes);
+  }
+
+  /// Whether small commands have added much to a small state. A node probes at most 50 MB a second.
+  bool has_outgrown_its_log(Group& group, instant now) {
+    space_usage& used = group.space;
+    std::uint64_t const expected = used.next_snapshot();
+    if (used.reported || used.saved.unsaved == 0 || used.saved.is_being_sent ||
+        expected > max_probed_bytes || now < std::max(used.probe_at, probe_at_))
+      return false;
+    used.probe_at = now + space_rules::update_interval;
+    probe_at_ = now + duration{20 * expected};
+    return !synod::detail::saves_within(group.replica().machine(),
+                                        2 * expected + space_rules::mib / 2, true);
+  }
+  /// For free space, or for a snapshot that time makes due.
+  bool is_waiting() const noexcept { return slack_ == 0 || (quota_ != 0 && unsaved_bytes_ != 0); }
+  /// Groups are saved one at a time, but all of them may have grown.
+  void measure_disk() {
+    if (settings_.disk_reserve_bytes != 0) available_ = environment_.available_bytes();
+    if (!available_) return;
+    std::uint64_t const largest = sizes_.empty() ? 0 : *sizes_.rbegin();
+    std::uint64_t const next = largest + growth_;
+    required_ = space_rules::required_bytes(settings_.disk_reserve_bytes, largest, next);
+    slack_ = space_rules::minus(*available_, required_);
+    std::uint64_t const budget = space_rules::log_budget(groups_.size() == 1 ? next : largest,
+                                                         slack_ / settings_.log_overhead);
+    compactor_.set_disk_budget(SYNOD_MUTANT(log_outgrows_the_disk, budget, space_rules::unlimited));
+  }
+  void review(Group& group, instant now) {
+    space_usage& used = group.space;
+    bool const is_over_quota = quota_room(group) == 0;
+    if (is_over_quota ? over_quota_.insert(group.id()).second : over_quota_.erase(group.id()) != 0)
+      measure_at_ = {};
+    if constexpr (requires { group.replica().core().sends_snapshot(); })
+      used.saved.is_being_sent = group.replica().core().sends_snapshot();
+    // Sessions make a snapshot larger than the state, so the last test can hold right after one.
+    bool const is_outdated =
+        !used.reported ? used.saved.is_outdated(quota_, is_over_quota || slack_ == 0, now)
+                       : used.saved.unsaved != 0 && slack_ == 0 && used.saved.has_paused(1, now) &&
+                             *used.reported < used.saved.bytes / 8 * 7;
+    if (is_outdated && has_room_for_snapshot(group)) compactor_.request(group.id());
+  }
+  /// 0 unless this node has room and a peer has none.
+  node_id full_peer() const {
+    for (auto const& [id, report] : peers_) {
+      if (report.headroom == 0 && published_.headroom != 0) return id;
+    }
+    return {};
+  }
+  void report_changes(instant now) {
+    limit_metrics const all = metrics();
+    auto const reason = [&] {
+      return (all.is_over_quota ? environment_.prefix_of(*over_quota_.begin()) : "") +
+             space_rules::reason(all, full_peer().value);
+    };
+    warnings_.update(space_rules::verdict(all.is_over_quota ? 0 : 1, all.is_disk_full ? 0 : 1, 0),
+                     reason, now);
+  }
+
+  group_table<Group>& groups_;
+  host_environment& environment_;
+  host_settings const& settings_;
+  group_compactor<Group>& compactor_;
+  space_warnings warnings_;
+  space_report published_;
+  std::map<node_id, space_report> peers_;  // connected ones with a quota or little room
+  std::multiset<std::uint64_t> sizes_;     // of the snapshots
+  std::set<group_id> over_quota_;
+  std::map<ticket, std::pair<group_id, std::uint64_t>> in_flight_;  // only near a limit
+  std::uint64_t in_flight_bytes_ = 0;
+  std::uint64_t state_bytes_ = 0;
+  std::uint64_t unsaved_bytes_ = 0;
+  std::uint64_t growth_ = 0;  // since the snapshots; modulo 2^64, since a state may shrink
+  std::uint64_t unsaved_at_measure_ = 0;
+  std::uint64_t quota_ = 0;  // the lowest
+  std::optional<std::uint64_t> available_;
+  std::uint64_t required_ = 0;
+  std::uint64_t slack_ = space_rules::unlimited;
+  instant measure_at_;
+  instant review_at_;
+  instant probe_at_;
+  std::uint64_t quota_rejections_ = 0;
+  std::uint64_t disk_rejections_ = 0;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: BSL-1.0
+// One replica in a `group_host`.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <type_traits>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/node/detail/catch_up_watch.hpp"
+#include "synod/node/detail/group_host.hpp"
+#include "synod/replica/replica.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// `Machine` is a `sessions`. `Self` connects the replica to its node, and defines:
+///
+/// | function                                  | purpose                                        |
+/// |-------------------------------------------|------------------------------------------------|
+/// | `transmit(to, message or request, bytes)` | sends to a member                              |
+/// | `on_answer`, `has_older_peers`            | as for the handler of a `replica`              |
+/// | `now`, `on_progress`                      | the clock; a worker has changed the replica    |
+/// | `make_hasher`, `make_worker(target)`      | work in the background; the worker may be null |
+/// | `peers`, `has_peers`, `send_check`        | the state check's messages                     |
+/// | `knows_state_check`, `has_replica_on`     | see `state_check` and `group_space`            |
+///
+/// It may also hide the public members that are marked as defaults.
+template <class Self, class Core, class Machine>
+class hosted_group {
+  struct sender {
+    Self* group;
+    bool send(node_id to, typename Core::message const& message, payload entries) noexcept {
+      return group->transmit(to, message, entries);
+    }
+    bool send(node_id to, forwarded_request const& what,
+              std::span<std::byte const> bytes) noexcept {
+      return group->transmit(to, what, bytes);
+    }
+  };
+  struct events {
+    Self& group;
+    void on_answer(ticket id, answer const& what) noexcept {
+      if (group.host != nullptr) group.host->space.on_answer(id);
+      group.on_answer(id, what);
+    }
+    void stepped(Core const& core) noexcept { group.on_stepped(core); }
+    void applied(log_index index, std::span<std::byte const> command,
+                 Machine const& state) noexcept {
+      if (!command.empty() && command.front() != marker_verb) {
+        group.check.applied(command, state);
+      } else if (auto const token = marker_token(command); token && group.host != nullptr) {
+        group.host->check.reached(group, index, *token, state);
+      }
+      group.on_applied(index, command, state);
+    }
+    void restored(log_index index, Machine const& state) noexcept {
+      auto const held = group.log().snapshot();
+      group.check.restored(held ? held->bytes : 0);
+      group.on_restored(index, state);
+    }
+    bool has_older_peers() const { return group.has_older_peers(); }
+    bool may_campaign(Core const& core) const noexcept { return group.may_campaign(core); }
+  };
+
+ public:
+  using replica_type = synod::replica<Core, sender, Machine, events>;
+  using state_type = std::remove_cvref_t<decltype(std::declval<Machine const&>().inner())>;
+  using log_type = typename Core::storage;
+  static constexpr bool takes_snapshots = replica_type::takes_snapshots;
+
+  hosted_group(hosted_group const&) = delete;
+  hosted_group& operator=(hosted_group const&) = delete;
+
+  // For the host.
+  group_host<Self>* host = nullptr;
+  instant timer = group_timers::never;
+  bool is_touched = false;
+  log_usage logged;
+  space_usage space;
+  check_status<state_type> check;
+
+  group_id id() const noexcept { return id_; }
+  replica_type& replica() noexcept { return *replica_; }
+  replica_type const& replica() const noexcept { return *replica_; }
+  log_type& log() noexcept { return store_; }
+  log_type const& log() const noexcept { return store_; }
+  bool leads() const noexcept { return replica_->core().leadership().leads; }
+  std::optional<node_id> leader() const noexcept { return replica_->core().leadership().leader; }
+  /// One framed entry, which is lost unless this replica leads.
+  void propose_unanswered(std::span<std::byte const> entry, instant now) noexcept {
+    replica_->propose(payload{entry, 1}, now);
+  }
+  /// Null if snapshots are taken in place.
+  snapshot_worker* worker() {
+    if constexpr (takes_snapshots) {
+      if (!target_) target_ = std::make_unique<worker_target>(self());
+      if (!worker_) worker_ = self().make_worker(*target_);
+    }
+    return worker_.get();
+  }
+
+  // --- defaults ---
+
+  static constexpr bool keeps_log_in_memory = false;
+  static node_id node_of(node_id member) noexcept { return member; }
+  static bool has_quota() noexcept { return true; }
+  static bool may_campaign(Core const&) noexcept { return true; }
+  static void on_stepped(Core const&) noexcept {}
+  static void on_applied(log_index, std::span<std::byte const>, Machine const&) noexcept {}
+  static void on_restored(log_index, Machine const&) noexcept {}
+  std::optional<instant> next_deadline() const noexcept { return replica_->next_deadline(); }
+  void on_timer(instant now) noexcept { replica_->poll(now); }
+  /// At the end of each turn in which the replica was used.
+  void settle(instant now, std::uint64_t spare_disk) noexcept {
+    catch_up_.set_spare_disk(spare_disk);
+    catch_up_.turn(*replica_, now);
+  }
+  /// Of the applied entries.
+  std::uint64_t log_bytes() const noexcept {
+    log_index const base = store_.base().index;
+    return base < replica_->applied() ? store_.bytes_of(next(base), replica_->applied()) : 0;
+  }
+  /// The last entry that may be dropped when space is short.
+  log_index needed_by_none() const noexcept { return replica_->applied(); }
+
+ protected:
+  /// The log outlives the group.
+  hosted_group(group_id id, log_type& store) noexcept : id_(id), store_(store) {}
+  ~hosted_group() = default;
+
+  error start_replica(typename Core::options const& core, replica_options const& options,
+                      Machine initial, instant now) {
+    events_.emplace(events{self()});
+    auto started =
+        replica_type::start(core, store_, {&self()}, std::move(initial), *events_, now, options);
+    if (!started) return started.error();
+    replica_.emplace(std::move(started).value());
+    return {};
+  }
+  /// Ends threads and child processes, and waits for them.
+  void end_background_work() noexcept {
+    worker_.reset();
+    check.hasher.reset();
+  }
+
+  std::optional<replica_type> replica_;
+  catch_up_watch catch_up_;
+
+ private:
+  class worker_target final : public snapshot_target<Machine> {
+   public:
+    explicit worker_target(Self& group) noexcept : group_(group) {}
+
+    Machine const& machine() const override { return group_.replica().machine(); }
+    bool snapshot_due() const override { return group_.replica().snapshot_due(); }
+    bool snapshot_needs_retry() const override { return group_.replica().snapshot_needs_retry(); }
+    bool begin_snapshot() override { return group_.replica().begin_snapshot(); }
+    bool add_to_snapshot(std::span<std::byte const> bytes, std::uint64_t total) override {
+      group_.on_progress();
+      return group_.replica().add_to_snapshot(bytes, total);
+    }
+    void give_up_snapshot() override { group_.replica().give_up_snapshot(); }
+    std::size_t unwritten_snapshot_parts() const override {
+      return group_.log().unwritten_snapshot_parts();
+    }
+    std::optional<snapshot_info> snapshot_to_restore() const override {
+      return group_.replica().snapshot_to_restore();
+    }
+    std::optional<std::span<std::byte const>> read_snapshot(
+        snapshot_chunk const& part) const override {
+      return group_.log().read_snapshot(part);
+    }
+    result<Machine> install_machine(result<Machine> saved, snapshot_info const& info) override {
+      group_.on_progress();
+      return group_.replica().install_machine(std::move(saved), info, group_.now());
+    }
+    void give_up_restore() override { group_.replica().give_up_restore(); }
+
+   private:
+    Self& group_;
+  };
+
+  Self& self() noexcept { return static_cast<Self&>(*this); }
+
+  group_id id_;
+  log_type& store_;
+  std::optional<events> events_;
+  std::unique_ptr<snapshot_target<Machine>> target_;
+  std::unique_ptr<snapshot_worker> worker_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

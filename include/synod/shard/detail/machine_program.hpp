@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: BSL-1.0
+// What a program knows of the state machine of a sharded service.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/machine/agreed_version.hpp"
+#include "synod/machine/typed_machine.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// Of a state machine, and then of each of its parts.
+using machine_versions = std::vector<machine_version>;
+
+/// Whether `newer` is the same as `older`, or only adds to it.
+inline bool extends(machine_versions const& newer, machine_versions const& older) noexcept {
+  return newer.size() >= older.size() && std::equal(older.begin(), older.end(), newer.begin(),
+                                                    [](auto const& old, auto const& own) {
+                                                      return own.agrees_with(old) &&
+                                                             own.covers(old);
+                                                    });
+}
+
+/// Null if there is no such call.
+inline struct_layout const* find_call(machine_versions const& in, std::size_t number) noexcept {
+  std::size_t const list = number / numbers_per_list;
+  std::size_t const place = number % numbers_per_list;
+  return list < in.size() && place < in[list].calls.size() ? &in[list].calls[place] : nullptr;
+}
+
+struct machine_program {
+  std::uint64_t signature = 0;  ///< a hash of the rest; all that cf587d5 stores and sends
+  machine_versions versions{};
+  std::vector<call_number> transactional{};  ///< the commands with prepare, commit and abort
+
+  /// Whether the two execute alike whatever both know.
+  bool agrees_with(machine_program const& other) const noexcept {
+    for (std::size_t n = 0; n < std::min(versions.size(), other.versions.size()); ++n) {
+      if (!versions[n].agrees_with(other.versions[n])) return false;
+    }
+    return !lacks_hooks_of(other) && !other.lacks_hooks_of(*this);
+  }
+  bool lacks_hooks_of(machine_program const& other) const noexcept {
+    return std::ranges::any_of(other.transactional, [this](call_number number) {
+      struct_layout const* const own = find_call(versions, number);
+      return own != nullptr && !own->is_retired && std::ranges::count(transactional, number) == 0;
+    });
+  }
+};
+
+/// What a node asks the shards that it leads to log.
+struct version_goal {
+  machine_versions required;  ///< all nodes have had it at the same time
+  machine_versions offered;   ///< the same, but with the calls retired that some node has retired
+  bool has_met_all = false;   ///< otherwise a further node may have retired further calls
+  bool is_original = true;    ///< both are what the service was created with
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

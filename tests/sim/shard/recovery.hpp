@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: BSL-1.0
+// Prepares a forced recovery on copies of the survivors' disks, so that a rejected one has no
+// effect.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "synod/shard/detail/forced_recovery.hpp"
+#include "synod/sim/detail/shard_hosts.hpp"
+
+namespace synod::test::shard_sim {
+
+using namespace synod::detail::sharding;
+
+struct prepared_recovery {
+  std::uint64_t era_floor = 0;
+  std::vector<node_id> lost{};
+  std::set<group_id> forced{};
+  std::map<std::size_t, std::unique_ptr<memory_storage>> disks{};  ///< of the survivors
+};
+
+/// Gives up random nodes. Empty unless that forces a group, and leaves each group a replica.
+inline std::optional<prepared_recovery> prepare_recovery(blocking_world& in, shard_hosts& hosts,
+                                                         shard_map const& map) {
+  constexpr std::uint64_t year_2026 = 1'767'225'600'000'000;
+  prepared_recovery plan{year_2026 + in.now().ns / 1000};
+  std::vector<map_node> survivors;
+  for (map_node const& each : map.nodes)
+    in.one_in(2) ? survivors.push_back(each) : plan.lost.push_back(each.id);
+  if (plan.lost.empty()) return std::nullopt;
+  for (map_node const& each : survivors) {
+    auto const id = static_cast<std::size_t>(each.id.value);
+    memory_storage& disk = *(plan.disks[id] = hosts.at(id).disk->copy());
+    auto const stored = decode_map(disk.record("map"));
+    if (!stored || *stored != map) return std::nullopt;
+    forced_recovery recovery{disk, {each.id, each.address, plan.lost, {.floor = plan.era_floor}}};
+    if (recovery.run() || !recovery.report().gone.empty()) return std::nullopt;
+    plan.forced.insert(recovery.report().forced.begin(), recovery.report().forced.end());
+    disk.crash(0);
+  }
+  return plan.forced.empty() ? std::nullopt : std::optional{std::move(plan)};
+}
+
+}  // namespace synod::test::shard_sim
