@@ -294,7 +294,8 @@ if(SYNOD_TESTS_MUTANTS)
     past_deadlines_stop_the_time
     answers_overtake orders_leave_late_copies orders_let_pass rounds_overlap sessions_begin_alike
     sessions_rest_for_ever OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent
-    diverged_node_restarts minority_keeps_serving rejections_forget_attempts replay_hashes_every_marker
+    diverged_node_restarts minority_keeps_serving voter_changes_its_disk earlier_holders_count
+      lagging_peers_reject_generations rejections_forget_attempts replay_hashes_every_marker
     cancelled_queries_stay held_query_blocks_its_order joins_at_stale_commit)
   synod_mutants(NAME resilience MUTANTS
     all_hosts_are_ejected attempts_outlive_the_call backoff_never_resets backoff_overflows
@@ -363,8 +364,8 @@ if(SYNOD_TESTS_MUTANTS)
   endif()
   if(TEST shard)
     synod_mutants(NAME shard MUTANTS
-      follower_deletes_unknown_replica lost_request_counts_as_refused mesh_admits_reverted_disk
-      mesh_admits_wiped_disk move_promotes_before_catch_up move_reuses_generation move_trusts_stale_map
+      follower_deletes_unknown_replica lost_request_counts_as_refused reverted_disk_votes
+      wiped_disk_is_admitted move_promotes_before_catch_up move_reuses_generation move_trusts_stale_map
       move_undone_without_commit sharded_compares_lock_nothing sharded_ranges_lock_nothing
       sharded_store_ignores_cut sharded_store_never_locks sharded_store_skips_recheck shared_log_completes_early
       shared_log_completes_old_life shared_log_discards_before_copy_ends shared_log_discards_needed_batch
@@ -376,9 +377,11 @@ if(SYNOD_TESTS_MUTANTS)
       txn_unknown_is_aborted
       mesh_admits_older_program partial_limit_is_done shard_initial_state_is_local shard_load_keeps_sessions
       shard_load_skips_hooks shard_load_wakes_nobody sharded_restore_ignores_clock shards_upgrade_early
-      stray_shards_keep_serving idle_shared_log_keeps_garbage shards_ignore_space
-      shared_log_outgrows_the_disk diverged_shard_keeps_serving ready_without_majority
-      shard_recovery_begins_no_era mesh_admits_lost_node)
+      stray_shards_keep_serving idle_shared_log_keeps_garbage proposals_ignore_space unclaimed_id_gets_replicas
+      leader_trusts_lost_entries
+      log_outgrows_the_disk diverged_replica_keeps_serving ready_without_majority
+      shard_recovery_begins_no_era mesh_admits_lost_node machine_upgrades_early
+      mesh_admits_older_machine shard_acts_by_own_version txn_runs_before_all_know)
   endif()
   synod_mutants(NAME store MUTANTS R24)
   synod_mutants(NAME file_log MUTANTS
@@ -414,3 +417,6 @@ foreach(long adapters_rocksdb adapters_rocksdb.odd service_tcp service_tcp.odd a
 endforeach()
 
 add_subdirectory(docs)
+if("programs" IN_LIST SYNOD_TESTS)
+  add_subdirectory(faults)
+endif()

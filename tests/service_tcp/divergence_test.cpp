@@ -161,6 +161,15 @@ TEST_CASE("a user's byte machines differ only if both save and fingerprint do") 
   CHECK_FALSE(hash_state(text_machine{"throws"}).digest);
 }
 
+TEST_CASE("the time for which hashing blocks the event loop counts against the budget") {
+  struct blocking_machine : text_machine {
+    static bool saves_within(std::uint64_t) { return ::usleep(20'000) == 0; }
+  };
+  background_hasher<blocking_machine> hasher;
+  hasher.begin({});
+  CHECK(outcome_of(hasher).cost >= milliseconds(20));
+}
+
 TEST_CASE("a state that may be large is hashed in a child, whose failure is survived") {
   background_hasher<text_machine> hasher;
   text_machine const state{"pid"};
