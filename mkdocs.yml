@@ -129,6 +129,9 @@ nav:
           - decisions/0027-definitions-are-separate-files.md
           - decisions/0028-history-includes-its-start.md
           - decisions/0029-shards-recover-from-one-replica.md
+          - decisions/0030-shards-log-one-version-for-all-nodes.md
+          - decisions/0031-one-node.md
+          - decisions/0032-generations-in-the-log.md
 
 theme:
   name: material
