@@ -26,7 +26,8 @@ void check_notice(byte_view body) {
   disk_ledger witness;
   witness.merge(sent->ledger);
   if (witness.merge(sent->ledger)) std::abort();
-  (void)sent->ledger.fault_of({1}, witness);
+  witness.add_boot({2}, {.disk = 2, .boot = 1});
+  (void)synod::adapters::detail::admit(witness.evidence({2}, {1}), sent->ledger.evidence({1}, {2}));
 }
 
 void check_records(byte_view body) {

@@ -30,7 +30,6 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
 
  public:
   sole_group(Member& member, any_log& log) noexcept : base(0, log), member_(member) {}
-  virtual ~sole_group() = default;
 
   using base::end_background_work;
   using base::start_replica;
