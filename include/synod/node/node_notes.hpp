@@ -35,6 +35,14 @@ inline constexpr char const* conflict_advice =
     "the cluster was bootstrapped twice, and this node has met the other history. Keep all "
     "directories, choose the history that holds your data, and recover from it "
     "(docs/data-safety.md)";
+
+/// Removes a decimal number, and one space before it, from the front of `text`.
+inline bool take_decimal(std::string_view& text, std::uint64_t& number) {
+  if (text.starts_with(' ')) text.remove_prefix(1);
+  auto const [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
+  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+  return failed == std::errc{};
+}
 }  // namespace detail
 
 /// On disk when it returns.

@@ -9,12 +9,10 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <system_error>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -65,12 +63,7 @@ inline std::string history_text(cluster_history const& history) {
 }
 
 inline std::optional<cluster_history> parse_history(std::string_view text) {
-  auto const take = [&](std::uint64_t& number) {
-    if (text.starts_with(' ')) text.remove_prefix(1);
-    auto const [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-    return failed == std::errc{};
-  };
+  auto const take = [&](std::uint64_t& number) { return take_decimal(text, number); };
   cluster_history history;
   std::uint64_t upgraded = 0;
   if (!take(history.cluster_id) || (!text.empty() && !take(upgraded))) return std::nullopt;

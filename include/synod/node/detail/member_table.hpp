@@ -8,7 +8,6 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -22,6 +21,7 @@
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/node/node_list.hpp"
+#include "synod/node/node_notes.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -142,12 +142,7 @@ inline std::string table_text(member_table const& table) {
 }
 
 inline std::optional<member_table> parse_table(std::string_view text) {
-  auto const take = [&](std::uint64_t& number) {
-    if (text.starts_with(' ')) text.remove_prefix(1);
-    auto const [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-    return failed == std::errc{};
-  };
+  auto const take = [&](std::uint64_t& number) { return take_decimal(text, number); };
   member_table table;
   if (!take(table.term.value) || !take(table.version)) return std::nullopt;
   while (!text.empty()) {
