@@ -29,6 +29,17 @@ def divergence_without_a_majority_raises_an_alarm(cluster):
         node.write("second")
 
 
+@case("Divergence that a majority shares")
+def shared_divergence_stops_the_correct_node(cluster):
+    one, two, three = cluster.establish()
+    for node in (one, two):
+        node.restart(suffix="!")
+    one.write("second")
+    cluster.expect_stop(three, DIVERGED)
+    for node in (one, two):
+        node.expect_value("second!")
+
+
 @case(role=("leader", "follower"))
 def node_without_a_majority_is_not_ready(cluster, role):
     cluster.establish()

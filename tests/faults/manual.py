@@ -12,10 +12,9 @@ from nodes import ROOT
 PAGE = ROOT / "docs/data-safety.md"
 CASES = []
 
-# Rules that no case can exercise, and why.
+# Rules that no case here can exercise, and why.
 EXEMPT = {
-    "Divergence that a majority shares": "the defense is `simulate`, which runs no service",
-    "A node still runs an older protocol": "needs an old release: ./dev compatibility upgrade",
+    "A node still runs an older protocol": "./dev compatibility upgrade runs both kinds",
     "Lost state under a custom core": "has no defense, and shards always use Raft",
 }
 
