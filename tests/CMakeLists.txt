@@ -378,7 +378,7 @@ if(SYNOD_TESTS_MUTANTS)
       mesh_admits_older_program partial_limit_is_done shard_initial_state_is_local shard_load_keeps_sessions
       shard_load_skips_hooks shard_load_wakes_nobody sharded_restore_ignores_clock shards_upgrade_early
       stray_shards_keep_serving idle_shared_log_keeps_garbage proposals_ignore_space unclaimed_id_gets_replicas
-      leader_trusts_lost_entries
+      leader_trusts_lost_entries shared_log_keeps_erased_groups
       log_outgrows_the_disk diverged_replica_keeps_serving ready_without_majority
       shard_recovery_begins_no_era mesh_admits_lost_node machine_upgrades_early
       mesh_admits_older_machine shard_acts_by_own_version txn_runs_before_all_know)

@@ -48,6 +48,12 @@ std::unique_ptr<group_storage> open_simulated(simulated_disk& disk) {
   return std::move(storage).value();
 }
 
+std::size_t used(simulated_disk const& disk) {
+  std::size_t bytes = 0;
+  for (auto const& file : disk.files) bytes += file.second.size();
+  return bytes;
+}
+
 constexpr group_id group_count = 12;
 
 struct node_model {
@@ -297,11 +303,6 @@ TEST_CASE("an idle shared log returns the space of erased groups, and can use it
           "[idle_shared_log_keeps_garbage]") {
   simulated_disk disk;
   auto const storage = open_simulated(disk);
-  auto const used = [&] {
-    std::size_t bytes = 0;
-    for (auto const& file : disk.files) bytes += file.second.size();
-    return bytes;
-  };
   appender kept(*storage, 0);
   for (int i = 0; i < 4; ++i) kept.append(5000, {static_cast<std::uint64_t>(i + 1)});
   std::size_t files = 0;
@@ -311,7 +312,7 @@ TEST_CASE("an idle shared log returns the space of erased groups, and can use it
       leaving.append(7000);
       REQUIRE(storage->sync().code == errc::ok);
     }
-    CHECK(used() > 700'000);
+    CHECK(used(disk) > 700'000);
     if (round == 2) files = disk.files.size();
     storage->erase(1);
     for (int i = 0; i < 20; ++i) REQUIRE(storage->sync().code == errc::ok);
@@ -320,12 +321,33 @@ TEST_CASE("an idle shared log returns the space of erased groups, and can use it
     CHECK(disk.history.size() == operations);
     storage->put_record("map", {});  // as the writer's thread marks the last batch
     REQUIRE(storage->sync().code == errc::ok);
-    CHECK(used() < 6 * test_segment_bytes);
+    CHECK(used(disk) < 6 * test_segment_bytes);
   }
   CHECK(disk.files.size() <= files + 2);
   simulated_disk after;
   after.files = disk.files;
   CHECK(difference(kept.log, open_simulated(after)->open(0, {1})) == "");
+}
+
+TEST_CASE("an erased group's space returns although the other groups are larger",
+          "[shared_log_keeps_erased_groups]") {
+  simulated_disk disk;
+  auto const storage = open_simulated(disk);
+  appender kept(*storage, 0);
+  appender leaving(*storage, 1);
+  for (int round = 0; round < 48; ++round) {
+    for (int i = 0; i < 3; ++i) (round < 33 ? kept : leaving).append(7000);
+    REQUIRE(storage->sync().code == errc::ok);
+  }
+  CHECK(used(disk) > 1'500'000);
+  storage->erase(1);
+  for (int i = 0; i < 400; ++i) REQUIRE(storage->sync().code == errc::ok);
+  for (int i = 0; i < 2; ++i) {
+    storage->put_record("map", {});
+    REQUIRE(storage->sync().code == errc::ok);
+  }
+  CHECK(used(disk) < 1'300'000);
+  CHECK(difference(kept.log, storage->open(0, {1})) == "");
 }
 
 TEST_CASE("damage before the tail of the shared log is reported, not cut off") {

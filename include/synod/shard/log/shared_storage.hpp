@@ -61,6 +61,7 @@ class shared_storage : public group_storage {
     for (std::uint64_t const orphan : files) stream_->drop_file(orphan);
     credited_ = stored.end.position;
     credit_ = 0;
+    last_erase_ = 0;
     seen_frames_ = record_batch_ = 0;
     copy_node();
     return stream_->sync();
@@ -90,7 +91,9 @@ class shared_storage : public group_storage {
     return *entry.log;
   }
   void erase(group_id id) override {
-    if (slots_.contains(id)) reset(id, log_frame_kind::tombstone);
+    if (!slots_.contains(id)) return;
+    last_erase_ = stream_->end().position;
+    reset(id, log_frame_kind::tombstone);
   }
 
   byte_view record(std::string_view name) const override {
@@ -183,7 +186,11 @@ class shared_storage : public group_storage {
   bool is_too_long() {
     std::uint64_t const items = slots_.size() + node_.records.size();
     std::uint64_t const live = stream_->live_bytes() + node_.record_bytes + 32 * items;
-    return stream_->end().position - oldest().position > 2 * live + slack_bytes_;
+    // No later write may come to push out an erased group's frames, so less garbage is tolerated.
+    bool const has_erased =
+        SYNOD_MUTANT(shared_log_keeps_erased_groups, oldest().position < last_erase_, false);
+    std::uint64_t const garbage = has_erased ? live / 4 + slack_bytes_ / 32 : live + slack_bytes_;
+    return stream_->end().position - oldest().position > live + garbage;
   }
   std::int64_t take_new_bytes() {
     std::uint64_t const end = stream_->end().position;
@@ -261,6 +268,7 @@ class shared_storage : public group_storage {
   std::uint64_t credited_ = 0;    // the position up to which credit_ is computed
   std::int64_t credit_ = 0;       // bytes that may be copied
   std::uint64_t last_write_ = 0;  // the position after the last frame that was no copy
+  std::uint64_t last_erase_ = 0;  // the position of the last tombstone that was no copy
   std::uint64_t seen_frames_ = 0;
   std::uint64_t polls_ = 0;
   std::uint64_t record_batch_ = 0;  // of the last put_record
