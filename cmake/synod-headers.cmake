@@ -37,6 +37,7 @@ set(SYNOD_HEADERS
   synod/base/compiler.hpp
   synod/base/contract.hpp
   synod/base/detail/portable_integers.hpp
+  synod/base/detail/byte_window.hpp
   synod/base/detail/portable_uint128.hpp
   synod/base/detail/restore_macros.inc
   synod/base/detail/suspend_macros.inc
@@ -303,6 +304,8 @@ set(SYNOD_HEADERS
   synod/machine/context.hpp
   synod/machine/counter.hpp
   synod/machine/detail/append.hpp
+  synod/machine/detail/call_kind.hpp
+  synod/machine/detail/call_name.hpp
   synod/machine/detail/cow_array.hpp
   synod/machine/detail/deadline_heap.hpp
   synod/machine/detail/decimal.hpp
@@ -378,6 +381,7 @@ set(SYNOD_HEADERS
   synod/node/detail/proposal_filter.hpp
   synod/node/detail/replica_group.hpp
   synod/node/detail/request_table.hpp
+  synod/node/detail/snapshot_streams.hpp
   synod/node/detail/snapshot_worker.hpp
   synod/node/detail/sole_group.hpp
   synod/node/node_list.hpp
@@ -393,6 +397,7 @@ set(SYNOD_HEADERS
   synod/service/version_announcer.hpp
   synod/wire/byte_buffer.hpp
   synod/wire/detail/peer_link.hpp
+  synod/wire/detail/link_lanes.hpp
   synod/wire/detail/single_line.hpp
   synod/wire/peer_address.hpp
   synod/wire/peer_frames.hpp
@@ -402,6 +407,7 @@ set(SYNOD_HEADERS
   synod/node/detail/cluster_history.hpp
   synod/node/detail/durable_marks.hpp
   synod/node/detail/fence_error.hpp
+  synod/node/detail/frame_lanes.hpp
   synod/node/detail/group_table.hpp
   synod/node/detail/history_claim.hpp
   synod/node/detail/history_guard.hpp
@@ -427,6 +433,7 @@ set(SYNOD_HEADERS
   synod/node/detail/compat/member_peers.hpp
   synod/node/detail/member_registry.hpp
   synod/node/detail/member_table.hpp
+  synod/node/detail/node_budget.hpp
   synod/node/detail/space_rules.hpp
   synod/node/detail/state_check.hpp
   synod/node/detail/state_check_formats.hpp
@@ -469,8 +476,10 @@ set(SYNOD_HEADERS
   synod/machine/limit_visitor.hpp
   synod/node/detail/initial_state_check.hpp
   synod/replica/detail/history_entries.hpp
+  synod/replica/detail/apply_costs.hpp
   synod/service/era_options.hpp
   synod/service/limits.hpp
+  synod/service/load_metrics.hpp
   synod/machine/detail/known_version.hpp
   synod/node/detail/history_watch.hpp
   synod/node/detail/hosted_group.hpp
@@ -490,6 +499,7 @@ set(SYNOD_HEADERS
   synod/service/detail/local_nodes.hpp
   synod/service/detail/local_nodes.ipp
   synod/service/detail/scheduler.hpp
+  synod/service/detail/send_window.hpp
   synod/service/detail/virtual_client.hpp
   synod/service/lease.hpp
   synod/service/leased.hpp
@@ -572,8 +582,12 @@ set(SYNOD_HEADERS
   synod/node/detail/remote_client.hpp
   synod/reflect/chunk_writer.hpp
   synod/replica/detail/commit_notices.hpp
+  synod/replica/detail/flow_queues.hpp
   synod/replica/detail/follower_round.hpp
   synod/replica/detail/keyed_queries.hpp
+  synod/replica/detail/log_window.hpp
+  synod/replica/detail/proposal_pacer.hpp
+  synod/replica/detail/proposal_queue.hpp
   synod/replica/detail/range_index.hpp
   synod/replica/detail/wake_scopes.hpp
   synod/service/detail/parked_queries.hpp
@@ -682,6 +696,7 @@ set(SYNOD_HEADERS
   synod/sim/detail/shard_hosts.hpp
   synod/sim/detail/shard_process.hpp
   synod/sim/detail/simulated_driver.hpp
+  synod/sim/detail/stated_costs.hpp
   synod/coordination/detail/name_turns.hpp
   synod/coordination/detail/store_claim.hpp
   synod/coordination/detail/store_counters.hpp
@@ -777,6 +792,7 @@ set(SYNOD_HEADERS
   synod/replica/snapshots.hpp
   synod/replica/stall_watch.hpp
   synod/replica/transport.hpp
+  synod/replica/turn_budget.hpp
   synod/replica/waiting_list.hpp
   # service
   synod/service/any_log.hpp

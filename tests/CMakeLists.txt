@@ -94,10 +94,11 @@ set(parts_of_shard sharded coordination_handles)
 set(parts_of_shard_tcp sharded coordination_handles)
 set(parts_of_tls node)
 # Files that share a further translation unit of their program, so that a change recompiles less.
-set(units_of_shard STORE LOG)
+set(units_of_shard STORE LOG LOAD)
 set(units_of_shard_tcp STORE)
 set(files_of_STORE "/(kv_|released_handshakes|stored_formats)") # only these include coordination
 set(files_of_LOG "/log_")
+set(files_of_LOAD "/load_")
 
 # These take longest, and mostly wait: every other case runs in a second process.
 set(in_two_halves adapters_rocksdb backends service_tcp)
@@ -348,7 +349,7 @@ if(SYNOD_TESTS_MUTANTS)
     store_reads_compacted store_watch_skips_compacted transact_misses_deletes transact_misses_puts
     transact_reads_latest transact_retries_unknown unknown_claim_is_kept waiter_never_withdraws
     watcher_splits_revisions
-    store_event_shows_last_write store_strips_boundary_event)
+    store_event_shows_last_write store_strips_boundary_event woken_watch_rescans)
   if(TEST backends)
     synod_mutants(NAME backends MUTANTS
       claims_share_a_key deleted_waiter_gets_lock late_claim_is_accepted lost_addition_is_repeated
@@ -381,7 +382,14 @@ if(SYNOD_TESTS_MUTANTS)
       leader_trusts_lost_entries shared_log_keeps_erased_groups
       log_outgrows_the_disk diverged_replica_keeps_serving ready_without_majority
       shard_recovery_begins_no_era mesh_admits_lost_node machine_upgrades_early
-      mesh_admits_older_machine shard_acts_by_own_version txn_runs_before_all_know)
+      mesh_admits_older_machine shard_acts_by_own_version txn_runs_before_all_know
+      commands_never_yield log_takes_all_commands renewals_wait_for_calls late_calls_are_sent
+      queued_proposals_never_expire callers_never_back_off queries_never_yield deferred_queries_never_expire
+      renewals_wait_for_the_log commands_starve_queries reads_chase_the_backlog first_groups_take_the_budget
+      log_takes_all_bytes links_have_no_window heartbeats_wait_for_entries renewals_wait_for_the_link
+      shard_renewals_wait_for_the_link chunks_in_flight_are_repeated chunks_wait_for_replies
+      snapshot_rate_is_ignored bursts_start_large each_group_fills_a_window parts_overtake_commits
+      large_responses_pile_up batches_never_overlap renewals_wait_for_other_groups)
   endif()
   synod_mutants(NAME store MUTANTS R24)
   synod_mutants(NAME file_log MUTANTS

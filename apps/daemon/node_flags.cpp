@@ -102,6 +102,10 @@ void describe_operation(CLI::App& line, node_options& o) {
                   "share of one core for comparing state hashes; 0 turns the comparison off")
       ->check(CLI::Range(0, 100))
       ->capture_default_str();
+  line.add_option("--snapshot-kib-per-second", o.snapshot_kib_per_second,
+                  "rate at which snapshots are sent to each peer; 0: no limit")
+      ->check(CLI::Range(0, 100'000'000))
+      ->capture_default_str();
   line.add_flag("--join", o.joins, "join a running cluster through the nodes in --peers");
   line.add_option("--replace", o.replaces, "join, and remove that node once this one has caught up")
       ->type_name("ID")

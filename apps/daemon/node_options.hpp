@@ -42,6 +42,7 @@ struct node_options {
   std::optional<synod::adapters::peer_address> peer_listen;
   synod::bootstrap_policy bootstrap = synod::bootstrap_policy::majority;
   std::uint32_t state_check_percent = 2;
+  std::uint32_t snapshot_kib_per_second = 0;
   bool joins = false;
   std::uint64_t replaces = 0;
   bool alone = false;

@@ -51,7 +51,8 @@ synod::service_options service_options_of(node_options const& options) {
           .peer_listen = options.peer_listen ? to_text(*options.peer_listen) : "",
           .state_check_percent = options.state_check_percent,
           .quota_bytes = std::uint64_t{options.quota_mib} << 20,
-          .disk_reserve_bytes = std::uint64_t{options.disk_reserve_mib} << 20};
+          .disk_reserve_bytes = std::uint64_t{options.disk_reserve_mib} << 20,
+          .snapshot_bytes_per_second = std::uint64_t{options.snapshot_kib_per_second} << 10};
 }
 
 event_log* log_of_violations = nullptr;

@@ -204,6 +204,16 @@ std::string to_json(rpc_status const& status) {
   return out + "\"}";
 }
 
+std::optional<byte_buffer> encode_response(message const& from, bool is_grpc) {
+  std::size_t const size = from.ByteSizeLong();
+  if (size > std::size_t{std::numeric_limits<int>::max()}) return std::nullopt;
+  auto const json = is_grpc ? std::nullopt : to_json(from);
+  if (!is_grpc && !json) return std::nullopt;
+  byte_buffer bytes;
+  is_grpc ? append_grpc_frame(bytes, from, size) : append_text(bytes, *json);
+  return bytes;
+}
+
 unsigned http_status_of(status_code code) {
   switch (code) {
     case status_code::ok: return 200;

@@ -57,6 +57,8 @@ class json_splitter {
 rpc_status parse_json(std::string_view text, message& into);
 std::optional<std::string> to_json(message const& from);
 std::string to_json(rpc_status const& status);
+/// The body of a unary response. Thread-safe. Empty if it is too large, or cannot be JSON.
+std::optional<byte_buffer> encode_response(message const& from, bool is_grpc);
 unsigned http_status_of(status_code code);
 
 }  // namespace synod_etcd

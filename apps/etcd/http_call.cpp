@@ -224,6 +224,14 @@ void http_call::write(message const& response) {
   schedule();
 }
 
+void http_call::write_encoded(byte_buffer response) {
+  if (!is_open_ || !reserve(response.size())) return;
+  output_.swap(response);
+  has_written_ = true;
+  update_usage();
+  schedule();
+}
+
 bool http_call::reserve(std::size_t size) {
   if (size < large_message_bytes) return true;
   if (size > std::size_t{std::numeric_limits<int>::max()}) {

@@ -44,6 +44,7 @@ class http_call final : public rpc,
   ~http_call() override;
 
   void write(message const& response) override;
+  void write_encoded(byte_buffer response) override;
   void finish(rpc_status status) override;
   bool is_open() const override { return is_open_; }
   bool is_writable() const override;
@@ -68,7 +69,7 @@ class http_call final : public rpc,
   void consume_output(std::size_t count);
 
   bool is_stream() const;
-  bool is_grpc() const { return route_.format == call_format::grpc; }
+  bool is_grpc() const override { return route_.format == call_format::grpc; }
   bool is_aborted() const { return is_aborted_; }
   bool wants_input() const { return !is_holding_request_ || !is_open_; }
   bool may_upload() const { return holds(gate_kind::upload); }

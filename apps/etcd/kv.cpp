@@ -9,6 +9,7 @@
 
 #include "apps/etcd/kv_requests.hpp"
 #include "apps/etcd/kv_responses.hpp"
+#include "apps/etcd/large_response.hpp"
 #include "apps/etcd/range_stream.hpp"
 #include "synod/coordination/detail/store_txn.hpp"
 
@@ -19,15 +20,20 @@ using outcome = synod::reply<mvcc::store_result>;
 
 /// A larger response is not built while its client is behind.
 constexpr std::uint64_t small_response_bytes = 4096;
+/// Beyond these, a response is built in the background.
+constexpr std::uint64_t inline_response_bytes = 256 << 10;
+constexpr std::size_t inline_keys = 2048;
 /// What etcd adds to a write before it applies --max-request-bytes.
 constexpr std::size_t proposal_overhead = 17;
 
-/// Returns `done` if it has responded, and `overloaded` if the client must catch up first.
+/// Returns `done` if it has responded, `overloaded` if the client must catch up first, and
+/// `result_too_large` if this is work for `respond_later`.
 template <class Response, class Request>
 call_status try_respond(member& node, rpc& call, Request const& request,
                         mvcc::store_result const& done) {
   bool const is_behind = !call.is_writable();
-  response_builder builder{node.store(), is_behind ? small_response_bytes : response_limit(node)};
+  response_builder builder{node.store(), is_behind ? small_response_bytes : inline_response_bytes,
+                           inline_keys};
   Response response;
   builder.build(request, done, response);
   if (builder.status() == call_status::result_too_large && is_behind)
@@ -36,6 +42,13 @@ call_status try_respond(member& node, rpc& call, Request const& request,
   node.fill(*response.mutable_header(), done.revision);
   call.respond(response);
   return call_status::done;
+}
+
+template <class Response, class Request>
+void respond_later(member& node, rpc_ptr const& call, Request request, mvcc::store_result done,
+                   completion failed) {
+  node.background().add(std::make_unique<large_response<Response, Request>>(
+      node, call, std::move(request), std::move(done), std::move(failed)));
 }
 
 outcome evaluate(store_machine const& store, pb::RangeRequest const& request) {
@@ -48,20 +61,27 @@ outcome evaluate(store_machine const& store, pb::TxnRequest& request) {
 }
 
 template <class Response, class Request>
-void read_locally(member& node, Request& request, rpc& call) {
-  if (!call.is_open()) return;
+void read_locally(member& node, Request& request, rpc_ptr const& call) {
+  if (!call->is_open()) return;
+  auto const failed = [call](call_status why) {
+    why == call_status::overloaded ? call->retry_when_writable() : call->finish(read_error(why));
+  };
   outcome const done = evaluate(node.store(), request);
-  call_status const status =
-      done ? try_respond<Response>(node, call, request, *done) : done.status();
-  if (status == call_status::overloaded) return call.retry_when_writable();
-  if (status != call_status::done) call.finish(read_error(status));
+  if (!done) return failed(done.status());
+  call_status const status = try_respond<Response>(node, *call, request, *done);
+  if (status == call_status::done) return;
+  if (status != call_status::result_too_large) return failed(status);
+  auto const deadline = call->deadline();
+  if (deadline && member::clock::now() + node.background().expected_wait() > *deadline)
+    return call->finish(status_of(call_status::overloaded));
+  respond_later<Response>(node, call, std::move(request), *done, failed);
 }
 template <class Response, class Request>
 void serve_read(member& node, Request& request, rpc_ptr const& call) {
-  if (is_serializable(request)) return read_locally<Response>(node, request, *call);
+  if (is_serializable(request)) return read_locally<Response>(node, request, call);
   node.linearize([&node, call, kept = std::move(request)](call_status status) mutable {
     if (status != call_status::done) return call->finish(status_of(status));
-    read_locally<Response>(node, kept, *call);
+    read_locally<Response>(node, kept, call);
   });
 }
 
@@ -85,6 +105,12 @@ struct write_completion {
     if (!done) return call->finish(status_of(done.status()));
     call_status const status = try_respond<Response>(*node, *call, request, *done);
     if (status == call_status::done) return;
+    if (status != call_status::result_too_large) return fail(status, done);
+    respond_later<Response>(
+        *node, call, request, *done,
+        [self = *this, done](call_status why) mutable { self.fail(why, done); });
+  }
+  void fail(call_status status, outcome const& done) {
     if (status != call_status::overloaded) return call->finish(lost_response(status));
     auto const delay = backoff = std::min(2 * backoff, std::chrono::milliseconds{100});
     node->after(delay, [self = std::move(*this), done]() mutable { self(done); });

@@ -57,12 +57,14 @@ inline void move_items(store_calls::range const& range, mvcc::store_result& from
 /// As in etcd, a nested header has only a revision, and that of a nested txn is empty.
 class response_builder {
  public:
-  response_builder(store_machine const& store, std::uint64_t max_bytes)
-      : store_(store), budget_(max_bytes) {
+  /// `max_keys` limits each range that has to be read to its end.
+  response_builder(store_machine const& store, std::uint64_t max_bytes,
+                   std::size_t max_keys = SIZE_MAX)
+      : store_(store), budget_(max_bytes), max_keys_(max_keys) {
     budget_.take(1);  // an unused budget admits an item of any size
   }
 
-  /// `result_too_large` beyond `max_bytes`; `compacted` if the history is gone.
+  /// `result_too_large` beyond these limits; `compacted` if the history is gone.
   call_status status() const noexcept { return status_; }
 
   void build(pb::RangeRequest const& request, mvcc::store_result const& done,
@@ -123,10 +125,21 @@ class response_builder {
       status_ = call_status::compacted;
       return {};
     }
+    if (is_too_wide(range)) {
+      status_ = call_status::result_too_large;
+      return {};
+    }
     auto found = mvcc::range_reader{store_.data, range, at, budget_}.read();
     if (!found.rest) return found;
     status_ = call_status::result_too_large;
     return {};
+  }
+  bool is_too_wide(store_calls::range const& range) const {
+    bool const stops_early =
+        (range.count_only || (range.limit > 0 && range.sort_by == store_calls::sort_target::key)) &&
+        !mvcc::has_filters(range);
+    return !stops_early && !range.keys.end.empty() &&
+           mvcc::count_in(store_.data.live, range.keys) > max_keys_;
   }
   /// Given a sort target but no order or filter, etcd sorts only the first `limit` + 1 keys.
   void limit_before_sorting(store_calls::range& range, mvcc::store_position at) const {
@@ -144,6 +157,7 @@ class response_builder {
 
   store_machine const& store_;
   synod::page_budget budget_;
+  std::size_t max_keys_;
   std::uint32_t changes_ = 0;
   call_status status_ = call_status::done;
 };

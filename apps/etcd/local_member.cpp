@@ -72,9 +72,10 @@ void local_member::linearize(completion then) {
 
 // A lagging follower forwards the query, so its response alone says nothing about the local store.
 void local_member::start_read_round() {
-  completion finish = [this, round = std::exchange(next_round_, {})](call_status status) {
-    pending_reads_ -= round.size();
-    for (completion const& each : round) each(status);
+  completion finish = [this, round = std::exchange(next_round_, {})](call_status status) mutable {
+    bool const is_idle = confirmed_reads_.empty();
+    for (completion& each : round) confirmed_reads_.emplace_back(std::move(each), status);
+    if (is_idle) run_reads();
   };
   calls().submit(synod::coordination::store_calls::status{},
                  [this, then = std::move(finish)](
@@ -82,6 +83,18 @@ void local_member::start_read_round() {
                    store_progress const needed = progress_in(got);
                    has_reached(needed) ? then(got.status()) : when_reached(needed, std::move(then));
                  });
+}
+
+void local_member::run_reads() {
+  auto const until = clock::now() + std::chrono::milliseconds{2};
+  while (!confirmed_reads_.empty()) {
+    auto const& [read, status] = confirmed_reads_.front();
+    read(status);
+    confirmed_reads_.pop_front();
+    --pending_reads_;
+    if (!confirmed_reads_.empty() && clock::now() >= until)
+      return after({}, [this] { run_reads(); });
+  }
 }
 
 bool local_member::has_reached(store_progress needed) const {

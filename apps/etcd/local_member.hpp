@@ -32,6 +32,7 @@ class local_member final : public member, private synod::adapters::loop_caller {
   machine const& state() const override;
   void on_applied(std::function<void()> listener) override;
   void after(clock::duration delay, std::function<void()> then) override;
+  job_queue& background() override { return background_; }
   std::uint64_t id() const override { return options_.id; }
   std::uint64_t cluster_id() const override { return metrics_.cluster_id; }
   std::uint64_t term() const override { return metrics_.who_leads.ballot.value; }
@@ -78,6 +79,7 @@ class local_member final : public member, private synod::adapters::loop_caller {
 
   clock::duration request_timeout() const;
   void start_read_round();
+  void run_reads();
   void observe();
   void release_waiters();
   void track_leader();
@@ -92,6 +94,7 @@ class local_member final : public member, private synod::adapters::loop_caller {
   std::function<void(bool)> leader_listener_;
   std::optional<clock::time_point> leader_seen_;  // empty while the listener knows of no leader
   std::vector<completion> next_round_;
+  std::deque<std::pair<completion, synod::call_status>> confirmed_reads_;
   std::size_t pending_reads_ = 0;
   synod_daemon::repeated_event reads_rejected_;
   std::deque<waiter> waiters_;  // by arrival, which is nearly by revision
@@ -99,6 +102,7 @@ class local_member final : public member, private synod::adapters::loop_caller {
   std::uint64_t last_change_ = 0;
   bool is_observing_ = false;
   bool is_publishing_ = false;
+  job_queue background_{process_.loop()};
   std::unique_ptr<running_service> service_;
 };
 

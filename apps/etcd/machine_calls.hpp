@@ -19,6 +19,7 @@ struct grant {
 };
 struct renew {
   static constexpr bool allowed_when_full = true;
+  static constexpr bool is_renewal = true;
   synod::lease_id id{};
 };
 struct revoke {

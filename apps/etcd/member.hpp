@@ -8,6 +8,7 @@
 #include <functional>
 #include <utility>
 
+#include "apps/etcd/job_queue.hpp"
 #include "apps/etcd/machine.hpp"
 #include "apps/etcd/rpc.hpp"
 #include "synod/service/replicated.hpp"
@@ -87,6 +88,7 @@ class member {
 
   /// Calls `then` once, unless the node stops first. With no delay, after the pending I/O.
   virtual void after(clock::duration delay, std::function<void()> then) = 0;
+  virtual job_queue& background() = 0;
 
   virtual std::uint64_t id() const = 0;
   virtual std::uint64_t cluster_id() const = 0;

@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "synod/wire/byte_buffer.hpp"
+
 namespace synod_etcd {
 
 using message = google::protobuf::Message;
@@ -46,6 +48,10 @@ class rpc {
 
   /// Serializes the response immediately, and sends it at the end of the loop's turn.
   virtual void write(message const& response) = 0;
+  /// Whether responses are gRPC frames, and not JSON.
+  virtual bool is_grpc() const = 0;
+  /// Like `write`, for the result of `encode_response`. Only for a unary call.
+  virtual void write_encoded(synod::adapters::byte_buffer response) = 0;
   /// Closes the call after what has been written.
   virtual void finish(rpc_status status) = 0;
   virtual bool is_open() const = 0;

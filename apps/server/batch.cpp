@@ -12,10 +12,11 @@ namespace synod_server {
 namespace {
 
 constexpr std::int64_t max_unix_ms = std::int64_t{1} << 48;
+constexpr unsigned slow_instructions_bit = 0x80;
 
 bool is_well_formed(command_batch const& batch) {
   using synod::machine::key_list;
-  auto const& [quota, steps, memory, cache, watches] = batch.limits;
+  auto const& [quota, steps, memory, cache, watches, charges] = batch.limits;
   if (steps > batch_limits::max_steps || std::min({memory, cache, watches}) == 0 ||
       std::max({memory, cache, watches}) > batch_limits::max_mib || batch.unix_ms < 0 ||
       batch.unix_ms > max_unix_ms || batch.kind > batch_kind::watch) {
@@ -53,23 +54,26 @@ std::vector<std::string_view> split_list(std::span<std::byte const> list) {
 
 byte_list encode_batch(command_batch const& batch) {
   byte_list entry;
-  auto const& [quota, steps, memory, cache, watches] = batch.limits;
+  auto const& [quota, steps, memory, cache, watches, charges] = batch.limits;
+  auto const kind = static_cast<std::uint8_t>(static_cast<unsigned>(batch.kind) |
+                                              (charges ? slow_instructions_bit : 0));
   synod::machine::detail::append(entry, static_cast<std::uint8_t>(batch_tag), quota, steps, memory,
-                                 cache, watches, static_cast<std::uint8_t>(batch.kind), batch.resp,
-                                 batch.unix_ms, batch.watched, batch.commands);
+                                 cache, watches, kind, batch.resp, batch.unix_ms, batch.watched,
+                                 batch.commands);
   return entry;
 }
 
 std::optional<command_batch> decode_batch(std::span<std::byte const> entry) {
   if (!is_batch(entry)) return std::nullopt;
   command_batch batch;
-  auto& [quota, steps, memory, cache, watches] = batch.limits;
+  auto& [quota, steps, memory, cache, watches, charges] = batch.limits;
   std::uint8_t kind = 0;
   synod::detail::byte_reader in{entry.subspan(1)};
   auto const read = [&in](auto&... fields) { return (in.get(fields) && ...); };
   bool const is_read = read(quota, steps, memory, cache, watches, kind, batch.resp, batch.unix_ms,
                             batch.watched, batch.commands);
-  batch.kind = static_cast<batch_kind>(kind);
+  batch.kind = static_cast<batch_kind>(kind & ~slow_instructions_bit);
+  charges = (kind & slow_instructions_bit) != 0;
   if (!is_read || in.at() != entry.size() - 1 || !is_well_formed(batch)) return std::nullopt;
   return batch;
 }

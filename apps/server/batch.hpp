@@ -12,6 +12,8 @@ namespace synod_server {
 
 /// The first protocol version whose logs may contain batches.
 inline constexpr std::uint32_t batch_version = 8;
+/// The first in which scripts pay for formatting numbers and for colliding table keys.
+inline constexpr std::uint32_t slow_instructions_version = 9;
 /// The first byte of a batch. No `kv_verb` has this value.
 inline constexpr std::byte batch_tag{0x80};
 /// For the commands and watched keys of a transaction. Any value fits, and so does the log entry.
@@ -29,6 +31,8 @@ struct batch_limits {
   std::uint32_t script_memory_mib = 64;
   std::uint32_t script_cache_mib = 8;
   std::uint32_t watch_memory_mib = 8;
+  /// From `slow_instructions_version` on. Encoded as the highest bit of the kind.
+  bool charges_slow_instructions = false;
 };
 
 enum class batch_kind : std::uint8_t {

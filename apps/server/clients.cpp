@@ -222,6 +222,7 @@ void clients::count_protocol_error(connection const& which, std::string_view pro
 
 void clients::execute(connection& from, std::vector<std::string_view> const& words) {
   ++counts_.commands;
+  limits_.batch.charges_slow_instructions = node_->state().protocol() >= slow_instructions_version;
   command_info const* const info = find_command(words[0]);
   if (info == nullptr && (same_word(words[0], "post") || same_word(words[0], "host:"))) {
     count_protocol_error(from, "it speaks HTTP");

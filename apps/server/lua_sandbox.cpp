@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/server/lua_sandbox.hpp"
+#include "apps/server/lua_value_cost.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -50,13 +51,17 @@ void on_instructions(lua_State* state, lua_Debug* frame) {
   int const slots = lua_gettop(state);
   std::uint64_t extra = slots > 256 ? 32 * static_cast<std::uint64_t>(slots) : 0;
   std::string_view longest;
+  std::uint64_t slowest = 0;
   for (int slot = 1; slot <= std::min(slots, 256); ++slot) {
+    if (box.budget().charges_slow_instructions())
+      slowest = std::max(slowest, value_cost(state, slot, ++box.samples));
     if (length_at(state, slot) < 32) continue;
     std::string_view const text = string_at(state, slot);
     if (text.size() > longest.size()) longest = text;
     if (auto const chain = collisions_of(text); chain > 8) extra += chain * (8 + text.size() / 16);
   }
   if (longest.size() > 1024 && !is_in_json_module(state, frame)) extra += string_weight(longest);
+  extra += slowest;
   box.charge(hook_interval + extra + box.longest_source / 256);  // constants are not in the frame
 }
 
@@ -88,6 +93,7 @@ sandbox& sandbox::of(lua_State* state) {
 void sandbox::run(lua_CFunction body, void* context, step_budget& budget,
                   std::size_t memory_bytes) {
   longest_source = 0;
+  samples = 0;
   context_ = context;
   budget_ = &budget;
   memory_bytes_ = memory_bytes;

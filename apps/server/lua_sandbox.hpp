@@ -42,6 +42,7 @@ class sandbox {
   void* context() const noexcept { return context_; }
   std::uint64_t random_state = 0;
   std::size_t longest_source = 0;
+  std::uint64_t samples = 0;  ///< that the hook has taken
 
  private:
   static void* allocate(void* self, void* block, std::size_t old_size, std::size_t size);

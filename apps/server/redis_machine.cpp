@@ -22,7 +22,7 @@ std::size_t redis_machine::apply_batch(synod::log_index index, bytes_view entry,
   auto const batch = decode_batch(entry);
   if (!batch) return keys_.apply(index, entry, out);  // which rejects it
   observe_wall_clock(batch->unix_ms);
-  step_budget budget{batch->limits.steps};
+  step_budget budget{batch->limits.steps, batch->limits.charges_slow_instructions};
   keyspace keys{keys_, watches_, budget, *epoch_ms_};
   std::string const response = run_batch(*batch, index, keys, scripts_, max_response_bytes());
   return copy_response(arguments::bytes_of(response), out);

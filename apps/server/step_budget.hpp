@@ -22,7 +22,10 @@ class step_budget {
  public:
   static constexpr std::uint64_t bytes_per_step = 32;  ///< copied or compared
 
-  explicit step_budget(std::uint64_t steps) noexcept : left_(steps) {}
+  explicit step_budget(std::uint64_t steps, bool charges_slow_instructions = false) noexcept
+      : left_(steps), charges_slow_instructions_(charges_slow_instructions) {}
+
+  bool charges_slow_instructions() const noexcept { return charges_slow_instructions_; }
 
   /// Returns false once any limit was hit.
   bool charge(std::uint64_t steps) noexcept {
@@ -38,6 +41,7 @@ class step_budget {
 
  private:
   std::uint64_t left_;
+  bool charges_slow_instructions_;
   char const* error_ = nullptr;
 };
 

@@ -110,6 +110,46 @@ TEST_CASE("store: retention ends a slow watcher, but not an idle one",
   CHECK(slow.next({1s}).status() == call_status::compacted);
 }
 
+TEST_CASE("store: a woken watch skips the writes that did not wake it", "[woken_watch_rescans]") {
+  store_cluster cluster{1, with_limits({.max_operations = 5000})};
+  co::store const db{cluster};
+  auto const put_all = [&](std::string const& prefix) {
+    op::txn all;
+    for (int i = 0; i < 5000; ++i) all.then.emplace_back(op::put{prefix + std::to_string(i)});
+    return db.execute(all).value().revision;
+  };
+  op::watch quiet{co::prefix("quiet/"), {put_all("quiet/") + 1}};
+  quiet.mode = op::watch_mode::wait;
+  std::optional<std::size_t> events;
+  cluster.submit(quiet, [&](auto const& page) { events = page.value().events.size(); });
+  cluster.pass(10ms);
+  for (int i = 0; i < 14; ++i) put_all("other/");  // more than one page examines
+  REQUIRE(db.put("quiet/1", "changed"));
+  cluster.pass(10ms);
+  CHECK(events == std::size_t{1});
+}
+
+TEST_CASE("store: mass expiry takes bounded steps, once all nodes agree on that") {
+  int const keys_each = GENERATE(0, 99);
+  bool const is_agreed = GENERATE(false, true);
+  leased_store machine;
+  for (int i = 0; i < 5000 / (1 + keys_each); ++i) {
+    auto const lease =
+        *synod::detail::run_command(machine, {}, synod::grant_lease{synod::seconds(3)});
+    for (int key = 0; key < keys_each; ++key)
+      (void)synod::detail::run_command(machine, {},
+                                       op::put{std::to_string(i * 100 + key), "", lease});
+  }
+  REQUIRE(machine.machine->data.live.size() == (keys_each == 0 ? 0 : 50 * 99));
+  synod::detail::has_history_rules = is_agreed;
+  int steps = 0;
+  for (; machine.leases->next_deadline(); ++steps)
+    synod::detail::run_expiry(machine, {{}, *machine.leases->next_deadline(), {}});
+  synod::detail::has_history_rules = false;
+  CHECK(steps == (is_agreed ? 3 : 1));
+  CHECK(machine.machine->data.live.empty());
+}
+
 TEST_CASE("store: compaction takes bounded steps, and keeps a delete at its revision",
           "[store_compacts_boundary]") {
   co::store_machine machine;

@@ -117,6 +117,19 @@ TEST_CASE("redis machine: a script that hits a limit changes nothing",
   }
 }
 
+TEST_CASE("redis machine: slow instructions cost more, except in the entries of older versions",
+          "[server]") {
+  std::string const source =
+      GENERATE("local n = 1e299 for i = 1, 9000 do local s = '' .. n end return 1",
+               "local t, k = {}, 2^52 + 2^31 for i = 1, 1000 do t[k + i * (2^32 - 1)] = 1 end "
+               "for i = 1, 9000 do local _ = t[k] end return 1");
+  replica db;
+  CHECK(db.eval(source) == ":1");
+  db.limits.charges_slow_instructions = true;
+  CHECK(db.eval(source) == std::string{"-"} + out_of_steps);
+  CHECK(db.eval("local t = {} for i = 1, 3000 do t[i + 0.5] = '' .. i end return 1") == ":1");
+}
+
 TEST_CASE("redis machine: scripts are isolated", "[server][lua_keeps_state]") {
   replica db;
   std::string const probe = "return {tostring({}), gcinfo(), rawget(_G, 'left')}";

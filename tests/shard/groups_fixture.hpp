@@ -105,7 +105,7 @@ class world final : adapters::detail::node_driver {
       return std::make_unique<echo_state>();
     }
     bool is_up(node_id peer) const override { return peers.contains(peer.value); }
-    bool send(node_id to, byte_view batch) override {
+    bool send(node_id to, lane, byte_view batch) override {
       ++net.batches;
       net.later([this, to, bytes = std::vector<std::byte>(batch.begin(), batch.end())] {
         process& peer = net.at(to.value);

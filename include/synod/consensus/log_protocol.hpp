@@ -30,10 +30,11 @@ enum class refusal : std::uint8_t {
   stopped,     ///< this node has stopped
   impossible,  ///< a change that makes no sense for this group, or a proposal without entries
   no_quorum,   ///< of a change of the group: too few of those who would vote are heard
+  overloaded,  ///< a request with a `flow_id` has waited too long: send less
 };
 constexpr char const* name_of(refusal reason) noexcept {
-  constexpr char const* names[] = {"not_leader", "full",       "too_large",
-                                   "stopped",    "impossible", "no_quorum"};
+  constexpr char const* names[] = {"not_leader", "full",      "too_large", "stopped",
+                                   "impossible", "no_quorum", "overloaded"};
   return names[static_cast<int>(reason)];
 }
 

@@ -126,6 +126,8 @@ struct store_machine {
   /// Jumps forward to `revision` and compacts all history, so that every earlier watch fails.
   SYNOD_LAZY void advance_to(context const& in, std::int64_t revision);
 
+  /// The keys of this lease, up to `limit`.
+  SYNOD_LAZY std::size_t count_keys(lease_id lease, std::size_t limit) const;
   SYNOD_LAZY void lease_ended(context const& in, lease_id ended);
   SYNOD_LAZY std::optional<instant> next_deadline() const;
   SYNOD_LAZY void expire(context const& in);

@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -34,6 +35,7 @@ struct grant_lease {
 /// Restarts the TTL and returns it. An ended lease never comes back: `lease_expired`.
 struct renew_lease {
   static constexpr bool allowed_when_full = true;
+  static constexpr bool is_renewal = true;
   lease_id id;
 };
 struct revoke_lease {
@@ -87,6 +89,14 @@ struct lease_table {
 
   SYNOD_LAZY std::optional<instant> next_deadline() const;
   SYNOD_LAZY void expire(context const& in);
+  /// Stops once the leases and their `work_of(id)` add up to `max_work`.
+  void expire_some(context const& in, std::size_t max_work, auto const& work_of) {
+    for (std::size_t work = 0; work < max_work && next_deadline() && *next_deadline() <= in.now;) {
+      lease_id const id{by_deadline.begin()->first.second};
+      work += 1 + work_of(id);
+      end(in, id);
+    }
+  }
 
   SYNOD_LAZY void visit_limits(limit_visitor const& visit);
   /// Every lease runs for one more TTL and cannot be renewed: its client may have acquired or

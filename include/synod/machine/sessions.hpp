@@ -9,6 +9,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/protocol_version.hpp"
 #include "synod/base/result.hpp"
+#include "synod/machine/detail/call_kind.hpp"
 #include "synod/machine/detail/history_commands.hpp"
 #include "synod/machine/detail/session_snapshot.hpp"
 #include "synod/machine/respond.hpp"
@@ -156,6 +157,15 @@ class sessions {
     return whole;
   }
 
+  /// For a replica's estimate of the entry's cost.
+  std::size_t call_kind(std::span<std::byte const> entry) const noexcept {
+    if (entry.empty()) return 0;
+    auto const verb = static_cast<session_verb>(entry.front());
+    std::size_t const head = verb == session_verb::request  ? request_head
+                             : verb == session_verb::direct ? direct_head
+                                                            : entry.size();
+    return head < entry.size() ? synod::detail::call_kind(inner_, entry.subspan(head)) : 0;
+  }
   Inner const& inner() const noexcept { return inner_; }
   session_limits const& limits() const noexcept { return limits_; }
   /// Its own, and those of `Inner`.
@@ -220,6 +230,9 @@ class sessions {
     friend bool operator==(scratch const&, scratch const&) noexcept { return true; }
   };
   static constexpr std::size_t response_head = encoded_size(session_response{});
+  // What precedes the command in an entry: the verb, the other members and the length.
+  static constexpr std::size_t request_head = 1 + 3 * 8 + 4;
+  static constexpr std::size_t direct_head = 1 + 4;
   // Such a machine is always applied to that buffer (see `applier`), so it needs no `scratch`.
   static constexpr bool has_buffer = requires(Inner const& m) { m.response_buffer(); };
 
@@ -447,7 +460,9 @@ class sessions {
   // In the words of the machine inside, and at the index of the command that says so.
   void tell_inner([[maybe_unused]] log_index index) noexcept {
     if constexpr (requires { inner_.expire(now_, index); }) {
+      synod::detail::has_history_rules = history_access::is_in_force(*this);
       inner_.expire(now_, index);
+      synod::detail::has_history_rules = false;
     } else if constexpr (expires<Inner>) {
       inner_.expire(now_);
     } else {

@@ -24,6 +24,7 @@
 #include "synod/machine/calls.hpp"
 #include "synod/machine/context.hpp"
 #include "synod/machine/detail/append.hpp"
+#include "synod/machine/detail/call_name.hpp"
 #include "synod/machine/detail/execution.hpp"
 #include "synod/machine/detail/frozen_copy.hpp"
 #include "synod/machine/detail/known_version.hpp"
@@ -348,6 +349,8 @@ class typed_machine {
       } else {
         auto const call = detail::decode_open<Call>(bytes, members);
         if (!call) return not_understood(out);
+        if constexpr (Commands)
+          synod::detail::current_call_name = &synod::detail::qualified_type_name<Call>;
 #if defined(__cpp_exceptions)
         try {
           return execute(self.machine_, in, *call, out);

@@ -64,7 +64,7 @@ class reconfiguration {
     watch_newcomers(now);
     if (leader()) asks_to_join_ = false;
     if (replica_.core().leadership().leads) {
-      wanted_.empty() ? log_initial_nodes(now) : change_members(now);
+      if (has_applied_inherited()) wanted_.empty() ? log_initial_nodes(now) : change_members(now);
       prefer_leader(now);
     } else {
       preferred_ = {};
@@ -110,6 +110,15 @@ class reconfiguration {
   }
 
   // --- following the list ---
+
+  /// Until then, a new leader's list may be older than its configuration.
+  bool has_applied_inherited() const noexcept {
+    if constexpr (requires { replica_.core().observe().term_start; }) {
+      log_index const first = replica_.core().observe().term_start;
+      return replica_.applied() >= first || replica_.core().commit() <= replica_.applied();
+    }
+    return true;
+  }
 
   void read_wanted() {
     std::string_view const text = as_text(replica_.machine().nodes());

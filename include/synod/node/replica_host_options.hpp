@@ -33,6 +33,7 @@ struct replica_host_options {
   bootstrap_policy bootstrap = bootstrap_policy::majority;
   std::optional<peer_address> peer_listen = {};  ///< empty: its address in `nodes`
   std::uint32_t state_check_percent = 2;         ///< see `service_options`
+  std::uint64_t snapshot_bytes_per_second = 0;   ///< see `service_options`
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

@@ -51,6 +51,24 @@ constexpr answer refused(refusal reason, std::optional<node_id> leader = {}) noe
   return {outcome::refused, 0, {}, reason, leader};
 }
 
+/// Names the sender of a request to a replica that has a `turn_budget`. Flows get equal shares of a
+/// busy replica. A flow's proposal may be overtaken, or enter the log in parts between other
+/// entries, and what cannot be served soon is refused as `overloaded`. A request without a flow is
+/// exempt.
+struct flow_id {
+  std::uint32_t value = 0;
+
+  /// Equal numbers give the same flow.
+  static constexpr flow_id of(std::uint64_t sender) noexcept {
+    return {static_cast<std::uint32_t>(2 + sender % (UINT32_MAX - 1))};
+  }
+  /// For a small request that overtakes all queues, such as a lease renewal.
+  static constexpr flow_id urgent() noexcept { return {1}; }
+
+  constexpr bool is_paced() const noexcept { return value > 1; }
+  friend constexpr bool operator==(flow_id, flow_id) = default;
+};
+
 namespace detail {
 enum class query_mode : std::uint8_t {
   timed,            ///< ends as `pending` if it is held for long
@@ -69,6 +87,8 @@ struct requester {
   node_id from;  ///< the forwarding node; `kind::node` only
   kind is = kind::client;
   detail::query_mode mode = detail::query_mode::timed;
+  bool is_part = false;  ///< of a proposal in a `proposal_queue`, which gets the answers first
+  flow_id flow = {};
 
   static constexpr requester client(ticket id) noexcept { return {id.value, {}, kind::client}; }
   static constexpr requester node(node_id from, std::uint64_t number) noexcept {
@@ -76,7 +96,10 @@ struct requester {
   }
   static constexpr requester nobody() noexcept { return {0, {}, kind::nobody}; }
   constexpr requester with(detail::query_mode how) const noexcept {
-    return {number, from, is, how};
+    return {number, from, is, how, is_part, flow};
+  }
+  constexpr requester with(flow_id in) const noexcept {
+    return {number, from, is, mode, is_part, in};
   }
   /// Becomes `nobody` if this requester is the disconnected node `gone`, so no answer is sent.
   constexpr void forget(node_id gone) noexcept {

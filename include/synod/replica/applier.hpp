@@ -25,10 +25,12 @@
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/state_machine.hpp"
 #include "synod/replica/answer.hpp"
+#include "synod/replica/detail/apply_costs.hpp"
 #include "synod/replica/detail/history_entries.hpp"
 #include "synod/replica/options.hpp"
 #include "synod/replica/parts.hpp"
 #include "synod/replica/snapshots.hpp"
+#include "synod/replica/turn_budget.hpp"
 #include "synod/replica/waiting_list.hpp"
 #include "synod/store/log_store.hpp"
 
@@ -37,7 +39,7 @@ namespace synod::inline SYNOD_ABI {
 /// Applies each entry once, in order, and answers waiting requesters through `tell(who, answer)`.
 /// If an `observer` defines them, `applied(index, command, machine)` is called after each entry
 /// (`command` is empty if the entry has none), and `restored(index, machine)` after each restore
-/// from a snapshot.
+/// from a snapshot. If it has a `budget()`, `apply` stops when that is spent.
 template <log_store Store, state_machine Machine>
 class applier {
   static constexpr bool shares_buffer = requires(Machine const& m) { m.inner().response_buffer(); };
@@ -65,12 +67,13 @@ class applier {
     return false;
   }
   waiting_list<requester>& waiting() noexcept { return waiting_; }
+  detail::pending_work& pending() noexcept { return pending_; }
 
   /// Applies stored entries up to `upto`. Returns an error if the machine has halted, or could not
   /// be restored from the snapshot that replaces compacted entries.
   template <class Tell, class Observer>
   error apply(log_index upto, Store const& store, Tell&& tell, Observer& observer) noexcept {
-    while (applied_ < upto) {
+    while (applied_ < upto && !must_yield(observer)) {
       log_index const first = next(applied_);
       std::optional<entry_run> stored = store.run_at(first);
       if constexpr (takes_snapshots) {
@@ -290,9 +293,15 @@ class applier {
             store.configuration_before(next(applied))->who};
   }
 
-  /// If the machine halts, its response is dropped: other nodes may have executed the command.
+  static bool must_yield(auto& observer) noexcept {
+    turn_budget const* const budget = detail::budget_of(observer);
+    return budget != nullptr && SYNOD_MUTANT(commands_never_yield, budget->is_spent(), false);
+  }
+
+  /// Shortens `piece` to what the budget allowed. If the machine halts, its response is dropped:
+  /// other nodes may have executed the command.
   template <class Tell, class Observer>
-  error apply_payload(entry_run const& piece, Store const& store, Tell& tell,
+  error apply_payload(entry_run& piece, Store const& store, Tell& tell,
                       Observer& observer) noexcept {
     std::optional<payload> entries = store.read(piece);
     SYNOD_EXPECTS(entries.has_value(), "replica: a decided payload is not in the store");
@@ -300,32 +309,45 @@ class applier {
     log_index i = piece.first.index;
     std::size_t size = 0;
     error halt;
+    turn_budget* const budget = detail::budget_of(observer);
+    [[maybe_unused]] std::size_t bytes = 0;
+    if (budget != nullptr) budget->begin_steps();
+    auto const has_more = [&] { return !reader.done() && !must_yield(observer); };
     auto const apply_next = [&] {
       std::span<std::byte const> const command = reader.next();
       size = machine_.apply(i, command, response_);
       if constexpr (may_halt<Machine>) halt = machine_.halted();
       if (halt.code != errc::ok) return false;
+      if (budget != nullptr) {
+        std::size_t const kind = detail::call_kind(machine_, command);
+        duration const took = budget->end_step(command);
+        budget->costs().add(kind, took, budget->last_step_end());
+        pending_.on_applied(kind);
+        bytes += framed_bytes(command.size());
+      }
       notify_applied(i, command, observer);
       i = next(i);
       return true;
     };
     auto const complete = [&](requester const& who, std::uint32_t offset) {
-      if (!apply_next()) return false;
+      if (must_yield(observer) || !apply_next()) return false;
       tell(who, response(offset, size));
       return true;
     };
-    while (!reader.done() && !waiting_.empty()) {
+    while (has_more() && !waiting_.empty()) {
       waiting_.complete_run(i, piece.last, piece.first.ballot, complete, answer_with(0, tell));
       if (halt.code != errc::ok) return halt;
-      if (reader.done()) break;
+      if (!has_more()) break;
       if (!apply_next()) return halt;
       answer_waiting(previous(i), piece.first.ballot, size, tell);
     }
-    while (!reader.done()) {
+    while (has_more()) {
       if (!apply_next()) return halt;
     }
+    piece.last = previous(i);
     commands_ += piece.length();
-    if constexpr (takes_snapshots) snapshots_.applied(entries->bytes.size());
+    if constexpr (takes_snapshots)
+      snapshots_.applied(budget != nullptr ? bytes : entries->bytes.size());
     return {};
   }
 
@@ -379,6 +401,7 @@ class applier {
   log_index applied_;
   waiting_list<requester> waiting_;
   std::conditional_t<shares_buffer, std::span<std::byte>, std::vector<std::byte>> response_;
+  detail::pending_work pending_;
   std::uint64_t commands_ = 0;
   std::uint64_t taken_ = 0;
   std::uint64_t installed_ = 0;

@@ -55,6 +55,8 @@ class batcher {
       : max_bytes_(o.max_waiting_bytes), delay_(o.batch_delay), batching_(o.batching) {}
 
   bool empty() const noexcept { return proposals_.empty(); }
+  std::uint64_t queued_entries() const noexcept { return entries_; }
+  std::size_t queued_bytes() const noexcept { return bytes_.size(); }
   /// Whether a batch is in flight (appended but not yet applied), and its last index.
   bool under_way() const noexcept { return under_way_; }
   log_index last() const noexcept { return last_; }
@@ -74,7 +76,8 @@ class batcher {
     if (max_bytes_ - bytes_.size() < bytes || max_bytes_ < bytes) return false;
     bytes_.append(entries.bytes.data(), bytes);
     collected_proposal& added = proposals_.extend();
-    added.who = {who.number, who.from, who.is, who.mode};  // by field: avoids a load stall
+    // By field, which avoids a load stall.
+    added.who = {who.number, who.from, who.is, who.mode, who.is_part, who.flow};
     added.entries = entries.entries;
     added.bytes = bytes;
     entries_ += entries.entries;

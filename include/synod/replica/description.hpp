@@ -8,7 +8,7 @@
 
 namespace synod::inline SYNOD_ABI {
 
-constexpr refusal last_value(refusal) { return refusal::no_quorum; }
+constexpr refusal last_value(refusal) { return refusal::overloaded; }
 constexpr forwarded_type last_value(forwarded_type) { return forwarded_type::cancel_query; }
 
 }  // namespace synod::inline SYNOD_ABI

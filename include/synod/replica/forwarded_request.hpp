@@ -10,6 +10,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/base/time.hpp"
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/replica/answer.hpp"
 
@@ -55,8 +56,8 @@ constexpr bool is_between_hosts(forwarded_type type) noexcept {
 struct forwarded_request {
   forwarded_type type = forwarded_type::propose;
   std::uint64_t number = 0;
-  std::uint32_t entries = 0;
-  std::uint32_t offset = 0;  ///< answers only: the entry's offset within the proposal
+  std::uint32_t entries = 0;  ///< in an answer: a `detail::answer_class`
+  std::uint32_t offset = 0;   ///< a request's `flow_id`; an answer's offset within the proposal
   synod::outcome outcome = synod::outcome::unknown;
   refusal reason = refusal::stopped;  ///< refusals only
   std::optional<node_id> leader;      ///< refusals only: the node to retry at
@@ -64,10 +65,32 @@ struct forwarded_request {
   using verb [[deprecated("use forwarded_type")]] = forwarded_type;
 };
 
+namespace detail {
+/// How a link may treat an answer.
+enum answer_class : std::uint8_t {
+  ordinary_answer,
+  urgent_answer,
+  droppable_answer,  ///< to a query of a flow: `overloaded` may be sent in its place
+};
+}  // namespace detail
+
 /// Builds the reply to the forwarded request with this `number`.
-constexpr forwarded_request answer_to(std::uint64_t number, answer const& what) noexcept {
-  return {forwarded_type::answer, number, 0, what.offset, what.what, what.reason, what.leader};
+constexpr forwarded_request answer_to(std::uint64_t number, answer const& what,
+                                      flow_id flow = {}) noexcept {
+  auto const how = flow == flow_id::urgent() ? detail::urgent_answer : detail::ordinary_answer;
+  return {forwarded_type::answer, number, how, what.offset, what.what, what.reason, what.leader};
 }
+
+namespace detail {
+constexpr forwarded_request answer_to_query(std::uint64_t number, answer const& what,
+                                            flow_id flow) noexcept {
+  forwarded_request reply = answer_to(number, what, flow);
+  if (flow.is_paced()) reply.entries = droppable_answer;
+  return reply;
+}
+/// What a time-out allows for the size of a request: a second for each 128 KiB.
+constexpr duration time_to_transfer(std::size_t bytes) noexcept { return seconds(bytes >> 17); }
+}  // namespace detail
 
 /// A transport that also carries forwarded requests. They may be lost, but are neither duplicated
 /// nor reordered within a connection. If `send` returns a bool, false means that the request was

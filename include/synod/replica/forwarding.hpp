@@ -63,13 +63,29 @@ class forwarding {
     outstanding_request& request = requests_[static_cast<std::size_t>(reply.number - front_)];
     if (SYNOD_MUTANT(forwarding_hears_late_answers, request.done, false) || request.to != from)
       return;
-    if (reply.outcome > last_value(outcome{}) || reply.reason > refusal::no_quorum) return;
+    if (reply.outcome > last_value(outcome{}) || reply.reason > refusal::overloaded) return;
     if (request.is_question) {
       answer_question(request, reply, response, each);
     } else {
       answer_entry(request, reply, response, each);
     }
     drop_done();
+  }
+
+  void extend_newest(duration more) noexcept {
+    requests_.back().until = requests_.back().until + more;
+  }
+  /// Call it after an answer to the oldest request. One that was behind others on a slow link gets
+  /// the whole time-out once they are answered.
+  void restart_oldest(instant now) noexcept {
+    if (requests_.empty() || requests_.front().to != leader_) return;
+    outstanding_request& oldest = requests_.front();
+    oldest.until = now + timeout_ + detail::time_to_transfer(oldest.bytes);
+  }
+  bool is_oldest(std::uint64_t number) const noexcept { return number == front_; }
+  bool is_query(std::uint64_t number) const noexcept {
+    return number - front_ < requests_.size() &&
+           requests_[static_cast<std::size_t>(number - front_)].is_question;
   }
 
   /// Marks node `gone` as disconnected, and fails the requests that were forwarded to it.
@@ -154,7 +170,7 @@ class forwarding {
   void answer_entry(outstanding_request& request, forwarded_request const& reply,
                     std::span<std::byte const> response, Each&& each) {
     if (reply.outcome == outcome::unknown || reply.outcome == outcome::pending ||
-        (reply.outcome == outcome::refused && request.answered != 0)) {
+        (reply.outcome == outcome::refused && request.answered != reply.offset)) {
       return give_up(request, each);
     }
     if (reply.outcome != outcome::refused) {

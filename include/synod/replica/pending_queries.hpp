@@ -28,9 +28,12 @@
 #include "synod/base/mutant.hpp"
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/replica/answer.hpp"
+#include "synod/replica/detail/flow_queues.hpp"
 #include "synod/replica/detail/keyed_queries.hpp"
+#include "synod/replica/detail/log_window.hpp"
 #include "synod/replica/detail/wake_scopes.hpp"
 #include "synod/replica/options.hpp"
+#include "synod/replica/turn_budget.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -86,24 +89,44 @@ class pending_queries {
 
   /// Runs confirmed queries whose read index is applied, and reruns held queries if `applied` has
   /// advanced. `each(who, question)` returns true if it answered the query, or false to hold it.
+  /// What exceeds the `budget` becomes the backlog, in which flows take turns.
   template <class Each>
-  void serve(log_index applied, instant now, Each&& each) {
+  void serve(log_index applied, instant now, Each&& each, turn_budget* budget = nullptr) {
+    auto const may_run = [&] {
+      return budget == nullptr || SYNOD_MUTANT(queries_never_yield, !budget->is_spent(), true);
+    };
     auto const answer_or_hold = [&](requester const& who, std::span<std::byte const> question) {
       detail::wait_recorder waits;
-      if (each(who, question)) return true;
-      hold(who, question, waits);
-      return false;
+      if (budget != nullptr) budget->begin_steps();
+      bool const is_answered = each(who, question);
+      if (!is_answered) hold(who, question, waits);
+      if (budget != nullptr) budget->end_step(question);
+      return is_answered;
     };
     auto const rerun = [&](requester const& who, std::span<std::byte const> question) {
       if (answer_or_hold(who, question)) active_until_ = now + longest_hold_;
     };
+    auto const run_or_defer = [&](auto const& run) {
+      return [&](requester const& who, std::span<std::byte const> question) {
+        bool const is_free = who.mode == detail::query_mode::read_index;
+        is_free || (backlog_.empty() && may_run()) ? void(run(who, question))
+                                                   : defer(who, question, now);
+      };
+    };
     if (!held_.empty() && SYNOD_MUTANT(held_questions_sleep, held_at_ < applied, false)) {
       std::swap(held_, asked_anew_);
-      take(asked_anew_, rerun);
+      take(asked_anew_, run_or_defer(rerun));
     }
-    keyed_.take_woken(rerun);
+    while (has_backlog() && may_run()) {
+      if (keyed_.has_woken()) keyed_.take_woken(rerun);
+      backlog_.take_turn([&](auto& flow) {
+        if (budget != nullptr) budget->on_queue_wait(now - flow.front().since, 1);
+        take_front(flow, answer_or_hold);
+        return true;
+      });
+    }
     if (!confirmed_.empty() && SYNOD_MUTANT(reads_before_applied, index_ <= applied, true)) {
-      take(confirmed_, answer_or_hold);
+      take(confirmed_, run_or_defer(answer_or_hold));
       unconfirmed_periods_ = 0;
     }
     held_at_ = applied;
@@ -113,6 +136,30 @@ class pending_queries {
       held_until_ = now + longest_hold_;
     }
   }
+  /// Whether `serve` has left queries for the next turn.
+  bool has_backlog() const noexcept { return !backlog_.empty() || keyed_.has_woken(); }
+  bool has_confirmed() const noexcept { return !confirmed_.empty(); }
+  /// Drops the queries of flows that have waited too long for their turn, and calls `each(who)`.
+  void expire(duration last_step, instant now, auto const& each) {
+    if (!backlog_.is_expiry_due(now)) return;
+    duration const max_wait =
+        std::clamp(duration{4 * last_step.ns}, detail::log_window::shortest_wait,
+                   detail::log_window::longest_wait);
+    backlog_.for_each([&](auto& flow) {
+      while (!flow.empty() && flow.front().who.flow.is_paced() &&
+             now - flow.front().since > max_wait)
+        take_front(flow, [&](requester const& who, std::span<std::byte const>) { each(who); });
+    });
+  }
+  /// Requeues the backlog for a new read round.
+  template <int = 0>
+  void confirm_again() {
+    take_backlog([&](requester const& who, std::span<std::byte const> question) {
+      waiting_.push(question, who);
+      budget_.take(question.size());
+    });
+  }
+
   /// Returns when the held queries must be answered with `pending`.
   std::optional<instant> held_until() const noexcept { return held_until_; }
   /// Once `held_until` is reached, drops the held queries that are timed or cancelled, and calls
@@ -164,7 +211,9 @@ class pending_queries {
 
   /// Requeues confirmed and timed held queries for a new read round. Called on losing the
   /// leadership.
+  template <int = 0>
   void ask_again() {
+    confirm_again();
     append(waiting_, confirmed_);
     append(waiting_, held_);
     keyed_.take_timed([&](requester const& who, std::span<std::byte const> question) {
@@ -175,10 +224,14 @@ class pending_queries {
   }
 
   /// Detaches a disconnected node from its queries, so that their answers are discarded.
+  template <int = 0>
   void forget(node_id gone) noexcept {
     for (queue* const q : {&waiting_, &in_round_, &confirmed_, &held_}) {
       q->for_each_head([&](requester& who) { who.forget(gone); });
     }
+    backlog_.for_each([&](auto& flow) {
+      for (deferred& each : flow) each.who.forget(gone);
+    });
     keyed_.forget(gone);
   }
 
@@ -188,6 +241,7 @@ class pending_queries {
     auto const only_who = [&](requester const& who, std::span<std::byte const>) { each(who); };
     take(held_, only_who);
     keyed_.take_all(only_who);
+    take_backlog(only_who);
     take(confirmed_, only_who);
     take(in_round_, only_who);
     take(waiting_, only_who);
@@ -201,6 +255,28 @@ class pending_queries {
     std::optional<node_id> leader;
   };
 
+  struct deferred {
+    requester who;
+    instant since;
+    std::vector<std::byte> question;
+  };
+
+  template <int = 0>
+  void defer(requester const& who, std::span<std::byte const> question, instant now) {
+    backlog_.push({who, now, {question.begin(), question.end()}});
+    budget_.take(question.size());
+  }
+  void take_front(auto& flow, auto const& each) {
+    budget_.give_back(flow.front().question.size());
+    each(flow.front().who, flow.front().question);
+    flow.pop_front();
+  }
+  void take_backlog(auto const& each) {
+    backlog_.for_each([&](auto& flow) {
+      while (!flow.empty()) take_front(flow, each);
+    });
+  }
+  template <int = 0>
   void hold(requester const& who, std::span<std::byte const> question,
             detail::wait_recorder& waits) {
     if (waits.is_keyed) {
@@ -211,18 +287,21 @@ class pending_queries {
     budget_.take(question.size());
   }
   /// Makes the cancelled queries timed, including those that have not run yet.
+  template <int = 0>
   void apply_cancellations() {
     if (SYNOD_MUTANT(cancelled_queries_stay, cancelled_.empty(), true)) return;
     std::sort(cancelled_.begin(), cancelled_.end());
     for (ticket const id : cancelled_) keyed_.cancel(id);
-    for (queue* const q : {&waiting_, &in_round_, &confirmed_}) {
-      q->for_each_head([&](requester& who) {
-        if (who.mode == detail::query_mode::until_cancelled &&
-            std::binary_search(cancelled_.begin(), cancelled_.end(), ticket{who.number})) {
-          who.mode = detail::query_mode::timed;
-        }
-      });
-    }
+    auto const make_timed = [&](requester& who) {
+      if (who.mode == detail::query_mode::until_cancelled &&
+          std::binary_search(cancelled_.begin(), cancelled_.end(), ticket{who.number})) {
+        who.mode = detail::query_mode::timed;
+      }
+    };
+    for (queue* const q : {&waiting_, &in_round_, &confirmed_}) q->for_each_head(make_timed);
+    backlog_.for_each([&](auto& flow) {
+      for (deferred& each : flow) make_timed(each.who);
+    });
     cancelled_.clear();
   }
 
@@ -246,6 +325,7 @@ class pending_queries {
   queue confirmed_;   // waiting for the machine to apply `index_`
   queue held_;        // the machine has no answer yet
   queue asked_anew_;  // empty, except while held queries are being rerun
+  detail::flow_queues<deferred> backlog_;  // may run, but the budget was spent
   detail::keyed_queries keyed_;
   std::vector<ticket> cancelled_;
   std::uint64_t keyed_overflows_ = 0;

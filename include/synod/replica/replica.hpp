@@ -37,12 +37,14 @@
 #include "synod/replica/detail/commit_notices.hpp"
 #include "synod/replica/detail/follower_round.hpp"
 #include "synod/replica/detail/history_entries.hpp"
+#include "synod/replica/detail/proposal_pacer.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/replica/forwarding.hpp"
 #include "synod/replica/options.hpp"
 #include "synod/replica/parts.hpp"
 #include "synod/replica/pending_queries.hpp"
 #include "synod/replica/replicated_time.hpp"
+#include "synod/replica/turn_budget.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -60,7 +62,9 @@ namespace synod::inline SYNOD_ABI {
 ///
 /// The handler may also observe the node by defining any of `stepped(core)` (called after each core
 /// step), `applied(index, command, machine)` and `restored(index, machine)`; see `applier`. If it
-/// defines `may_campaign(core)`, the node starts no election while that returns false.
+/// defines `may_campaign(core)`, the node starts no election while that returns false. If it
+/// defines `budget()`, which returns a `turn_budget*`, commands and queries yield to the event
+/// loop, and requests with a `flow_id` are queued fairly (docs/load.md).
 template <log_protocol Core, class Transport, state_machine Machine, answer_handler Handler>
 class replica {
   using host_type = core_host<Core, typename Core::storage, Transport>;
@@ -111,9 +115,9 @@ class replica {
   }
 
   /// Proposes a sequence of length-prefixed entries. Answers arrive through `on_answer(id, ...)`.
-  void propose(ticket id, payload entries, instant now) noexcept {
+  void propose(ticket id, payload entries, instant now, flow_id flow = {}) noexcept {
     detail::no_reentry const in(busy_);
-    propose_for(requester::client(id), entries, now);
+    propose_for(requester::client(id).with(flow), entries, now);
     settle(now);
   }
 
@@ -126,17 +130,20 @@ class replica {
   }
 
   /// Runs a linearizable read-only query on the machine.
-  void query(ticket id, std::span<std::byte const> question, instant now) noexcept
+  void query(ticket id, std::span<std::byte const> question, instant now,
+             flow_id flow = {}) noexcept
     requires answers_questions
   {
-    start_query(id, detail::query_mode::timed, question, now);
+    start_query(requester::client(id).with(flow), question, now);
   }
   /// Like `query`, but one that waits on keys may be held without a time limit. Call `cancel_query`
   /// when nobody waits for it any more.
-  void query_until_cancelled(ticket id, std::span<std::byte const> question, instant now) noexcept
+  void query_until_cancelled(ticket id, std::span<std::byte const> question, instant now,
+                             flow_id flow = {}) noexcept
     requires answers_questions
   {
-    start_query(id, detail::query_mode::until_cancelled, question, now);
+    start_query(requester::client(id).with(flow).with(detail::query_mode::until_cancelled),
+                question, now);
   }
   /// The query still gets an answer, usually `pending` within half of `answer_timeout`. Unlike the
   /// other functions, this one may be called from the handler.
@@ -150,7 +157,7 @@ class replica {
   void read_barrier(ticket id, instant now) noexcept
     requires answers_questions
   {
-    start_query(id, detail::query_mode::read_index, {}, now);
+    start_query(requester::client(id).with(detail::query_mode::read_index), {}, now);
   }
   /// Changes `replica_options::follower_reads`, for example after a rolling upgrade.
   void set_follower_reads(bool is_on) noexcept { settings_.follower_reads = is_on; }
@@ -172,21 +179,29 @@ class replica {
   {
     detail::no_reentry const in(busy_);
     forwarding_.heard(from);
+    bool const is_oldest = paces && forwarding_.is_oldest(what.number);
     switch (what.type) {
       case forwarded_type::propose:
         if (auto const entries = parse_payload(bytes);
             entries && entries->entries != 0 && entries->entries == what.entries) {
           ++counters_.served_for_others;
-          propose_for(requester::node(from, what.number), *entries, now);
+          propose_for(requester::node(from, what.number).with(flow_id{what.offset}), *entries, now);
         }
         break;
       case forwarded_type::query:
         if constexpr (answers_questions) {
           ++counters_.served_for_others;
-          query_for(requester::node(from, what.number), bytes, now);
+          query_for(requester::node(from, what.number).with(flow_id{what.offset}), bytes, now);
         }
         break;
-      case forwarded_type::answer: forwarding_.answered(from, what, bytes, to_client()); break;
+      case forwarded_type::answer:
+        if constexpr (supports_follower_reads) {
+          // That answer may be newer than the machine, and ordered queries must not go back.
+          if (forwarding_.is_query(what.number)) queries_.confirm_again();
+        }
+        forwarding_.answered(from, what, bytes, to_client());
+        if (is_oldest) forwarding_.restart_oldest(now);
+        break;
       default: break;
     }
     if constexpr (supports_follower_reads) receive_for_reads(from, what, bytes, now);
@@ -203,6 +218,7 @@ class replica {
     auto const forget = [&](requester& who) { who.forget(gone); };
     applier_.waiting().for_each(forget);
     if constexpr (collects) batcher_.for_each(forget);
+    if constexpr (paces) pacer_.queue.forget(gone);
     if constexpr (answers_questions) queries_.forget(gone);
     forwarding_.lost(gone, to_client());
     if constexpr (hears_of_connections<Core>) step(connection_lost{gone}, {}, now);
@@ -215,7 +231,7 @@ class replica {
   /// request times out.
   void poll(instant now, bool time_passes = true) noexcept {
     detail::no_reentry const in(busy_);
-    if (is_running() && backlog_ != 0) apply();
+    if (is_running() && backlog_ != 0) apply_backlog(now);
     if (!is_running()) return settle(now);
     static constexpr proposal_source nothing{};
     counters_.syncs += host_.complete_writes(now, sink{*this, nothing, now}) ? 1 : 0;
@@ -369,7 +385,7 @@ class replica {
   /// Returns the time by which `poll` must next be called, or nullopt if there is no deadline.
   std::optional<instant> next_deadline() const noexcept {
     if (!is_running()) return std::nullopt;
-    if (backlog_ != 0) return instant{};
+    if (has_backlog()) return instant{};
     instant due = never;
     if constexpr (moves_time) due = SYNOD_MUTANT(time_has_no_deadline, time_due(), never);
     auto const or_at = [&](std::optional<instant> const& other) {
@@ -378,6 +394,9 @@ class replica {
     or_at(core().next_deadline());
     or_at(host_.store().next_completion());
     if constexpr (collects) or_at(batcher_.due());
+    if constexpr (paces) {
+      if (!pacer_.queue.empty()) or_at(pacer_.queue.next_expiry());
+    }
     if constexpr (answers_questions) or_at(queries_.held_until());
     if constexpr (forwards) or_at(forwarding_.next_deadline());
     if constexpr (supports_follower_reads) {
@@ -386,6 +405,17 @@ class replica {
     }
     if (due == never) return std::nullopt;
     return due;
+  }
+
+  /// Whether committed entries or confirmed queries wait for the next `poll`.
+  bool has_backlog() const noexcept {
+    if constexpr (answers_questions) return backlog_ != 0 || queries_.has_backlog();
+    return backlog_ != 0;
+  }
+  /// Whether a proposal of `flow_id::urgent()` is in the log and not yet applied.
+  bool has_urgent_backlog() const noexcept {
+    if constexpr (paces) return leads_ && pacer_.awaits_urgent(applied());
+    return false;
   }
 
   Core const& core() const noexcept { return host_.core(); }
@@ -411,6 +441,7 @@ class replica {
 
  private:
   static constexpr bool logs_history = collects && detail::keeps_history<Machine>;
+  static constexpr bool paces = collects && detail::has_budget<Handler>;
   // Used instead of an empty optional, which g++ copies slowly (a store-forwarding stall).
   static constexpr instant never{~std::uint64_t{0}};
   // A core allows 64 outstanding writes, and a command batch with its time entry may need two. A
@@ -483,8 +514,10 @@ class replica {
       return {errc::bad_recovered, "replica: the store lacks the first entries (up to)",
               compacted.value};
     }
-    do apply();
-    while (backlog_ != 0);
+    do {
+      if (budget() != nullptr) budget()->renew();
+      apply();
+    } while (backlog_ != 0);
     if constexpr (logs_history) {
       if (applier_.awaits_initial_state()) history_.save_initial_state(machine());
     }
@@ -492,6 +525,8 @@ class replica {
   }
 
   bool is_running() const noexcept { return host_.is_running(); }
+  turn_budget* budget() const noexcept { return detail::budget_of(*handler_); }
+  bool is_budget_spent() const noexcept { return budget() != nullptr && budget()->is_spent(); }
 
   template <class Event>
   void step(Event const& event, proposal_source const& source, instant now) noexcept {
@@ -506,8 +541,18 @@ class replica {
       apply(SYNOD_MUTANT(every_step_applies_the_backlog, backlog_, 0));
     }
   }
-  /// Applies committed entries; a non-leader leaves at least `keep_backlog` of them for later. A
-  /// leader's machine must be up to date, since time entries continue from the machine's time.
+  /// Commands and queries take turns at going first.
+  void apply_backlog([[maybe_unused]] instant now) noexcept {
+    if constexpr (answers_questions && detail::has_budget<Handler>) {
+      if (queries_.has_backlog() && !is_budget_spent()) {
+        queries_go_first_ = !queries_go_first_;
+        if (SYNOD_MUTANT(commands_starve_queries, queries_go_first_, false)) run_queries(now);
+      }
+    }
+    apply();
+  }
+  /// Applies committed entries within the budget; a non-leader also leaves at least `keep_backlog`
+  /// of them for later.
   SYNOD_NOINLINE void apply(std::uint64_t keep_backlog = 0) noexcept {
     log_index upto = core().commit();
     if constexpr (collects) {
@@ -518,7 +563,7 @@ class replica {
     }
     [[maybe_unused]] auto const relay = relay_wakes();
     error const bad = applier_.apply(upto, host_.store(), to_requester(), *handler_);
-    bool const has_more = upto <= applied() && applied() < core().commit();
+    bool const has_more = (upto <= applied() || is_budget_spent()) && applied() < core().commit();
     backlog_ = has_more ? core().commit().value - applied().value : 0;
     if (bad.code != errc::ok) host_.stop(bad);
     // A store may remember this, so that a restart applies up to this index without a leader.
@@ -533,7 +578,8 @@ class replica {
   }
   /// A quick test, for a replica whose only optional part is the batcher.
   bool may_have_work([[maybe_unused]] instant now) const noexcept {
-    if constexpr (collects && !forwards && !moves_time && !answers_questions && !takes_snapshots) {
+    if constexpr (collects && !paces && !forwards && !moves_time && !answers_questions &&
+                  !takes_snapshots) {
       return !is_running() || core().leadership().leads != leads_ ||
              (batcher_.under_way() ? applied() >= batcher_.last() : batcher_.ready(now));
     }
@@ -550,11 +596,15 @@ class replica {
         if constexpr (moves_time) {
           if (leads_) time_.clock.observe(machine().now(), now);
         }
-        batcher_.applied(applied(), now);
+        // The next batch is replicated while the machine works off its backlog.
+        batcher_.applied(paces && backlog_ != 0 ? core().commit() : applied(), now);
+        if constexpr (paces) more |= release_proposals(now);
         if constexpr (logs_history) more |= log_history(now);
         if (batcher_.ready(now)) {
           flush(now);
           more = true;
+        } else if constexpr (paces) {
+          if (should_pipeline()) flush(now);
         }
         if constexpr (moves_time) {
           if (instant const due = time_due(); due != never && due <= now) {
@@ -581,6 +631,10 @@ class replica {
     if constexpr (answers_questions) {
       if (!leads_) queries_.ask_again();
     }
+    if constexpr (paces) {
+      pacer_.window.begin_term();
+      close_queue(refusal::not_leader, now);
+    }
     if constexpr (supports_follower_reads) notices_.clear();
     if constexpr (logs_history) history_.begin_term();
   }
@@ -591,7 +645,7 @@ class replica {
   {
     history_.free_if_adopted(machine());
     if (!leads_ || !settings_.logs_initial_state ||
-        !history_.is_due(machine(), batcher_.under_way()))
+        !history_.is_due(machine(), batcher_.under_way() || backlog_ != 0))
       return false;
     bool has_older_peers = false;
     if constexpr (requires { handler_->has_older_peers(); })
@@ -622,6 +676,17 @@ class replica {
         if (history_.blocks_commands(machine())) return refuse(who, refusal::full);
       }
     }
+    if constexpr (paces) {
+      if (budget() != nullptr &&
+          SYNOD_MUTANT(renewals_wait_for_the_log, who.flow.is_paced(), who.flow != flow_id{})) {
+        pacer_.observe(core().commit(), applied(), now);
+        if (!pacer_.admit(entries, log_state(), now)) return queue_proposal(who, entries, now);
+      }
+    }
+    append_or_batch(who, entries, now);
+  }
+  SYNOD_ALWAYS_INLINE void append_or_batch(requester const& who, payload entries,
+                                           instant now) noexcept {
     if constexpr (collects) {
       if (!batcher_.may_bypass(now)) {
         if (!batcher_.add(who, entries)) refuse(who, refusal::full);
@@ -630,6 +695,56 @@ class replica {
     }
     collected_proposal const one{who, entries.entries, entries.bytes.size()};
     propose_batch({{&one, 1}, entries}, now);
+  }
+
+  detail::log_state<Machine> log_state() noexcept
+    requires paces
+  {
+    log_index const last =
+        std::max(applied(), batcher_.under_way() ? batcher_.last() : core().commit());
+    return {machine(),
+            *budget(),
+            applier_.pending(),
+            core().commit(),
+            last.value - applied().value + batcher_.queued_entries(),
+            batcher_.queued_bytes()};
+  }
+  /// A large batch does not wait for the one in flight, or the links would idle meanwhile.
+  bool should_pipeline() const noexcept
+    requires paces
+  {
+    return SYNOD_MUTANT(batches_never_overlap, leads_, false) &&
+           pacer_.window.is_worth_a_batch(batcher_.queued_bytes());
+  }
+  void queue_proposal(requester const& who, payload entries, instant now) noexcept
+    requires paces
+  {
+    if (pacer_.queue.bytes() > settings_.max_waiting_bytes) return refuse(who, refusal::overloaded);
+    pacer_.queue.add(who, entries, now);
+  }
+  /// Moves queued proposals on while the log has room. Returns whether there were any.
+  bool release_proposals(instant now) noexcept
+    requires paces
+  {
+    pacer_.observe(core().commit(), applied(), now);
+    bool has_released = false;
+    while (!pacer_.queue.empty() && is_running()) {
+      auto const next = pacer_.release(log_state(), now);
+      if (!next) break;
+      has_released = true;
+      append_or_batch(next->who, next->entries, now);
+    }
+    pacer_.expire(now, to_sender());
+    return has_released;
+  }
+  void close_queue(refusal reason, instant now) noexcept
+    requires paces
+  {
+    auto const redirect = [&](requester const& who, payload entries) {
+      forward_or_refuse(forwarded_type::propose, who, entries.entries, entries.bytes, reason,
+                        leads_ ? std::nullopt : core().leadership().leader, now);
+    };
+    pacer_.queue.close(reason, redirect, to_sender());
   }
 
   /// Proposes the queued commands; any that would exceed the core's limits wait for the next batch.
@@ -685,10 +800,25 @@ class replica {
     counters_.time_entries += source.time_entries;
     counters_.commands += source.entries.entries - source.time_entries;
     first.index.value += SYNOD_MUTANT(time_entry_not_counted, source.time_entries, 0);
+    if constexpr (paces) note_parts(source.proposals, first.index);
     first.index = applier_.waiting().add_all(source.proposals, first.index, first.ballot);
     if constexpr (collects) batcher_.appended(source.proposals.size(), previous(first.index), now);
+    if constexpr (paces) {
+      pacer_.on_append(source.proposals, previous(first.index));
+      pacer_.window.on_append(previous(first.index), previous(first.index).value - applied().value,
+                              source.entries.bytes.size(), now);
+    }
     if constexpr (moves_time) {
       if (source.time_entries != 0) time_.appended();
+    }
+  }
+  void note_parts(std::span<collected_proposal const> proposals, log_index first) noexcept
+    requires paces
+  {
+    if (pacer_.queue.empty()) return;
+    for (collected_proposal const& each : proposals) {
+      first.value += each.entries;
+      if (each.who.is_part) pacer_.queue.on_appended(each.who, previous(first));
     }
   }
 
@@ -723,13 +853,16 @@ class replica {
                          std::optional<node_id> leader, instant now) noexcept {
     if constexpr (forwards) {
       if (who.is == requester::kind::client && reason == refusal::not_leader && leader &&
-          who.mode != detail::query_mode::read_index && !forwarding_.has_gone(*leader)) {
-        if (!forwarding_.has_room(bytes.size())) return refuse(who, refusal::full, leader);
-        forwarded_request const request =
+          !who.is_part && who.mode != detail::query_mode::read_index &&
+          !forwarding_.has_gone(*leader)) {
+        if (!forwarding_.has_room(bytes.size())) return refuse(who, lack_of_room(who), leader);
+        forwarded_request request =
             forwarding_.add(type, {who.number}, *leader, entries, bytes.size(), now);
+        request.offset = who.flow.value;
+        if (who.flow.is_paced()) forwarding_.extend_newest(detail::time_to_transfer(bytes.size()));
         if (!send_forwarded(host_.net(), *leader, request, bytes)) {
           SYNOD_MUTANT(forwarding_keeps_the_unsent, forwarding_.take_back(), void());
-          return refuse(who, refusal::full, leader);
+          return refuse(who, lack_of_room(who), leader);
         }
         ++counters_.forwarded;
         return;
@@ -747,12 +880,11 @@ class replica {
       return nullptr;
     }
   }
-  void start_query(ticket id, detail::query_mode mode, std::span<std::byte const> question,
-                   instant now) noexcept
+  void start_query(requester const& who, std::span<std::byte const> question, instant now) noexcept
     requires answers_questions
   {
     detail::no_reentry const in(busy_);
-    query_for(requester::client(id).with(mode), question, now);
+    query_for(who, question, now);
     settle(now);
   }
   void query_for(requester const& who, std::span<std::byte const> question, instant now) noexcept
@@ -762,7 +894,7 @@ class replica {
     if (question.size() > queries_.max_bytes()) return refuse(who, refusal::too_large);
     bool const runs_here = who.is == requester::kind::client && reads_as_follower();
     if (!runs_here && forward_unless_leader(forwarded_type::query, who, 0, question, now)) return;
-    if (!queries_.add(who, question)) refuse(who, refusal::full);
+    if (!queries_.add(who, question)) refuse(who, lack_of_room(who));
   }
 
   /// Answers ready queries. Returns true if it started a ReadIndex round, so more work may follow.
@@ -780,12 +912,14 @@ class replica {
         forward_or_refuse(forwarded_type::query, who, 0, question, reason, leader, now);
       });
     }
-    queries_.serve(applied(), now, [&](requester const& who, std::span<std::byte const> question) {
-      return run_query(who, question);
-    });
+    run_queries(now);
     queries_.release(now, [&](requester const& who) { tell(who, no_answer()); });
     queries_.release_if_stale([&](requester const& who) { refuse(who, refusal::not_leader); });
     if (!queries_.wants_round() || (leads_ && applier_.awaits_initial_state())) return false;
+    // Another round would raise the index that the confirmed queries wait for, again and again.
+    if (SYNOD_MUTANT(reads_chase_the_backlog, leads_ && backlog_ != 0, false) &&
+        queries_.has_confirmed())
+      return false;
     ++counters_.read_rounds;
     if constexpr (supports_follower_reads) {
       if (reads_as_follower()) {
@@ -799,6 +933,18 @@ class replica {
     return true;
   }
 
+  void run_queries(instant now) noexcept
+    requires answers_questions
+  {
+    auto const run = [&](requester const& who, std::span<std::byte const> question) {
+      return run_query(who, question);
+    };
+    queries_.serve(applied(), now, run, budget());
+    if (SYNOD_MUTANT(deferred_queries_never_expire, budget() != nullptr, false)) {
+      queries_.expire(budget()->last_step(), now,
+                      [&](requester const& who) { refuse(who, refusal::overloaded); });
+    }
+  }
   /// Returns false if the query has to wait.
   bool run_query(requester const& who, std::span<std::byte const> question) noexcept
     requires answers_questions
@@ -810,8 +956,16 @@ class replica {
     answer const said = applier_.ask(question);
     bool const is_blocked = said.what == outcome::pending;
     ++(is_blocked ? counters_.blocked_runs : counters_.questions);
-    if (!is_blocked) tell(who, said);
-    return !is_blocked;
+    if (is_blocked) return false;
+    if constexpr (forwards) {
+      if (who.is == requester::kind::node) {
+        send_forwarded(host_.net(), who.from, detail::answer_to_query(who.number, said, who.flow),
+                       said.response);
+        return true;
+      }
+    }
+    tell(who, said);
+    return true;
   }
 
   // --- follower reads ---
@@ -950,8 +1104,21 @@ class replica {
   auto to_requester() noexcept {
     return [this](requester const& who, answer const& what) { tell(who, what); };
   }
+  auto to_sender() noexcept {
+    return [this](requester const& who, answer const& what) { tell_sender(who, what); };
+  }
   void tell(requester const& who, answer const& what) noexcept {
+    if constexpr (paces) {
+      if (who.is_part && who.is != requester::kind::nobody)
+        return pacer_.queue.on_answer(who, what, to_sender());
+    }
+    tell_sender(who, what);
+  }
+  void tell_sender(requester const& who, answer const& what) noexcept {
     if (who.is == requester::kind::nobody) return;
+    if constexpr (detail::has_budget<Handler>) {
+      if (what.reason == refusal::overloaded && budget() != nullptr) budget()->on_overload();
+    }
     if constexpr (supports_follower_reads) {
       if (who.is == requester::kind::node && who.mode == detail::query_mode::read_index) {
         return send_commit(who.from, who.number, what.what == outcome::response);
@@ -959,7 +1126,7 @@ class replica {
     }
     if constexpr (forwards) {
       if (who.is == requester::kind::node) {
-        send_forwarded(host_.net(), who.from, answer_to(who.number, what), what.response);
+        send_forwarded(host_.net(), who.from, answer_to(who.number, what, who.flow), what.response);
         return;
       }
     }
@@ -967,6 +1134,9 @@ class replica {
   }
   void refuse(requester const& who, refusal reason, std::optional<node_id> leader = {}) noexcept {
     tell(who, refused(reason, leader));
+  }
+  static refusal lack_of_room(requester const& who) noexcept {
+    return who.flow.is_paced() ? refusal::overloaded : refusal::full;
   }
   auto to_client() noexcept {
     return [this](ticket id, answer const& a) { tell(requester::client(id), a); };
@@ -984,6 +1154,7 @@ class replica {
       batcher_.clear();
       batcher_.give_up();
     }
+    if constexpr (paces) close_queue(refusal::stopped, {});
     if constexpr (answers_questions)
       SYNOD_MUTANT(stop_forgets_questions, queries_.abandon(stop), void());
     if constexpr (forwards) forwarding_.abandon(to_client());
@@ -995,12 +1166,14 @@ class replica {
   Handler* handler_;
   bool busy_ = false;
   bool leads_ = false;
-  std::uint64_t backlog_ = 0;  // committed entries deferred because of `max_apply_entries`
+  bool queries_go_first_ = false;
+  std::uint64_t backlog_ = 0;  // committed entries deferred by `max_apply_entries` or the budget
   replica_counters counters_;
   std::size_t max_batch_bytes_;
   std::uint64_t max_uncommitted_ = 0;
   replica_options settings_;
   [[no_unique_address]] detail::part_if<collects, batcher> batcher_;
+  [[no_unique_address]] detail::part_if<paces, detail::proposal_pacer<>> pacer_;
   [[no_unique_address]] detail::part_if<answers_questions, pending_queries> queries_;
   [[no_unique_address]] detail::part_if<forwards, forwarding> forwarding_;
   [[no_unique_address]] detail::part_if<moves_time, time_entries> time_;

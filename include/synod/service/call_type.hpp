@@ -63,6 +63,8 @@ consteval bool is_allowed_when_full() {
   }
   return false;
 }
+template <class Call>
+inline constexpr bool is_renewal = requires { requires Call::is_renewal; };
 /// For an encoded command. `types` has its machine's `call_type`s.
 bool is_allowed_when_full(auto const& types, std::span<std::byte const> command) {
   auto const number = decode_prefix<call_number>(command);
@@ -113,7 +115,8 @@ constexpr call_type type_of() noexcept {
             &typed::write,
             &typed::tell,
             number_in<Call>(typename routing<Machine>::lists{}),
-            is_allowed_when_full<Call>()};
+            is_allowed_when_full<Call>(),
+            is_renewal<Call> ? delivery::renewal : delivery::exactly_once};
   }
 }
 

@@ -12,6 +12,7 @@
 #include "synod/base/text_stream.hpp"
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/replica/counters.hpp"
+#include "synod/service/load_metrics.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -47,6 +48,7 @@ struct service_metrics {
   log_index state_verified = {};  ///< the last index at which a majority had this node's state hash
   log_index state_diverged = {};  ///< the index of an unresolved hash mismatch; 0: none
   limit_metrics limits = {};
+  load_metrics load = {};
 };
 
 /// In the text format of Prometheus: two lines for each number, such as
@@ -113,6 +115,7 @@ Stream& operator<<(Stream& out, service_metrics const& m) {
   all("snapshots_installed_total", m.counters.snapshots_installed);
   all("snapshots_failed_total", m.counters.snapshots_failed);
   all("catch_ups_abandoned_total", m.counters.catch_ups_abandoned);
+  out << std::string_view{detail::load_text(m.load)};
   return out;
 }
 

@@ -26,6 +26,7 @@ enum class delivery : std::uint8_t {
   /// again, and `unknown`.
   entry_at_most_once,
   entry_at_least_once,  ///< the same, but sent again
+  renewal,              ///< like `exactly_once`, but it overtakes other calls unless it is ordered
 };
 
 /// Whether the bytes are a whole entry of the log, and the answer a `session_response`.
@@ -62,6 +63,7 @@ struct outstanding_call {
   /// How long after `until` it ends at the latest. To end calls is linear in all that wait, so
   /// those whose time is up at about the same moment end together.
   duration leeway = milliseconds(100);
+  instant since = {};  ///< when the host received it
 };
 
 namespace detail {

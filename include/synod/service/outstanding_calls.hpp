@@ -16,6 +16,9 @@
 // it were. A command keeps its place by its number in a session. One that loses its session gets
 // another one only if nothing behind it may have been executed; otherwise it is `out_of_order`.
 //
+// Renewals go first, in proposals and if necessary in sessions of their own. When the service is
+// overloaded, other calls wait here (send_window.hpp), and end early if they would be too late.
+//
 // long because sending, answering and giving up a call all change the same few fields of it
 #pragma once
 
@@ -34,12 +37,14 @@
 #include "synod/base/byte_queue.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/base/random.hpp"
 #include "synod/base/time.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/session_commands.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/service/call_orders.hpp"
 #include "synod/service/detail/parked_queries.hpp"
+#include "synod/service/detail/send_window.hpp"
 #include "synod/service/outstanding_call.hpp"
 #include "synod/service/session_pool.hpp"
 
@@ -64,6 +69,7 @@ class outstanding_calls {
 
   void add(outstanding_call const& call, std::span<std::byte const> bytes) {
     look_in_time_for(call);
+    bool const is_renewal = call.how == delivery::renewal;
     bool const is_question = call.how == delivery::question;
     if (!is_question) {
       call_status const verdict =
@@ -79,7 +85,10 @@ class outstanding_calls {
     one.call = call;
     one.bytes.assign(bytes.begin(), bytes.end());
     one.command_size = bytes.size();
-    orders_.append(call.order, added);
+    if (is_renewal) one.call.how = delivery::exactly_once;
+    if (!is_renewal || call.order != 0) return orders_.append(call.order, added);
+    one.is_urgent = SYNOD_MUTANT(renewals_wait_for_calls, true, false);
+    (one.is_urgent ? urgent_ : without_session_).push_back(added);
   }
 
   /// Null: every command is admitted.
@@ -107,32 +116,24 @@ class outstanding_calls {
   machine::session_status first_status() const noexcept { return first_status_; }
 
   /// Sends what can be sent: `to.propose(ticket, payload)`, and `to.query(ticket, question)`. They
-  /// may call `on_answer`, but nothing else. The optional `to.cancel_query(ticket)` receives
-  /// the queries that were given up in flight, and returns false to be called again later.
+  /// may take a `flow_id` too, and call `on_answer`, but nothing else. The optional
+  /// `to.cancel_query(ticket)` receives the queries that were given up in flight, and returns false
+  /// to be called again later.
   template <class To>
   void send(To& to, instant now) {
     now_ = now;
     expire(now);
     send_cancellations(to);
     rest_where_refused(now);
-    if (now < resumes_) return;
-    std::uint64_t before = 0;
-    do {
-      before = responses_;
-      is_query_refused_ = false;
-      send_orders(to);
-      // Queries that find no room must not hold up commands, such as lease renewals.
-      if (is_query_refused_) refused_ = false;
-      propose(to);
-      refused_ |= is_query_refused_;
-      ask(to);
-    } while (!refused_ && (responses_ != before || !orders_.due.empty()));
+    send_renewals(to);
+    if (now >= resumes_) send_others(to);
     rest_where_refused(now);
+    observe_backlog(now);
   }
   /// What was refused need not wait any longer: there is another leader. `send` is due.
   void resume() noexcept {
     refused_ = false;
-    resumes_ = {};
+    resumes_ = renewals_resume_ = {};
   }
 
   /// What became of something that was sent, as a replica tells it. An answer to what is not waited
@@ -169,7 +170,8 @@ class outstanding_calls {
   /// When to `send` next at the latest, where nothing else happens; empty: never.
   std::optional<instant> next_deadline() const noexcept {
     if (!waits()) return std::nullopt;
-    return now_ < resumes_ ? std::min(resumes_, looks_) : looks_;
+    instant const due = now_ < resumes_ ? std::min(resumes_, looks_) : looks_;
+    return now_ < renewals_resume_ ? std::min(renewals_resume_, due) : due;
   }
   /// Whether a call is not finished.
   bool waits() const noexcept { return in_use_ != 0 || !commands_.empty() || !questions_.empty(); }
@@ -212,11 +214,15 @@ class outstanding_calls {
     bool under_way = false;        // sent, and not answered
     bool may_be_in_log = false;    // an earlier attempt may be
     bool is_numbered = false;      // a command that has its form for the log
+    bool is_urgent = false;        // a renewal, or the opening of its session
+    bool is_counted = false;       // in a `send_window`
+    bool is_ending = false;        // it is about to be given up
     bool is_overtaken = false;     // one behind it in its order may have been executed
     std::uint32_t session = 0;     // its place
     std::uint64_t number = 0;      // under which it was sent last
     std::size_t command_size = 0;  // the end of `bytes` is the command itself
     std::size_t active_at = 0;     // its position in `active_`; `none` if it is parked
+    detail::send_window::attempt attempt;
     outstanding_call call;
     std::vector<std::byte> bytes;  // the entry, or the question
   };
@@ -230,6 +236,10 @@ class outstanding_calls {
   static constexpr std::size_t none = detail::call_orders::none;
   static constexpr std::size_t request_head = 64;  // more than stands around a command
   static constexpr std::uint32_t batch_entries = 2048;
+  static constexpr std::size_t limited_batch_bytes = std::size_t{32} << 10;
+  /// A longer round of an order is a flow of its own, so that it does not hold up the others.
+  static constexpr std::uint32_t shared_round = 32;
+  static constexpr flow_id shared_flow = flow_id::of(0);
   /// After a refusal, and after an attempt of which nothing is known.
   static constexpr duration pause = milliseconds(5);
 
@@ -247,7 +257,56 @@ class outstanding_calls {
     if (one.what == kind::question) given_up_.push_back({one.number});
   }
   void rest_where_refused(instant now) noexcept {
-    if (std::exchange(refused_, false)) resumes_ = now + pause;
+    if (std::exchange(is_renewal_refused_, false)) renewals_resume_ = now + pause;
+    if (!std::exchange(refused_, false)) return;
+    duration const backoff =
+        std::max(command_window_.take_pause(now), query_window_.take_pause(now));
+    // Callers that were returned together come back at different times.
+    std::uint64_t const spread = mix64(use_.seed + front_) % (1 + backoff.ns / 2);
+    resumes_ = now + (backoff != duration{} ? duration{backoff.ns - spread} : pause);
+  }
+  detail::send_window& window_of(place const& one) noexcept {
+    return one.what == kind::question ? query_window_ : command_window_;
+  }
+  void observe_backlog(instant now) noexcept {
+    bool const has_commands = !commands_.empty() || !ready_.empty() || !without_session_.empty() ||
+                              !orders_.blocked.empty();
+    command_window_.observe(has_commands, now);
+    query_window_.observe(!questions_.empty() || !asked_again_.empty(), now);
+    if (command_window_.needs_turns() || query_window_.needs_turns())
+      looks_ = std::min(looks_, now + detail::send_window::period);
+  }
+
+  template <class To>
+  void send_renewals(To& to) {
+    while (!urgent_.empty() && firsts_ == 0 && now_ >= renewals_resume_ && !is_renewal_refused_) {
+      for (std::size_t left = urgent_.size(); left != 0; --left) {
+        std::size_t const which = urgent_.front();
+        place& one = places_[which];
+        if (!fits(one.bytes.size() + request_head)) break;
+        urgent_.drop_front(1);
+        bool const is_ready = !is_call(one) || one.is_numbered || give_session(one);
+        is_ready ? append(which) : urgent_.push_back(which);
+      }
+      if (auto const opens = batch_.empty() ? open_session(true) : std::nullopt) append(*opens);
+      if (batch_.empty()) return;
+      flush(to, flow_id::urgent());
+    }
+  }
+  template <class To>
+  void send_others(To& to) {
+    std::uint64_t before = 0;
+    do {
+      before = responses_;
+      send_renewals(to);
+      is_query_refused_ = false;
+      send_orders(to);
+      // Queries that find no room must not hold up commands, such as lease renewals.
+      if (is_query_refused_) refused_ = false;
+      propose(to);
+      refused_ |= is_query_refused_;
+      ask(to);
+    } while (!refused_ && (responses_ != before || !orders_.due.empty()));
   }
 
   template <class To>
@@ -259,14 +318,21 @@ class outstanding_calls {
     }
   }
   template <class To>
-  void flush(To& to) {
-    std::uint32_t const entries = std::exchange(in_batch_, 0);
-    if (entries != 0) to.propose(ticket{sent_.back().id}, payload{batch_, entries});
+  void flush(To& to, flow_id flow = shared_flow) {
+    if (in_batch_ == 0) return;
+    ticket const id{sent_.back().id};
+    payload const entries{batch_, std::exchange(in_batch_, 0)};
+    if constexpr (requires { to.propose(id, entries, flow); }) {
+      to.propose(id, entries, flow);
+    } else {
+      to.propose(id, entries);
+    }
     batch_.clear();
   }
   template <class To>
   void ask(To& to) {
-    while (!refused_ && (!asked_again_.empty() || (!questions_.empty() && is_settled()))) {
+    while (!refused_ && (!asked_again_.empty() || (!questions_.empty() && is_settled())) &&
+           query_window_.has_room()) {
       std::size_t which = 0;
       if (!asked_again_.empty()) {
         which = asked_again_.front();
@@ -282,10 +348,15 @@ class outstanding_calls {
     }
   }
   template <class To>
-  void ask(To& to, std::size_t which) {
+  void ask(To& to, std::size_t which, flow_id flow = shared_flow) {
     std::uint64_t const id = front_ + sent_.size();
     note_sent(which, id);
-    to.query(ticket{id}, places_[which].bytes);
+    std::span<std::byte const> const question = places_[which].bytes;
+    if constexpr (requires { to.query(ticket{id}, question, flow); }) {
+      to.query(ticket{id}, question, flow);
+    } else {
+      to.query(ticket{id}, places_[which].bytes);
+    }
   }
 
   /// The next round of each order that has none under way. Its last commands stay in the batch.
@@ -319,21 +390,33 @@ class outstanding_calls {
     if (in.first == none) return true;
     bool const asks = places_[in.first].what == kind::question;
     if (!is_settled() && !places_[in.first].is_numbered) return false;
-    if (asks || !fits(places_[in.first].bytes.size() + request_head)) flush(to);
+    if (!window_of(places_[in.first]).has_room()) return false;
+    bool const is_long = is_long_round(in);
+    flow_id const flow = is_long ? flow_id::of(1 + places_[in.first].call.order) : shared_flow;
+    if (asks || is_long || !fits(places_[in.first].bytes.size() + request_head)) flush(to);
     round_.clear();
     for (std::size_t i = in.first; i != none && !refused_; i = orders_.next(i)) {
       place& one = places_[i];
       if (asks != (one.what == kind::question) || round_.size() == batch_entries) break;
+      if (!window_of(one).has_room(round_.size())) break;
       if (asks) {
         round_.push_back(i);
       } else if (fits(one.bytes.size() + request_head) && (one.is_numbered || number(one))) {
         append(i);
+      } else if (i == in.first) {
+        return false;
       } else {
-        return i != in.first;
+        break;
       }
     }
-    for (std::size_t i = 0; i < round_.size() && !refused_; ++i) ask(to, round_[i]);
+    if (is_long) flush(to, flow);
+    for (std::size_t i = 0; i < round_.size() && !refused_; ++i) ask(to, round_[i], flow);
     return true;
+  }
+  bool is_long_round(order const& in) const noexcept {
+    std::size_t i = in.first;
+    for (std::uint32_t n = 0; n != shared_round && i != none; ++n) i = orders_.next(i);
+    return i != none;
   }
   /// Gives a command of an order its form for the log. False: it has to wait.
   bool number(place& one) {
@@ -371,6 +454,10 @@ class outstanding_calls {
 
   /// What is proposed next, as long as it fits into the batch.
   std::optional<std::size_t> next_entry() {
+    bool const is_idle = ready_.empty() && without_session_.empty() && commands_.empty();
+    if (is_idle || !command_window_.has_room()) return std::nullopt;
+    // A proposal is forwarded only once it has arrived whole, so a slow link needs small ones.
+    if (command_window_.is_limited() && batch_.size() >= limited_batch_bytes) return std::nullopt;
     if (!ready_.empty()) {
       std::size_t const next = ready_.front();
       if (!fits(places_[next].bytes.size())) return std::nullopt;
@@ -406,7 +493,7 @@ class outstanding_calls {
   /// False: none has room. The command may be the end of `one.bytes`.
   bool give_session(place& one, std::span<std::byte const> command) {
     scratch_.resize(command.size() + request_head);
-    auto const in = sessions_.enter(command, scratch_, now_);
+    auto const in = sessions_.enter(command, scratch_, now_, one.is_urgent);
     if (!in) return false;
     one.bytes.swap(scratch_);
     one.command_size = command.size();
@@ -418,10 +505,13 @@ class outstanding_calls {
     return one.is_numbered && one.call.how == delivery::exactly_once;
   }
   /// The entry that opens another one; nothing where one is being opened, or there are enough.
-  std::optional<std::size_t> open_session() {
-    auto const which = sessions_.begin_opening();
+  std::optional<std::size_t> open_session(bool is_urgent = false) {
+    auto const which = sessions_.begin_opening(is_urgent);
     if (!which) return std::nullopt;
-    return step(kind::open_session, *which, machine::session_open{session_timeout_});
+    std::size_t const added =
+        step(kind::open_session, *which, machine::session_open{session_timeout_});
+    places_[added].is_urgent = is_urgent;
+    return added;
   }
   template <class Command>
   std::size_t step(kind what, std::uint32_t session, Command const& command) {
@@ -441,14 +531,18 @@ class outstanding_calls {
     note_sent(which, front_ + sent_.size() - in_batch_++);
   }
   void note_sent(std::size_t which, std::uint64_t id) {
-    places_[which].number = front_ + sent_.size();
-    places_[which].under_way = true;
+    place& one = places_[which];
+    one.number = front_ + sent_.size();
+    one.under_way = true;
+    one.is_counted = is_call(one) && !one.is_urgent;
+    if (one.is_counted) one.attempt = window_of(one).on_sent(now_);
     sent_.push_back({id, which, false});
     if (order* const in = orders_.of(which)) in->under_way += SYNOD_MUTANT(rounds_overlap, 1u, 0u);
   }
   void note_answered(std::size_t which) {
     place& one = places_[which];
     one.under_way = false;
+    if (std::exchange(one.is_counted, false)) window_of(one).on_landed();
     if (one.active_at == none) {
       parked_.remove(which, one.number, one.call);
       activate(which);
@@ -463,11 +557,13 @@ class outstanding_calls {
 
   void hear(std::size_t which, answer const& what) {
     place& one = places_[which];
+    if (!one.is_urgent) measure(one, what);
     note_answered(which);
     switch (what.what) {
       case outcome::refused:
-        refused_ = true;
-        is_query_refused_ |= one.what == kind::question && what.reason == refusal::full;
+        note_refusal(one);
+        is_query_refused_ |= one.what == kind::question &&
+                             (what.reason == refusal::full || what.reason == refusal::overloaded);
         return again(which);
       case outcome::pending: ++responses_; return again(which);
       case outcome::superseded: return again(which);
@@ -500,7 +596,20 @@ class outstanding_calls {
     if (has_session(one)) return executed(which, *said);
     finish(which, call_status::done, is_entry(one.call.how) ? what.response : said->response);
   }
+  void measure(place const& one, answer const& what) noexcept {
+    if (what.what == outcome::refused && what.reason == refusal::overloaded) {
+      if (is_call(one)) window_of(one).on_overload(one.attempt, one.what == kind::command);
+    } else if (what.what == outcome::refused || what.what == outcome::unknown) {
+      window_of(one).reset();
+    } else if (one.is_counted) {
+      window_of(one).on_response(one.attempt);
+    }
+  }
+  void note_refusal(place const& one) noexcept {
+    (one.is_urgent ? is_renewal_refused_ : refused_) = true;
+  }
   void again(std::size_t which) {
+    if (places_[which].is_urgent) return urgent_.push_back(which);
     if (orders_.of(which) != nullptr) return;  // with the next round
     (places_[which].what == kind::question ? asked_again_ : ready_).push_back(which);
   }
@@ -510,7 +619,7 @@ class outstanding_calls {
     bool const goes_once = one.what == kind::command && !has_session(one) &&
                            one.call.how != delivery::entry_at_least_once;
     if (goes_once) return finish(which, call_status::unknown);
-    refused_ = true;
+    note_refusal(one);
     again(which);
   }
 
@@ -520,8 +629,9 @@ class outstanding_calls {
         use_.waits_for_session && said.status == machine::session_status::too_many_sessions;
     if (said.status == machine::session_status::ok) {
       sessions_.opened(in, said.session, now_);
+      if (!command_window_.is_limited()) command_window_.forget_rate();
     } else if (use_.waits_for_session) {  // as many are open as may be: later
-      refused_ = true;
+      note_refusal(places_[which]);
       return again(which);
     } else {
       sessions_.not_opened(in);
@@ -538,7 +648,8 @@ class outstanding_calls {
       if (one.may_be_in_log) return finish(which, call_status::unknown);
       leave_session(one);
       order* const its_order = orders_.of(which);
-      if (its_order == nullptr) return without_session_.push_back(which);
+      if (its_order == nullptr)
+        return (one.is_urgent ? urgent_ : without_session_).push_back(which);
       its_order->has_lost_session = true;
       return;
     }
@@ -582,9 +693,14 @@ class outstanding_calls {
   }
   void expire(instant now) {
     if (now < looks_) return;
+    if (command_window_.is_overloaded() || query_window_.is_overloaded()) reject_late_calls(now);
     give_up_if(call_status::timed_out, parked_.expired(now),
                [now](outstanding_call const& call) { return call.until <= now; });
-    forget_answered(std::exchange(sent_by_last_look_, front_ + sent_.size()));
+    // A query that waits for a busy node is not held, and must stay in its window.
+    if (!query_window_.is_limited() || now - parked_at_ >= milliseconds(300)) {
+      forget_answered(std::exchange(sent_by_last_look_, front_ + sent_.size()));
+      parked_at_ = now;
+    }
     plan_next_look(now);
     // This scans the orders of parked queries too, so it is spread over more looks.
     if (++look_count_ % (1 + parked_.size() / 256) == 0) orders_.forget_empty();
@@ -613,15 +729,50 @@ class outstanding_calls {
     for (std::size_t const i : active_) {
       if (is_call(places_[i]) && ends(places_[i].call)) ending.push_back(i);
     }
+    give_up_all(reason, std::move(ending));
+  }
+  void give_up_all(call_status reason, std::vector<std::size_t> ending) {
+    if (ending.empty()) return;
+    for (std::size_t const i : ending) places_[i].is_ending = true;
+    for (auto* const queue : {&asked_again_, &ready_, &without_session_, &urgent_})
+      forget_ending(*queue);
     std::sort(ending.begin(), ending.end());
     for (std::size_t const i : ending) {
       if (is_call(places_[i])) give_up(i, reason);  // it may have ended with an earlier one
     }
   }
+  /// Ends the waiting calls that the service would not reach in time.
+  void reject_late_calls(instant now) {
+    std::vector<std::size_t> ending;
+    auto const judge = [&](std::size_t which, std::uint64_t& ahead) {
+      place const& one = places_[which];
+      bool const is_late = is_call(one) && !one.under_way && !one.may_be_in_log &&
+                           window_of(one).is_too_late(ahead, one.call.until, now);
+      is_late ? ending.push_back(which) : void(++ahead);
+    };
+    auto const judge_all = [&](array_queue<std::size_t> const& retries, auto& unsent,
+                               auto& window) {
+      std::uint64_t ahead = 0;
+      for (std::size_t i = 0; i < retries.size(); ++i) judge(retries[i], ahead);
+      give_up_unsent(unsent, call_status::overloaded,
+                     [&window, now, ahead](outstanding_call const& call) mutable {
+                       return window.is_too_late(ahead, call.until, now) || (++ahead, false);
+                     });
+    };
+    judge_all(ready_, commands_, command_window_);
+    judge_all(asked_again_, questions_, query_window_);
+    for (std::size_t const first : active_) {
+      if (orders_.of(first) == nullptr || orders_.previous(first) != none) continue;
+      std::uint64_t ahead = 0;
+      for (std::size_t i = first; i != none; i = orders_.next(i)) judge(i, ahead);
+    }
+    give_up_all(call_status::overloaded, std::move(ending));
+  }
   template <class Ends>
   void give_up_unsent(byte_queue<outstanding_call>& queue, call_status reason, Ends ends) {
     bool is_due = false;
-    queue.for_each_head([&](outstanding_call const& call) { is_due |= ends(call); });
+    Ends trial = ends;
+    queue.for_each_head([&](outstanding_call const& call) { is_due |= trial(call); });
     if (!is_due) return;
     byte_queue<outstanding_call> kept;
     for (; !queue.empty(); queue.pop()) {
@@ -657,20 +808,16 @@ class outstanding_calls {
         sent_[static_cast<std::size_t>(one.number - front_)].answered = true;
       note_given_up(one);
       note_answered(which);
-    } else if (orders_.of(which) == nullptr) {
-      forget(asked_again_, which);
-      forget(ready_, which);
-      forget(without_session_, which);
     }
     // Late copies must not come behind what is called next.
     if (has_session(one)) sessions_.abandon(one.session);
     finish(which, reason);
   }
-  static void forget(array_queue<std::size_t>& queue, std::size_t which) {
+  void forget_ending(array_queue<std::size_t>& queue) const {
     std::size_t const before = queue.size();
     std::size_t kept = 0;
     for (std::size_t i = 0; i < before; ++i) {
-      if (queue[i] != which) queue[kept++] = queue[i];
+      if (!places_[queue[i]].is_ending) queue[kept++] = queue[i];
     }
     queue.truncate(kept);
   }
@@ -721,7 +868,8 @@ class outstanding_calls {
   }
 
   void park(std::size_t which) {
-    place const& one = places_[which];
+    place& one = places_[which];
+    if (std::exchange(one.is_counted, false)) query_window_.on_landed();
     parked_.add(which, one.number, one.call);
     deactivate(which);
     // An earlier query of its order may need another round, which starts only after this one ends.
@@ -751,6 +899,7 @@ class outstanding_calls {
     place& one = places_[taken];
     one.what = what;
     one.under_way = one.may_be_in_log = one.is_numbered = one.is_overtaken = false;
+    one.is_urgent = one.is_counted = one.is_ending = false;
     ++in_use_;
     activate(taken);
     return taken;
@@ -776,10 +925,14 @@ class outstanding_calls {
   detail::parked_queries parked_;    // in flight, but no longer in `sent_`
   std::vector<ticket> given_up_;     // queries that a node may still hold
   std::uint64_t sent_by_last_look_ = 0;
+  instant parked_at_;
   std::uint64_t look_count_ = 0;
   array_queue<std::size_t> ready_;            // to be proposed, or once more
   array_queue<std::size_t> without_session_;  // theirs has ended, and they were in no log
   array_queue<std::size_t> asked_again_;      // questions that were refused
+  array_queue<std::size_t> urgent_;           // renewals to be proposed
+  detail::send_window command_window_;
+  detail::send_window query_window_;
   detail::call_orders orders_;
   std::vector<std::size_t> round_;  // of questions
   detail::session_pool sessions_;
@@ -798,9 +951,11 @@ class outstanding_calls {
   bool is_connection_rejected_ = false;
   bool is_session_rejected_ = false;
   bool refused_ = false;
-  bool is_query_refused_ = false;  // as `full`
-  instant resumes_;                // nothing is sent before
-  instant looks_;                  // for calls whose time is up
+  bool is_query_refused_ = false;  // for lack of room
+  bool is_renewal_refused_ = false;
+  instant renewals_resume_;
+  instant resumes_;  // nothing is sent before
+  instant looks_;    // for calls whose time is up
   instant now_;
 };
 

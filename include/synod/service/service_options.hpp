@@ -127,6 +127,8 @@ struct service_options {
   /// Memory on this node for queries that `wait_on` keys, about 500 bytes each. Further ones are
   /// rerun after every command, and counted in `synod_keyed_overflows_total`.
   std::size_t max_keyed_bytes = std::size_t{128} << 20;
+  /// The rate at which this node sends snapshots to each peer. 0: as fast as the link allows.
+  std::uint64_t snapshot_bytes_per_second = 0;
 };
 
 struct client_options {

@@ -47,20 +47,28 @@ class session_pool {
 
   // --- opening ---
 
-  /// The one to be opened next; none where one is being opened, or there are enough.
-  std::optional<index> begin_opening() {
+  /// The one to be opened next; none where one is being opened, or there are enough. Beside
+  /// others, a session for renewals is reserved for them, and counted apart.
+  std::optional<index> begin_opening(bool is_for_renewal = false) {
+    auto const is_used = [](session const& each) { return each.now != stage::unused; };
+    bool const is_reserved = is_for_renewal && std::any_of(all_.begin(), all_.end(), is_used);
     auto which = static_cast<index>(all_.size());
+    std::uint32_t alike = 0;
     for (index i = 0; i < all_.size(); ++i) {
-      if (all_[i].now == stage::opening) return std::nullopt;
-      if (all_[i].now == stage::unused) which = i;
+      if (!is_used(all_[i])) which = i;
+      if (all_[i].now == stage::opening && all_[i].is_for_renewal == is_for_renewal)
+        return std::nullopt;
+      if (is_used(all_[i]) && all_[i].is_reserved == is_reserved) ++alike;
     }
-    if (which == use_.max_sessions) return std::nullopt;
+    if (alike == use_.max_sessions) return std::nullopt;
     if (which == all_.size()) all_.emplace_back();
-    all_[which] = {stage::opening, {}, 0, {}};
+    all_[which] = {stage::opening, {}, 0, {}, is_for_renewal, is_reserved};
     return which;
   }
   void opened(index which, log_index id, instant now) noexcept {
-    all_[which] = {stage::open, machine::session_client{id, use_.window}, 0, now};
+    all_[which].now = stage::open;
+    all_[which].client = machine::session_client{id, use_.window};
+    all_[which].used = now;
     if (SYNOD_MUTANT(sessions_begin_alike, use_.seed != 0, false)) {
       all_[which].client.begin_at(1 + random_() / 4);
     }
@@ -77,10 +85,11 @@ class session_pool {
   /// Numbers a command in the first session that has room; none: all are full. `entry` is long
   /// enough, and is cut to what is written.
   std::optional<index> enter(std::span<std::byte const> command, std::vector<std::byte>& entry,
-                             instant now) {
+                             instant now, bool is_renewal = false) {
     for (index i = 0; i < all_.size(); ++i) {
       session& in = all_[i];
       if (in.now != stage::open || in.commands == use_.window) continue;
+      if (in.is_reserved && !is_renewal) continue;
       auto const built = in.client.request(command, entry);
       if (!built) continue;
       entry.resize(built->size);
@@ -137,6 +146,8 @@ class session_pool {
     machine::session_client client;
     std::uint32_t commands = 0;  // that wait in it
     instant used;
+    bool is_for_renewal = false;  // it was opened for one
+    bool is_reserved = false;
   };
 
   session_use use_;

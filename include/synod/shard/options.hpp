@@ -67,6 +67,8 @@ struct sharded_options {
   std::uint64_t disk_reserve_bytes = std::uint64_t{32} << 20;
   /// For all shards of this node together.
   std::uint32_t state_check_percent = 2;
+  /// For all snapshots to one peer together. 0: no limit.
+  std::uint64_t snapshot_bytes_per_second = 0;
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -21,6 +21,7 @@
 #include "synod/machine/part.hpp"
 #include "synod/reflect/fingerprint.hpp"
 #include "synod/reflect/print.hpp"
+#include "synod/sim/detail/stated_costs.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -59,12 +60,14 @@ struct caught_machine {
 
   template <command_of<Machine> Call>
   auto apply(context const& in, Call const& call) {
+    detail::state_cost(call);
     return guard<std::remove_cvref_t<decltype(detail::run_command(machine, in, call))>>(
         [&]() -> decltype(auto) { return detail::run_command(machine, in, call); },
         [&] { return std::string{detail::type_name<Call>()} + to_text(call); });
   }
   template <question_of<Machine> Call>
   auto query(Call const& call) const {
+    detail::state_cost(call);
     using said = std::remove_cvref_t<decltype(detail::run_query(machine, call))>;
     return guard<said>([&]() -> decltype(auto) { return detail::run_query(machine, call); },
                        [&] { return std::string{detail::type_name<Call>()} + to_text(call); });

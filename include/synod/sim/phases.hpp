@@ -64,6 +64,8 @@ class sim_phases {
 
   void judge() {
     sim_.over_ = sim_.model_.done();
+    if (Sim::charges_time && sim_.model_.highest_ballot() != sim_.settled_ballot_)
+      sim_.verdict().report("O-LOAD", "nothing is wrong, and slow calls cause an election");
     if (!sim_.over_ && ++sim_.judged_ == 200) {
       sim_.verdict().report("O-LIVE", "healed, and clients wait in vain");
       sim_.over_ = true;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <type_traits>
 #include <utility>
 
 #include "synod/base/abi.hpp"
@@ -18,6 +19,7 @@
 #include "synod/replica/core_host.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/sim/clock.hpp"
+#include "synod/sim/detail/stated_costs.hpp"
 #include "synod/store/crashable.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -64,7 +66,7 @@ class sim_wire {
 
 /// Sees everything that a process does: its writes before its disk does, its answers before those
 /// who wait for them, every step of its core, every entry that its machine applies.
-template <class Sim, class Batch>
+template <class Sim, class Batch, bool ChargesTime = false>
 class sim_watcher final : public disk_watcher<Batch> {
  public:
   sim_watcher(Sim& sim, std::size_t slot) noexcept : sim_(&sim), slot_(slot) {}
@@ -82,10 +84,17 @@ class sim_watcher final : public disk_watcher<Batch> {
   void restored(log_index i, auto const& machine) noexcept {
     if (!sim_->nodes()[slot_].dead) sim_->model().restored(slot_, i, machine);
   }
+  detail::stated_cost_budget* budget() noexcept
+    requires ChargesTime
+  {
+    return &budget_;
+  }
 
  private:
   Sim* sim_;
   std::size_t slot_;
+  [[no_unique_address]] std::conditional_t<ChargesTime, detail::stated_cost_budget, std::false_type>
+      budget_;
 };
 
 /// A core on its own, as a process: for protocols without a log, and without a machine.

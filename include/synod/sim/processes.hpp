@@ -37,6 +37,7 @@ class sim_processes {
     n.last_report = 0;
     n.known_durable = {};
     ++n.lives;
+    if constexpr (Sim::charges_time) *sim_.watchers_[slot].budget() = {};
     sim_.model_.starting(slot);
     auto started = sim_.model_.start(slot, n.store, {sim_, slot}, sim_.watchers_[slot],
                                      n.clock.at(now), mix64(sim_.core_seed_ + n.id.value));

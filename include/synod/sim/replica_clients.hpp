@@ -24,6 +24,7 @@
 #include "synod/service/exactly_once_client.hpp"  // released code may rely on this include
 #include "synod/sim/client_history.hpp"
 #include "synod/sim/detail/client_connection.hpp"
+#include "synod/sim/detail/stated_costs.hpp"
 #include "synod/sim/ghost_log.hpp"
 #include "synod/sim/setup.hpp"
 #include "synod/sim/typed_model.hpp"
@@ -398,6 +399,8 @@ class replica_clients {
       return r.id.value >> 8 != c.attempt || !sim_->model().leads_in(r.slot, r.due.ballot) ||
              sim_->nodes()[r.slot].process->machine().query(c.call.bytes, {}) == no_answer_yet;
     }
+    // A forwarded request can time out behind slow calls.
+    if (detail::charges_time<Workload> && what.reason != refusal::too_large) return true;
     if (what.reason == refusal::too_large) return r.bytes > sim_->model().least_limit();
     return what.reason == refusal::full ? !is_alone_ : !is_well_[r.slot];
   }

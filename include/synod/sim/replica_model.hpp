@@ -71,7 +71,8 @@ class replica_model {
   using message = typename core::message;
   using simulator = sim<replica_model>;
   using wire = sim_wire<simulator, message>;
-  using watcher = sim_watcher<simulator, log_batch>;
+  static constexpr bool charges_time = detail::charges_time<Workload>;
+  using watcher = sim_watcher<simulator, log_batch, charges_time>;
   using machine_type = with_ballast<sessions>;
   using process = replica<core, wire, machine_type, watcher>;
   static constexpr duration election_timeout = Observer::election_timeout;
@@ -277,7 +278,7 @@ class replica_model {
       sim_->note(
           [&] { return name(slot) + " leads, in term " + std::to_string(now.ballot.value); });
     }
-    if constexpr (requires { requires Observer::check_quorum; }) {
+    if constexpr (!charges_time && requires { requires Observer::check_quorum; }) {
       contact_.leads(slot, sim_->now_at(slot), is_writing(slot));
     }
     believed(slot, c);
@@ -308,6 +309,7 @@ class replica_model {
         if (!missed.empty()) sim_->verdict().report("O-WAKE", missed);
       }
     }
+    detail::last_stated_cost = {};  // the oracles' own calls are free
     if (std::string const what = load_.broken(machine.inner().inner()); !what.empty()) {
       sim_->verdict().report("invariant", "after entry " + std::to_string(i.value) + ": " + what);
     }

@@ -51,6 +51,11 @@ template <class Machine, class... Calls>
 inline constexpr bool uses_context<caught_machine<Machine>, calls<Calls...>> =
     uses_context<Machine, calls<Calls...>>;
 
+template <class List>
+inline constexpr bool any_states_cost = false;
+template <class... Calls>
+inline constexpr bool any_states_cost<calls<Calls...>> = (states_cost<Calls> || ...);
+
 }  // namespace detail
 
 /// The clients of a typed machine, whose calls `Commands` draws, and what `Invariants` says of each
@@ -131,6 +136,7 @@ struct covered_workload : Workload {
 };
 template <class Workload, class Model, class Machine = Model>
 struct checked_workload : Workload {
+  static constexpr bool charges_time = any_states_cost<all_calls<Machine>>;
   response_oracle<Model> responses{};
   wake_oracle<Machine> wakes{};
 };
@@ -291,7 +297,8 @@ simulated search_seeds(Model& cluster, std::uint64_t first_seed, std::uint64_t s
 /// said that executes one call after another: `Model`, a struct with the same calls, by default the
 /// machine itself. The model gets the same `context` and time as the nodes.
 ///
-/// A command that unblocks a query must `wake` a key that the query waits on.
+/// A command that unblocks a query must `wake` a key that the query waits on. A call with a member
+/// function `simulated_cost()` keeps its node busy for that duration.
 ///
 /// Replicated time jumps to the machine's deadlines, so long TTLs expire. The result lists calls
 /// and expiries that were never exercised; `options.coverage` selects which of them make it false.

@@ -74,7 +74,8 @@ class sim {
   using batch = typename core::batch;
   using node = sim_node<process, store>;
   using wire = sim_wire<sim, message>;
-  using watcher = sim_watcher<sim, batch>;
+  static constexpr bool charges_time = synod::detail::charges_time<Model>;
+  using watcher = sim_watcher<sim, batch, charges_time>;
   static constexpr duration election_timeout = Model::election_timeout;
   [[deprecated("use election_timeout")]] static constexpr duration patience = election_timeout;
   static constexpr bool forwards =
@@ -350,18 +351,29 @@ class sim {
       now_ = e.at;
       ticks_ = 0;
       fold(now_.ns ^ e.order << 40);
-      handle(e);
+      if (!waits_for_node(e)) handle(e);
     } else {
       ticks_ = deadlines_[due] > now_ ? 0 : ticks_ + 1;
       if (ticks_ == 100'000) {
         verdict().report("O-LIVE", name(due) + " is due again and again");
         over_ = true;  // also where that oracle is not listened to
       }
-      if (forwards && ticks_ == 0 && mix_.poll_delay == duration{}) poll_early(due);
+      if (forwards && !charges_time && ticks_ == 0 && mix_.poll_delay == duration{})
+        poll_early(due);
       now_ = std::max(now_, deadlines_[due]);
       fold(now_.ns ^ due);
       tick(due);
     }
+  }
+
+  // Messages and disk completions wait while their node executes calls.
+  bool waits_for_node([[maybe_unused]] sim_event const& e) {
+    if constexpr (charges_time) {
+      if (e.kind() > code(act::fail)) return false;
+      instant const free = watchers_[e.node()].budget()->busy_until();
+      if (now_ < free) return queue_.push(free, e.kind(), e.node(), e.what), true;
+    }
+    return false;
   }
 
   void handle(sim_event const& e) {
@@ -392,6 +404,7 @@ class sim {
 
   void tick(std::size_t slot) {
     detail([&] { return "tick  " + name(slot); });
+    if constexpr (charges_time) watchers_[slot].budget()->renew();
     call(slot, [](process& p, instant now) { p.poll(now); });
   }
 
@@ -443,6 +456,13 @@ class sim {
           std::min(*deadline + mix_.poll_delay, n.process->core().next_deadline().value_or(never));
     }
     deadlines_[slot] = deadline ? n.clock.when(*deadline).value_or(never) : never;
+    if constexpr (charges_time) {
+      auto& budget = *watchers_[slot].budget();
+      budget.settle(now_);
+      deadlines_[slot] = std::max(deadlines_[slot], budget.busy_until());
+      if (budget.last_step() >= election_timeout)
+        verdict().report("O-LOAD", name(slot) + " is busy with one call for an election timeout");
+    }
   }
   // Its clock has moved: it gets to know at once what is overdue by it.
   void wake(std::size_t slot) {

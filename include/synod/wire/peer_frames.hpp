@@ -7,7 +7,7 @@
 // | 1    | hello   | peer_hello            |                                                  |
 // | 2    | ready   |                       |                                                  |
 // | 3    | refusal | peer_refusal          |                                                  |
-// | 4    | alive   |                       |                                                  |
+// | 4    | alive   |                       | nothing, or a record of detail/link_lanes.hpp    |
 // | 5    | message | entries: u32, Message | the framed entries, or, where entries is 0, any  |
 // | 6    | forwarded | forwarded_request   | what belongs to it                               |
 //

@@ -42,6 +42,10 @@ struct peer_options {
   duration unmet_after = milliseconds(3000);
   /// Of all connections; outlives the transport. None: they are plain.
   adapters::encryption* encryption = nullptr;
+  /// Data that has to wait for the link is sent in pieces of this size, between control frames.
+  std::size_t fragment_bytes = std::size_t{16} << 10;
+  /// Limits the snapshots sent to each peer. 0: no limit.
+  std::uint64_t snapshot_bytes_per_second = 0;
 };
 
 /// `errc::ok`, or which option is out of its range.
@@ -52,6 +56,7 @@ constexpr error check(peer_options const& o) noexcept {
     return bad("peers: max_queue_bytes is less than twice max_frame_bytes");
   }
   if (o.max_queue_frames < 2) return bad("peers: max_queue_frames is less than 2");
+  if (o.fragment_bytes == 0) return bad("peers: fragment_bytes is zero");
   if (o.max_half_open == 0) return bad("peers: max_half_open is zero");
   if (o.hello_timeout == duration{}) return bad("peers: hello_timeout is zero");
   if (o.keep_alive == duration{}) return bad("peers: keep_alive is zero");

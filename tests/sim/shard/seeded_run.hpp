@@ -73,6 +73,7 @@ class seeded_run final : private state_observer {
     world_.trace(std::to_string(shape.nodes) + " nodes, " + std::to_string(shape.shards) +
                  " shards, " + std::to_string(setup.options.replicas) + " replicas");
     setup.latency = world_.up_to(milliseconds(15));
+    if (world_.one_in(3)) setup.fragment_bytes = 128;
     setup.on_start = [this](shard_process& process, sharded_options const& options) {
       identity_.on_start(process, options);
     };

@@ -39,6 +39,7 @@
 #include "synod/node/node_list.hpp"
 #include "synod/service/call_target.hpp"
 #include "synod/service/call_type.hpp"
+#include "synod/service/load_metrics.hpp"
 #include "synod/service/outstanding_calls.hpp"
 #include "synod/service/service_options.hpp"
 #include "synod/wire/detail/single_line.hpp"
@@ -170,6 +171,10 @@ class call_host : public synod::detail::call_target,
   /// Writes and closes files, which may take long. Everybody has been told that it ends.
   virtual void close() noexcept {}
 
+  void add_call_metrics(load_metrics& to) const noexcept {
+    to.call_latency.add(call_latency_);
+    to.overload_rejections += overload_rejections_;
+  }
   void say(std::string_view event) const;
   /// Ends by itself, once what is going on now is over.
   void fail(std::string const& why, failure_kind kind);
@@ -195,7 +200,13 @@ class call_host : public synod::detail::call_target,
                 std::span<std::byte const> answer) noexcept override {
     router_.release(call);
     has_replied_ = true;
+    if (!replied_at_) replied_at_ = now();
+    count(call, status, *replied_at_);
     caller_->on_reply(call.id, status, answer);
+  }
+  void count(outstanding_call const& call, call_status status, instant at) noexcept {
+    if (status == call_status::done) call_latency_.add(at - call.since);
+    if (status == call_status::overloaded) ++overload_rejections_;
   }
   void tell_later();
   void tell();
@@ -214,7 +225,11 @@ class call_host : public synod::detail::call_target,
 
   std::vector<std::shared_ptr<std::promise<char const*>>> when_settled_;
   loop_caller* caller_ = nullptr;
-  bool has_replied_ = false;  // to that one
+  bool has_replied_ = false;           // to that one
+  instant round_began_;                // of the current round of a turn
+  std::optional<instant> replied_at_;  // one reading of the clock serves a round's replies
+  duration_histogram call_latency_;
+  std::uint64_t overload_rejections_ = 0;
   bool is_in_caller_ = false;
   bool is_telling_ = false;
   bool is_stopped_ = false;

@@ -85,7 +85,9 @@ class service_host final : public service_node<Machine>,
   service_metrics current_metrics() const override {
     service_metrics all = node_.metrics(this->waiting_calls());
     all.limits = group_.limits();
+    this->add_call_metrics(all.load);
     if (clients_) {
+      all.load.call_latency.add(clients_->table().latency());
       all.limits.clients = clients_->table().size();
       all.limits.client_rejections = clients_->table().rejections();
     }
@@ -116,6 +118,12 @@ class service_host final : public service_node<Machine>,
  private:
   using group = detail::replica_group<Machine, Core, replica_host>;
 
+  void propose_in(flow_id flow, ticket id, payload entries) noexcept override {
+    group_.propose_for_client(id, entries, false, flow);
+  }
+  void query_in(flow_id flow, ticket id, std::span<std::byte const> query) noexcept override {
+    node_.query(id, query, flow);
+  }
   void cancel_query(ticket id) noexcept override { node_.cancel_query(id); }
   void read_barrier(ticket id) noexcept override { node_.read_barrier(id); }
   void on_activity() noexcept override { this->turn(); }

@@ -162,7 +162,10 @@ SYNOD_LAZY_INLINE blocking<fallible<store_calls::watch_page>> store_machine::que
       from.revision <= imported_revision)
     return store_calls::watch_page{{}, from, data.revision(), oldest_watchable()};
   synod::detail::mvcc::event_reader reader{data, request, oldest, page_budget{max_result_bytes}};
-  reader.read(from);
+  // A watch that was held has found nothing before the revision that woke it.
+  auto const [source, woken_at] = synod::detail::current_wake_mark;
+  bool const resumes = SYNOD_MUTANT(woken_watch_rescans, source == &data, false);
+  reader.read(resumes ? std::max(from, store_position{woken_at}) : from);
   bool const must_advance =
       reader.examined > max_rescanned ||
       SYNOD_MUTANT(store_idle_watch_falls_behind, from.revision < compacted.revision, false);
@@ -187,6 +190,13 @@ SYNOD_LAZY_INLINE void store_machine::advance_to(context const& in, std::int64_t
   compact(in, revision);
 }
 
+SYNOD_LAZY_INLINE std::size_t store_machine::count_keys(lease_id lease, std::size_t limit) const {
+  std::size_t count = 0;
+  auto at = data.leased.lower_bound({lease, {}});
+  for (; count < limit && at != data.leased.end() && at->first.first == lease; ++at) ++count;
+  return count;
+}
+
 SYNOD_LAZY_INLINE void store_machine::lease_ended(context const& in, lease_id ended) {
   for (;;) {
     auto const first = data.leased.lower_bound({ended, {}});
@@ -206,7 +216,9 @@ SYNOD_LAZY_INLINE void store_machine::close_revision(context const& in) {
   std::uint64_t const changes = data.next.index;
   if (SYNOD_MUTANT(store_no_op_takes_revision, changes == 0, false)) return;
   auto change = data.log.end();
+  synod::detail::current_wake_mark = {&data, data.next.revision};
   for (std::uint64_t i = 0; i < changes; ++i) in.wake(key_space, (--change)->second.key.view());
+  synod::detail::current_wake_mark = {};
   data.next = {data.next.revision + 1};
   compacted.remove(data, 2 * changes);  // so that removal outpaces any rate of writes
   enforce_retention(in);

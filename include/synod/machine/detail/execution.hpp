@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <concepts>
+#include <cstddef>
 #include <optional>
 #include <type_traits>
 #include <utility>
@@ -164,15 +165,29 @@ void run_era_hooks(Machine& machine, context const& in, era const& begun) {
   detail::run_lease_hooks(machine, in);
 }
 
+/// In leases and their keys. Further leases that are due end in the next time entry.
+inline constexpr std::size_t max_expiry_work = 2048;
+
 /// Leases end first, so that no part hands something to a client whose lease is also due.
 template <class Machine>
 void run_expiry(Machine& machine, context const& in) {
   lease_scope const scope{machine};
-  with_lease_table(machine, [&](auto& table) { table.expire(in); });
+  with_lease_table(machine, [&](auto& table) {
+    if (!has_history_rules) return table.expire(in);
+    table.expire_some(in, max_expiry_work, [&](lease_id id) {
+      std::size_t keys = 0;
+      for_each_in_context(machine, in, [&]([[maybe_unused]] auto& one, context const&) {
+        if constexpr (requires { one.count_keys(id, max_expiry_work); })
+          keys += one.count_keys(id, max_expiry_work);
+      });
+      return keys;
+    });
+  });
   detail::run_lease_hooks(machine, in);
   for_each_in_context(machine, in,
                       []<class State>(State& one, [[maybe_unused]] context const& own) {
                         if constexpr (has_own_deadlines<State>) {
+                          if (is_lease_table<State> && has_history_rules) return;
                           std::optional<instant> const due = one.next_deadline();
                           if (!due || own.now < *due) return;
                           if constexpr (requires { one.expire(own.now); }) {

@@ -147,6 +147,7 @@ class call_router {
     for (auto const& task : std::exchange(taken_.tasks, {})) task();
     for (; !taken_.calls.empty(); taken_.calls.pop()) {
       submitted next = taken_.calls.front();
+      next.call.since = now;
       next.call.until = now + next.timeout;
       next.call.leeway = leeway_of(next.timeout);
       add(next.call, next.verdict, taken_.calls.front_bytes());

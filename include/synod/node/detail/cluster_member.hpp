@@ -137,6 +137,7 @@ class cluster_member {
     peer_options chosen;
     chosen.seed = host_.driver().random_bits();
     chosen.encryption = options_.tls.get();
+    chosen.snapshot_bytes_per_second = options_.snapshot_bytes_per_second;
     SYNOD_EXPECTS(who.cluster.size() <= max_peer_text && who.about.size() <= max_peer_text &&
                       who.founders.size() <= max_peer_text,
                   "replica_host: a text of more than 64 characters");
@@ -173,11 +174,11 @@ class cluster_member {
 
   // --- requests, answered by `on_answer` of the owner, perhaps before the call returns ---
 
-  void propose(ticket id, payload entries) noexcept {
+  void propose(ticket id, payload entries, flow_id flow = {}) noexcept {
     if (!replica_) return owner_.on_answer(id, refused(refusal::stopped));
     may_be_cut_off_ = may_be_cut_off_ && is_cut_off();
     if (may_be_cut_off_) return owner_.on_answer(id, refused(refusal::full));
-    replica_->propose(id, entries, now());
+    replica_->propose(id, entries, now(), flow);
   }
   /// One framed entry, or none. Nobody is answered, and it is lost unless this node leads.
   void propose_here(std::span<std::byte const> entry) noexcept {
@@ -340,7 +341,9 @@ class cluster_member {
             0,
             guard_ ? guard_->cluster_id() : 0,
             divergence() ? divergence()->verified() : log_index{},
-            divergence() ? divergence()->diverged() : log_index{}};
+            divergence() ? divergence()->diverged() : log_index{},
+            {},
+            group_host_.load()};
   }
   instant now() const noexcept { return host_.now(); }
   any_log const& log() const noexcept { return log_; }
@@ -356,8 +359,9 @@ class cluster_member {
     if (!transport_) return;
     before_poll();
     instant const at = now();
+    bool const has_output = log_.next_completion().value_or(group_timers::never) <= at;
     replica_->poll(at, false);
-    group_host_.fire_timers(at);
+    group_host_.fire_timers(at, has_output);
     owner_.happened();
   }
   virtual void before_poll() noexcept {}

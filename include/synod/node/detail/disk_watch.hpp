@@ -6,19 +6,24 @@
 
 #include <cstdint>
 #include <string>
-#include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/time.hpp"
+#include "synod/service/load_metrics.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
 class disk_watch {
  public:
+  duration_histogram sync_time;
+
   /// Call it at the end of each turn. `awaited` identifies the oldest write that is not durable,
   /// and is 0 if there is none.
   void observe(std::uint64_t awaited, instant now) noexcept {
-    if (std::exchange(awaited_, awaited) != awaited) since_ = now;
+    if (awaited_ == awaited) return;
+    if (awaited_ != 0) sync_time.add(now - since_);
+    awaited_ = awaited;
+    since_ = now;
   }
   /// Likewise for a single group. Does nothing unless the core is Raft, Paxos or Zab.
   void turn([[maybe_unused]] auto const& core, [[maybe_unused]] instant now) noexcept {

@@ -8,11 +8,15 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/machine/detail/call_name.hpp"
 #include "synod/node/detail/disk_watch.hpp"
 #include "synod/node/detail/group_space.hpp"
 #include "synod/node/detail/group_timers.hpp"
+#include "synod/node/detail/node_budget.hpp"
 #include "synod/node/detail/state_check.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -29,6 +33,8 @@ class group_host {
         compactor(groups, settings.max_log_bytes),
         space(groups, environment, settings, compactor),
         check(groups, environment, settings, driver),
+        budget(driver),
+        environment_(environment),
         timers_(settings) {}
   group_host(group_host const&) = delete;
   group_host& operator=(group_host const&) = delete;
@@ -38,6 +44,7 @@ class group_host {
   group_compactor<Group> compactor;
   group_space<Group> space;
   state_check<Group> check;
+  node_budget budget;
   disk_watch disk;
 
   /// The replica has started.
@@ -51,10 +58,16 @@ class group_host {
     compactor.forget(group);
     space.forget(group);
     check.forget(group);
+    set_busy(group, false);
     groups.remove(group.id());
   }
 
-  void fire_timers(instant now) {
+  /// Also renews the budget, so call it only from the node's alarm. `has_output`: this turn has
+  /// something to write or send, which should not wait for another round of commands.
+  void fire_timers(instant now, bool has_output = false) {
+    if (has_output && budget.is_spent() && ++postponed_ <= max_postponed) return;
+    postponed_ = 0;
+    budget.begin_turn(now - std::exchange(next_timer_, group_timers::never));
     timers_.fire(now, [&](group_id id, instant due) {
       Group* const group = groups.find(id);
       if (group == nullptr || group->timer != due) return;
@@ -76,15 +89,46 @@ class group_host {
       compactor.update(group);
       space.update(group, now);
       check.update(group, now);
-      if (auto const due = group.next_deadline())
+      if (groups.size() > 1 || group.is_busy)
+        set_busy(group, group.log().run_at(next(group.replica().applied())).has_value());
+      if (group.replica().has_backlog()) {
+        timers_.set_overdue(group.id(), group.timer,
+                            SYNOD_MUTANT(first_groups_take_the_budget, rank_of(group), instant{}));
+      } else if (auto const due = group.next_deadline()) {
         timers_.set(group.id(), group.timer, *due, now, groups.size() > 1);
+      }
     });
+    next_timer_ = std::min(next_timer_, std::max(now, timers_.next()));
     space.turn(now);
   }
   /// `group_timers::never` if nothing is due.
   instant next_turn(instant now) const {
     return std::min(
         {compactor.next_turn(now), space.next_turn(), check.next_turn(), timers_.next()});
+  }
+
+  /// Whether it has entries to apply.
+  void set_busy(Group& group, bool is_busy) noexcept {
+    if (std::exchange(group.is_busy, is_busy) == is_busy) return;
+    budget.set_busy_replicas(is_busy ? ++busy_groups_ : --busy_groups_);
+  }
+  /// The budget has measured the entry.
+  void on_applied(group_id group, log_index index) {
+    duration const took = budget.last_step();
+    budget.metrics.apply_time.add(took);
+    auto const name_of_call = std::exchange(synod::detail::current_call_name, nullptr);
+    if (took <= settings.election_timeout) return;
+    std::string line = environment_.prefix_of(group);
+    line.append("applying ").append(name_of_call != nullptr ? name_of_call() : "the entry");
+    line.append(" at index ").append(std::to_string(index.value)).append(" took ");
+    line.append(std::to_string(took.ns / milliseconds(1).ns));
+    environment_.report(report_level::warning,
+                        line + " ms, longer than election_timeout; split the command");
+  }
+  load_metrics load() const noexcept {
+    load_metrics all = budget.metrics;
+    all.sync_time = disk.sync_time;
+    return all;
   }
 
   /// The causes that concern the whole node; empty if there is none.
@@ -94,7 +138,20 @@ class group_host {
   }
 
  private:
+  static constexpr int max_postponed = 2;
+
+  /// A group whose backlog holds up a renewal goes first, unless another one is starving.
+  static instant rank_of(Group& group) noexcept {
+    bool const is_urgent =
+        SYNOD_MUTANT(renewals_wait_for_other_groups, group.replica().has_urgent_backlog(), false);
+    return {group.served_at.ns - (is_urgent ? std::min(group.served_at.ns, seconds(2).ns) : 0)};
+  }
+
+  host_environment& environment_;
+  int postponed_ = 0;
+  std::uint64_t busy_groups_ = 0;
   group_timers timers_;
+  instant next_timer_ = group_timers::never;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -92,6 +92,7 @@ class group_table {
     environment_.request_turn();
     return group;
   }
+  bool has_touched() const noexcept { return !touched_.empty(); }
   /// `settle` may touch and remove groups.
   void take_touched(auto const& settle) {
     for (std::size_t next = 0; next < touched_.size(); ++next) {

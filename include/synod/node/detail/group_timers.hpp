@@ -35,6 +35,12 @@ class group_timers {
     current = due;
     queue_.emplace(due, group);
   }
+  /// For a group with a backlog. The one that has waited longest for the budget goes first.
+  void set_overdue(group_id group, instant& current, instant served_at) {
+    if (served_at >= current) return;
+    current = served_at;
+    queue_.emplace(served_at, group);
+  }
   /// In every turn. After a stall, the node reads what its peers have sent before it times them
   /// out.
   void observe(instant now) noexcept {

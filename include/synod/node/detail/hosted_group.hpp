@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -15,6 +16,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/catch_up_watch.hpp"
 #include "synod/node/detail/group_host.hpp"
+#include "synod/node/detail/snapshot_streams.hpp"
 #include "synod/replica/replica.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -33,9 +35,15 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// It may also hide the public members that are marked as defaults.
 template <class Self, class Core, class Machine>
 class hosted_group {
+  static constexpr bool takes_chunks = std::same_as<typename Core::message, raft::message>;
+
   struct sender {
     Self* group;
     bool send(node_id to, typename Core::message const& message, payload entries) noexcept {
+      if constexpr (takes_chunks) {
+        if (message.type == raft::message_type::snapshot)
+          return group->send_chunks(to, message, entries);
+      }
       return group->transmit(to, message, entries);
     }
     bool send(node_id to, forwarded_request const& what,
@@ -47,6 +55,8 @@ class hosted_group {
     Self& group;
     void on_answer(ticket id, answer const& what) noexcept {
       if (group.host != nullptr) group.host->space.on_answer(id);
+      if (group.host != nullptr && what.what == outcome::response)
+        group.served_at = group.host->budget.last_step_end();
       group.on_answer(id, what);
     }
     void stepped(Core const& core) noexcept { group.on_stepped(core); }
@@ -57,12 +67,19 @@ class hosted_group {
       } else if (auto const token = marker_token(command); token && group.host != nullptr) {
         group.host->check.reached(group, index, *token, state);
       }
+      if (group.host != nullptr && !command.empty()) {
+        group.served_at = group.host->budget.last_step_end();
+        group.host->on_applied(group.id(), index);
+      }
       group.on_applied(index, command, state);
     }
     void restored(log_index index, Machine const& state) noexcept {
       auto const held = group.log().snapshot();
       group.check.restored(held ? held->bytes : 0);
       group.on_restored(index, state);
+    }
+    turn_budget* budget() const noexcept {
+      return group.host != nullptr ? &group.host->budget : nullptr;
     }
     bool has_older_peers() const { return group.has_older_peers(); }
     bool may_campaign(Core const& core) const noexcept { return group.may_campaign(core); }
@@ -80,7 +97,9 @@ class hosted_group {
   // For the host.
   group_host<Self>* host = nullptr;
   instant timer = group_timers::never;
+  instant served_at;  ///< when it last used the budget
   bool is_touched = false;
+  bool is_busy = false;
   log_usage logged;
   space_usage space;
   check_status<state_type> check;
@@ -92,6 +111,16 @@ class hosted_group {
   log_type const& log() const noexcept { return store_; }
   bool leads() const noexcept { return replica_->core().leadership().leads; }
   std::optional<node_id> leader() const noexcept { return replica_->core().leadership().leader; }
+  /// In place of `transmit`, for a chunk of a snapshot.
+  bool send_chunks(node_id to, raft::message const& request, payload bytes) noexcept {
+    auto const send = [&](raft::message const& chunk, payload part) {
+      return self().transmit(to, chunk, part);
+    };
+    link_lanes const* const link = self().link_to(to);
+    if (link == nullptr || !link->is_paced()) return send(request, bytes);
+    streams_.send(to, request, bytes, *link, store_, send);
+    return true;
+  }
   /// One framed entry, which is lost unless this replica leads.
   void propose_unanswered(std::span<std::byte const> entry, instant now) noexcept {
     replica_->propose(payload{entry, 1}, now);
@@ -110,6 +139,8 @@ class hosted_group {
   static constexpr bool keeps_log_in_memory = false;
   static node_id node_of(node_id member) noexcept { return member; }
   static bool has_quota() noexcept { return true; }
+  /// Null unless the member is connected.
+  static link_lanes const* link_to(node_id) noexcept { return nullptr; }
   static bool may_campaign(Core const&) noexcept { return true; }
   static void on_stepped(Core const&) noexcept {}
   static void on_applied(log_index, std::span<std::byte const>, Machine const&) noexcept {}
@@ -191,6 +222,7 @@ class hosted_group {
   group_id id_;
   log_type& store_;
   std::optional<events> events_;
+  snapshot_streams streams_;
   std::unique_ptr<snapshot_target<Machine>> target_;
   std::unique_ptr<snapshot_worker> worker_;
 };

@@ -179,6 +179,7 @@ class peer_links final : private link_events {
   }
   /// The pending link ends once the other side has read the reason.
   static void reject(peer_link& link, peer_refusal const& why) {
+    link.release_lanes();
     link.send(2, frame_kind::refusal, {}, why);
     link.end_gently();
   }

@@ -18,8 +18,8 @@ class querying_member final : public Member {
   using Member::Member;
 
   /// See `replica::query_until_cancelled`.
-  void query(ticket id, std::span<std::byte const> question) noexcept {
-    if (can_read(id)) local()->query_until_cancelled(id, question, this->now());
+  void query(ticket id, std::span<std::byte const> question, flow_id flow = {}) noexcept {
+    if (can_read(id)) local()->query_until_cancelled(id, question, this->now(), flow);
   }
   /// For clients that cannot cancel.
   void timed_query(ticket id, std::span<std::byte const> question) noexcept {

@@ -137,11 +137,12 @@ class replica_group {
     }
   }
   /// For a remote client, which retries by itself. `is_legacy`: it predates `limits_version`.
-  void propose_for_client(ticket id, payload entries, bool is_legacy = false) noexcept {
+  void propose_for_client(ticket id, payload entries, bool is_legacy = false,
+                          flow_id flow = {}) noexcept {
     if (!has_version()) return observer_.on_answer(id, synod::refused(refusal::full));
     payload const admitted = admission_.admit_remote(
         id, entries, is_legacy, [&](answer const& what) { observer_.on_answer(id, what); });
-    if (admitted.entries != 0) node_.propose(id, admitted);
+    if (admitted.entries != 0) node_.propose(id, admitted, flow);
   }
 
   member_type& member() noexcept { return node_; }
@@ -185,6 +186,7 @@ class replica_group {
     if (!options_.peer_listen.empty())
       chosen.peer_listen = read_address("peer_listen", options_.peer_listen);
     chosen.state_check_percent = options_.state_check_percent;
+    chosen.snapshot_bytes_per_second = options_.snapshot_bytes_per_second;
     chosen.replaces = {options_.replaces};
     chosen.election_timeout = options_.election_timeout;
     chosen.heartbeat = tuning_.heartbeat;

@@ -14,7 +14,9 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/node/detail/node_driver.hpp"
 #include "synod/replica/answer.hpp"
+#include "synod/service/load_metrics.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -30,15 +32,22 @@ struct remote_request {
   bool is_query = false;
   std::uint32_t group = 0;
   std::uint32_t node = 0;  ///< that serves it
+  flow_id flow = {};
+  std::uint32_t calls = remaining;
+  instant since = {};
 };
 
 class request_table {
  public:
+  explicit request_table(node_driver const& clock) noexcept : clock_(&clock) {}
+
+  /// Of the calls that got a response.
+  duration_histogram const& latency() const noexcept { return latency_; }
   std::size_t size() const noexcept { return requests_.size(); }
   std::map<ticket, remote_request> const& all() const noexcept { return requests_; }
 
   void add(ticket id, remote_request const& request) {
-    requests_.emplace_hint(requests_.end(), id, request);
+    requests_.emplace_hint(requests_.end(), id, request)->second.since = clock_->now();
     if (request.is_query) queries_.insert(key_of(id, request));
   }
   /// Returns the request that this answers, if any, and forgets it after its last answer.
@@ -46,11 +55,19 @@ class request_table {
     auto const found = requests_.find(id);
     if (found == requests_.end()) return std::nullopt;
     remote_request const request = found->second;
-    if (ends_request(what) || --found->second.remaining == 0) erase(found);
+    if (!ends_request(what) && --found->second.remaining != 0) return request;
+    std::uint32_t const served = request.calls - found->second.remaining;
+    if (served != 0 && what != outcome::pending)
+      latency_.add(clock_->now() - request.since, served);
+    erase(found);
     return request;
   }
   void erase(ticket id) {
     if (auto const found = requests_.find(id); found != requests_.end()) erase(found);
+  }
+  void clear() noexcept {
+    requests_.clear();
+    queries_.clear();
   }
 
   /// The caller's queries with this number.
@@ -78,6 +95,8 @@ class request_table {
     return found;
   }
 
+  node_driver const* clock_;
+  duration_histogram latency_;
   std::map<ticket, remote_request> requests_;
   std::set<query_key> queries_;
 };

@@ -48,6 +48,10 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
                 std::span<std::byte const> bytes) noexcept {
     return member_.transport_ && member_.transport_->send(to, what, bytes);
   }
+  link_lanes const* link_to(node_id peer) const noexcept {
+    auto const* const link = member_.transport_ ? member_.transport_->link_to(peer) : nullptr;
+    return link != nullptr ? &link->lanes() : nullptr;
+  }
   void on_answer(ticket id, answer const& what) noexcept { member_.owner_.on_answer(id, what); }
   void on_stepped([[maybe_unused]] Core const& core) noexcept {
     if constexpr (requires { member_.owner_.stepped(core); }) member_.owner_.stepped(core);

@@ -26,6 +26,7 @@ class keyed_queries {
   std::size_t size() const noexcept { return all_.size(); }
 
   /// Returns false, with no effect, if there is no room.
+  template <int = 0>
   bool add(requester const& who, std::span<std::byte const> query, std::vector<wake_range> ranges) {
     std::size_t cost = record_bytes + query.size();
     for (wake_range const& one : ranges) cost += record_bytes + one.first.size() + one.end.size();
@@ -42,12 +43,18 @@ class keyed_queries {
     std::vector<query_id> found;
     index_.find(key, found);
     for (query_id const& id : found) {
-      unindex(all_.find(id)->second);
+      entry& woken = all_.find(id)->second;
+      unindex(woken);
+      woken.mark = current_wake_mark;
       woken_.insert(id);
     }
   }
   void wake_all() {
-    for (auto const& one : all_) woken_.insert(one.first);
+    for (auto& [id, one] : all_) {
+      unindex(one);
+      one.mark = {};
+      woken_.insert(id);
+    }
   }
   void forget(node_id gone) noexcept {
     for (query_id const& id : timed_) all_.find(id)->second.who.forget(gone);
@@ -58,9 +65,15 @@ class keyed_queries {
     for (; at != all_.end() && at->first.first == id.value; ++at) timed_.insert(at->first);
   }
 
-  /// `each` may add the query again.
+  bool has_woken() const noexcept { return !woken_.empty(); }
+  /// Takes one, in turn. `each` may add it again.
   void take_woken(auto const& each) {
-    while (!woken_.empty()) take(*woken_.begin(), each);
+    auto const next = woken_.upper_bound(last_woken_);
+    query_id const id = next != woken_.end() ? *next : *woken_.begin();
+    last_woken_ = woken_.size() == 1 ? query_id{} : query_id{id.first, UINT64_MAX};
+    current_wake_mark = all_.find(id)->second.mark;
+    take(id, each);
+    current_wake_mark = {};
   }
   void take_timed(auto const& each) {
     while (!timed_.empty()) take(*timed_.begin(), each);
@@ -76,6 +89,7 @@ class keyed_queries {
     std::vector<std::byte> query;
     std::vector<range_index<query_id>::handle> ranges;
     std::size_t cost = 0;
+    wake_mark mark = {};
   };
   // The approximate overhead of a query or range. Not `sizeof`: simulations must be portable.
   static constexpr std::size_t record_bytes = 128;
@@ -99,6 +113,7 @@ class keyed_queries {
   range_index<query_id> index_;
   std::set<query_id> woken_;
   std::set<query_id> timed_;
+  query_id last_woken_;
   std::size_t free_bytes_;
   std::uint64_t serial_ = 0;
 };

@@ -58,6 +58,7 @@ class group_machine {
   void era_began(context const& in, era const& begun) noexcept { state_->era_began(in, begun); }
   void visit_limits(limit_visitor const& visit) { state_->visit_limits(visit); }
   std::size_t store_all_members(bool is_on) { return state_->store_all_members(is_on); }
+  std::size_t call_kind(byte_view command) const noexcept { return state_->call_kind(command); }
   error halted() const noexcept { return state_->halted(); }
   std::uint64_t fingerprint() const noexcept { return state_->fingerprint(); }
 

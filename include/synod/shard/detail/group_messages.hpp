@@ -7,6 +7,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -15,6 +16,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/consensus/payload.hpp"
+#include "synod/node/detail/frame_lanes.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/reflect/encode.hpp"
@@ -79,6 +81,15 @@ error read_messages(byte_view batch, node_id from, node_id to, auto const& each)
   return {};
 }
 
+using adapters::detail::lane;
+
+inline lane lane_of(group_message const& message) noexcept {
+  if (message.signal == sleep_signal::forwarded) return lane::requests;
+  bool const is_raft =
+      message.signal == sleep_signal::none || message.signal == sleep_signal::sleep;
+  return is_raft ? adapters::detail::lane_of(message.body) : lane::control;
+}
+
 /// The messages of one turn.
 class group_outbox {
  public:
@@ -87,16 +98,18 @@ class group_outbox {
     peer_queue& queue = queues_[node_of(message.to)];
     if (!message.attached.bytes.empty() && queue.data_bytes >= max_data_bytes) return false;
     queue.data_bytes += message.attached.bytes.size();
-    if (queue.batches.empty() || queue.batches.back().size() >= batch_bytes) {
-      queue.batches.emplace_back().reserve(1024);
-    }
-    append_message(queue.batches.back(), message);
+    batches& all = queue.lanes[static_cast<std::size_t>(lane_of(message))];
+    if (all.empty() || all.back().size() >= batch_bytes) all.emplace_back().reserve(1024);
+    append_message(all.back(), message);
     return true;
   }
-  /// Calls `send(node, batch)`, which may add messages for the next flush.
+  /// Calls `send(node, lane, batch)`, which may add messages for the next flush.
   void flush(auto const& send) {
     for (auto const& [node, queue] : std::exchange(queues_, {})) {
-      for (auto const& batch : queue.batches) send(node, batch);
+      for (lane const which : {lane::control, lane::entries, lane::requests, lane::snapshots}) {
+        for (auto const& batch : queue.lanes[static_cast<std::size_t>(which)])
+          send(node, which, batch);
+      }
     }
   }
 
@@ -104,8 +117,9 @@ class group_outbox {
   static constexpr std::size_t batch_bytes = std::size_t{256} << 10;  // plus one message
   static constexpr std::size_t max_data_bytes = std::size_t{32} << 20;
 
+  using batches = std::vector<std::vector<std::byte>>;
   struct peer_queue {
-    std::vector<std::vector<std::byte>> batches;
+    std::array<batches, 4> lanes;
     std::size_t data_bytes = 0;
   };
   std::map<node_id, peer_queue> queues_;

@@ -15,6 +15,7 @@
 #include "synod/base/result.hpp"
 #include "synod/machine/agreed_version.hpp"
 #include "synod/machine/context.hpp"
+#include "synod/machine/detail/call_kind.hpp"
 #include "synod/machine/era.hpp"
 #include "synod/machine/limit_visitor.hpp"
 #include "synod/shard/detail/ids.hpp"
@@ -51,6 +52,7 @@ class group_state {
   virtual result<std::unique_ptr<group_state>> restored(byte_view saved) const = 0;
   virtual void era_began(context const&, era const&) noexcept {}
   virtual void visit_limits(limit_visitor const&) {}
+  virtual std::size_t call_kind(byte_view command) const noexcept { return kind_of_bytes(command); }
   virtual bool allowed_when_full(byte_view /*command*/) const { return true; }
 
   /// Only for an initial state.

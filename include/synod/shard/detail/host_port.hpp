@@ -14,6 +14,7 @@
 #include "synod/shard/detail/group_machine.hpp"
 #include "synod/shard/detail/machine_program.hpp"
 #include "synod/shard/detail/node_views.hpp"
+#include "synod/wire/detail/link_lanes.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
@@ -26,7 +27,9 @@ class host_port : public group_observer {
   /// Until it does, the node creates no replica.
   virtual bool owns_its_id() const { return true; }
   virtual version_goal const& wanted_version() const = 0;
-  virtual bool send(node_id, byte_view batch) = 0;
+  virtual bool send(node_id, adapters::detail::lane, byte_view batch) = 0;
+  /// Null unless the node is connected.
+  virtual adapters::detail::link_lanes const* link_to(node_id) const { return nullptr; }
   /// Must not call the host, except for `cancel_query`.
   virtual void on_answer(ticket, answer const&) = 0;
   /// For all peers. Until the first call, they assume the default.

@@ -11,6 +11,7 @@
 // | forwarded | call_record, repeated                       |
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -21,6 +22,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/random.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/node/client_calls.hpp"
 #include "synod/node/detail/request_table.hpp"
@@ -147,14 +149,45 @@ constexpr std::uint32_t wire_node(node_id node_or_replica) noexcept {
   return static_cast<std::uint32_t>(node_of(node_or_replica).value);
 }
 
-inline call_record response_record(group_id group, std::uint64_t number, answer const& what) {
-  return {call_verb::respond, group,         number,    wire_node(what.leader.value_or(node_id{})),
-          what.offset,        what.response, what.what, what.reason};
+// Protocol 9 uses members of a `call_record` that were unused:
+// - a request's `what` tells its flow: `pending` if it is paced, `response` if it is urgent;
+// - the `reason` of a response to an urgent request is `impossible`, unless it is a refusal;
+// - `overloaded` travels as `full` with one byte.
+
+inline call_record in_flow(flow_id flow, call_record request) noexcept {
+  if (flow != flow_id{}) request.what = flow.is_paced() ? outcome::pending : outcome::response;
+  return request;
+}
+/// Each sender has one flow.
+inline flow_id flow_of(call_record const& request, std::uint64_t sender) noexcept {
+  if (request.what == outcome::response) return flow_id::urgent();
+  return request.what == outcome::pending ? flow_id::of(mix64(sender)) : flow_id{};
+}
+inline bool is_urgent(call_record const& record) noexcept {
+  return record.what == outcome::response &&
+         (record.verb == call_verb::propose || record.reason == refusal::impossible);
+}
+
+inline call_record response_record(group_id group, std::uint64_t number, answer const& what,
+                                   flow_id flow = {}) {
+  static constexpr std::array overload_mark{std::byte{1}};
+  call_record record{
+      call_verb::respond, group,         number,    wire_node(what.leader.value_or(node_id{})),
+      what.offset,        what.response, what.what, what.reason};
+  if (what.what == outcome::response && flow == flow_id::urgent())
+    record.reason = refusal::impossible;
+  if (what.what == outcome::refused && what.reason == refusal::overloaded) {
+    record.reason = refusal::full;
+    record.bytes = overload_mark;
+  }
+  return record;
 }
 
 inline answer answer_in(call_record const& response) {
   answer what{response.what, response.count, response.bytes, response.reason, {}};
   if (response.node != 0) what.leader = node_id{response.node};
+  if (what.what == outcome::refused && what.reason == refusal::full && !what.response.empty())
+    return refused(refusal::overloaded);
   return what;
 }
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/node/detail/cluster_node.hpp"
 #include "synod/node/detail/peer_links.hpp"
 #include "synod/node/report_once.hpp"
@@ -25,7 +26,8 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 
 /// A link that is silent for `silence` closes.
 inline adapters::peer_options mesh_link_options(duration silence, adapters::encryption* tls,
-                                                std::uint64_t seed) {
+                                                std::uint64_t seed,
+                                                std::uint64_t snapshot_rate = 0) {
   adapters::peer_options options;
   options.seed = seed;
   options.max_frame_bytes = max_peer_frame_bytes + 1;
@@ -33,6 +35,7 @@ inline adapters::peer_options mesh_link_options(duration silence, adapters::encr
   options.keep_alive = {silence.ns / 4};
   options.silence = silence;
   options.encryption = tls;
+  options.snapshot_bytes_per_second = snapshot_rate;
   return options;
 }
 
@@ -67,11 +70,14 @@ class event_log {
 class mesh_link {
  public:
   using frame_kind = adapters::frame_kind;
+  using lane = adapters::detail::lane;
   using link_stage = adapters::detail::link_stage;
 
   mesh_link(adapters::detail::cluster_node& node, adapters::detail::peer_link& link,
             adapters::detail::peer_links& links)
       : node_(node), link_(&link), links_(links), flush_(node, [this] { flush(); }) {}
+
+  mesh_hello hello;  ///< of the other side
 
   /// Null for null.
   static mesh_link* of(adapters::detail::peer_link const* link) noexcept {
@@ -81,9 +87,7 @@ class mesh_link {
   adapters::detail::peer_link& raw() const noexcept { return *link_; }
   bool is_open() const noexcept { return link_->stage == link_stage::open; }
 
-  void send_hello(mesh_hello const& hello) {
-    link_->send(2, frame_kind::hello, hello_bytes(hello));
-  }
+  void send_hello(mesh_hello const& ours) { link_->send(2, frame_kind::hello, hello_bytes(ours)); }
 
   void send_notice(mesh_notice const& notice) {
     if (link_->send(2, frame_kind::ready, mesh_bytes(notice))) return;
@@ -92,9 +96,14 @@ class mesh_link {
   }
 
   /// False: there is no room for another request. Responses and cancellations are always taken.
-  bool send_call(call_record const& record) {
+  bool send_call(call_record record) {
     bool const is_request = record.verb == call_verb::propose || record.verb == call_verb::query;
-    if (is_request && is_congested()) return false;
+    if (is_request && hello.peer.protocol < history_version) record.what = outcome::unknown;
+    if (is_urgent(record) && link_->send_in(SYNOD_MUTANT(shard_renewals_wait_for_the_link,
+                                                         lane::control, lane::requests),
+                                            2, frame_kind::forwarded, mesh_bytes(record)))
+      return true;
+    if (is_request && (is_congested() || link_->is_congested(lane::requests))) return false;
     has_overflowed_ |= queued_bytes_ > max_queued_bytes;
     if (has_overflowed_) return true;
     if (batches_.empty()) flush_.set({});
@@ -124,7 +133,8 @@ class mesh_link {
 
   // Calls fill at most half of the link's queue, which leaves room for consensus messages.
   void send_batches() {
-    while (!batches_.empty() && link_->send(1, frame_kind::forwarded, batches_.front())) {
+    while (!batches_.empty() &&
+           link_->send_in(lane::requests, 1, frame_kind::forwarded, batches_.front())) {
       queued_bytes_ -= batches_.front().size();
       batches_.pop_front();
     }

@@ -35,13 +35,13 @@ class network_host {
 
   /// Every request is answered through `node_network::on_answer`, as `replica` would answer it.
   /// Only the leader accepts them.
-  virtual void propose(group_id, ticket, payload) = 0;
-  virtual void query(group_id, ticket, byte_view) = 0;
+  virtual void propose(group_id, ticket, payload, flow_id) = 0;
+  virtual void query(group_id, ticket, byte_view, flow_id) = 0;
   virtual void cancel_query(group_id, ticket) = 0;
 
   /// For this node's own callers, whose queries a follower may accept too.
-  virtual void query_locally(group_id group, ticket id, byte_view request) {
-    query(group, id, request);
+  virtual void query_locally(group_id group, ticket id, byte_view request, flow_id flow) {
+    query(group, id, request, flow);
   }
   virtual bool serves_reads(group_id) const { return false; }
   virtual void on_space(node_id from, space_notice const&) = 0;

@@ -114,7 +114,6 @@ class node_mesh final : private adapters::detail::link_protocol {
 
   struct connection : mesh_link {
     using mesh_link::mesh_link;
-    mesh_hello hello;
     std::optional<machine_notice> machine;
     node_id peer;  // 0 until it is known
   };

@@ -37,9 +37,10 @@ class node_network final : private mesh_events, private router_links, private se
         log_(node, options_.events),
         identity_(storage, options_),
         mesh_(node, identity_,
-              mesh_link_options(options_.election_timeout, tls.peers, node.driver().random_bits()),
+              mesh_link_options(options_.election_timeout, tls.peers, node.driver().random_bits(),
+                                options_.snapshot_bytes_per_second),
               log_, *this),
-        server_(identity_.self(), options_.max_calls, host, *this),
+        server_(identity_.self(), options_.max_calls, host, *this, node.driver()),
         clients_(node, identity_, server_, log_, options_.max_clients, tls.clients),
         router_(std::make_shared<shard_router>(
             node, clock, static_cast<router_links&>(*this),
@@ -104,11 +105,15 @@ class node_network final : private mesh_events, private router_links, private se
   bool is_up(node_id node) const { return node == identity_.self() || peers_.contains(node); }
 
   /// False: the peer is down, or its queue is full.
-  bool send(node_id to, byte_view frame) {
+  bool send(node_id to, adapters::detail::lane which, byte_view frame) {
     mesh_link const* const link = mesh_.link_to(to);
     if (link == nullptr) return false;
     note_activity();
-    return link->raw().send(2, adapters::frame_kind::message, frame);
+    return link->raw().send_in(which, 2, adapters::frame_kind::message, frame);
+  }
+  adapters::detail::link_lanes const* lanes_to(node_id peer) const {
+    mesh_link const* const link = mesh_.link_to(peer);
+    return link != nullptr ? &link->raw().lanes() : nullptr;
   }
 
   /// Sends it to all peers, and to those that connect later.
@@ -133,6 +138,10 @@ class node_network final : private mesh_events, private router_links, private se
     return router_->cut_off_groups(span);
   }
 
+  void add_call_metrics(load_metrics& to) const noexcept {
+    to.call_latency.add(server_.latency());
+    to.overload_rejections += router_->overload_rejections();
+  }
   /// Without `replicas`.
   sharded_metrics metrics() const {
     return {.map_version = identity_.map_version(),
@@ -380,6 +389,11 @@ class node_network final : private mesh_events, private router_links, private se
   bool is_congested(origin_id to) const override {
     mesh_link const* const link = link_to(to);
     return link != nullptr && link->is_congested();
+  }
+  bool is_backed_up_for(origin_id to, std::size_t response_bytes) const override {
+    mesh_link const* const link = link_to(to);
+    return link != nullptr &&
+           (link->is_congested() || link->raw().is_backed_up_for(response_bytes));
   }
   bool transmit(origin_id to, call_record const& record) override {
     note_activity();  // a shard with one replica sends no consensus messages

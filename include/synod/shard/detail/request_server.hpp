@@ -24,6 +24,7 @@ class server_links {
  public:
   virtual bool may_serve() const = 0;
   virtual bool is_congested(origin_id) const = 0;
+  virtual bool is_backed_up_for(origin_id, std::size_t response_bytes) const = 0;
   /// False if it was certainly not sent.
   virtual bool transmit(origin_id to, call_record const&) = 0;
 
@@ -54,11 +55,13 @@ class request_server {
  public:
   /// Holds ten times `max_calls` requests, and twice that if the excess are proposals. Further
   /// ones are refused, and their senders retry.
-  request_server(node_id self, std::size_t max_calls, network_host& host, server_links& links)
-      : self_(self), max_calls_(max_calls), host_(host), links_(links) {}
+  request_server(node_id self, std::size_t max_calls, network_host& host, server_links& links,
+                 adapters::detail::node_driver const& clock)
+      : self_(self), max_calls_(max_calls), host_(host), links_(links), requests_(clock) {}
 
   std::size_t size() const noexcept { return requests_.size(); }
   std::uint64_t relayed() const noexcept { return relayed_; }
+  duration_histogram const& latency() const noexcept { return requests_.latency(); }
 
   /// False if the request is malformed.
   bool on_request(origin_id from, call_record const& in) {
@@ -73,7 +76,8 @@ class request_server {
     } else {
       ticket const id{++last_ticket_};
       if (is_query && !requests_.queries(from, in.group, in.number).empty()) return false;
-      requests_.add(id, {from, in.number, in.count, is_query, in.group, in.node});
+      requests_.add(id,
+                    {from, in.number, in.count, is_query, in.group, in.node, flow_of(in, from)});
       dispatch(from, id, in);
     }
     return true;
@@ -83,9 +87,14 @@ class request_server {
     auto const found = requests_.on_answer(id, what.what);
     if (!found) return;
     auto const& asked = *found;
-    bool const must_retry = asked.is_query && links_.is_congested(asked.from);
-    links_.transmit(asked.from, response_record(asked.group, asked.number,
-                                                must_retry ? refused(refusal::full) : what));
+    answer sent = what;
+    if (asked.is_query && asked.flow.is_paced()) {
+      if (links_.is_backed_up_for(asked.from, what.response.size()))
+        sent = refused(refusal::overloaded);
+    } else if (asked.is_query && links_.is_congested(asked.from)) {
+      sent = refused(refusal::full);
+    }
+    links_.transmit(asked.from, response_record(asked.group, asked.number, sent, asked.flow));
   }
 
   void on_disconnect(origin_id gone) {
@@ -104,15 +113,16 @@ class request_server {
 
  private:
   void dispatch(origin_id from, ticket id, call_record in) {
+    flow_id const flow = flow_of(in, from);
     if (in.node != self_.value) {
       ++relayed_;
       in.number = id.value | relayed_bit;
       if (!links_.transmit(in.node, in)) on_answer(id, refused(refusal::not_leader));
     } else if (in.verb == call_verb::query) {
-      from == self_.value ? host_.query_locally(in.group, id, in.bytes)
-                          : host_.query(in.group, id, in.bytes);
+      from == self_.value ? host_.query_locally(in.group, id, in.bytes, flow)
+                          : host_.query(in.group, id, in.bytes, flow);
     } else {
-      host_.propose(in.group, id, payload{in.bytes, in.count});
+      host_.propose(in.group, id, payload{in.bytes, in.count}, flow);
     }
   }
 

@@ -59,7 +59,9 @@ class running_node final : public shard_node, network_host, host_port {
     out.add_cluster_id(network_.cluster_id());
     host_.add_metrics(out);
     out.add("backups", images_.size());
-    return out.take();
+    load_metrics load = host_.load();
+    network_.add_call_metrics(load);
+    return out.take() + load_text(load);
   }
   std::string unready() const override {
     if (failure_) return failure_->what();
@@ -121,20 +123,20 @@ class running_node final : public shard_node, network_host, host_port {
     error const bad = host_.receive(from, batch);
     return bad.code == errc::ok ? std::nullopt : std::optional{bad};
   }
-  void propose(group_id group, ticket id, payload entries) override {
-    host_.propose(group, id, entries);
+  void propose(group_id group, ticket id, payload entries, flow_id flow) override {
+    host_.propose(group, id, entries, flow);
   }
-  void query(group_id group, ticket id, byte_view request) override {
+  void query(group_id group, ticket id, byte_view request, flow_id flow) override {
     if (group == metadata_group && host_.leads(group) &&
         std::ranges::equal(request, metadata::query_bytes(metadata::read_health{})))
       return respond(id, to_bytes(true, node_health{network_, host_}.cluster()));
     if (auto const response = images_.serve(group, request)) return respond(id, *response);
-    host_.query(group, id, request);
+    host_.query(group, id, request, false, flow);
   }
-  void query_locally(group_id group, ticket id, byte_view request) override {
+  void query_locally(group_id group, ticket id, byte_view request, flow_id flow) override {
     if (!host_.serves_reads(group) || images_.is_image_request(group, request))
-      return query(group, id, request);
-    host_.query(group, id, request, true);
+      return query(group, id, request, flow);
+    host_.query(group, id, request, true, flow);
   }
   bool serves_reads(group_id group) const override { return host_.serves_reads(group); }
   void cancel_query(group_id group, ticket id) override { host_.cancel_query(group, id); }
@@ -169,7 +171,12 @@ class running_node final : public shard_node, network_host, host_port {
   bool has_older_peers() const override { return !network_.is_upgraded(); }
   version_goal const& wanted_version() const override { return network_.machines().goal(); }
   bool is_up(node_id peer) const override { return network_.is_up(peer); }
-  bool send(node_id to, byte_view batch) override { return network_.send(to, batch); }
+  bool send(node_id to, lane which, byte_view batch) override {
+    return network_.send(to, which, batch);
+  }
+  adapters::detail::link_lanes const* link_to(node_id peer) const override {
+    return network_.lanes_to(peer);
+  }
   void on_answer(ticket id, answer const& what) override { network_.on_answer(id, what); }
   void publish(adapters::detail::space_report const& own) override {
     network_.publish({own.quota, own.headroom});

@@ -230,10 +230,13 @@ class running_transaction : public std::enable_shared_from_this<running_transact
       }
       if (auto* const step = std::get_if<transaction_step>(&one.message))
         step->forget = std::exchange(client_->shards[one.shard].acknowledged, {});
-      calls().send(one.shard,
-                   one.why == purpose::wait ? delivery::question : delivery::exactly_once,
-                   request_bytes(one.message), options_for(one.why), std::move(then));
+      calls().send(one.shard, delivery_for(one.why), request_bytes(one.message),
+                   options_for(one.why), std::move(then));
     }
+  }
+  static delivery delivery_for(purpose why) noexcept {
+    if (why == purpose::renew) return delivery::renewal;
+    return why == purpose::wait ? delivery::question : delivery::exactly_once;
   }
   call_options options_for(purpose why) const {
     switch (why) {

@@ -43,7 +43,6 @@ class shard_client final : public adapters::detail::remote_client, private route
     hello_.shard.settings.machine = machine.signature;
     hello_.calls = adapters::calls_in(machine.versions);
   }
-  virtual ~shard_client() = default;
 
   std::optional<service_error> start() try {
     for (adapters::peer_address const& at : adapters::detail::check(options_)) server_at(at);
@@ -156,6 +155,7 @@ class shard_client final : public adapters::detail::remote_client, private route
     if (!hello) return hello.error();
     node_id const node = hello->peer.from.node;
     if (check_hello(*hello, hello_) || node == node_id{}) return unexpected_frame;
+    mesh_link::of(&link)->hello = *hello;
     cluster_settings const& theirs = hello->shard.settings;
     if (map_ && theirs.shards != map_->shards()) {
       drop(link, {"it has another shard count than this client has used so far",

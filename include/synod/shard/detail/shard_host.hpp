@@ -112,7 +112,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
     host_.groups.for_each([this](shard_replica& group) { touch(group); });
   }
 
-  void propose(group_id id, ticket request, payload entries) {
+  void propose(group_id id, ticket request, payload entries, flow_id flow = {}) {
     instant const now = node_.now();
     shard_replica* const group = wake(id, now);
     if (group == nullptr || !group->leads()) return redirect(group, request);
@@ -120,14 +120,16 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
         *group, request, entries,
         [&](byte_view command) { return group->state().allowed_when_full(command); },
         [&](answer const& what) { port_.on_answer(request, what); });
-    if (entries.entries != 0) group->replica().propose(request, entries, now);
+    host_.set_busy(*group, true);
+    if (entries.entries != 0) group->replica().propose(request, entries, now, flow);
   }
-  void query(group_id id, ticket request, byte_view bytes, bool as_follower = false) {
+  void query(group_id id, ticket request, byte_view bytes, bool as_follower = false,
+             flow_id flow = {}) {
     instant const now = node_.now();
     shard_replica* const group = wake(id, now);
     if (group == nullptr || !(group->leads() || as_follower)) return redirect(group, request);
     follower_reads_ += group->leads() ? 0 : 1;
-    group->replica().query_until_cancelled(request, bytes, now);
+    group->replica().query_until_cancelled(request, bytes, now, flow);
   }
   bool serves_reads(group_id id) const {
     return !is_stopped_ && find(id) != nullptr && at(id).serves_reads();
@@ -151,7 +153,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   std::optional<membership> committed_members(group_id id) const override {
     auto const& s = at(id).raft_state();
     bool const is_current =
-        s.commit >= s.in_force.at.index && (!leads(id) || s.commit >= s.term_start);
+        s.commit >= s.in_force.at.index && (!leads(id) || applied(id) >= s.term_start);
     if (!is_current || s.member_count() == 0 || s.in_force.who.is_joint()) return std::nullopt;
     return s.in_force.who;
   }
@@ -191,6 +193,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   /// The causes that concern the whole node; empty if there is none.
   std::string unready() const { return host_.unready(node_.now()); }
 
+  load_metrics load() const noexcept { return host_.load(); }
   void add_metrics(metrics_text& out) const {
     std::vector<shard_replica const*> all;
     for (auto const& group : slots_) {
@@ -323,6 +326,9 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
     if (message.body.type != raft::message_type::snapshot || transfers_.admit(message))
       enqueue(message);
   }
+  adapters::detail::link_lanes const* link_to(node_id peer) const override {
+    return port_.link_to(peer);
+  }
   void enqueue(group_message const& message) { ++(outbox_.add(message) ? messages_ : overflows_); }
 
   void turn() {
@@ -330,15 +336,16 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
     instant const now = node_.now();
     complete_writes(now);
     if (is_stopped_) return;
-    host_.fire_timers(now);
+    host_.fire_timers(now, host_.groups.has_touched());
     host_.begin_turn(now);
     host_.end_turn(now, [&](shard_replica& group) { return !is_stopped_ && inspect(group, now); });
     if (is_stopped_) return;
     is_turn_due_ = false;
     storage_.set_spare_bytes(host_.space.slack());
     start_transfers();
-    outbox_.flush(
-        [this](node_id to, byte_view batch) { ++(port_.send(to, batch) ? batches_ : overflows_); });
+    outbox_.flush([this](node_id to, lane which, byte_view batch) {
+      ++(port_.send(to, which, batch) ? batches_ : overflows_);
+    });
     storage_.flush(now);
     host_.disk.observe(storage_.awaited_write(), now);
     notify();

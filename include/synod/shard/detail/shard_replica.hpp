@@ -40,6 +40,7 @@ class group_owner {
   /// Whether a program from before `history_version` may still get a replica.
   virtual bool has_older_peers() const = 0;
   virtual void send(group_message const&) = 0;
+  virtual adapters::detail::link_lanes const* link_to(node_id node) const = 0;
   virtual void on_answer(ticket, answer const&) noexcept = 0;
   /// A background worker has changed the replica.
   virtual void on_progress(group_id) = 0;
@@ -230,6 +231,7 @@ class shard_replica final
     owner_.send({id(), self(), to, sleep_signal::forwarded, {}, {all, 0}});
     return true;
   }
+  auto const* link_to(node_id member) const { return owner_.link_to(node_of(member)); }
   void on_answer(ticket request, answer const& what) noexcept { owner_.on_answer(request, what); }
   bool has_older_peers() const { return owner_.has_older_peers(); }
   instant now() const { return owner_.now(); }

@@ -14,6 +14,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/call_limits.hpp"
+#include "synod/replica/forwarded_request.hpp"
 #include "synod/service/outstanding_calls.hpp"
 #include "synod/shard/detail/mesh_frames.hpp"
 #include "synod/shard/detail/shard_map.hpp"
@@ -64,7 +65,7 @@ class shard_route {
   /// Sends what is due, and returns when to call it again.
   std::optional<instant> poll(instant now) {
     now_ = now;
-    if (proposals_ != 0 && now >= heard_at_ + response_timeout) {
+    if (proposals_ != 0 && now >= gives_up_at()) {
       abandon_if([](in_flight const& each) { return !each.is_query; });
     }
     hop_ = now < retry_at_ || !calls.waits() ? node_id{} : find_hop();
@@ -76,7 +77,7 @@ class shard_route {
     if (hop_ == node_id{}) calls.resume();  // `retry_at_` replaces its fixed pause
     instant const due = calls.next_deadline().value_or(now);
     if (hop_ == node_id{}) return std::min(due, retry_at_);
-    return proposals_ == 0 ? due : std::min(due, heard_at_ + response_timeout);
+    return proposals_ == 0 ? due : std::min(due, gives_up_at());
   }
 
   void on_response(call_record const& response, instant now) {
@@ -91,7 +92,8 @@ class shard_route {
       in_flight_.erase(found);
     }
     calls.on_answer(id, answer_in(response));
-    if (request.is_local && ends_request(response.what) && reader_ != node_id{}) {
+    bool const is_busy = answer_in(response).reason == refusal::overloaded;
+    if (request.is_local && ends_request(response.what) && !is_busy && reader_ != node_id{}) {
       reader_ = {};
       reads_locally_at_ = now + seconds(1);
       calls.resume();
@@ -119,10 +121,12 @@ class shard_route {
 
   // --- for `outstanding_calls::send` ---
 
-  void propose(ticket id, payload entries) {
-    send(call_verb::propose, id, entries.entries, entries.bytes);
+  void propose(ticket id, payload entries, flow_id flow) {
+    send(call_verb::propose, id, entries.entries, entries.bytes, flow);
   }
-  void query(ticket id, byte_view request) { send(call_verb::query, id, 1, request); }
+  void query(ticket id, byte_view request, flow_id flow) {
+    send(call_verb::query, id, 1, request, flow);
+  }
   bool cancel_query(ticket id) {
     auto const found = in_flight_.find(id);
     if (found == in_flight_.end()) return true;
@@ -145,20 +149,29 @@ class shard_route {
     bool is_local = false;  // a query to this node's replica, which need not lead
   };
 
-  void send(call_verb verb, ticket id, std::uint32_t count, byte_view bytes) {
+  void send(call_verb verb, ticket id, std::uint32_t count, byte_view bytes, flow_id flow) {
     bool const is_query = verb == call_verb::query;
     bool const is_local = is_query && reader_ != node_id{};
     node_id const hop = is_local ? reader_ : hop_;
     node_id const target = is_local ? reader_ : target_;
     if (hop == node_id{}) return calls.on_answer(id, refused(refusal::not_leader));
-    if (!is_query && proposals_++ == 0) heard_at_ = now_;
+    if (!is_query && proposals_++ == 0) {
+      heard_at_ = now_;
+      largest_proposal_ = 0;
+    }
+    if (!is_query) largest_proposal_ = std::max(largest_proposal_, bytes.size());
     in_flight_.emplace_hint(in_flight_.end(), id,
                             in_flight{hop, target, attempt_, count, is_query, is_local});
     std::uint64_t const number = first_number_ + id.value;
-    if (links_.send_call(hop, {verb, group_, number, wire_node(target), count, bytes})) return;
-    on_response(response_record(group_, number, refused(refusal::full)), now_);
+    if (links_.send_call(hop,
+                         in_flow(flow, {verb, group_, number, wire_node(target), count, bytes})))
+      return;
+    on_response(response_record(group_, number, refused(refusal::overloaded)), now_);
   }
 
+  instant gives_up_at() const noexcept {
+    return heard_at_ + response_timeout + time_to_transfer(largest_proposal_);
+  }
   /// The outcome of these requests is unknown.
   template <class Predicate>
   void abandon_if(Predicate is_lost) {
@@ -213,10 +226,11 @@ class shard_route {
   router_links& links_;
   std::uint64_t first_number_;
   std::map<ticket, in_flight> in_flight_;
-  std::size_t proposals_ = 0;  // in flight
-  node_id target_;             // the presumed leader
-  node_id hop_;                // 0: nothing is sent before the next `poll`
-  node_id reader_;             // 0: queries go to `target_`
+  std::size_t proposals_ = 0;         // in flight
+  std::size_t largest_proposal_ = 0;  // since none was in flight
+  node_id target_;                    // the presumed leader
+  node_id hop_;                       // 0: nothing is sent before the next `poll`
+  node_id reader_;                    // 0: queries go to `target_`
   instant reads_locally_at_;
   std::uint64_t attempt_ = 0;
   std::size_t replicas_ = 1;

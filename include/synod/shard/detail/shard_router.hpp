@@ -48,6 +48,7 @@ class shard_router final : public shard_calls,
   duration default_timeout() const override { return router_.limits().timeout; }
   std::uint64_t random_bits() override { return random_(); }
   std::size_t waiting_calls() const noexcept { return router_.waiting_calls(); }
+  std::uint64_t overload_rejections() const noexcept { return overload_rejections_; }
 
   void post(call_options const& options, std::function<void(call_status)> then) override {
     auto const task = std::make_shared<std::list<posted_task>>();
@@ -321,6 +322,7 @@ class shard_router final : public shard_calls,
   }
 
   void finish(outstanding_call const& call, call_status status, byte_view response) {
+    if (status == call_status::overloaded) ++overload_rejections_;
     ended_.push(response, call, status);
     turn_.set({});
   }
@@ -352,6 +354,7 @@ class shard_router final : public shard_calls,
   byte_queue<finished_call> ended_;
   std::uint32_t last_scope_ = 0;  // a scope has the group in its upper half
   std::optional<call_status> rejection_;
+  std::uint64_t overload_rejections_ = 0;
   instant now_;
   adapters::detail::cluster_node::alarm turn_;
 };

@@ -112,6 +112,18 @@ class shard_state : public group_state {
   }
   void visit_limits(limit_visitor const& visit) override { machine_.visit_limits(visit); }
   /// Whatever ends a transaction is allowed, so that a full shard holds no locks.
+  /// Reads a `plain_call` without allocating.
+  std::size_t call_kind(byte_view command) const noexcept override {
+    byte_reader from{command};
+    std::uint8_t alternative = 0;
+    std::uint32_t shards = 0;
+    std::uint32_t locks = 0;
+    if (!from.get(alternative) || alternative != 0 || !from.get(shards) || !from.get(locks))
+      return kind_of_bytes(command);
+    for (lock_request lock; locks != 0 && from.get(lock);) --locks;
+    byte_view call;
+    return locks == 0 && from.get(call) ? kind_of_call(call) : 0;
+  }
   bool allowed_when_full(byte_view command) const override {
     auto const request = decode<data_request>(command);
     if (!request) return true;

@@ -133,7 +133,7 @@ class shard_target : public call_target {
                   {lock_request{{}, writes}},
                   writes ? action::apply : action::query,
                   std::move(bytes)},
-                 options, std::move(then));
+                 options, std::move(then), one->type->command_delivery);
   }
   void send_next(std::uint64_t order, bool has_stopped) {
     std::deque<call_pointer>& queue = orders_[order];

@@ -77,11 +77,11 @@ class transaction_runner {
   }
 
   /// A `query` or an `apply`. It queues for its locks only if they are taken.
-  void call(participant one, call_options const& options,
-            shard_calls::response_handler then) const {
+  void call(participant one, call_options const& options, shard_calls::response_handler then,
+            delivery of_write = delivery::exactly_once) const {
     instant const deadline =
         calls().clock().now() + options.timeout.value_or(calls().default_timeout());
-    send({std::move(one), options, deadline, std::move(then)});
+    send({std::move(one), options, deadline, std::move(then), of_write});
   }
   /// Yields one response for each participant.
   void run(std::vector<participant> work, call_options const& options,
@@ -104,6 +104,7 @@ class transaction_runner {
     call_options options;
     instant deadline;
     shard_calls::response_handler then;
+    delivery of_write = delivery::exactly_once;
   };
 
   /// Several whole shards are rarely free at the same moment, so such work queues from the start.
@@ -121,7 +122,7 @@ class transaction_runner {
 
   void send(single_call one) const {
     group_id const shard = one.what.shard;
-    delivery const how = is_write(one.what.what) ? delivery::exactly_once : delivery::question;
+    delivery const how = is_write(one.what.what) ? one.of_write : delivery::question;
     byte_string const request =
         request_bytes(plain_call{calls().shards(), one.what.locks, one.what.call});
     call_options const options = one.options;

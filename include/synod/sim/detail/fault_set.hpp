@@ -140,6 +140,7 @@ class fault_set {
         {&self::crash_one, 2, {"fault: crash", "fault: power loss", "fault: restart"}},
         {&self::crash_all, 5, {"fault: all nodes crash"}},
         {&self::skew_clock, 3, {"fault: clock skew"}},
+        {&self::slow_down_cpus, 3, {"fault: slow CPU"}},
         {&self::forward<&fault_target::delay_initial_member>,
          3,
          {"fault: late initial member"},
@@ -195,6 +196,19 @@ class fault_set {
     duration const jump = sim_.one_in(4) ? sim_.up_to(minutes(3)) : outage();
     clock->skew_clock(jump, sim_clock::true_rate / 8 << sim_.below(7));
     after(outage(), [clock] { clock->skew_clock({}, sim_clock::true_rate); });
+  }
+
+  /// Replicas yield between entries and queries, and leaders queue proposals.
+  void slow_down_cpus() {
+    duration const longest = sim_.up_to(milliseconds(60));
+    instant const until = std::min(end_, sim_.now() + outage());
+    for (std::size_t const host : target_.node_hosts()) {
+      if (sim_.one_in(3) || !target_.is_running(host)) continue;
+      record(host, "fault: slow CPU");
+      target_.clock_to_skew(host).step_cost = [this, longest, until] {
+        return sim_.now() < until ? sim_.up_to(longest) : duration{};
+      };
+    }
   }
 
   // --- the network ---

@@ -20,6 +20,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/node_driver.hpp"
 #include "synod/sim/detail/node_world.hpp"
+#include "synod/sim/detail/simulated_driver.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
@@ -54,6 +55,8 @@ struct route {
   instant cut_until;
   instant slow_until;
   std::uint64_t ns_per_byte = 0;  ///< while it is slow
+  duration delay = {};            ///< on top of the random latency
+  std::uint64_t carried = 0;      ///< bytes
 };
 
 /// Keeps every endpoint and link until the run ends, so that events can refer to them.
@@ -61,10 +64,15 @@ class network {
  public:
   class endpoint;
 
-  explicit network(world& in) : world_(in), latency_(in.up_to(milliseconds(10))) {}
+  explicit network(world& in) : world_(in), latency_(in.up_to(milliseconds(10))) {
+    if (in.one_in(3)) fragment_bytes = 128;
+  }
   /// The host of a port is its remainder by `port_stride`.
   network(world& in, duration latency, std::size_t port_stride)
       : world_(in), latency_(latency), port_stride_(port_stride) {}
+
+  /// For later endpoints. With a small one, ordinary messages are fragmented and overtaken.
+  std::size_t fragment_bytes = adapters::peer_options{}.fragment_bytes;
 
   /// Valid until the next call.
   route& between(std::size_t from, std::size_t to) {
@@ -105,30 +113,53 @@ class network {
       adapters::byte_buffer frames;  // empty: the end of the stream
     };
 
-    route const& path() const { return owner_.net_.between(owner_.host_, other_->owner_.host_); }
+    route& path() const { return owner_.net_.between(owner_.host_, other_->owner_.host_); }
     void wake() override {
       if (frames_ != 1) return;
       if (owner_.tap_ != nullptr) stamp_ = owner_.tap_->stamp(*owner_.run_);
-      world_.after({}, [this] { try_flush(); });
+      flush_later();
+    }
+    void flush_later() {
+      world_.at(owner_.busy_until(), [this] { owner_.is_busy() ? flush_later() : try_flush(); });
+    }
+    instant now() const noexcept override { return std::max(world_.now(), owner_.busy_until()); }
+    void start_lane_timer(duration delay) override {
+      world_.after(delay, [this] { resume_lanes(); });
     }
     void try_flush() override {
       if (stage != link_stage::closed && !out_.empty()) transmit();
     }
     void transmit() {
-      instant due = world_.now() + world_.up_to(owner_.net_.latency_);
+      instant const due = world_.now() + path().delay + world_.up_to(owner_.net_.latency_);
+      // A slow route delivers a long write frame by frame.
+      while (due < path().slow_until && out_.size() > 4096) {
+        auto const first = adapters::scan_frame(out_.bytes(), options_.max_frame_bytes);
+        if (!first || first->size == out_.size()) break;
+        adapters::byte_buffer one;
+        std::copy_n(out_.bytes().begin(), first->size, one.room(first->size).begin());
+        one.append(first->size);
+        out_.drop_front(first->size);
+        transmit(due, std::move(one));
+      }
+      transmit(due, std::exchange(out_, {}));
+      frames_ = 0;
+      has_sent_ = true;
+    }
+    void transmit(instant due, adapters::byte_buffer frames) {
       if (!in_flight_.empty()) due = std::max(due, in_flight_.back().due);
       // What is still queued when a slow period ends drains at the usual speed.
       if (due < path().slow_until)
-        due = std::min(due + duration{out_.size() * path().ns_per_byte}, path().slow_until);
+        due = std::min(due + duration{frames.size() * path().ns_per_byte}, path().slow_until);
+      path().carried += frames.size();
       if (in_flight_.empty()) world_.at(due, [this] { deliver(); });
-      in_flight_.push_back({due, stamp_, std::exchange(out_, {})});
-      frames_ = 0;
-      has_sent_ = true;
+      in_flight_.push_back({due, stamp_, std::move(frames)});
     }
     void deliver() {
       if (other_->stage == link_stage::closed) return in_flight_.clear();
       if (world_.now() < path().cut_until)
         return world_.after(milliseconds(200), [this] { deliver(); });
+      if (other_->owner_.is_busy())
+        return world_.at(other_->owner_.busy_until(), [this] { deliver(); });
       segment const next = std::move(in_flight_.front());
       in_flight_.pop_front();
       if (!in_flight_.empty()) world_.at(in_flight_.front().due, [this] { deliver(); });
@@ -143,14 +174,18 @@ class network {
             adapters::scan_frame(bytes, stage == link_stage::open ? options_.max_frame_bytes
                                                                   : adapters::max_hello_bytes);
         if (!found || found->size == 0) return world_.fail("wire: an unreadable frame");
-        auto const tapped = [&] {
-          return tapped_frame{*other_->owner_.run_, *owner_.run_, arrived.stamp, found->kind,
-                              found->body};
+        auto const deliver = [&](frame_kind kind, std::span<std::byte const> body) {
+          auto const tapped = [&] {
+            return tapped_frame{*other_->owner_.run_, *owner_.run_, arrived.stamp, kind, body};
+          };
+          if (owner_.tap_ != nullptr) owner_.tap_->before_frame(tapped());
+          auto const bad = owner_.events_.on_frame(*this, kind, body);
+          if (!bad && owner_.tap_ != nullptr)
+            owner_.tap_->after_frame(tapped(), stage == link_stage::open);
+          return bad;
         };
-        if (owner_.tap_ != nullptr) owner_.tap_->before_frame(tapped());
-        if (auto const bad = owner_.events_.on_frame(*this, found->kind, found->body))
+        if (auto const bad = take_frame(found->kind, found->body, deliver))
           return world_.fail(std::string("wire: ") + bad->what);
-        if (owner_.tap_ != nullptr) owner_.tap_->after_frame(tapped(), stage == link_stage::open);
         bytes = bytes.subspan(found->size);
       }
     }
@@ -162,6 +197,7 @@ class network {
     void watch(duration span) {
       world_.after(span, [this, timer = ++timers_] {
         if (timer != timers_ || stage == link_stage::closed) return;
+        if (owner_.is_busy()) return watch((owner_.busy_until() + microseconds(2)) - world_.now());
         if (stage != link_stage::open) return owner_.events_.on_late(*this);
         if (world_.now() - heard_ >= options_.silence) return end("silent");
         if (!std::exchange(has_sent_, false)) send(2, frame_kind::alive, {});
@@ -183,10 +219,20 @@ class network {
    public:
     endpoint(network& net, member_run& run, wire_tap& tap, adapters::peer_options const& options,
              adapters::detail::link_events& events)
-        : net_(net), run_(&run), tap_(&tap), options_(options), events_(events) {}
+        : net_(net), run_(&run), tap_(&tap), options_(options), events_(events) {
+      options_.fragment_bytes = net.fragment_bytes;
+    }
     endpoint(network& net, std::size_t host, adapters::peer_options const& options,
              adapters::detail::link_events& events)
-        : net_(net), options_(options), events_(events), host_(host) {}
+        : net_(net), options_(options), events_(events), host_(host) {
+      options_.fragment_bytes = net.fragment_bytes;
+    }
+
+    /// Its links wait for this host's CPU. The driver outlives the run.
+    endpoint& runs_on(simulated_driver const& driver) noexcept {
+      driver_ = &driver;
+      return *this;
+    }
 
     std::optional<std::string> listen(adapters::peer_address const& at) override {
       port_ = at.port;
@@ -235,6 +281,8 @@ class network {
       instant deadline;
     };
 
+    instant busy_until() const noexcept { return driver_ ? driver_->busy_until() : instant{}; }
+    bool is_busy() const noexcept { return net_.world_.now() < busy_until(); }
     void attempt(pending_dial const& to, duration delay) {
       net_.world_.after(delay, [this, to] {
         auto const current = dials_.find(to.node);
@@ -261,6 +309,7 @@ class network {
     }
 
     network& net_;
+    simulated_driver const* driver_ = nullptr;
     member_run* run_ = nullptr;
     wire_tap* tap_ = nullptr;
     adapters::peer_options options_;

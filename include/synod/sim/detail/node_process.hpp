@@ -34,7 +34,7 @@ class simulated_process final : public simulated_driver {
         starting_->endpoint == nullptr
             ? *(starting_->endpoint = &net_.attach(*starting_, *tap_, options, events))
             : *(starting_->client_port = &net_.attach(starting_->disk->node, options, events));
-    return {std::shared_ptr<void>{}, &made};
+    return {std::shared_ptr<void>{}, &made.runs_on(*this)};
   }
 
   network& net_;

@@ -60,15 +60,19 @@ class simulated_service final : public running_service,
     turn();
   }
   // --- for the `client_table` ---
-  void propose(ticket id, payload entries) {
+  void propose(ticket id, payload entries) { propose_in({}, id, entries); }
+  void propose_in(flow_id flow, ticket id, payload entries) noexcept override {
     std::uint32_t offset = 0;
     for (payload_reader each{entries}; !each.done(); ++offset) {
       if (adapters::detail::has_verb(each.next(), machine::session_verb::open))
         opening_.emplace(id, offset);
     }
-    group_.propose_for_client(id, entries, adapters::detail::is_legacy_ticket(id));
+    group_.propose_for_client(id, entries, adapters::detail::is_legacy_ticket(id), flow);
   }
-  void query(ticket id, std::span<std::byte const> request) { group_.member().query(id, request); }
+  void query(ticket id, std::span<std::byte const> request) { query_in({}, id, request); }
+  void query_in(flow_id flow, ticket id, std::span<std::byte const> request) noexcept override {
+    group_.member().query(id, request, flow);
+  }
 
   bool begin_backup(duration timeout) override {
     if (barrier_.is_pending()) return false;

@@ -31,6 +31,7 @@ struct shard_hosts_setup {
   std::size_t nodes = 3;
   std::size_t zones = 0;
   duration latency = milliseconds(1);
+  std::size_t fragment_bytes = adapters::peer_options{}.fragment_bytes;
   /// Called before the process makes its node.
   std::function<void(shard_process&, sharded_options const&)> on_start = {};
 };
@@ -54,6 +55,7 @@ class shard_hosts {
   /// Throws `service_error`.
   shard_hosts(blocking_world& in, shard_hosts_setup setup)
       : world_(in), setup_(std::move(setup)), net_(in, setup_.latency, peer_ports) {
+    net_.fragment_bytes = setup_.fragment_bytes;
     for (std::size_t id = 1; id <= setup_.nodes; ++id) create(nodes_, id, zone_of(id));
     for (auto& [id, each] : nodes_) {
       each.options.peers = peers();

@@ -94,7 +94,7 @@ class shard_process final : public node_sim::simulated_driver, public scheduler 
     bool const is_tapped = tap_ != nullptr && endpoints_.empty();  // the client port comes second
     endpoints_.push_back(is_tapped ? &net_.attach(*run_, *tap_, options, events)
                                    : &net_.attach(host_, options, events));
-    return {std::shared_ptr<void>{}, endpoints_.back()};
+    return {std::shared_ptr<void>{}, &endpoints_.back()->runs_on(*this)};
   }
   void on_earlier_timer() override { alarm_.set(now()); }
   void on_alarm() {

@@ -4,8 +4,11 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <span>
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/cluster_node.hpp"
@@ -17,12 +20,16 @@ namespace synod::inline SYNOD_ABI::detail::node_sim {
 /// Must live as long as the world runs.
 class simulated_driver : public adapters::detail::node_driver {
  public:
-  instant now() const noexcept override { return clock_.at(sim_.now()); }
+  instant now() const noexcept override { return clock_.at(true_time()); }
+
+  /// What each entry or query takes; empty: no time. Meanwhile the host's other events wait.
+  std::function<duration()> step_cost;
+  instant const& busy_until() const noexcept { return busy_until_; }
 
   /// `rate` is above 0, in the units of `sim_clock`.
   void skew_clock(duration jump, std::uint64_t rate) {
-    clock_.jump(sim_.now(), jump);
-    clock_.run_at(sim_.now(), rate);
+    clock_.jump(true_time(), jump);
+    clock_.run_at(true_time(), rate);
     armed_.reset();
     set_timer(now());
   }
@@ -36,13 +43,22 @@ class simulated_driver : public adapters::detail::node_driver {
   adapters::detail::cluster_node node_{*this};
 
  private:
+  instant true_time() const noexcept { return std::max(sim_.now(), busy_until_); }
+  instant time_after(std::span<std::byte const>) noexcept override {
+    if (step_cost) busy_until_ = true_time() + step_cost();
+    return now();
+  }
   std::uint64_t random_bits() override { return sim_.bits(); }
   void set_timer(std::optional<instant> due) final {
     if (!due || (armed_ && *armed_ <= *due)) return;
     armed_ = due;
-    sim_.at(*clock_.when(*due), [this, timer = ++timers_] {
+    instant at = *clock_.when(*due);
+    // After the frames that have arrived meanwhile.
+    if (sim_.now() < busy_until_) at = std::max(at, busy_until_ + microseconds(2));
+    sim_.at(at, [this, timer = ++timers_] {
       if (timer != timers_) return;
       armed_.reset();
+      if (sim_.now() < busy_until_) return set_timer(now());
 #if defined(__cpp_exceptions)
       try {
         node_.poll();
@@ -57,6 +73,7 @@ class simulated_driver : public adapters::detail::node_driver {
   }
 
   sim_clock clock_;
+  instant busy_until_;
   std::optional<instant> armed_;
   std::uint64_t timers_ = 0;
 };

@@ -10,10 +10,13 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/wire/byte_buffer.hpp"
+#include "synod/wire/detail/link_lanes.hpp"
 #include "synod/wire/peer_frames.hpp"
 #include "synod/wire/peer_hello.hpp"
 #include "synod/wire/peer_options.hpp"
@@ -37,7 +40,8 @@ enum class link_stage : std::uint8_t {
   closed
 };
 
-/// Frames arrive in order. No member function calls back into the link's user before it returns.
+/// The frames of a lane arrive in order. No member function calls back into the link's user before
+/// it returns.
 class peer_link {
  public:
   peer_link(peer_link const&) = delete;
@@ -54,8 +58,8 @@ class peer_link {
   bool is_to_blame = false;          ///< at `on_end`: it ended by what the other side said
   bool has_reserved_descriptor = false;  ///< one that is kept for the log and the peers
 
-  /// Queues a frame, whose values and tail are copied. False where it finds no room: `share` is the
-  /// part of the queue that it may fill, in halves.
+  /// Queues a control frame, whose values and tail are copied. False where it finds no room:
+  /// `share` is the part of the queue that it may fill, in halves.
   template <class... Values>
   bool send(unsigned share, frame_kind kind, std::span<std::byte const> tail,
             Values const&... values) {
@@ -71,13 +75,45 @@ class peer_link {
     return true;
   }
 
+  /// Like `send`, on an open link. Each lane has a queue of its own.
+  template <class... Values>
+  bool send_in(lane which, unsigned share, frame_kind kind, std::span<std::byte const> tail,
+               Values const&... values) {
+    std::size_t const size = peer_frame_bytes(tail.size(), values...);
+    if (lanes_.may_bypass(which, size, clock{*this})) {
+      if (!send(share, kind, tail, values...)) return false;
+      lanes_.on_sent(which, size, clock{*this});
+      return true;
+    }
+    if (stage == link_stage::closed || size > options_.max_frame_bytes + frame_overhead ||
+        lanes_.queued_bytes(which) + size > options_.max_queue_bytes / 2 * share)
+      return false;
+    append_frame(lanes_.queue(which), kind, tail, values...);
+    use_lanes([&] { lanes_.on_queued(which, now()); });
+    return true;
+  }
+  link_lanes const& lanes() const noexcept { return lanes_; }
+  bool is_congested(lane which) const noexcept { return lanes_.is_congested(which, clock{*this}); }
+  /// Whether a large response of this size would add to a backlog.
+  bool is_backed_up_for(std::size_t response_bytes) const noexcept {
+    if (SYNOD_MUTANT(large_responses_pile_up, response_bytes <= 4096, true)) return false;
+    return is_congested(lane::requests) ||
+           lanes_.queued_bytes(lane::requests) + out_.size() > options_.max_queue_bytes / 8;
+  }
+  /// Puts the data that waits for the link ahead of the next control frame.
+  void release_lanes() {
+    if (stage == link_stage::open) use_lanes([&] { lanes_.release_all(now()); });
+  }
+
   /// Sends a last frame if that is possible without waiting, and closes.
   template <class... Values>
   void close_with(frame_kind kind, Values const&... values) {
+    release_lanes();
     if (stage == link_stage::open) append_frame(out_, kind, {}, values...);
     flush_and_close();
   }
   void flush_and_close() {
+    release_lanes();
     if (stage == link_stage::open || stage == link_stage::refused) try_flush();
     close();
   }
@@ -95,6 +131,27 @@ class peer_link {
   peer_link(peer_options const& chosen, link_stage first) : stage(first), options_(chosen) {}
   ~peer_link() = default;
 
+  /// Passes a received frame, or those that it completes, to `deliver(kind, body)`.
+  std::optional<error> take_frame(frame_kind kind, std::span<std::byte const> body,
+                                  auto const& deliver) {
+    if (kind != frame_kind::alive || body.empty() || stage != link_stage::open)
+      return deliver(kind, body);
+    std::optional<error> failed;
+    use_lanes([&] {
+      failed = lanes_.receive(body, clock{*this}, [&](frame_kind inner, auto bytes) {
+        return stage == link_stage::open ? deliver(inner, bytes) : std::nullopt;
+      });
+    });
+    return failed;
+  }
+  void resume_lanes() {
+    has_lane_timer_ = false;
+    if (stage == link_stage::open) use_lanes([&] { lanes_.pump(now()); });
+  }
+
+  virtual instant now() const noexcept = 0;
+  /// Calls `resume_lanes` after this time.
+  virtual void start_lane_timer(duration delay) = 0;
   /// `out_` has new frames.
   virtual void wake() = 0;
   virtual void try_flush() = 0;
@@ -102,6 +159,27 @@ class peer_link {
   peer_options const& options_;
   byte_buffer out_;
   std::size_t frames_ = 0;  // in `out_`
+
+ private:
+  struct clock {
+    peer_link const& link;
+    instant operator()() const noexcept { return link.now(); }
+  };
+
+  void use_lanes(auto const& action) {
+    std::size_t const before = out_.size();
+    action();
+    if (stage == link_stage::closed) return;
+    if (out_.size() != before) {
+      ++frames_;
+      wake();
+    }
+    auto const due = lanes_.next_deadline();
+    if (due && !std::exchange(has_lane_timer_, true)) start_lane_timer(*due - now());
+  }
+
+  link_lanes lanes_{options_, out_};
+  bool has_lane_timer_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

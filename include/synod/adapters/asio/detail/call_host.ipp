@@ -43,6 +43,7 @@ SYNOD_INLINE void call_host::add(ticket id, delivery how, std::uint64_t order, i
                                  std::span<std::byte const> bytes) {
   outstanding_call call{
       .how = how, .until = until, .order = order, .bytes = bytes.size(), .handler = this, .id = id};
+  call.since = is_in_caller_ ? round_began_ : now();
   call_status const verdict = router_.admit(call);
   if (!is_stopped_ && verdict == call_status::done) return calls_.add(call, bytes);
   on_reply(call, is_stopped_ ? call_status::not_running : verdict, {});
@@ -58,12 +59,14 @@ SYNOD_INLINE void call_host::turn() noexcept {
       break;
     }
     has_replied_ = false;
+    round_began_ = now();
     if (caller_ != nullptr) {
       is_in_caller_ = true;
       caller_->on_turn();
       is_in_caller_ = false;
     }
-    serve(now());
+    serve(round_began_);
+    replied_at_.reset();
     if (is_stopped_) return;
   }
   if (!when_settled_.empty() && calls_.is_settled()) {
@@ -152,15 +155,16 @@ SYNOD_INLINE void call_host::tell_later() {
 }
 
 SYNOD_INLINE void call_host::tell() {
-  router_.deliver(calls_.finished(),
-                  [this](finished_call const& one, std::span<std::byte const> response) {
-                    router_.release(one.what);
-                    if (one.status == call_status::done) {
-                      one.what.type->tell(one.what.listener, response);
-                    } else {
-                      one.what.listener.tell(one.status);
-                    }
-                  });
+  router_.deliver(calls_.finished(), [this, at = now()](finished_call const& one,
+                                                        std::span<std::byte const> response) {
+    count(one.what, one.status, at);
+    router_.release(one.what);
+    if (one.status == call_status::done) {
+      one.what.type->tell(one.what.listener, response);
+    } else {
+      one.what.listener.tell(one.status);
+    }
+  });
 }
 
 SYNOD_INLINE void call_host::arm(std::optional<instant> due) {

@@ -10,6 +10,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <string>
@@ -88,6 +89,7 @@ class peer_connection final : public peer_link,
     stage = link_stage::closed;
     error_code ignored;
     timer_.cancel();
+    if (lane_timer_) lane_timer_->cancel();
     socket_.shutdown(tcp::socket::shutdown_both, ignored);
     socket_.close(ignored);
     out_.release();
@@ -161,7 +163,10 @@ class peer_connection final : public peer_link,
       if (!found) return end_at(found.error(), 0);
       needed_ = found->needed;
       if (found->size == 0) return;
-      if (auto const bad = owner_.on_frame(*this, found->kind, found->body)) {
+      auto const deliver = [this](frame_kind kind, std::span<std::byte const> body) {
+        return owner_.on_frame(*this, kind, body);
+      };
+      if (auto const bad = take_frame(found->kind, found->body, deliver)) {
         return end_at(*bad, frame_body_offset);
       }
       if (stage == link_stage::closed) return;
@@ -240,6 +245,12 @@ class peer_connection final : public peer_link,
   }
 
   // --- time -----------------------------------------------------------------------------------
+  instant now() const noexcept override { return from_chrono(std::chrono::steady_clock::now()); }
+  void start_lane_timer(duration delay) override {
+    if (!lane_timer_) lane_timer_.emplace(socket_.get_executor());
+    lane_timer_->expires_after(to_chrono(delay));
+    wait_on(*lane_timer_, [self = this->shared_from_this()](error_code) { self->resume_lanes(); });
+  }
   void watch(duration span) {
     timer_.expires_after(to_chrono(span));
     wait_on(timer_, [self = this->shared_from_this()](error_code failed) {
@@ -263,6 +274,7 @@ class peer_connection final : public peer_link,
   tcp::socket socket_;
   std::unique_ptr<encrypted_stream> tls_;
   boost::asio::steady_timer timer_;
+  std::optional<boost::asio::steady_timer> lane_timer_;
   byte_buffer sealed_;   // as it comes from the socket, where that is not what was said
   std::string refused_;  // why TLS would not go on: the other side is to read that, and to close
   byte_buffer in_;

@@ -29,11 +29,13 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/random.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/session_commands.hpp"
 #include "synod/node/call_limits.hpp"
 #include "synod/node/client_calls.hpp"
 #include "synod/node/detail/client_port.hpp"
+#include "synod/node/detail/frame_lanes.hpp"
 #include "synod/node/detail/request_table.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/replica/description.hpp"
@@ -68,6 +70,9 @@ inline bool is_client_limit(peer_refusal const& refusal) noexcept {
 /// A node that holds queries until they are cancelled; see the same functions of `replica`.
 class query_holder {
  public:
+  /// For clients that name a flow. Others go through the `Node`.
+  virtual void propose_in(flow_id flow, ticket id, payload entries) noexcept = 0;
+  virtual void query_in(flow_id flow, ticket id, std::span<std::byte const> query) noexcept = 0;
   virtual void cancel_query(ticket id) noexcept = 0;
   virtual void read_barrier(ticket id) noexcept = 0;
 
@@ -87,17 +92,22 @@ class client_table final : private client_codec {
         holder_(holder),
         cluster_(std::move(cluster)),
         known_(std::move(known)),
+        requests_(host.driver()),
         port_(host, options, max_clients, *this, std::move(warn)) {}
 
   peer_network& network() noexcept { return port_.links().network(); }
   std::size_t size() const noexcept { return port_.size(); }
   std::uint64_t rejections() const noexcept { return port_.rejections(); }
+  duration_histogram const& latency() const noexcept { return requests_.latency(); }
 
   void on_answer(ticket id, answer const& what) {
     auto const request = requests_.on_answer(id, what.what);
     peer_link* const to = request ? port_.link_to(request->from) : nullptr;
-    if (to != nullptr &&
-        !to->send(2, frame_kind::forwarded, what.response, answer_to(request->number, what)))
+    if (to == nullptr) return;
+    auto const reply = request->is_query
+                           ? synod::detail::answer_to_query(request->number, what, request->flow)
+                           : answer_to(request->number, what, request->flow);
+    if (!send_request(*to, 2, reply, what.response))
       port_.links().fail(*to, "it does not read");  // it will ask again
   }
   void stop() {
@@ -105,7 +115,7 @@ class client_table final : private client_codec {
       link.close_with(frame_kind::refusal, peer_refusal{hello_refusal::stops, {}, {}});
     });
     port_.links().stop();
-    requests_ = {};
+    requests_.clear();
   }
 
  private:
@@ -147,9 +157,12 @@ class client_table final : private client_codec {
     if (!in) return in.error();
     bool const is_legacy = link.hello->protocol < limits_version;
     ticket const id{++tickets_ | client_ticket_bit | (is_legacy ? legacy_ticket_bit : 0)};
+    // A client has one flow, whatever number it gives.
+    flow_id flow{holder_ != nullptr ? in->what.offset : 0};
+    if (flow.is_paced()) flow = flow_id::of(mix64(from));
     if (in->what.type == forwarded_type::query) {
-      requests_.add(id, {from, in->what.number, 1, holder_ != nullptr});
-      node_.query(id, in->bytes);
+      requests_.add(id, {from, in->what.number, 1, holder_ != nullptr, 0, 0, flow});
+      flow != flow_id{} ? holder_->query_in(flow, id, in->bytes) : node_.query(id, in->bytes);
     } else if (holder_ != nullptr && in->what.type == forwarded_type::read_index) {
       requests_.add(id, {from, in->what.number, 1});
       holder_->read_barrier(id);
@@ -162,8 +175,8 @@ class client_table final : private client_codec {
           entries->entries != in->what.entries || !may_ask(*entries)) {
         return error{errc::bad_input, "request: not permitted for clients", 0};
       }
-      requests_.add(id, {from, in->what.number, entries->entries});
-      node_.propose(id, *entries);
+      requests_.add(id, {from, in->what.number, entries->entries, false, 0, 0, flow});
+      flow != flow_id{} ? holder_->propose_in(flow, id, *entries) : node_.propose(id, *entries);
     }
     node_.turn();
     return std::nullopt;

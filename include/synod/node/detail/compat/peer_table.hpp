@@ -15,6 +15,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/admission.hpp"
+#include "synod/node/detail/frame_lanes.hpp"
 #include "synod/node/detail/peer_links.hpp"
 #include "synod/node/report_once.hpp"
 #include "synod/wire/peer_handler.hpp"
@@ -120,13 +121,15 @@ class peer_table final : private link_protocol {
   bool send(node_id to, Message const& message, payload entries) {
     if (to == self_.node) return send_to_self(message, entries);
     peer_link* const link = links_.link_to(to);
-    return link != nullptr &&
-           link->send(2, frame_kind::message, entries.bytes, entries.entries, message);
+    return link != nullptr && link->send_in(lane_of(message), 2, frame_kind::message, entries.bytes,
+                                            entries.entries, message);
   }
   bool send(node_id to, forwarded_request const& what, std::span<std::byte const> bytes) {
     peer_link* const link = links_.link_to(to);
-    return link != nullptr && link->send(1, frame_kind::forwarded, bytes, what);
+    return link != nullptr && send_request(*link, 1, what, bytes);
   }
+  /// Null unless the node is connected.
+  peer_link const* link_to(node_id node) const noexcept { return links_.link_to(node); }
   std::size_t connected() const noexcept { return links_.connected(); }
   bool is_connected(node_id node) const noexcept { return links_.link_to(node) != nullptr; }
   std::vector<node_id> connected_peers() const {

@@ -17,6 +17,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/compat/client_table.hpp"
+#include "synod/node/detail/frame_lanes.hpp"
 #include "synod/node/detail/remote_client.hpp"
 #include "synod/service/outstanding_calls.hpp"
 
@@ -58,22 +59,24 @@ class service_client final : public remote_client {
   /// Sends the calls that are due.
   void serve(instant now) noexcept {
     bool const was_idle = !std::exchange(has_asked_, calls_.waits());
+    if (was_idle) largest_request_ = 0;
     if (was_idle || calls_.responses() != responses_) answered_at_ = now;
     responses_ = calls_.responses();
     calls_.send(*this, now);
     check_health(now);
-    if (link() != nullptr && calls_.waits()) timeout_.set(answered_at_ + answer_timeout);
+    if (link() != nullptr && calls_.waits()) timeout_.set(gives_up_at());
   }
 
   // --- for `outstanding_calls::send` ---
 
-  void propose(ticket id, payload entries) noexcept {
+  void propose(ticket id, payload entries, flow_id flow = {}) noexcept {
     node_version_ >= history_version
-        ? ask(forwarded_type::propose, id, entries)
+        ? ask(forwarded_type::propose, id, entries, flow)
         : ask(forwarded_type::propose, id, {for_older_node(entries), entries.entries});
   }
-  void query(ticket id, std::span<std::byte const> question) noexcept {
-    ask(forwarded_type::query, id, {question, 0});
+  void query(ticket id, std::span<std::byte const> question, flow_id flow = {}) noexcept {
+    ask(forwarded_type::query, id, {question, 0},
+        node_version_ >= history_version ? flow : flow_id{});
   }
   /// Returns false if the connection has no room.
   bool cancel_query(ticket id) noexcept {
@@ -85,17 +88,23 @@ class service_client final : public remote_client {
   static constexpr duration answer_timeout = seconds(3);
   static constexpr ticket health_check{UINT64_MAX};
 
+  instant gives_up_at() const noexcept {
+    return answered_at_ + answer_timeout + synod::detail::time_to_transfer(largest_request_);
+  }
   peer_link* link() const noexcept { return links_.link_to(current_); }
-  bool send(forwarded_type type, ticket id, payload content) noexcept {
+  bool send(forwarded_type type, ticket id, payload content, flow_id flow = {}) noexcept {
     forwarded_request what;
     what.type = type;
     what.number = id.value;
     what.entries = content.entries;
+    what.offset = flow.value;
+    largest_request_ = std::max(largest_request_, content.bytes.size());
     peer_link* const to = link();
-    return to != nullptr && to->send(2, frame_kind::forwarded, content.bytes, what);
+    return to != nullptr && send_request(*to, 2, what, content.bytes);
   }
-  void ask(forwarded_type type, ticket id, payload content) noexcept {
-    if (!send(type, id, content)) calls_.on_answer(id, refused(refusal::not_leader));
+  void ask(forwarded_type type, ticket id, payload content, flow_id flow = {}) noexcept {
+    if (send(type, id, content, flow)) return;
+    calls_.on_answer(id, refused(link() != nullptr ? refusal::overloaded : refusal::not_leader));
   }
   /// An older node disconnects a client that sends an entry about limits. As a malformed
   /// keep-alive, the entry keeps its place in the proposal and gets the response `bad_command`.
@@ -119,8 +128,7 @@ class service_client final : public remote_client {
   }
   void on_timeout() {
     if (link() == nullptr || !calls_.waits()) return;
-    if (host_.now() < answered_at_ + answer_timeout)
-      return timeout_.set(answered_at_ + answer_timeout);
+    if (host_.now() < gives_up_at()) return timeout_.set(gives_up_at());
     drop(*link(), {"requests timed out"});
   }
 
@@ -147,6 +155,7 @@ class service_client final : public remote_client {
     forwarded_request const& what = in->what;
     if (what.type != forwarded_type::answer) return unexpected;
     if (what.number != health_check.value) {
+      if (what.reason == refusal::overloaded) answered_at_ = host_.now();  // busy, not broken
       calls_.on_answer({what.number},
                        {what.outcome, what.offset, in->bytes, what.reason, what.leader});
       on_activity_();
@@ -174,7 +183,8 @@ class service_client final : public remote_client {
   std::vector<std::byte> behind_hello_;
   node_id current_;
   std::uint64_t responses_ = 0;
-  instant answered_at_;  // or when a call ended an idle period
+  std::size_t largest_request_ = 0;  // since it was last idle
+  instant answered_at_;              // or when a call ended an idle period
   instant next_check_;
   std::uint32_t node_version_ = 0;  // from its `ready` frame; 0: it holds no queries
   bool has_asked_ = false;          // a call was waiting in the last turn

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: BSL-1.0
+// Tells a node which command it has just applied, for its report of a slow one.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <string_view>
+
+#include "synod/base/abi.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// Set by a typed machine, and reset by the node.
+inline thread_local std::string_view (*current_call_name)() noexcept = nullptr;
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: BSL-1.0
+// How busy a node is (docs/load.md).
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <array>
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/time.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+/// Counts durations in buckets whose bounds double, from 10 us to 10.5 s.
+struct duration_histogram {
+  static constexpr std::size_t bounds = 21;
+
+  std::array<std::uint64_t, bounds + 1> counts{};  ///< not cumulative; the last has no bound
+  duration sum;
+
+  /// The longest duration in this bucket.
+  static constexpr duration bound(std::size_t bucket) noexcept {
+    return microseconds(std::uint64_t{10} << bucket);
+  }
+  constexpr void add(duration value, std::uint64_t times = 1) noexcept {
+    auto const bucket =
+        static_cast<std::size_t>(value.ns == 0 ? 0 : std::bit_width((value.ns - 1) / bound(0).ns));
+    counts[bucket < bounds ? bucket : bounds] += times;
+    sum.ns += value.ns * times;
+  }
+  constexpr void add(duration_histogram const& other) noexcept {
+    for (std::size_t i = 0; i < counts.size(); ++i) counts[i] += other.counts[i];
+    sum.ns += other.sum.ns;
+  }
+};
+
+/// Since the node started.
+struct load_metrics {
+  duration_histogram call_latency;  ///< from a call's arrival at this node to its response
+  duration_histogram queue_wait;    ///< of a command for the log, or a deferred query for its turn
+  duration_histogram apply_time;    ///< of one entry
+  duration_histogram sync_time;     ///< of one write to the log
+  duration longest_turn;            ///< the longest time for which the event loop was busy
+  std::uint64_t returned_requests = 0;    ///< that waited too long, and went back to their senders
+  std::uint64_t overload_rejections = 0;  ///< calls of this process that ended as `overloaded`
+};
+
+namespace detail {
+
+/// In the text format of Prometheus.
+inline std::string load_text(load_metrics const& all) {
+  std::string out;
+  auto const in_seconds = [](duration span) {
+    return std::string{decimal_text{span.ns, 9}.text()};
+  };
+  auto const declare = [&](std::string_view name, std::string_view kind) {
+    out.append("# TYPE synod_").append(name).append(" ").append(kind).append("\n");
+  };
+  auto const sample = [&](std::string_view name, std::string_view suffix, std::string_view value) {
+    out.append("synod_").append(name).append(suffix).append(" ").append(value).append("\n");
+  };
+  auto const histogram = [&](std::string_view name, duration_histogram const& one) {
+    declare(name, "histogram");
+    std::uint64_t count = 0;
+    for (std::size_t i = 0; i < one.counts.size(); ++i) {
+      std::string label = "_bucket{le=\"";
+      label.append(i < one.bounds ? in_seconds(one.bound(i)) : "+Inf").append("\"}");
+      sample(name, label, std::to_string(count += one.counts[i]));
+    }
+    sample(name, "_sum", in_seconds(one.sum));
+    sample(name, "_count", std::to_string(count));
+  };
+  auto const single = [&](std::string_view name, std::string_view kind, std::string_view value) {
+    declare(name, kind);
+    sample(name, "", value);
+  };
+  histogram("call_duration_seconds", all.call_latency);
+  histogram("queue_wait_seconds", all.queue_wait);
+  histogram("apply_duration_seconds", all.apply_time);
+  histogram("sync_duration_seconds", all.sync_time);
+  single("longest_turn_seconds", "gauge", in_seconds(all.longest_turn));
+  single("returned_requests_total", "counter", std::to_string(all.returned_requests));
+  single("overload_rejections_total", "counter", std::to_string(all.overload_rejections));
+  return out;
+}
+
+}  // namespace detail
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"
