@@ -52,6 +52,10 @@ if(TARGET synod::asio) # likewise, ./dev bench sharding
   target_link_libraries(synod-bench-sharding PRIVATE synod::compiled)
   target_include_directories(synod-bench-sharding PRIVATE "${PROJECT_SOURCE_DIR}")
 endif()
+if(TARGET synod::asio) # likewise, ./dev bench overload
+  add_executable(synod-bench-overload EXCLUDE_FROM_ALL overload/main.cpp)
+  target_link_libraries(synod-bench-overload PRIVATE synod::compiled)
+endif()
 if(TARGET synod::asio) # how long a snapshot stalls the loop
   add_executable(synod-bench-snapshot snapshot.cpp)
   target_link_libraries(synod-bench-snapshot PRIVATE synod-library-node benchmark::benchmark_main)

@@ -15,7 +15,7 @@ cmd_bench() {
     bench_protocols
     return
   fi
-  if [[ ${names[0]} == cluster || ${names[0]} == coordination || ${names[0]} == etcd || ${names[0]} == sharding ]]; then
+  if [[ ${names[0]} =~ ^(cluster|coordination|etcd|overload|sharding)$ ]]; then
     "bench_${names[0]}" "$@"
     return
   fi

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# ./dev etcd (tests/etcd/README.md) and ./dev bench etcd (benchmarks/etcd/README.md).
+# ./dev etcd (tests/etcd/README.md), and the benchmarks that run etcd 3.7.
 
 pinned_etcd() { # [package]: prints the path of etcd 3.7 or one of its tools, built once into Go's per-user cache
   present go || { echo "dev: building etcd needs Go 1.26" >&2; exit 1; }
@@ -86,4 +86,16 @@ bench_etcd() {
   find_synod_etcd
   python3 -B benchmarks/etcd/targets.py --synod "$SYNOD_ETCD" --etcd "$etcd" --benchmark "$benchmark" \
     --json build/bench/etcd.json "$@"
+}
+
+bench_overload() { # benchmarks/overload/README.md
+  local etcd
+  need python
+  etcd=$(pinned_etcd)
+  go_program tests/etcd/overload build/bench/etcd-clients || return
+  find_synod_etcd
+  build release synod-bench-overload
+  python3 -B benchmarks/overload/targets.py --synod build/release/benchmarks/synod-bench-overload \
+    --synod-etcd "$SYNOD_ETCD" --etcd "$etcd" --etcd-clients build/bench/etcd-clients \
+    --json build/bench/overload.json "$@"
 }
