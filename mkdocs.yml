@@ -58,6 +58,7 @@ nav:
       - tls.md
       - monitoring.md
       - limits.md
+      - load.md
       - data-safety.md
       - divergence.md
   - Programs:
@@ -132,6 +133,7 @@ nav:
           - decisions/0030-shards-log-one-version-for-all-nodes.md
           - decisions/0031-one-node.md
           - decisions/0032-generations-in-the-log.md
+          - decisions/0033-waits-are-bounded-in-time.md
 
 theme:
   name: material
@@ -182,8 +184,8 @@ extra:
     sharded-transactions.md: [sharded, transaction, keyed_call, transaction_limits]
     sharding-operations.md: [shard_admin, cluster_status]
     sharded-network.md: [sharded_client, sharded_options]
-    monitoring.md: [service_metrics, sharded_metrics]
-    replica.md: [replica, replica_options, answer, outcome, replica_counters]
+    monitoring.md: [service_metrics, sharded_metrics, load_metrics]
+    replica.md: [replica, replica_options, answer, outcome, replica_counters, turn_budget]
     reflection.md: [encode, decode, encode_frame, decode_frame, to_text, fingerprint, relabel]
     file-log.md: [adapters::file_log, adapters::file_log_options]
     adapters-rocksdb.md: [adapters::rocksdb_log, adapters::rocksdb_options]
