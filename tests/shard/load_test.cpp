@@ -26,7 +26,7 @@ duration median(std::vector<duration> all) {
 }
 
 TEST_CASE("a burst of slow commands after fast ones completes, and delays no renewal",
-          "[commands_never_yield][bursts_start_large][renewals_wait_for_calls]") {
+          "[heavy][commands_never_yield][bursts_start_large][renewals_wait_for_calls]") {
   rig one{each_kind()};
   caller const from = GENERATE(false, true) ? one.client() : one.nodes->local(one.follower());
   call_outcomes& fast = one.offer(from, request_of(work{}), 400);
@@ -56,7 +56,7 @@ TEST_CASE("slow commands amid many fast ones of another kind delay no renewal",
   CHECK(renewals.slowest() < milliseconds(250));
 }
 
-TEST_CASE("a burst that fits its deadline completes across slow round trips") {
+TEST_CASE("a burst that fits its deadline completes across slow round trips", "[heavy]") {
   rig one{each_kind()};
   one.shape_peers(100'000'000, milliseconds(50));
   call_outcomes& burst = one.offer(one.client(), request_of(work{microseconds(400)}), 15'000);
@@ -67,7 +67,7 @@ TEST_CASE("a burst that fits its deadline completes across slow round trips") {
 
 TEST_CASE("at ten times its capacity a service keeps its goodput, and rejects the rest early",
           "[late_calls_are_sent][queued_proposals_never_expire][callers_never_back_off]"
-          "[queries_never_yield][deferred_queries_never_expire]") {
+          "[heavy][queries_never_yield][deferred_queries_never_expire]") {
   rig one{each_kind()};
   bool const reads = GENERATE(false, true);
   CAPTURE(reads);
@@ -93,7 +93,7 @@ TEST_CASE("at ten times its capacity a service keeps its goodput, and rejects th
   CHECK(one.nodes->metric(one.nodes->leader(), "synod_returned_requests_total") > 0);
 }
 
-TEST_CASE("responses that exceed a link tenfold keep it full", "[large_responses_pile_up]") {
+TEST_CASE("responses that exceed a link tenfold keep it full", "[heavy][large_responses_pile_up]") {
   rig one{each_kind()};
   caller const from = GENERATE(false, true) ? one.client() : one.nodes->local(one.follower());
   for (std::size_t node = 1; node <= 3; ++node) one.shape(from.host, node, 5'000'000);
@@ -105,7 +105,7 @@ TEST_CASE("responses that exceed a link tenfold keep it full", "[large_responses
   CHECK(flood.done() >= 600 * 9 / 10);
 }
 
-TEST_CASE("commands fill links with long round trips", "[batches_never_overlap]") {
+TEST_CASE("commands fill links with long round trips", "[heavy][batches_never_overlap]") {
   rig one{each_kind()};
   one.shape_peers(5'000'000, milliseconds(50));
   caller const from =
@@ -267,7 +267,7 @@ TEST_CASE("a snapshot crosses a slow link once", "[chunks_in_flight_are_repeated
   CHECK(sent.carried < 3'000'000 * 11 / 10);
 }
 
-TEST_CASE("a snapshot fills a link with a long round trip", "[chunks_wait_for_replies]") {
+TEST_CASE("a snapshot fills a link with a long round trip", "[heavy][chunks_wait_for_replies]") {
   rig one{each_kind(), {.snapshot_entries = 2}};
   transfer const sent = send_snapshot(one, 20'000'000, 4'000'000, milliseconds(50));
   CHECK(one.violation() == "");
