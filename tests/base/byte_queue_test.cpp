@@ -46,6 +46,13 @@ TEST_CASE("a byte queue agrees with a deque: growing, draining, moving to the fr
         auto const letter = static_cast<char>('A' + draw.below(26));
         queue.push(bytes_of(text), std::uint64_t(i), letter);
         plain.push_back({{std::uint64_t(i), letter}, text});
+      } else if (draw.below(16) == 0) {
+        auto const ends = [limit = 'A' + draw.below(13)](head const& one) {
+          auto const& [number, letter] = one;
+          return static_cast<std::uint64_t>(letter) < limit;
+        };
+        queue.remove_if(ends);
+        std::erase_if(plain, [&](auto const& one) { return ends(one.first); });
       } else if (!plain.empty()) {
         queue.pop();
         plain.pop_front();

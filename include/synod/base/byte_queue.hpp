@@ -59,6 +59,24 @@ class byte_queue {
       at += record_bytes(r.length);
     }
   }
+  /// Removes the records for which `ends(head)` is true, asking the oldest first. Moves only those
+  /// that stand behind a gap.
+  template <class Ends>
+  void remove_if(Ends&& ends) {
+    std::size_t kept = read_;
+    for (std::size_t at = read_, size = 0; at != write_; at += size) {
+      record const& r = *std::launder(reinterpret_cast<record const*>(memory_.data() + at));
+      size = record_bytes(r.length);
+      if (!ends(r.head)) {
+        if (kept != at) std::memmove(memory_.data() + kept, memory_.data() + at, size);
+        kept += size;
+      } else if (kept == read_) {
+        kept = read_ = at + size;
+      }
+    }
+    write_ = kept;
+    if (empty()) clear();
+  }
 
  private:
   struct record {

@@ -770,20 +770,13 @@ class outstanding_calls {
   }
   template <class Ends>
   void give_up_unsent(byte_queue<outstanding_call>& queue, call_status reason, Ends ends) {
-    bool is_due = false;
-    Ends trial = ends;
-    queue.for_each_head([&](outstanding_call const& call) { is_due |= trial(call); });
-    if (!is_due) return;
-    byte_queue<outstanding_call> kept;
-    for (; !queue.empty(); queue.pop()) {
-      outstanding_call const& call = queue.front();
-      if (ends(call)) {
-        tell(call, reason);
-      } else {
-        kept.push(queue.front_bytes(), call);
-      }
-    }
-    queue = std::move(kept);
+    std::vector<outstanding_call> ended;
+    queue.remove_if([&](outstanding_call const& call) {
+      if (!ends(call)) return false;
+      ended.push_back(call);
+      return true;
+    });
+    for (outstanding_call const& call : ended) tell(call, reason);
   }
   void give_up(std::size_t which, call_status reason) {
     order const* const in = orders_.of(which);

@@ -189,6 +189,7 @@ class workload {
       case call_status::cancelled:
       case call_status::conflict:
       case call_status::not_running:
+      case call_status::overloaded:
       case call_status::shard_unavailable:
       case call_status::timed_out:
         one.outcome = ending::not_done;
