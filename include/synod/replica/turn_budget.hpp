@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -69,8 +70,11 @@ class turn_budget {
 
 namespace detail {
 
+/// A handler may have a `budget()` of its own, with another meaning.
 template <class Handler>
-concept has_budget = requires(Handler& handler) { handler.budget(); };
+concept has_budget = requires(Handler& handler) {
+  { handler.budget() } -> std::convertible_to<turn_budget*>;
+};
 
 /// Null: no limit.
 template <class Handler>

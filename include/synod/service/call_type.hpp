@@ -63,8 +63,10 @@ consteval bool is_allowed_when_full() {
   }
   return false;
 }
+/// False for an ordinary data member of that name.
 template <class Call>
-inline constexpr bool is_renewal = requires { requires Call::is_renewal; };
+inline constexpr bool is_renewal =
+    requires { requires std::bool_constant<Call::is_renewal>::value; };
 /// For an encoded command. `types` has its machine's `call_type`s.
 bool is_allowed_when_full(auto const& types, std::span<std::byte const> command) {
   auto const number = decode_prefix<call_number>(command);
