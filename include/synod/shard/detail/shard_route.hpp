@@ -91,8 +91,9 @@ class shard_route {
       proposals_ -= request.is_query ? 0 : 1;
       in_flight_.erase(found);
     }
-    calls.on_answer(id, answer_in(response));
-    bool const is_busy = answer_in(response).reason == refusal::overloaded;
+    answer const received = answer_in(response);
+    calls.on_answer(id, received);
+    bool const is_busy = received.reason == refusal::overloaded;
     if (request.is_local && ends_request(response.what) && !is_busy && reader_ != node_id{}) {
       reader_ = {};
       reads_locally_at_ = now + seconds(1);

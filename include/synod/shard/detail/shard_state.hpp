@@ -111,7 +111,6 @@ class shard_state : public group_state {
     machine_.era_began(in, begun);
   }
   void visit_limits(limit_visitor const& visit) override { machine_.visit_limits(visit); }
-  /// Whatever ends a transaction is allowed, so that a full shard holds no locks.
   /// Reads a `plain_call` without allocating.
   std::size_t call_kind(byte_view command) const noexcept override {
     byte_reader from{command};
@@ -124,6 +123,7 @@ class shard_state : public group_state {
     byte_view call;
     return locks == 0 && from.get(call) ? kind_of_call(call) : 0;
   }
+  /// Whatever ends a transaction is allowed, so that a full shard holds no locks.
   bool allowed_when_full(byte_view command) const override {
     auto const request = decode<data_request>(command);
     if (!request) return true;
