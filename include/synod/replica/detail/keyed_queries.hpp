@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/machine/context.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/replica/detail/range_index.hpp"
 
