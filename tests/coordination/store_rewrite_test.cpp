@@ -29,6 +29,25 @@ TEST_CASE("store: a key that changes twice in a revision has two events",
   CHECK(events() == wanted);
 }
 
+TEST_CASE("store: a large range delete leaves the same state as small ones") {
+  auto const key = [](int number) { return std::to_string(10'000 + number); };
+  co::store_machine large;
+  for (int i = 0; i < 6'000; ++i)
+    REQUIRE(
+        large.apply({}, op::put{key(i % 4'000), key(i), synod::lease_id{i % 2 == 0 ? 7U : 0U}}));
+  co::store_machine small = large;
+  op::txn parts;
+  for (int i = 500; i < 3'500; i += 100) parts.then.emplace_back(op::erase{{key(i), key(i + 100)}});
+  REQUIRE(small.apply({}, parts));
+  CHECK(large.apply({}, op::erase{{key(500), key(3'500)}})->count == 3'000);
+  auto const encoding_of = [](co::store_machine const& state) {
+    std::vector<std::byte> bytes(synod::encoded_size(state.data));
+    synod::encode(state.data, bytes).value();
+    return bytes;
+  };
+  CHECK((encoding_of(large) == encoding_of(small)));
+}
+
 TEST_CASE("store: an import is served once it is finished, without history") {
   co::store_machine state{.is_importing = true};
   co::key_value const item{"a", "v", 5, 9, 3};

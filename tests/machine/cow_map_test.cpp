@@ -2,6 +2,7 @@
 // cow_map against std::map, and the cost estimate of an encoding.
 #include "synod/machine/cow_map.hpp"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <unordered_set>
@@ -52,6 +53,32 @@ TEST_CASE("a cow_map behaves and encodes like a std::map, and its copies never c
   for (auto const& [copy, bytes] : copies) {
     CHECK((encoding_of(copy) == bytes));
     CHECK((synod::decode<shared_map>(bytes).value() == copy));
+  }
+}
+
+TEST_CASE("a cow_map merges and erases ranges like a std::map") {
+  synod::splitmix64 random{11};
+  shared_map map;
+  plain_map model;
+  for (int step = 0; step < 200; ++step) {
+    shared_map const copy = map;
+    auto const before = encoding_of(copy);
+    std::uint64_t const first = random.below(3'000);
+    std::uint64_t const last = first + random.below(step % 3 == 0 ? 10 : 1'500);
+    if (step % 2 == 0) {
+      shared_map more;
+      for (std::uint64_t key = first; key < last; key += 1 + random.below(3))
+        more[key] = std::to_string(step);
+      model.insert(more.begin(), more.end());
+      map.merge(more);
+      REQUIRE(std::ranges::all_of(more, [](auto const& each) { return !each.second.empty(); }));
+    } else {
+      model.erase(model.lower_bound(first), model.lower_bound(last));
+      auto const next = map.erase(map.lower_bound(first), map.lower_bound(last));
+      REQUIRE((next == map.lower_bound(last)));
+    }
+    REQUIRE((encoding_of(map) == encoding_of(model)));
+    REQUIRE((encoding_of(copy) == before));
   }
 }
 

@@ -139,6 +139,38 @@ class cow_map {
     return fits ? insert_before(hint, std::move(entry)) : insert(std::move(entry)).first;
   }
 
+  /// Adds the entries whose keys are missing, in one pass over all pages: for many entries.
+  void merge(cow_map other) {
+    cow_map old = std::exchange(*this, {});
+    std::size_t from = 0, at = 0;  // the next entry of `other`
+    auto const has_next_up_to = [&](Key const* bound) {
+      return from < other.pages_.size() &&
+             (bound == nullptr || !Compare{}(*bound, other.pages_[from]->entries[at].first));
+    };
+    auto const take_up_to = [&](Key const* bound) {
+      while (has_next_up_to(bound)) {
+        auto& entries = other.writable(from);
+        if (bound == nullptr || Compare{}(entries[at].first, *bound))
+          insert_before(end(), std::move(entries[at]));
+        if (++at != entries.size()) continue;
+        other.pages_[from++].reset();
+        at = 0;
+      }
+    };
+    for (std::size_t in = 0; in < old.pages_.size(); old.pages_[in++].reset()) {
+      if (!has_next_up_to(&old.pages_[in]->entries.back().first)) {
+        pages_.push_back(old.pages_[in]);
+        size_ += old.count_in(in);
+        continue;
+      }
+      for (value_type& each : old.writable(in)) {
+        take_up_to(&each.first);
+        insert_before(end(), std::move(each));
+      }
+    }
+    take_up_to(nullptr);
+  }
+
   /// Returns the entry after the erased one.
   iterator erase(iterator which) {
     std::size_t in = page_of(which);
@@ -156,6 +188,19 @@ class cow_map {
     }
     if (is_sparse(in)) merge_next_into(in);
     return at < count_in(in) ? iterator{&pages_[in], at} : iterator{pages_.data() + in + 1, 0};
+  }
+  /// Removes whole pages at once.
+  iterator erase(iterator first, iterator last) {
+    std::size_t const in = page_of(first);
+    std::size_t left = distance(first, last);
+    if (page_of(last) > in + 1) {
+      std::size_t const whole = distance({first.page_ + 1, 0}, {last.page_, 0});
+      pages_.erase(nth(pages_, in + 1), nth(pages_, page_of(last)));
+      size_ -= whole;
+      left -= whole;
+    }
+    for (; left != 0; --left) first = erase(first);
+    return first;
   }
   std::size_t erase(Key const& key) {
     iterator const at = find(key);
@@ -193,6 +238,7 @@ class cow_map {
     if (at == 0 && in != 0 && count_in(in - 1) < page_entries) at = count_in(--in);
     if (in == pages_.size()) {
       page_ptr last{new page};
+      if (in != 0) last->entries.reserve(page_entries);  // the keys appear to be ascending
       last->entries.push_back(std::move(entry));
       pages_.push_back(std::move(last));
     } else {

@@ -139,7 +139,7 @@ struct versions {
       if (found != nullptr && !visit(key, *found)) return;
     }
   }
-  SYNOD_LAZY void append(logged_change change, record old);
+  SYNOD_LAZY void append(logged_change change, record old, cow_map<undo_key, record>& replaced);
   SYNOD_LAZY void move_lease(shared_text const& key, lease_id from, lease_id to);
 };
 

@@ -66,18 +66,21 @@ SYNOD_LAZY_INLINE void versions::put(api::put const& request) {
   current.mod_revision = next.revision;
   ++current.version;
   move_lease(key, old.lease, current.lease);
-  append({key, static_cast<std::int8_t>(is_new)}, std::move(old));
+  append({key, static_cast<std::int8_t>(is_new)}, std::move(old), undo);
 }
 
 SYNOD_LAZY_INLINE std::int64_t versions::erase(key_range const& keys) {
-  std::int64_t erased = 0;
-  for (auto at = seek(live, keys.key); at != live.end() && keys.ends_after(at->first.view());
-       ++erased) {
+  constexpr std::size_t many = 1024;  // for which merging beats inserting
+  auto const [first, last] = slice(live, keys);
+  std::size_t const erased = live.distance(first, last);
+  cow_map<undo_key, record> replaced;
+  for (auto at = first; at != last; ++at) {
     move_lease(at->first, at->second.lease, {});
-    append({at->first, -1}, at->second);
-    at = live.erase(at);
+    append({at->first, -1}, at->second, erased < many ? undo : replaced);
   }
-  return erased;
+  if (!replaced.empty()) undo.merge(std::move(replaced));
+  live.erase(first, last);
+  return static_cast<std::int64_t>(erased);
 }
 
 SYNOD_LAZY_INLINE void versions::adopt(key_value const& item) {
@@ -95,10 +98,11 @@ SYNOD_LAZY_INLINE record const* versions::rewind(std::string_view key, record co
   return change->second.version != 0 ? &change->second : nullptr;
 }
 
-SYNOD_LAZY_INLINE void versions::append(logged_change change, record old) {
+SYNOD_LAZY_INLINE void versions::append(logged_change change, record old,
+                                        cow_map<undo_key, record>& replaced) {
   constexpr std::size_t overhead = 160;  // in `undo` and `log`, whose pages are partly full
   logged_bytes += overhead + change.key.size() + old.value.size();
-  undo.insert({undo_key{change.key, next}, std::move(old)});
+  replaced.insert({undo_key{change.key, next}, std::move(old)});
   log.insert({next, std::move(change)});
   ++next.index;
 }
