@@ -19,11 +19,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 )
 
 const (
@@ -42,26 +45,50 @@ func must[T any](result T, err error) T {
 	return result
 }
 
-func putFrom(ctx context.Context, client *clientv3.Client, first int) error {
-	puts := make([]clientv3.Op, keysPerTxn)
-	for i := range puts {
-		puts[i] = clientv3.OpPut(fmt.Sprintf("key/%05d", first+i), value)
+// encoded skips protobuf in both directions. Otherwise the clients would saturate before the server.
+type encoded struct{}
+
+func (encoded) Name() string                        { return "proto" }
+func (encoded) Marshal(request any) ([]byte, error) { return request.([]byte), nil }
+func (encoded) Unmarshal([]byte, any) error         { return nil }
+
+// txns write all keys between them.
+var txns = func() (all [keys / keysPerTxn][]byte) {
+	for i := range all {
+		var txn pb.TxnRequest
+		for key := i * keysPerTxn; key < (i+1)*keysPerTxn; key++ {
+			put := &pb.PutRequest{Key: fmt.Appendf(nil, "key/%05d", key), Value: []byte(value)}
+			txn.Success = append(txn.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}})
+		}
+		all[i] = must(proto.Marshal(&txn))
 	}
-	_, err := client.Txn(ctx).Then(puts...).Commit()
-	return err
+	return all
+}()
+
+func commit(ctx context.Context, client *clientv3.Client, txn []byte) error {
+	return client.ActiveConnection().Invoke(ctx, "/etcdserverpb.KV/Txn", txn, nil, grpc.ForceCodec(encoded{}))
 }
 
 func call(client *clientv3.Client, kind string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()
 	if kind == "txn" {
-		return putFrom(ctx, client, rand.Intn(keys-keysPerTxn))
+		return commit(ctx, client, txns[rand.Intn(len(txns))])
 	}
 	found, err := client.Get(ctx, "key/", clientv3.WithPrefix())
 	if err == nil && len(found.Kvs) != keys {
 		log.Fatalf("a range has %d keys", len(found.Kvs))
 	}
 	return err
+}
+
+// compact bounds the history, which would otherwise reach the quota. A busy server may reject it.
+func compact(client *clientv3.Client) {
+	for range time.Tick(time.Second) {
+		if latest, err := client.Get(context.Background(), "none"); err == nil {
+			_, _ = client.Compact(context.Background(), latest.Header.Revision)
+		}
+	}
 }
 
 func holdLease(client *clientv3.Client, lost *atomic.Int64) {
@@ -81,9 +108,9 @@ func main() {
 	kind, rate := os.Args[2], must(strconv.ParseFloat(os.Args[3], 64))
 	config := clientv3.Config{Endpoints: os.Args[1:2], Logger: zap.NewNop()}
 	greedy, light := must(clientv3.New(config)), must(clientv3.New(config))
-	for first := 0; first < keys; first += keysPerTxn {
+	for _, txn := range txns {
 		for attempt := 1; ; attempt++ { // the previous run may have left a backlog
-			if err := putFrom(context.Background(), light, first); err == nil {
+			if err := commit(context.Background(), light, txn); err == nil {
 				break
 			} else if attempt == 60 {
 				log.Fatal(err)
@@ -94,6 +121,9 @@ func main() {
 	var offered, done, overloaded, failed, lost atomic.Int64
 	holdLease(greedy, &lost)
 	holdLease(light, &lost)
+	if kind == "txn" {
+		go compact(light)
+	}
 	start := time.Now()
 	end := start.Add(must(time.ParseDuration(os.Args[4] + "s")))
 	count := func(client *clientv3.Client) {
