@@ -185,6 +185,7 @@ void client_connection::report_violation(std::string const& what) {
 
 void client_connection::sweep() {
   if (!is_open()) return;
+  if (session_) session_->wake_if_waiting();
   transport_time const since =
       session_ ? session_->incomplete_since().value_or(context_.now) : phase_start_;
   if (context_.now - since <= context_.limits.client_timeout) return;

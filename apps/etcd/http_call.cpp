@@ -120,9 +120,9 @@ void http_call::run_unary() {
     return;
   }
   if (route_.uses_gzip && !may_upload()) return enqueue(gate_kind::upload);  // it may be large
-  if (!check_preconditions() || !acquire(is_retry_ ? gate_kind::retry : gate_kind::execution))
-    return;
-  deliver(next.size);
+  if (!check_preconditions()) return;
+  if (route_.to_method->served->may_write && !is_retry_ && !acquire(gate_kind::write)) return;
+  if (acquire(is_retry_ ? gate_kind::retry : gate_kind::execution)) deliver(next.size);
 }
 
 void http_call::run_stream() {
@@ -294,7 +294,13 @@ bool http_call::is_writable() const {
   return !owes_writable_;
 }
 
+void http_call::mark_read_only() {
+  write_slot_.reset();
+  release(gate_kind::write);
+}
+
 void http_call::retry_when_writable() {
+  mark_read_only();
   release(gate_kind::execution);
   release(gate_kind::retry);
   if (!is_open_) return;
@@ -375,12 +381,17 @@ void http_call::admit(gate_kind kind) {
   leave_queue();
   held_[static_cast<std::size_t>(kind)] = true;
   ++session_->at(kind).holders;
+  if (kind == gate_kind::write) write_slot_ = session_->writes_.begin(session_->now());
   schedule();
 }
 
 void http_call::release(gate_kind kind) {
   if (!std::exchange(held_[static_cast<std::size_t>(kind)], false)) return;
   --session_->at(kind).holders;
+  if (kind == gate_kind::write) {
+    bool const has_run = write_slot_ && is_dispatched_;
+    has_run ? session_->writes_.end(*write_slot_) : session_->writes_.cancel();
+  }
   session_->wake_if_waiting();
 }
 

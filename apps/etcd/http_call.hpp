@@ -17,6 +17,7 @@
 #include "apps/etcd/framing.hpp"
 #include "apps/etcd/router.hpp"
 #include "apps/etcd/rpc.hpp"
+#include "apps/etcd/write_window.hpp"
 
 namespace synod_etcd {
 
@@ -29,11 +30,12 @@ using call_timeouts = std::multimap<transport_time, http_call*>;
 enum class gate_kind : std::uint8_t {
   upload,         ///< to receive the rest of a large request
   retry,          ///< to execute again after `retry_when_writable`
+  write,          ///< for room in the `write_window`
   execution,      ///< held until the handler is done, so resetting a stream gains a client nothing
   stream_output,  ///< for other streams to send their backlog
 };
-inline constexpr std::array all_gates{gate_kind::upload, gate_kind::retry, gate_kind::execution,
-                                      gate_kind::stream_output};
+inline constexpr std::array all_gates{gate_kind::upload, gate_kind::retry, gate_kind::write,
+                                      gate_kind::execution, gate_kind::stream_output};
 
 class http_call final : public rpc,
                         public std::enable_shared_from_this<http_call>,
@@ -49,6 +51,7 @@ class http_call final : public rpc,
   bool is_open() const override { return is_open_; }
   bool is_writable() const override;
   void retry_when_writable() override;
+  void mark_read_only() override;
   void pause_requests(bool paused) override;
   std::optional<transport_time> deadline() const override { return deadline_; }
   bool requires_leader() const override { return requires_leader_; }
@@ -127,6 +130,7 @@ class http_call final : public rpc,
   std::optional<gate_kind> queued_at_;
   std::list<http_call*>::iterator queue_position_;
   std::array<bool, all_gates.size()> held_{};
+  std::optional<write_window::slot> write_slot_;
   bool requires_leader_;
   bool uses_chunks_;
   bool is_open_ = true;

@@ -34,6 +34,7 @@ std::shared_ptr<http_call> http_session::start_call(request_head const& head) {
 }
 
 void http_session::run() {
+  if (writes_.update(!at(gate_kind::write).waiting.empty(), now())) reject_late_writes();
   for (gate_kind const kind : all_gates) admit_waiting(kind);
   running_.swap(scheduled_);
   for (auto const& each : running_) each->run();
@@ -66,6 +67,7 @@ bool http_session::admits(gate_kind kind) {
   switch (kind) {
     case gate_kind::upload: return holders <= total / 64 / context_.limits.max_message_bytes;
     case gate_kind::retry: return holders == 0 && has_room_for_unary();
+    case gate_kind::write: return holders < max_executing && writes_.has_room(now());
     case gate_kind::execution: return holders < max_executing && unary_backlog_ <= total / 4;
     case gate_kind::stream_output: return stream_backlog_ <= total / 8;
   }
@@ -74,6 +76,20 @@ bool http_session::admits(gate_kind kind) {
 
 void http_session::admit_waiting(gate_kind kind) {
   while (!at(kind).waiting.empty() && admits(kind)) at(kind).waiting.front()->admit(kind);
+}
+
+void http_session::reject_late_writes() {
+  auto const& waiting = at(gate_kind::write).waiting;
+  std::uint64_t ahead = 0;
+  for (auto next = waiting.begin(); next != waiting.end();) {
+    http_call& call = **next++;  // closing it removes it from the list
+    auto const deadline = call.deadline();
+    if (deadline && writes_.is_too_late(ahead, synod::from_chrono(*deadline), now())) {
+      call.close(errors::too_many_requests);
+    } else {
+      ++ahead;
+    }
+  }
 }
 
 void http_session::wake_if_waiting() {

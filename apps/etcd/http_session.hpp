@@ -15,6 +15,7 @@
 
 #include "apps/etcd/http_call.hpp"
 #include "apps/etcd/transport_limits.hpp"
+#include "synod/base/chrono.hpp"
 
 namespace synod_etcd {
 
@@ -57,6 +58,8 @@ class http_session {
   void run();
   void drain();
   void close_leader_streams();
+  /// Call it periodically too: a stalled `write_window` opens as time passes.
+  void wake_if_waiting();
   /// Frees the buffers of all calls. Only destruction may follow.
   void abort();
 
@@ -94,13 +97,15 @@ class http_session {
   std::size_t usual_backlog() const { return context_.limits.max_memory_bytes / 128; }
   bool has_room_for_unary() const { return unary_backlog_ <= usual_backlog(); }
   void admit_waiting(gate_kind kind);
-  void wake_if_waiting();
+  void reject_late_writes();
+  synod::instant now() const { return synod::from_chrono(context_.now); }
 
   // Includes the closed calls that a handler still holds.
   boost::intrusive::list<http_call, boost::intrusive::constant_time_size<false>> calls_;
   std::vector<std::shared_ptr<http_call>> scheduled_;
   std::vector<std::shared_ptr<http_call>> running_;
   std::array<gate, all_gates.size()> gates_;
+  write_window writes_;
   std::size_t call_memory_ = 0;
   std::size_t protocol_memory_ = 0;
   std::size_t request_bytes_ = 0;

@@ -148,8 +148,9 @@ void serve(member& node, pb::DeleteRangeRequest& request, rpc_ptr const& call) {
 }
 void serve(member& node, pb::TxnRequest& request, rpc_ptr const& call) {
   if (auto const error = check(request, node.settings().max_txn_ops)) return call->finish(*error);
-  if (is_read_only(request)) return serve_read<pb::TxnResponse>(node, request, call);
-  serve_write<pb::TxnResponse>(node, request, call);
+  if (!is_read_only(request)) return serve_write<pb::TxnResponse>(node, request, call);
+  call->mark_read_only();
+  serve_read<pb::TxnResponse>(node, request, call);
 }
 void serve(member& node, pb::CompactionRequest const& request, rpc_ptr const& call) {
   node.submit(*call, store_calls::compact{request.revision()},
@@ -169,10 +170,10 @@ void synod_etcd::add_kv(routes& to, member& node) {
     kv::serve(node, request, call);
   };
   to.add_unary<pb::RangeRequest>("/etcdserverpb.KV/Range", {"/kv/range"}, handler);
-  to.add_unary<pb::PutRequest>("/etcdserverpb.KV/Put", {"/kv/put"}, handler);
-  to.add_unary<pb::DeleteRangeRequest>("/etcdserverpb.KV/DeleteRange", {"/kv/deleterange"},
+  to.add_write<pb::PutRequest>("/etcdserverpb.KV/Put", {"/kv/put"}, handler);
+  to.add_write<pb::DeleteRangeRequest>("/etcdserverpb.KV/DeleteRange", {"/kv/deleterange"},
                                        handler);
-  to.add_unary<pb::TxnRequest>("/etcdserverpb.KV/Txn", {"/kv/txn"}, handler);
+  to.add_write<pb::TxnRequest>("/etcdserverpb.KV/Txn", {"/kv/txn"}, handler);
   to.add_unary<pb::CompactionRequest>("/etcdserverpb.KV/Compact", {"/kv/compaction"}, handler);
   to.methods.push_back({.path = "/etcdserverpb.KV/RangeStream",
                         .json_paths = {"/kv/rangestream"},

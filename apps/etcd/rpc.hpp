@@ -60,6 +60,8 @@ class rpc {
   /// For a unary call that has changed nothing and is not writable: instead of building a response
   /// now, the handler receives the request again when the client has caught up.
   virtual void retry_when_writable() = 0;
+  /// For a method that `may_write`: this request does not, so writes need not wait for it.
+  virtual void mark_read_only() = 0;
   /// While paused, no request is delivered, and flow control holds the client back.
   virtual void pause_requests(bool paused) = 0;
   /// The transport closes the call at this time.
@@ -90,6 +92,7 @@ struct method {
   /// Exactly one of these is set. A handler may move from the request.
   std::function<void(message& request, rpc_ptr const&)> unary{};
   std::function<std::shared_ptr<stream_handler>(rpc_ptr const&)> open_stream{};
+  bool may_write = false;  ///< its calls wait for their connection's `write_window`
 };
 
 struct page_response {
@@ -113,6 +116,11 @@ struct routes {
                        [handler](message& request, rpc_ptr const& call) {
                          handler(static_cast<Request&>(request), call);
                        }});
+  }
+  template <class Request, class Handler>
+  void add_write(std::string path, std::vector<std::string> json_paths, Handler handler) {
+    add_unary<Request>(std::move(path), std::move(json_paths), std::move(handler));
+    methods.back().may_write = true;
   }
 };
 

@@ -40,10 +40,10 @@ class echo_stream final : public stream_handler {
 
 routes echo_routes(std::vector<rpc_ptr>& pending) {
   routes all;
-  all.add_unary<nested_message>("/s/now", {"/now"}, [](message& request, rpc_ptr const& call) {
+  all.add_write<nested_message>("/s/now", {"/now"}, [](message& request, rpc_ptr const& call) {
     call->is_writable() ? call->respond(request) : call->retry_when_writable();
   });
-  all.add_unary<nested_message>("/s/later", {"/later"},
+  all.add_write<nested_message>("/s/later", {"/later"},
                                 [&](message&, rpc_ptr const& call) { pending.push_back(call); });
   all.methods.push_back(
       {"/s/stream", {"/stream"}, &nested_message::default_instance(), {}, [](rpc_ptr const& call) {

@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: BSL-1.0
+"""synod-etcd with a connection that sends more writes than the node can execute."""
+
+import collections
+import json
+import unittest
+
+import etcd_http2 as h2
+from etcd_fixture import b64
+from etcd_http2 import PUT, RANGE, TXN, field, framed, message
+from etcd_transport_test import OK, TransportTest
+
+TOO_MANY = (8, "etcdserver: too many requests")
+TIMED_OUT = (14, "etcdserver: request timed out")
+DEADLINE = (4, "context deadline exceeded")
+
+
+def slow_put(key: str, compares: int) -> bytes:
+    """Each comparison checks that the version of every key in k..l is above 0."""
+    compare = field(1, b"\x08\x01" + field(3, b"k") + b"\x20\x00" + field(64, b"l"))
+    return framed(compare * compares + field(2, field(2, field(1, key.encode()))))
+
+
+class Flood(TransportTest):
+    def serve_keys(self) -> h2.Client:
+        self.node = self.start()
+        for batch in range(100):
+            puts = [{"request_put": {"key": b64(f"k{batch}.{i}")}} for i in range(100)]
+            self.node.call("kv/txn", success=puts)
+        return self.client()
+
+    def written(self) -> int:
+        body = json.dumps({"key": b64("w"), "range_end": b64("x"), "count_only": True})
+        return int(json.loads(self.node.http("/v3/kv/range", body)[1]).get("count", 0))
+
+    def test_other_connections_and_its_own_reads_overtake_it(self) -> None:
+        greedy = self.serve_keys()
+        streams = [greedy.start(TXN, slow_put(f"w{i}", 100)) for i in range(600)]
+        self.assertEqual(greedy.call(RANGE, message(b"k0.0")).status, OK)
+        self.assertEqual(self.client().call(PUT, message(b"a", b"v")).status, OK)
+        self.assertLess(self.written(), 400)
+        self.assertEqual({greedy.result(each).status for each in streams}, {OK})
+        self.assertEqual(self.written(), 600)
+
+    def test_writes_that_would_be_late_are_rejected_and_not_executed(self) -> None:
+        greedy, timeout = self.serve_keys(), {"grpc-timeout": "3S"}
+        streams = [greedy.start(TXN, slow_put(f"w{i}", 128), timeout) for i in range(5000)]
+        counts = collections.Counter(greedy.result(each).status for each in streams)
+        self.assertLessEqual(set(counts), {OK, TOO_MANY, DEADLINE, TIMED_OUT})
+        self.assertGreater(counts[TOO_MANY], len(streams) / 2)
+        self.assertGreaterEqual(self.written(), counts[OK])
+        self.assertLessEqual(self.written(), len(streams) - counts[TOO_MANY])
+
+    def test_writes_without_a_leader_time_out_together(self) -> None:
+        leader, self.node = self.start_cluster("--request-timeout-ms=2000", size=2)
+        leader.kill()
+        client = self.client()
+        streams = [client.start(PUT, message(b"k", b"v"), {"grpc-timeout": "20S"}) for _ in range(500)]
+        self.assertEqual({client.result(each).status for each in streams}, {TIMED_OUT})
+
+
+if __name__ == "__main__":
+    unittest.main()
