@@ -86,7 +86,7 @@ def service(options: Namespace, load: Workload) -> Iterator[System]:
 
 @contextmanager
 def etcd_api(options: Namespace, program: Path, call: str) -> Iterator[System]:
-    with Cluster(program, options.work) as cluster:
+    with Cluster(program, options.work, niceness=10) as cluster:  # starved clients lose their leases themselves
         yield System("etcd" if cluster.is_etcd else "synod-etcd",
                      [options.etcd_clients, cluster.endpoints[cluster.leader()], call],
                      [process.pid for process in cluster.running.values()],

@@ -36,8 +36,9 @@ def request(address: str, method: str, path: str, body: object = None) -> dict[s
 
 
 class Cluster:
-    def __init__(self, program: Path, work: Path, size: int = 3) -> None:
+    def __init__(self, program: Path, work: Path, size: int = 3, niceness: int = 0) -> None:
         self.program = program
+        self.launcher = ["nice", "-n", niceness] if niceness else []
         self.is_etcd = version_of(program).startswith("etcd Version")
         self.folder = Path(mkdtemp(prefix=f"{program.name}-", dir=work))
         self.endpoints = free_addresses(size)
@@ -76,7 +77,8 @@ class Cluster:
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer]
 
     def start(self, node: int) -> None:
-        self.running[node] = spawn([self.program, *self.arguments(node)], self.folder / f"{node + 1}.log")
+        command = [*self.launcher, self.program, *self.arguments(node)]
+        self.running[node] = spawn(command, self.folder / f"{node + 1}.log")
 
     def kill(self, node: int) -> None:
         self.check_running()

@@ -13,6 +13,7 @@ import (
 	"log"
 	"math/rand"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -105,6 +106,9 @@ func main() {
 	if len(os.Args) != 5 {
 		log.Fatal("usage: overload ENDPOINT txn|range RATE SECONDS")
 	}
+	// Collections scan the stacks of all pending calls, and hold up the connections.
+	debug.SetGCPercent(-1)
+	debug.SetMemoryLimit(2 << 30)
 	kind, rate := os.Args[2], must(strconv.ParseFloat(os.Args[3], 64))
 	config := clientv3.Config{Endpoints: os.Args[1:2], Logger: zap.NewNop()}
 	greedy, light := must(clientv3.New(config)), must(clientv3.New(config))
