@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::size_t min_socket_read = 4 << 10;
 constexpr std::size_t max_socket_read = 128 << 10;
+constexpr std::chrono::milliseconds max_backlog_read_time{25};
 constexpr std::size_t max_socket_write = 256 << 10;
 constexpr std::size_t kept_output_bytes = 32 << 10;
 constexpr std::size_t tls_state_bytes = 24 << 10;  // an estimate
@@ -46,24 +47,44 @@ void client_connection::pump() {
 
 // --- reading ---
 
-void client_connection::read() {
-  if (is_reading_ || has_input_ended_ || (session_ && !session_->wants_input())) return;
-  if (unsent().size() > 4 * max_socket_write) return;  // TLS responds to some records by itself
-  is_reading_ = true;
+bool client_connection::wants_input() {
+  return !has_input_ended_ && (!session_ || session_->wants_input()) &&
+         unsent().size() <= 4 * max_socket_write;  // TLS responds to some records by itself
+}
+
+boost::asio::mutable_buffer client_connection::input_buffer() {
   if (input_.capacity() != read_size_) input_.release();
-  socket_.async_read_some(
-      boost::asio::buffer(input_.room(read_size_).data(), read_size_),
-      [self = shared_from_this()](boost::system::error_code failed, std::size_t count) {
-        if (self->is_open()) self->on_read(failed, count);
-      });
+  return {input_.room(read_size_).data(), read_size_};
+}
+
+void client_connection::read() {
+  if (is_reading_ || !wants_input()) return;
+  is_reading_ = true;
+  socket_.async_read_some(input_buffer(), [self = shared_from_this()](
+                                              boost::system::error_code failed, std::size_t count) {
+    if (self->is_open()) self->on_read(failed, count);
+  });
 }
 
 void client_connection::on_read(boost::system::error_code failed, std::size_t count) {
   is_reading_ = false;
   context_.now = std::chrono::steady_clock::now();
-  context_.counters.received_bytes += count;
   schedule();
-  if (failed) return failed == boost::asio::error::eof ? end_input() : close();
+  // A backlog of writes must not stay in the socket: keep-alives and window updates are behind it.
+  while (!failed) {
+    receive(count);
+    if (!is_open() || !session_ || session_->waiting_writes() == 0 || !wants_input()) return;
+    transport_time const now = std::chrono::steady_clock::now();
+    context_.backlog_read_time += now - std::exchange(context_.now, now);
+    if (context_.backlog_read_time >= max_backlog_read_time) return;
+    count = socket_.read_some(input_buffer(), failed);
+  }
+  if (failed == boost::asio::error::would_block) return;
+  failed == boost::asio::error::eof ? end_input() : close();
+}
+
+void client_connection::receive(std::size_t count) {
+  context_.counters.received_bytes += count;
   std::string_view const bytes{reinterpret_cast<char const*>(input_.room(0).data()), count};
   if (count == read_size_) read_size_ = std::min(4 * read_size_, max_socket_read);
   if (count < read_size_ / 16) read_size_ = std::max(read_size_ / 2, min_socket_read);

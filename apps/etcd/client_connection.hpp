@@ -52,8 +52,11 @@ class client_connection : public std::enable_shared_from_this<client_connection>
 
  private:
   void schedule();
+  bool wants_input();
+  boost::asio::mutable_buffer input_buffer();
   void read();
   void on_read(boost::system::error_code failed, std::size_t count);
+  void receive(std::size_t count);
   void decrypt(std::string_view bytes);
   void deliver(std::string_view bytes);
   void end_input();

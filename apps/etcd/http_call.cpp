@@ -60,8 +60,9 @@ std::size_t http_call::max_body_bytes() const {
 void http_call::receive(std::string_view bytes) {
   if (!is_open_ || bytes.empty() || route_.to_method == nullptr) return;
   session_->last_progress_ = session_->context_.now;
-  if (session_->request_bytes_ >
-      std::max(session_->context_.limits.max_memory_bytes / 4, max_body_bytes())) {
+  bool const is_small = input_.size() + bytes.size() <= call_overhead_bytes;  // such as keep-alives
+  if (!is_small && session_->request_bytes_ >
+                       std::max(session_->context_.limits.max_memory_bytes / 4, max_body_bytes())) {
     return close({status_code::resource_exhausted,
                   "this connection's requests exceed a quarter of --client-memory-mib"});
   }

@@ -34,7 +34,7 @@ std::shared_ptr<http_call> http_session::start_call(request_head const& head) {
 }
 
 void http_session::run() {
-  if (writes_.update(!at(gate_kind::write).waiting.empty(), now())) reject_late_writes();
+  if (writes_.update(waiting_writes() != 0, now())) reject_late_writes();
   for (gate_kind const kind : all_gates) admit_waiting(kind);
   running_.swap(scheduled_);
   for (auto const& each : running_) each->run();

@@ -31,6 +31,7 @@ struct transport_context {
   transport_limits limits;
   transport_counters counters;
   transport_time now;
+  transport_time::duration backlog_read_time{};  ///< of all connections, in this turn
   call_timeouts timeouts;
   bool has_leader = true;
   /// Whether a session may add a large response. May abort other sessions.
@@ -64,6 +65,7 @@ class http_session {
   void abort();
 
   std::size_t memory() const { return call_memory_ + protocol_memory_; }
+  std::size_t waiting_writes() { return at(gate_kind::write).waiting.size(); }
   bool has_backlog() const { return unary_backlog_ + stream_backlog_ != 0; }
   /// When a call last received or sent anything.
   transport_time last_progress() const { return last_progress_; }

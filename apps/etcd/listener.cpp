@@ -82,6 +82,7 @@ class listener::state final : public connection_owner, public std::enable_shared
 
   void turn() {
     context_.now = std::chrono::steady_clock::now();
+    context_.backlog_read_time = {};
     pumping_.swap(scheduled_);
     for (auto const& each : pumping_) {
       each->pump();

@@ -12,8 +12,9 @@ namespace synod_etcd {
 struct transport_limits {
   /// --max-clients: connections.
   std::size_t max_clients = 10'000;
-  /// --max-concurrent-streams: calls on one connection.
-  std::uint32_t max_streams = 10'000;
+  /// --max-concurrent-streams: calls on one connection. Further ones wait in the client,
+  /// where they cannot be rejected in time.
+  std::uint32_t max_streams = 100'000;
   /// --max-request-bytes plus 512 KiB, as in etcd. Twice as much for JSON.
   std::size_t max_message_bytes = std::size_t{2} << 20;
   /// --client-memory-mib: the requests and responses of all connections.

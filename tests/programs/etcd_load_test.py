@@ -22,11 +22,11 @@ def slow_put(key: str, compares: int) -> bytes:
 
 
 class Flood(TransportTest):
-    def serve_keys(self) -> h2.Client:
-        self.node = self.start()
+    def serve_keys(self, *options: object) -> h2.Client:
+        self.node = self.start(*options)
         for batch in range(100):
             puts = [{"request_put": {"key": b64(f"k{batch}.{i}")}} for i in range(100)]
-            self.node.call("kv/txn", success=puts)
+            self.node.call("/kv/txn", success=puts)
         return self.client()
 
     def written(self) -> int:
@@ -50,6 +50,19 @@ class Flood(TransportTest):
         self.assertGreater(counts[TOO_MANY], len(streams) / 2)
         self.assertGreaterEqual(self.written(), counts[OK])
         self.assertLessEqual(self.written(), len(streams) - counts[TOO_MANY])
+
+    def test_a_full_backlog_does_not_end_its_connections_keep_alives(self) -> None:
+        greedy = self.serve_keys("--client-memory-mib=16")
+        self.node.call("/lease/grant", ID=7, TTL=600)
+        renewals = greedy.start("/etcdserverpb.Lease/LeaseKeepAlive", b"", end=False)
+        streams = []
+        for i in range(2000):
+            streams.append(greedy.start(TXN, slow_put("w" * 8000 + str(i), 32)))
+            if i % 10 == 0:
+                greedy.send(renewals, framed(b"\x08\x07"), end=False)
+        greedy.send(renewals, b"")
+        self.assertEqual(greedy.result(renewals).status, OK)
+        self.assertEqual({greedy.result(each).status[0] for each in streams}, {0, 8})
 
     def test_writes_without_a_leader_time_out_together(self) -> None:
         leader, self.node = self.start_cluster("--request-timeout-ms=2000", size=2)
