@@ -756,7 +756,9 @@ class outstanding_calls {
       for (std::size_t i = 0; i < retries.size(); ++i) judge(retries[i], ahead);
       give_up_unsent(unsent, call_status::overloaded,
                      [&window, now, ahead](outstanding_call const& call) mutable {
-                       return window.is_too_late(ahead, call.until, now) || (++ahead, false);
+                       bool const is_late = window.is_too_late(ahead, call.until, now);
+                       if (!is_late) ++ahead;
+                       return is_late;
                      });
     };
     judge_all(ready_, commands_, command_window_);
