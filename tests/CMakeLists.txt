@@ -418,7 +418,8 @@ endif()
 
 # What takes longest begins first.
 foreach(long adapters_rocksdb adapters_rocksdb.odd service_tcp service_tcp.odd adapters_asio proxy ring tls
-    backends backends.odd backends.mutants file_log.heavy ring.heavy service_tcp.mutants ring.mutants)
+    backends backends.odd backends.mutants file_log.heavy ring.heavy service_tcp.mutants ring.mutants
+    shard sim coordination)
   if(TEST ${long})
     set_tests_properties(${long} PROPERTIES COST 20)
   endif()
