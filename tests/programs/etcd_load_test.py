@@ -3,6 +3,7 @@
 
 import collections
 import json
+import time
 import unittest
 
 import etcd_http2 as h2
@@ -63,6 +64,14 @@ class Flood(TransportTest):
         greedy.send(renewals, b"")
         self.assertEqual(greedy.result(renewals).status, OK)
         self.assertEqual({greedy.result(each).status[0] for each in streams}, {0, 8})
+
+    def test_small_writes_to_many_small_keys_cause_few_snapshots(self) -> None:
+        client = self.serve_keys()
+        before = self.node.log().count("taking a snapshot")
+        for _ in range(60):
+            self.assert_serves(client)
+            time.sleep(0.05)  # the node checks its size at intervals
+        self.assertLess(self.node.log().count("taking a snapshot") - before, 8)
 
     def test_writes_without_a_leader_time_out_together(self) -> None:
         leader, self.node = self.start_cluster("--request-timeout-ms=2000", size=2)

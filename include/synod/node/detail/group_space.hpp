@@ -28,6 +28,8 @@ struct space_usage {
   log_index saved_index;
   log_index applied;
   instant probe_at;
+  std::uint64_t cost_per_byte = 1;    ///< of `saves_within`, which also charges for elements
+  std::uint64_t suspected_bytes = 0;  ///< what the last probe expects of the next snapshot
   std::uint64_t in_flight = 0;
 
   std::uint64_t bytes() const noexcept { return reported.value_or(saved.bytes); }
@@ -124,6 +126,8 @@ class group_space {
       sizes_.insert(held->bytes);
       used.saved_index = held->at.index;
       used.saved = {held->bytes, 0, now};
+      if (held->bytes < std::exchange(used.suspected_bytes, 0))
+        used.cost_per_byte = std::min(2 * used.cost_per_byte, max_cost_per_byte);
       measure_at_ = {};
     }
     log_index const saved = std::max(used.saved_index, group.log().base().index);
@@ -176,6 +180,7 @@ class group_space {
  private:
   static constexpr duration review_interval = milliseconds(500);
   static constexpr std::uint64_t max_probed_bytes = 8 * space_rules::mib;
+  static constexpr std::uint64_t max_cost_per_byte = 128;
 
   /// Adds the group to the totals, or takes it out with a `sign` of -1.
   void count(space_usage const& used, int sign) noexcept {
@@ -214,8 +219,10 @@ class group_space {
       return false;
     used.probe_at = now + space_rules::update_interval;
     probe_at_ = now + duration{20 * expected};
-    return !synod::detail::saves_within(group.replica().machine(),
-                                        2 * expected + space_rules::mib / 2, true);
+    std::uint64_t const budget = 2 * expected * used.cost_per_byte + space_rules::mib / 2;
+    if (synod::detail::saves_within(group.replica().machine(), budget, true)) return false;
+    used.suspected_bytes = 2 * expected;
+    return true;
   }
   /// For free space, or for a snapshot that time makes due.
   bool is_waiting() const noexcept { return slack_ == 0 || (quota_ != 0 && unsaved_bytes_ != 0); }
