@@ -54,6 +54,7 @@ class http_call final : public rpc,
   void mark_read_only() override;
   void pause_requests(bool paused) override;
   std::optional<transport_time> deadline() const override { return deadline_; }
+  void const* connection() const override { return session_; }
   bool requires_leader() const override { return requires_leader_; }
 
   // For the session.

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: BSL-1.0
-// Runs work that would block the loop in another thread, one job at a time.
+// Runs work that would block the loop in another thread, one job at a time. Owners take turns.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
 #include <chrono>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -33,16 +34,24 @@ class job_queue {
   job_queue& operator=(job_queue const&) = delete;
   ~job_queue();
 
-  void add(std::unique_ptr<background_job> job);
+  void add(void const* owner, std::unique_ptr<background_job> job);
   /// Until a job that is added now would end. Zero if none is waiting.
-  clock::duration expected_wait() const;
+  clock::duration expected_wait(void const* owner) const;
 
  private:
+  struct entry {
+    void const* owner;
+    std::uint64_t round;
+    std::unique_ptr<background_job> job;
+  };
+
+  std::uint64_t next_round(void const* owner) const;
+  std::deque<entry>::const_iterator end_of(std::uint64_t round) const;
   void start_next();
   void on_done();
 
   synod::adapters::detail::loop_bridge bridge_;
-  std::deque<std::unique_ptr<background_job>> jobs_;  // the first one is running
+  std::deque<entry> jobs_;  // by round; the first one is running
   std::thread thread_;
   clock::time_point started_;
   clock::duration usual_{};  // of recent jobs

@@ -47,8 +47,9 @@ call_status try_respond(member& node, rpc& call, Request const& request,
 template <class Response, class Request>
 void respond_later(member& node, rpc_ptr const& call, Request request, mvcc::store_result done,
                    completion failed) {
-  node.background().add(std::make_unique<large_response<Response, Request>>(
-      node, call, std::move(request), std::move(done), std::move(failed)));
+  node.background().add(call->connection(),
+                        std::make_unique<large_response<Response, Request>>(
+                            node, call, std::move(request), std::move(done), std::move(failed)));
 }
 
 outcome evaluate(store_machine const& store, pb::RangeRequest const& request) {
@@ -72,7 +73,8 @@ void read_locally(member& node, Request& request, rpc_ptr const& call) {
   if (status == call_status::done) return;
   if (status != call_status::result_too_large) return failed(status);
   auto const deadline = call->deadline();
-  if (deadline && member::clock::now() + node.background().expected_wait() > *deadline)
+  if (deadline &&
+      member::clock::now() + node.background().expected_wait(call->connection()) > *deadline)
     return call->finish(status_of(call_status::overloaded));
   respond_later<Response>(node, call, std::move(request), *done, failed);
 }

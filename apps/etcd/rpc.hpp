@@ -66,6 +66,8 @@ class rpc {
   virtual void pause_requests(bool paused) = 0;
   /// The transport closes the call at this time.
   virtual std::optional<std::chrono::steady_clock::time_point> deadline() const = 0;
+  /// Identifies the connection while the call is open.
+  virtual void const* connection() const = 0;
   /// Whether the client sent the metadata `hasleader: true`.
   virtual bool requires_leader() const = 0;
 

@@ -43,6 +43,17 @@ class Flood(TransportTest):
         self.assertEqual({greedy.result(each).status for each in streams}, {OK})
         self.assertEqual(self.written(), 600)
 
+    def test_connections_take_turns_at_large_reads(self) -> None:
+        greedy = self.serve_keys()
+        scan = field(1, field(1, b"k") + field(2, b"l") + b"\x50" + h2.varint(1 << 40))  # min_mod_revision
+        request = framed(field(2, scan) * 128)
+        streams = [greedy.start(TXN, request) for _ in range(600)]
+        self.assertEqual(greedy.call(RANGE, message(b"k0.0")).status, OK)
+        self.assertEqual(self.client().call(TXN, request).status, OK)
+        greedy.socket.sendall(h2.frame(h2.PING, 0, 0, bytes(8)))
+        greedy.until(lambda: greedy.pongs == 1)
+        self.assertLess(sum(greedy.streams[each].ended for each in streams), 400)
+
     def test_writes_that_would_be_late_are_rejected_and_not_executed(self) -> None:
         greedy, timeout = self.serve_keys(), {"grpc-timeout": "3S"}
         streams = [greedy.start(TXN, slow_put(f"w{i}", 128), timeout) for i in range(5000)]
