@@ -41,6 +41,7 @@ nav:
       - sharded-network.md
   - Algorithms:
       - rings.md
+      - typed-rings.md
       - placements.md
       - balance.md
       - bounded-loads.md
@@ -161,6 +162,7 @@ extra:
   reference:
     errors.md: [result, error, errc, call_status, service_error, failure_kind, contract_violation, set_contract_handler]
     rings.md: [hash_ring, basic_hash_ring, numbered_hash_ring, plan, ring_share, spread]
+    typed-rings.md: [typed_ring, hash_members]
     placements.md: [placement, rendezvous, jump, jump_back, anchor, maglev]
     balance.md: [thinned_ring, token_ring, movement, totals]
     bounded-loads.md: [bounded_loads, load_factor, load_place]

@@ -5,6 +5,7 @@
 //     owner        look-ups that are independent, as they come from a hash table of requests
 //     owner_batch  the same in calls of 1024
 //     owner_chain  each waits for the answer of the one before
+//     by_key       hashing included: an index, or the user's node in a typed_ring
 #include <benchmark/benchmark.h>
 
 #include <algorithm>
@@ -20,6 +21,7 @@
 #include "benchmarks/ring_rivals.hpp"
 #include "benchmarks/ring_setup.hpp"
 #include "synod/ring.hpp"
+#include "synod/ring/typed_ring.hpp"
 
 namespace {
 
@@ -124,7 +126,28 @@ void batch(benchmark::State& state) {
   }
 }
 
+struct server {
+  std::string host;
+  std::uint16_t port = 0;
+};
+
+// Whole lookups of an integer key among 100 nodes. `owner` returns something of the owner.
+void by_key(benchmark::State& state, auto const& owner) {
+  std::vector<server> servers(100);
+  for (std::size_t i = 0; i < servers.size(); ++i) servers[i].host = "node-" + std::to_string(i);
+  auto const ring = synod::typed_ring<server, &server::host>::make(servers).value();
+  std::uint64_t key = 0;
+  for (auto _ : state) benchmark::DoNotOptimize(owner(ring, key++));
+}
+
 bool const registered = [] {
+  benchmark::RegisterBenchmark("by_key/owner_index", [](benchmark::State& state) {
+    by_key(state,
+           [](auto const& ring, std::uint64_t key) { return ring.placement().owner_index(key); });
+  });
+  benchmark::RegisterBenchmark("by_key/typed_owner", [](benchmark::State& state) {
+    by_key(state, [](auto const& ring, std::uint64_t key) { return &ring.owner(key); });
+  });
   for (std::int64_t const points : {1'000, 100'000, 1'000'000, 10'000'000}) {
     auto const add = [points](std::string const& name, auto run) {
       benchmark::RegisterBenchmark(name.c_str(), run)->ArgName("points")->Arg(points);

@@ -123,6 +123,7 @@ set(SYNOD_HEADERS
   synod/ring/detail/line_cursor.hpp
   synod/ring/detail/line_edit.hpp
   synod/ring/detail/line_table.hpp
+  synod/ring/detail/mapped_walk.hpp
   synod/ring/detail/negative_log.hpp
   synod/ring/detail/node_changes.hpp
   synod/ring/detail/node_list.hpp
@@ -139,6 +140,7 @@ set(SYNOD_HEADERS
   synod/ring/detail/virtual_nodes.hpp
   synod/ring/detail/zone_map.hpp
   synod/ring/envoy_ring.hpp
+  synod/ring/hash_members.hpp
   synod/ring/hash_ring.hpp
   synod/ring/interval.hpp
   synod/ring/jump.hpp
@@ -162,6 +164,8 @@ set(SYNOD_HEADERS
   synod/ring/static_ring.hpp
   synod/ring/thinned_ring.hpp
   synod/ring/token_ring.hpp
+  synod/ring/typed_plan.hpp
+  synod/ring/typed_ring.hpp
   # quorum
   synod/quorum/analysis.hpp
   synod/quorum/availability.hpp

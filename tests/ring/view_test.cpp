@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "synod/ring.hpp"
+#include "synod/ring/typed_plan.hpp"
 #include "tests/support/catch.hpp"
 
 using synod::as_view;
@@ -38,6 +39,24 @@ static_assert(::ranges::sized_range<replica_view>);
 static_assert(!::ranges::bidirectional_range<replica_view>);
 static_assert(::ranges::view_<plan_view>);
 static_assert(::ranges::forward_range<plan_view>);
+
+struct named_server {
+  std::string name;
+};
+
+TEST_CASE("replicas, nodes and plans of typed rings are views of the user's objects") {
+  using typed = synod::typed_ring<named_server, &named_server::name>;
+  auto const ring = typed::make({{"a"}, {"b"}, {"c"}}).value();
+  auto const is_up = [](named_server const& one) { return one.name != "b"; };
+  auto const up =
+      as_view(ring.replicas("key", 3)) | ::ranges::views::filter(is_up) | ::ranges::to<std::vector>;
+  CHECK(up.size() == 2);
+  CHECK(&*(as_view(ring.nodes()) | std::views::filter(is_up)).begin() == ring.find("a"));
+  auto const source = [](auto const& move) { return &move.from; };
+  auto const moves = as_view(plan(ring, ring.without("b").value()));
+  CHECK(*(moves | ::ranges::views::transform(source)).begin() == ring.find("b"));
+  STATIC_REQUIRE(std::ranges::forward_range<decltype(moves)>);
+}
 
 template <class T>
 concept viewable = requires(T value) { as_view(value); };

@@ -55,6 +55,10 @@ class copy_plan {
       return {{one.first, last_}, name_in(*before_, one.from), name_in(*after_, one.to)};
     }
 
+    /// Indices of the two nodes, each in its own ring; `no_node` for a missing one.
+    std::uint32_t from_index() const noexcept { return ended_.all[at_].from; }
+    std::uint32_t to_index() const noexcept { return ended_.all[at_].to; }
+
     iterator& operator++() noexcept {
       ++at_;
       find_end();

@@ -20,9 +20,15 @@
 
 namespace synod::inline SYNOD_ABI {
 
-template <placement P>
+namespace detail {
+/// A placement, or a `typed_ring`.
+template <class P>
+concept holdable = placement<P> || placement<typename P::placement_type>;
+}  // namespace detail
+
+template <detail::holdable P>
 class ring_holder;
-template <placement P>
+template <detail::holdable P>
 class ring_reader;
 
 namespace detail {
@@ -43,7 +49,7 @@ struct alignas(false_sharing_distance) local_reference {
 
 /// Keeps one ring alive, and with it the names, indices and replica sets that it returns. A pin
 /// stays in its reader's thread; to hand the ring to another thread, copy `*pin`.
-template <placement P>
+template <detail::holdable P>
 class [[nodiscard]] ring_pin {
  public:
   ring_pin(ring_pin const&) = delete;
@@ -73,7 +79,7 @@ class [[nodiscard]] ring_pin {
 /// A lookup sees every change that completed before it, and writes no shared memory. Only the first
 /// one after a change allocates and takes a lock, which guards just a pointer. A reader retains the
 /// ring that it used last, and may outlive the holder.
-template <placement P>
+template <detail::holdable P>
 class ring_reader {
  public:
   ring_reader(ring_reader const& other) : ring_reader(other.source_) {}
@@ -93,12 +99,14 @@ class ring_reader {
   }
 
   /// A copy of the owner's name in the latest ring: a `node_text`, or the node's number. Names over
-  /// 15 bytes allocate; `pin` avoids the copy.
-  auto owner(hashable_key auto const& key) {
+  /// 15 bytes allocate; `pin` avoids the copy. Of a `typed_ring`, a copy of the node.
+  template <class Key>
+    requires requires(Key const& key) { P::hash_of(key); } || hashable_key<Key>
+  auto owner(Key const& key) {
     P const* const ring = latest();
     using name = decltype(ring->owner(key));
     using owned = std::conditional_t<std::same_as<name, std::string_view>, node_text, name>;
-    return owned{ring->owner(key)};
+    return static_cast<owned>(ring->owner(key));
   }
 
  private:
@@ -125,7 +133,7 @@ class ring_reader {
 
 /// The current ring of a program. Thread-safe: writers take turns, and readers never wait for a
 /// ring to be built. A replaced ring is freed by the last reader or pin that uses it.
-template <placement P>
+template <detail::holdable P>
 class ring_holder {
  public:
   ring_holder() : ring_holder(P{}) {}

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "synod/ring/copies.hpp"
+#include "synod/ring/detail/mapped_walk.hpp"
 #include "synod/ring/plan.hpp"
 #include "synod/ring/replicas.hpp"
 
@@ -27,6 +28,8 @@ template <class Before, class After>
 inline constexpr bool is_lazy_walk<ring_plan<Before, After>> = true;
 template <class Before, class After>
 inline constexpr bool is_lazy_walk<copy_plan<Before, After>> = true;
+template <class Walk, class Map>
+inline constexpr bool is_lazy_walk<mapped_walk<Walk, Map>> = true;
 }  // namespace detail
 
 /// A lazy walk as a view of both libraries. It holds the walk, whose copies are cheap (a ring's

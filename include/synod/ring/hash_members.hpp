@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: BSL-1.0
+// Turns a struct or tuple into an integer key, identically on all platforms.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <iterator>
+#include <optional>
+#include <type_traits>
+
+#include "synod/base/abi.hpp"
+#include "synod/hash/policy.hpp"
+#include "synod/hash/xxh3.hpp"
+#include "synod/reflect/members.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+namespace detail {
+
+template <class T>
+inline constexpr bool is_optional_key = false;
+template <class T>
+inline constexpr bool is_optional_key<std::optional<T>> = true;
+
+template <class T>
+constexpr std::uint64_t hash_member(T const& member, std::uint64_t seed) noexcept {
+  if constexpr (hashable_key<T>) {
+    return hash_key<xxh3>(member, seed);
+  } else if constexpr (std::is_enum_v<T>) {
+    return hash_member(static_cast<std::underlying_type_t<T>>(member), seed);
+  } else if constexpr (std::same_as<T, bool> || std::same_as<T, char>) {
+    return hash_key<xxh3>(static_cast<unsigned char>(member), seed);  // char may be signed
+  } else if constexpr (is_optional_key<T>) {
+    return hash_member(member.has_value(), member ? hash_member(*member, seed) : seed);
+  } else if constexpr (!described<T> && requires { std::begin(member); }) {
+    static_assert(
+        !requires { typename T::hasher; },
+        "hash_members: the order of an unordered container differs between platforms");
+    static_assert(!std::same_as<std::iter_value_t<decltype(std::begin(member))>, T>,
+                  "hash_members: convert a path to text");
+    std::uint64_t count = 0;
+    for (auto const& each : member) {
+      seed = hash_member(each, seed);
+      ++count;
+    }
+    return hash_member(count, seed);
+  } else if constexpr (requires { member.time_since_epoch(); } || chrono_time<T>) {
+    static_assert(sizeof(T) == 0,
+                  "hash_members: clock ticks differ between platforms; use an integer");
+  } else if constexpr (described<T> || (has_plain_members<T> && !container_adaptor<T>)) {
+    for_each_member(member, [&](char const*, auto const& each) { seed = hash_member(each, seed); });
+    return seed;
+  } else {
+    static_assert(sizeof(T) == 0,
+                  "hash_members: a key consists of text, bytes, integers and enums, in structs, "
+                  "tuples, optionals and ordered containers");
+  }
+  return seed;
+}
+
+}  // namespace detail
+
+/// An integer key for any placement: `ring.owner(hash_members(key))`. `key` is an aggregate, a
+/// tuple or a class described with Boost.Hana. The result depends on the values and order of the
+/// members, but not on their names, padding or integer widths (docs/typed-rings.md).
+template <class Key>
+constexpr std::uint64_t hash_members(Key const& key) noexcept {
+  return detail::hash_member(key, 0);
+}
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: BSL-1.0
+// A placement of keys on the user's own node objects (docs/typed-rings.md).
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <memory>
+#include <source_location>
+#include <span>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/contract.hpp"
+#include "synod/base/result.hpp"
+#include "synod/ring/detail/mapped_walk.hpp"
+#include "synod/ring/hash_members.hpp"
+#include "synod/ring/hash_ring.hpp"
+#include "synod/ring/placement.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+namespace detail {
+
+template <class Node, auto Projection>
+using projected_type = std::remove_cvref_t<std::invoke_result_t<decltype(Projection), Node const&>>;
+
+template <class Node, auto Projection>
+constexpr bool is_numbered_by() noexcept {
+  using projected = projected_type<Node, Projection>;
+  if constexpr (std::same_as<projected, node_id> || std::same_as<projected, numbered_node>) {
+    return true;
+  } else {
+    static_assert(
+        text_key<projected> || std::convertible_to<projected, ring_node>,
+        "typed_ring: the projection must return text, a node_id, a ring_node or a numbered_node");
+    return false;
+  }
+}
+
+template <class Node, auto Projection>
+using default_placement =
+    std::conditional_t<is_numbered_by<Node, Projection>(), numbered_hash_ring, hash_ring>;
+
+}  // namespace detail
+
+/// Holds the user's nodes beside a `Placement` of their names, and has exactly its owners.
+/// `Projection` is a member pointer or a function that returns a node's name, or its `ring_node` or
+/// `numbered_node` with weight and zone. It is called once, when the node is added.
+///
+/// Immutable and thread-safe. A node is never copied after it was added: it keeps its address in
+/// all copies and successors of the ring, and lives as long as one of them holds it. Errors are
+/// those of `Placement`; building may also throw what allocating, the projection or moving a node
+/// throws.
+template <class Node, auto Projection,
+          placement Placement = detail::default_placement<Node, Projection>>
+class typed_ring {
+ public:
+  using node = Node;
+  using name_type = decltype(Placement::node::name);
+  using placement_type = Placement;
+
+  /// Has no nodes, so looking up an owner is a contract violation.
+  typed_ring() = default;
+
+  /// Moves the nodes out of an rvalue container, and otherwise copies them. `option` is that of
+  /// `Placement::make`.
+  template <class Nodes>
+    requires requires(Nodes& all) { std::begin(all); }
+  static result<typed_ring> make(Nodes&& nodes) {
+    return build(entries_of(std::forward<Nodes>(nodes)));
+  }
+  static result<typed_ring> make(std::initializer_list<Node> nodes) {
+    return build(entries_of(nodes));
+  }
+  template <class Nodes, class P = Placement>
+  static result<typed_ring> make(Nodes&& nodes, typename P::make_option const& option) {
+    return build(entries_of(std::forward<Nodes>(nodes)), option);
+  }
+
+  result<typed_ring> with(Node added) const {
+    entry_ptr const one = std::make_shared<entry const>(std::move(added));
+    return successor(placement_.with(one->view()), {&one, 1});
+  }
+  result<typed_ring> without(name_type name) const {
+    return successor(placement_.without(name), {});
+  }
+  /// Replaces the node of the same name, and applies its weight. Errors: `unknown`; `bad_input` for
+  /// another zone, or for another weight in a placement without weights.
+  result<typed_ring> replaced(Node changed) const {
+    auto fresh = std::make_shared<entry>(std::move(changed));
+    auto const wanted = fresh->view();
+    std::uint32_t const index = placement_.index_of(wanted.name);
+    if (index == no_node) return detail::ring_unknown_node;
+    auto const old = table_.get()[index]->view();
+    if (old.zone != wanted.zone)
+      return error{errc::bad_input, "typed_ring: to change a zone, remove the node and add it", 0};
+    fresh->first =
+        table_.get()[index]->first ? table_.get()[index]->first : table_.get()[index]->described;
+    entry_ptr const one = fresh;
+    if (old.weight == wanted.weight) return successor(result<Placement>{placement_}, {&one, 1});
+    if constexpr (weighted_placement<Placement>) {
+      return successor(placement_.reweighted(wanted.name, wanted.weight), {&one, 1});
+    } else {
+      return error{errc::bad_input, "typed_ring: this placement has no weights", 0};
+    }
+  }
+
+  /// `key` is text, bytes, an integer, or what `hash_members` takes.
+  template <class Key>
+  static constexpr std::uint64_t hash_of(Key const& key) noexcept {
+    if constexpr (hashable_key<Key>) {
+      return hash_key<typename Placement::hasher>(key);
+    } else {
+      return hash_of(hash_members(key));
+    }
+  }
+  Node const& owner(auto const& key,
+                    std::source_location by = std::source_location::current()) const& noexcept {
+    return owner_of(hash_of(key), by);
+  }
+  Node const& owner_of(std::uint64_t hash,
+                       std::source_location by = std::source_location::current()) const& noexcept {
+    std::uint32_t const index = placement_.owner_index_of(hash);
+    SYNOD_EXPECTS_OF(by, index != no_node, "typed_ring: no nodes");
+    return table_.get()[index]->value;
+  }
+  /// A lazy range of `Node const&`, the owner first, with `size()` and `shortfall()`.
+  auto replicas(auto const& key, std::size_t count, spread how = spread::nodes) const& noexcept {
+    return detail::mapped_walk{placement_.replicas_of(hash_of(key), count, how),
+                               at_index{table_.get()}};
+  }
+  /// A range of `Node const&`, in the order of `placement().nodes()`.
+  auto nodes() const& noexcept {
+    return detail::mapped_walk{std::span<entry_ptr const>{table_.get(), size()}, at_entry{}};
+  }
+  /// The results of a temporary ring would dangle.
+  void owner(auto const& key) const&& = delete;
+  void owner_of(std::uint64_t hash) const&& = delete;
+  void replicas(auto const& key, std::size_t count, spread how = spread::nodes) const&& = delete;
+  void nodes() const&& = delete;
+
+  /// Null if no node has this name.
+  Node const* find(name_type name) const noexcept {
+    std::uint32_t const index = placement_.index_of(name);
+    return index == no_node ? nullptr : &table_.get()[index]->value;
+  }
+  /// For the indices that `placement()` returns, as from a batched lookup.
+  Node const& operator[](std::size_t index) const noexcept {
+    SYNOD_EXPECTS(index < size(), "typed_ring: no node has this index");
+    return table_.get()[index]->value;
+  }
+  std::size_t size() const noexcept { return table_ ? placement_.size() : 0; }
+  bool empty() const noexcept { return size() == 0; }
+  Placement const& placement() const noexcept { return placement_; }
+
+ private:
+  using node_view = basic_ring_node<name_type>;
+  using description =
+      std::conditional_t<std::same_as<name_type, node_id>, numbered_node, ring_node>;
+
+  struct entry {
+    explicit entry(Node given)
+        : value(std::move(given)),
+          described(std::make_shared<description const>(describe(value))) {}
+    node_view view() const noexcept { return *described; }
+
+    Node value;
+    std::shared_ptr<description const> described;
+    // Of the first node that this one replaces: a `static_ring` still refers to its texts.
+    std::shared_ptr<description const> first;
+  };
+  using entry_ptr = std::shared_ptr<entry const>;
+
+  struct at_index {
+    entry_ptr const* table = nullptr;
+    Node const& operator()(auto const& at) const noexcept { return table[at.index()]->value; }
+  };
+  struct at_entry {
+    Node const& operator()(auto const& at) const noexcept { return (*at)->value; }
+  };
+
+  static description describe(Node const& one) {
+    using projected = detail::projected_type<Node, Projection>;
+    if constexpr (text_key<projected> || std::same_as<projected, node_id>) {
+      return {std::invoke(Projection, one)};
+    } else {
+      return std::invoke(Projection, one);
+    }
+  }
+  template <class Nodes>
+  static std::vector<entry_ptr> entries_of(Nodes&& nodes) {
+    constexpr bool owns = !std::is_reference_v<Nodes> && requires { nodes.get_allocator(); };
+    std::vector<entry_ptr> all;
+    for (auto&& each : nodes) {
+      using passed =
+          std::conditional_t<owns, std::remove_reference_t<decltype(each)>&&, decltype(each)>;
+      all.push_back(std::make_shared<entry const>(static_cast<passed>(each)));
+    }
+    return all;
+  }
+  static result<typed_ring> build(std::vector<entry_ptr> const& all, auto const&... option) {
+    std::vector<node_view> views;
+    views.reserve(all.size());
+    for (entry_ptr const& each : all) views.push_back(each->view());
+    return typed_ring{}.successor(Placement::make(std::span<node_view const>{views}, option...),
+                                  all);
+  }
+  result<typed_ring> successor(result<Placement>&& placed, std::span<entry_ptr const> added) const {
+    if (!placed) return placed.error();
+    typed_ring next;
+    next.placement_ = std::move(placed).value();
+    next.table_.reset(new entry_ptr[next.placement_.size()]);
+    for (std::span<entry_ptr const> const some :
+         {std::span<entry_ptr const>{table_.get(), size()}, added}) {
+      for (entry_ptr const& each : some) {
+        std::uint32_t const index = next.placement_.index_of(each->view().name);
+        if (index != no_node) next.table_.get()[index] = each;
+      }
+    }
+    return next;
+  }
+
+  Placement placement_;
+  std::shared_ptr<entry_ptr[]> table_;  // by the placement's indices
+};
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"
