@@ -166,7 +166,7 @@ extra:
     placements.md: [placement, rendezvous, jump, jump_back, anchor, maglev]
     balance.md: [thinned_ring, token_ring, movement, totals]
     bounded-loads.md: [bounded_loads, load_factor, load_place]
-    ring-layouts.md: [ketama_ring, envoy_ring, envoy_maglev, static_ring]
+    ring-layouts.md: [ketama_ring, twemproxy_ring, nginx_ring, envoy_ring, envoy_maglev, static_ring]
     load-balancing.md: [load_balancer, hash_balancer, balancer, balancing_policy, call_permit, least_request, peak_ewma, aperture]
     quorums.md: [quorum_system, majority, tally, plurality, commit_index, membership, find_load]
     quorum-expressions.md: [quorum_node, choose, quorum_expression, must_intersect, intersects]

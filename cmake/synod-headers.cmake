@@ -116,6 +116,7 @@ set(SYNOD_HEADERS
   synod/ring/copies.hpp
   synod/ring/detail/anchor_table.hpp
   synod/ring/detail/bucket_cursor.hpp
+  synod/ring/detail/crc32_hash.hpp
   synod/ring/detail/flat_points.hpp
   synod/ring/detail/ieee_double.hpp
   synod/ring/detail/line.hpp
@@ -150,6 +151,7 @@ set(SYNOD_HEADERS
   synod/ring/load_factor.hpp
   synod/ring/maglev.hpp
   synod/ring/movement.hpp
+  synod/ring/nginx_ring.hpp
   synod/ring/node.hpp
   synod/ring/node_text.hpp
   synod/ring/normal_weights.hpp
@@ -164,6 +166,7 @@ set(SYNOD_HEADERS
   synod/ring/static_ring.hpp
   synod/ring/thinned_ring.hpp
   synod/ring/token_ring.hpp
+  synod/ring/twemproxy_ring.hpp
   synod/ring/typed_plan.hpp
   synod/ring/typed_ring.hpp
   # quorum

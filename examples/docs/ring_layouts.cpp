@@ -7,8 +7,10 @@
 #include "synod/ring/envoy_ring.hpp"
 #include "synod/ring/ketama.hpp"
 #include "synod/ring/maglev.hpp"
+#include "synod/ring/nginx_ring.hpp"
 #include "synod/ring/plan.hpp"
 #include "synod/ring/static_ring.hpp"
+#include "synod/ring/twemproxy_ring.hpp"
 
 // begin static
 // In read-only data; what is wrong with the nodes does not compile.
@@ -55,6 +57,12 @@ int main() {
   }
   std::cout << 100 * between_old.fraction() << " % of all keys move though they need not\n";
   // end change
+
+  // begin proxies
+  auto const pool = synod::twemproxy_ring<>::make({{"redis-1"}, {"redis-2", 2}}).value();
+  auto const upstream = synod::nginx_ring::make({{"10.0.2.1:8080"}, {"10.0.2.2", 2}}).value();
+  std::cout << pool.owner("user:42") << ' ' << upstream.owner("/index.html") << '\n';
+  // end proxies
 
   // begin envoy
   auto const hosts =
