@@ -168,7 +168,7 @@ extra:
     bounded-loads.md: [bounded_loads, load_factor, load_place]
     ring-layouts.md: [ketama_ring, twemproxy_ring, nginx_ring, envoy_ring, envoy_maglev, static_ring]
     load-balancing.md: [load_balancer, hash_balancer, balancer, balancing_policy, call_permit, least_request, peak_ewma, aperture]
-    quorums.md: [quorum_system, majority, tally, plurality, commit_index, membership, find_load]
+    quorums.md: [quorum_system, majority, tally, typed_tally, plurality, commit_index, membership, find_load]
     quorum-expressions.md: [quorum_node, choose, quorum_expression, must_intersect, intersects]
     resilience.md: [resilient, circuit_breaker, retry_policy, retry_budget, hedging_policy, call_permit, adapters::async_call]
     machines.md: [state_machine, machine::sessions, machine::session_client, machine::kv, machine::counter]

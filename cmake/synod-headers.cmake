@@ -215,6 +215,7 @@ set(SYNOD_HEADERS
   synod/quorum/threshold.hpp
   synod/quorum/truth_table.hpp
   synod/quorum/two_quorums.hpp
+  synod/quorum/typed_tally.hpp
   synod/quorum/voter_set.hpp
   synod/quorum/weighted.hpp
   synod/quorum/witness.hpp

@@ -2,6 +2,7 @@
 #include <array>
 #include <cstdint>
 #include <iostream>
+#include <string>
 #include <vector>
 
 #include "synod/quorum.hpp"
@@ -18,6 +19,7 @@
 #include "synod/quorum/must_intersect.hpp"
 #include "synod/quorum/plurality.hpp"
 #include "synod/quorum/quorum_expression.hpp"
+#include "synod/quorum/typed_tally.hpp"
 #include "synod/quorum/weighted.hpp"
 #include "synod/quorum/witness.hpp"
 
@@ -168,6 +170,15 @@ int main() {
   if (votes.now() != synod::verdict::pending) return 1;
   if (votes.vote(4, true) != synod::verdict::won) return 1;
   // end tally
+
+  // begin typed
+  std::vector<std::string> const sites{"oslo", "lima", "pune"};
+  auto ballot = synod::typed_tally<std::string>::make(sites).value();  // a majority
+  if (ballot.vote("rome", true)) return 1;                             // an error: not a member
+  if (ballot.vote("oslo", true).value() != synod::verdict::pending) return 1;
+  if (ballot.vote("pune", true).value() != synod::verdict::won) return 1;
+  ballot.reset();
+  // end typed
 
   // begin print
   std::cout << votes << '\n';           // won: 3 yes, 0 no of 5

@@ -14,8 +14,8 @@
 namespace synod::inline SYNOD_ABI {
 
 /// A tally that knows its members' names: member i of the list it was made with is slot i. Holds
-/// up to `Capacity` names in place (8 bytes each); finding a name is linear in the members.
-template <class System, std::size_t Capacity = voter_set::max_slots>
+/// up to `Capacity` names in place; finding a name is linear in the members.
+template <class System, std::size_t Capacity = voter_set::max_slots, class Voter = node_id>
   requires quorum_system<System, voter_set_for<Capacity>>
 class named_tally {
  public:
@@ -26,9 +26,12 @@ class named_tally {
   /// Errors: `too_large` (more members than Capacity; place: how many), `bad_option` (their number
   /// is not the system's; place: how many), `duplicate` (place: the second of two equal names).
   static constexpr result<named_tally> make(System const& system,
-                                            std::span<node_id const> members) noexcept {
+                                            std::span<Voter const> members) noexcept {
     if (members.size() > Capacity) {
-      return error{errc::too_large, "named_tally: more members than the capacity", members.size()};
+      return error{errc::too_large,
+                   "named_tally: more members than the capacity; raise Capacity, or use "
+                   "typed_tally<Voter, std::dynamic_extent>",
+                   members.size()};
     }
     if (members.size() != system.size()) {
       return error{errc::bad_option, "named_tally: the system has another number of members",
@@ -44,31 +47,42 @@ class named_tally {
     }
     return made;
   }
+  /// Of a majority of these members.
+  static constexpr result<named_tally> make(std::span<Voter const> members) noexcept
+    requires std::same_as<System, majority>
+  {
+    result<majority> const system = majority::make(members.size());
+    return system ? make(*system, members) : system.error();
+  }
 
   /// Records the vote of the node with this name and judges. Errors: `unknown` (no member has it;
-  /// place: the name), and nothing has changed: what a stranger sent, or a name misspelt.
-  constexpr result<verdict> vote(node_id voter, bool yes) noexcept {
+  /// place: its `node_id`), and nothing has changed: what a stranger sent, or a name misspelt.
+  constexpr result<verdict> vote(Voter const& voter, bool yes) noexcept {
     std::size_t const slot = slot_of(voter, votes_.system().size());
     if (slot == votes_.system().size()) {
-      return error{errc::unknown, "named_tally: the voter is not a member", voter.value};
+      error stranger{errc::unknown, "named_tally: the voter is not a member", 0};
+      if constexpr (std::same_as<Voter, node_id>) stranger.place = voter.value;
+      return stranger;
     }
     return votes_.vote(slot, yes);
   }
   constexpr verdict now() const noexcept { return votes_.now(); }
+  /// Forgets all votes, for the next ballot.
+  constexpr void reset() noexcept { votes_ = votes{votes_.system()}; }
   constexpr votes const& by_slot() const noexcept { return votes_; }
 
   friend constexpr bool operator==(named_tally const&, named_tally const&) = default;
 
  private:
   // The slot of the name among the first `among`; `among` itself where it is a stranger's.
-  constexpr std::size_t slot_of(node_id name, std::size_t among) const noexcept {
+  constexpr std::size_t slot_of(Voter const& name, std::size_t among) const noexcept {
     std::size_t slot = 0;
     while (slot < among && names_[slot] != name) ++slot;
     return slot;
   }
 
   votes votes_;
-  std::array<node_id, Capacity> names_{};
+  std::array<Voter, Capacity> names_{};
 };
 
 /// Compares what `named_tally::vote` returns with a verdict. An error equals no verdict.
