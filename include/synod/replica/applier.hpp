@@ -318,12 +318,14 @@ class applier {
       size = machine_.apply(i, command, response_);
       if constexpr (may_halt<Machine>) halt = machine_.halted();
       if (halt.code != errc::ok) return false;
-      if (budget != nullptr) {
-        std::size_t const kind = detail::call_kind(machine_, command);
-        duration const took = budget->end_step(command);
-        budget->costs().add(kind, took, budget->last_step_end());
-        pending_.on_applied(kind);
-        bytes += framed_bytes(command.size());
+      if constexpr (detail::has_budget<Observer>) {  // otherwise this lambda is not inlined
+        if (budget != nullptr) {
+          std::size_t const kind = detail::call_kind(machine_, command);
+          duration const took = budget->end_step(command);
+          budget->costs().add(kind, took, budget->last_step_end());
+          pending_.on_applied(kind);
+          bytes += framed_bytes(command.size());
+        }
       }
       notify_applied(i, command, observer);
       i = next(i);
