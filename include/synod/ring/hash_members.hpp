@@ -8,22 +8,17 @@
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
-#include <optional>
 #include <type_traits>
 
 #include "synod/base/abi.hpp"
 #include "synod/hash/policy.hpp"
 #include "synod/hash/xxh3.hpp"
 #include "synod/reflect/members.hpp"
+#include "synod/reflect/shape.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
 namespace detail {
-
-template <class T>
-inline constexpr bool is_optional_key = false;
-template <class T>
-inline constexpr bool is_optional_key<std::optional<T>> = true;
 
 template <class T>
 constexpr std::uint64_t hash_member(T const& member, std::uint64_t seed) noexcept {
@@ -33,7 +28,7 @@ constexpr std::uint64_t hash_member(T const& member, std::uint64_t seed) noexcep
     return hash_member(static_cast<std::underlying_type_t<T>>(member), seed);
   } else if constexpr (std::same_as<T, bool> || std::same_as<T, char>) {
     return hash_key<xxh3>(static_cast<unsigned char>(member), seed);  // char may be signed
-  } else if constexpr (is_optional_key<T>) {
+  } else if constexpr (is_optional<T>) {
     return hash_member(member.has_value(), member ? hash_member(*member, seed) : seed);
   } else if constexpr (!described<T> && requires { std::begin(member); }) {
     static_assert(
@@ -52,7 +47,6 @@ constexpr std::uint64_t hash_member(T const& member, std::uint64_t seed) noexcep
                   "hash_members: clock ticks differ between platforms; use an integer");
   } else if constexpr (described<T> || (has_plain_members<T> && !container_adaptor<T>)) {
     for_each_member(member, [&](char const*, auto const& each) { seed = hash_member(each, seed); });
-    return seed;
   } else {
     static_assert(sizeof(T) == 0,
                   "hash_members: a key consists of text, bytes, integers and enums, in structs, "
