@@ -95,19 +95,16 @@ class typed_ring {
   /// Replaces the node of the same name, and applies its weight. Errors: `unknown`; `bad_input` for
   /// another zone, or for another weight in a placement without weights.
   result<typed_ring> replaced(Node changed) const {
-    auto fresh = std::make_shared<entry>(std::move(changed));
-    auto const wanted = fresh->view();
+    description const wanted = describe(changed);
     std::uint32_t const index = placement_.index_of(wanted.name);
     if (index == no_node) return detail::ring_unknown_node;
-    auto const old = table_.get()[index]->view();
+    node_view const old = placement_.nodes()[index];
     if (old.zone != wanted.zone)
       return error{errc::bad_input, "typed_ring: to change a zone, remove the node and add it", 0};
-    fresh->first =
-        table_.get()[index]->first ? table_.get()[index]->first : table_.get()[index]->described;
-    entry_ptr const one = fresh;
+    entry_ptr const one = std::make_shared<entry const>(std::move(changed), *table_.get()[index]);
     if (old.weight == wanted.weight) return successor(result<Placement>{placement_}, {&one, 1});
     if constexpr (weighted_placement<Placement>) {
-      return successor(placement_.reweighted(wanted.name, wanted.weight), {&one, 1});
+      return successor(placement_.reweighted(old.name, wanted.weight), {&one, 1});
     } else {
       return error{errc::bad_input, "typed_ring: this placement has no weights", 0};
     }
@@ -170,12 +167,13 @@ class typed_ring {
     explicit entry(Node given)
         : value(std::move(given)),
           described(std::make_shared<description const>(describe(value))) {}
+    entry(Node given, entry const& replaced)
+        : value(std::move(given)), described(replaced.described) {}
     node_view view() const noexcept { return *described; }
 
     Node value;
+    // As the name was first added: a `static_ring` refers to these texts.
     std::shared_ptr<description const> described;
-    // Of the first node that this one replaces: a `static_ring` still refers to its texts.
-    std::shared_ptr<description const> first;
   };
   using entry_ptr = std::shared_ptr<entry const>;
 
