@@ -74,6 +74,7 @@ class radix_layout {
     }
   }
 
+  template <int = 0>  // so that only programs that build a ring compile the sort
   void sort_segment(std::size_t s) noexcept {
     std::size_t const first_bucket = s << point_store::segment_bits;
     auto const buckets =
@@ -99,7 +100,7 @@ class radix_layout {
   }
 
   // Writes a bucket's points in order. They come in order of their slots.
-  void sort_bucket(ring_point* from, std::uint32_t count, std::uint32_t at) noexcept {
+  void sort_bucket(auto* from, std::uint32_t count, std::uint32_t at) noexcept {
     std::uint64_t* const points = store_.points() + at;
     std::uint32_t* const slots = store_.slots() + at;
     std::uint32_t place[few];
