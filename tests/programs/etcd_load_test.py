@@ -14,6 +14,7 @@ from etcd_transport_test import OK, TransportTest
 TOO_MANY = (8, "etcdserver: too many requests")
 TIMED_OUT = (14, "etcdserver: request timed out")
 DEADLINE = (4, "context deadline exceeded")
+CANCEL = 8  # of RST_STREAM
 
 
 def slow_put(key: str, compares: int) -> bytes:
@@ -57,8 +58,10 @@ class Flood(TransportTest):
     def test_writes_that_would_be_late_are_rejected_and_not_executed(self) -> None:
         greedy, timeout = self.serve_keys(), {"grpc-timeout": "3S"}
         streams = [greedy.start(TXN, slow_put(f"w{i}", 128), timeout) for i in range(5000)]
-        counts = collections.Counter(greedy.result(each).status for each in streams)
-        self.assertLessEqual(set(counts), {OK, TOO_MANY, DEADLINE, TIMED_OUT})
+        # A response that is still queued at its deadline is reset instead.
+        results = [greedy.result(each) for each in streams]
+        counts = collections.Counter(each.status if each.fields.keys() >= {"grpc-status"} else each.reset for each in results)
+        self.assertLessEqual(set(counts), {OK, TOO_MANY, DEADLINE, TIMED_OUT, CANCEL})
         self.assertGreater(counts[TOO_MANY], len(streams) / 2)
         self.assertGreaterEqual(self.written(), counts[OK])
         self.assertLessEqual(self.written(), len(streams) - counts[TOO_MANY])
