@@ -146,7 +146,7 @@ TEST_CASE("a flood of commands and a flood of queries both get served",
   one.world.pass(seconds(3));
   CHECK(one.violation() == "");
   CHECK(writes.done() > 180);
-  CHECK(reads.done() > 180);
+  CHECK(reads.done() > 200);
 }
 
 TEST_CASE("busy shards share a node", "[first_groups_take_the_budget][each_group_fills_a_window]") {
