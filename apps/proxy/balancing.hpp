@@ -43,7 +43,7 @@ class balancing_by {
     return std::visit([&](auto& pool) { return permit{pool.pick(now, random, tried)}; }, pool_);
   }
   void uneject(std::uint32_t backend, synod::instant now) {
-    std::visit([&](auto& pool) { pool.uneject(backend, now); }, pool_);
+    std::visit([&](auto& pool) { (void)pool.uneject(backend, now); }, pool_);
   }
   bool is_ejected(std::uint32_t backend) const {
     return std::visit([&](auto const& pool) { return pool.state_of(backend).ejected; }, pool_);

@@ -61,8 +61,8 @@ int main() {
   addresses.resize(pool.capacity());
   addresses[added] = "10.0.0.4:80";
 
-  pool.remove(0);  // whatever it still has to answer
-  pool.set_health(1, synod::backend_health::unhealthy, now());
+  if (pool.remove(0).code != synod::errc::ok) return 1;  // whatever it still has to answer
+  if (pool.set_health(1, synod::backend_health::unhealthy, now()).code != synod::errc::ok) return 1;
   // end changes
   if (added != 3 || pool.size() != 3) return 1;
 
@@ -79,7 +79,7 @@ int main() {
   auto near = synod::load_balancer<synod::peak_ewma>::make(
                   {{.zone = 0}, {.zone = 0}, {.zone = 1}, {.zone = 1}})
                   .value();
-  near.set_health(0, synod::backend_health::unhealthy, now());
+  if (near.set_health(0, synod::backend_health::unhealthy, now()).code != synod::errc::ok) return 1;
   std::cout << near.load_of_zone(1, now()).percent << " % go to the next zone\n";  // 30
   // end zones
 

@@ -82,7 +82,7 @@ TEST_CASE("requests of a backend that left do not count for its successor",
   synod::splitmix64 random{1};
   call_list calls;
   for (int i = 0; i < 6; ++i) calls.push_back(pool.pick({}, random));
-  CHECK(pool.remove(0).code == errc::ok);
+  CHECK(pool.remove(0).code == synod::errc::ok);
   CHECK(pool.remove(0).code == errc::unknown);
   CHECK(pool.add({}, {}).value() == 0);
   CHECK(pool.state_of(0).active == 0);
@@ -99,7 +99,7 @@ TEST_CASE("permits outlive their load balancer", "[balance]") {
     auto pool = balancer_of<round_robin>(equal_backends(3));
     synod::splitmix64 random{1};
     for (int i = 0; i < 10; ++i) calls.push_back(pool.pick({}, random));
-    pool.remove(1);
+    REQUIRE(pool.remove(1).code == synod::errc::ok);
     auto moved = std::move(pool);
     CHECK(picked(pool, instant{}, random) ==
           no_backend);  // NOLINT: stated answers of what was moved from
@@ -129,7 +129,7 @@ TEMPLATE_TEST_CASE("thousands leave at once, others come, and nobody is picked w
     for (std::uint32_t i = 0; i < many; ++i) {
       if (draw.below(3) != 0) continue;
       if (there[i]) {
-        REQUIRE(pool.remove(i).code == errc::ok);
+        REQUIRE(pool.remove(i).code == synod::errc::ok);
         there[i] = false;
       } else if (round < 10) {
         std::uint32_t const added = pool.add({2.0, i % 2}, now).value();
@@ -145,7 +145,7 @@ TEMPLATE_TEST_CASE("thousands leave at once, others come, and nobody is picked w
     }
   }
   for (std::uint32_t i = 0; i < many; ++i) {
-    if (there[i]) pool.remove(i);
+    if (there[i]) REQUIRE(pool.remove(i).code == synod::errc::ok);
   }
   CHECK(picked(pool, now, random) == no_backend);
   CHECK(pool.size() == 0);
@@ -159,7 +159,8 @@ TEMPLATE_TEST_CASE("no policy picks the unhealthy but in a panic, and none the d
   int in_panic = 0;
   for (int i = 0; i < 500; ++i) {
     auto const changed = static_cast<std::uint32_t>(random.below(5));
-    pool.set_health(changed, static_cast<backend_health>(random.below(3)), {});
+    REQUIRE(pool.set_health(changed, static_cast<backend_health>(random.below(3)), {}).code ==
+            synod::errc::ok);
     std::vector<backend_health> all;
     for (std::uint32_t n = 0; n < 5; ++n) all.push_back(pool.state_of(n).health);
     auto const count = [&](backend_health of) { return std::count(all.begin(), all.end(), of); };
@@ -177,10 +178,10 @@ TEST_CASE("without backends there is an answer", "[balance]") {
   auto none = load_balancer<peak_ewma>::make({}).value();
   CHECK(picks(none, 2) == "--");
   CHECK(none.add({}, {}).error().code == errc::exhausted);
-  CHECK(none.reserve(1).code == errc::ok);
+  CHECK(none.reserve(1).code == synod::errc::ok);
   CHECK(none.add({}, {}).value() == 0);
   CHECK(picks(none, 2) == "aa");
-  CHECK(none.remove(0).code == errc::ok);
+  CHECK(none.remove(0).code == synod::errc::ok);
   CHECK(picks(none, 1) == "-");
   CHECK(none.remove(7).code == errc::unknown);
   CHECK(none.remove(7).place == 7);
@@ -219,37 +220,40 @@ TEST_CASE("options that make no sense are refused", "[balance]") {
 TEST_CASE("the unhealthy get nothing until there are too few others",
           "[balance][lb_panic_at_threshold]") {
   auto pool = balancer_of<round_robin>(equal_backends(4));
-  pool.set_health(1, backend_health::unhealthy, {});
+  REQUIRE(pool.set_health(1, backend_health::unhealthy, {}).code == synod::errc::ok);
   CHECK(picks(pool, 6) == "acdacd");
-  pool.set_health(2, backend_health::unhealthy, {});
+  REQUIRE(pool.set_health(2, backend_health::unhealthy, {}).code == synod::errc::ok);
   CHECK(picks(pool, 4) == "adad");  // 50 % is not below 50 %
   CHECK_FALSE(pool.load_of_zone(0, {}).panic);
-  pool.set_health(3, backend_health::unhealthy, {});
+  REQUIRE(pool.set_health(3, backend_health::unhealthy, {}).code == synod::errc::ok);
   CHECK(picks(pool, 4) == "abcd");
   CHECK(pool.load_of_zone(0, {}).panic);
-  pool.set_health(0, backend_health::unhealthy, {});
+  REQUIRE(pool.set_health(0, backend_health::unhealthy, {}).code == synod::errc::ok);
   CHECK(picks(pool, 4) == "abcd");
 
   auto calm = balancer_of<round_robin>(equal_backends(2), {}, {.zones = {.panic_percent = 0}});
-  calm.set_health(0, backend_health::unhealthy, {});
+  REQUIRE(calm.set_health(0, backend_health::unhealthy, {}).code == synod::errc::ok);
   CHECK(picks(calm, 2) == "bb");
-  calm.set_health(1, backend_health::unhealthy, {});
+  REQUIRE(calm.set_health(1, backend_health::unhealthy, {}).code == synod::errc::ok);
   CHECK(picks(calm, 2) == "--");
 }
 
 TEST_CASE("without a panic, the last healthy one of a thousand is picked", "[balance]") {
   auto pool = balancer_of<round_robin>(equal_backends(1000), {}, {.zones = {.panic_percent = 0}});
-  for (std::uint32_t i = 1; i < 1000; ++i) pool.set_health(i, backend_health::unhealthy, {});
+  for (std::uint32_t i = 1; i < 1000; ++i)
+    REQUIRE(pool.set_health(i, backend_health::unhealthy, {}).code == synod::errc::ok);
   CHECK(picks(pool, 3) == "aaa");
 }
 
 TEST_CASE("the drained get nothing, in a panic neither", "[balance][lb_panic_wakes_drained]") {
   auto pool = balancer_of<round_robin>(equal_backends(4));
-  pool.set_health(0, backend_health::drained, {});
+  REQUIRE(pool.set_health(0, backend_health::drained, {}).code == synod::errc::ok);
   CHECK(picks(pool, 3) == "bcd");  // they do not count as sick: no panic
-  for (std::uint32_t i = 1; i < 4; ++i) pool.set_health(i, backend_health::unhealthy, {});
+  for (std::uint32_t i = 1; i < 4; ++i)
+    REQUIRE(pool.set_health(i, backend_health::unhealthy, {}).code == synod::errc::ok);
   CHECK(picks(pool, 3) == "bcd");
-  for (std::uint32_t i = 1; i < 4; ++i) pool.set_health(i, backend_health::drained, {});
+  for (std::uint32_t i = 1; i < 4; ++i)
+    REQUIRE(pool.set_health(i, backend_health::drained, {}).code == synod::errc::ok);
   CHECK(picks(pool, 1) == "-");
 }
 
@@ -277,7 +281,7 @@ TEST_CASE("load overflows to the next zone as in Envoy", "[balance][lb_panic_des
 TEST_CASE("each zone has its own order, and gets its part", "[balance]") {
   auto pool = balancer_of<round_robin>({{1, 0}, {1, 2}, {1, 0}, {1, 2}});
   CHECK(picks(pool, 4) == "acac");
-  pool.set_health(0, backend_health::unhealthy, {});
+  REQUIRE(pool.set_health(0, backend_health::unhealthy, {}).code == synod::errc::ok);
   CHECK(pool.load_of_zone(0, {}).percent == 70);
   CHECK(pool.load_of_zone(2, {}).percent == 30);
   auto const all = counts(pool, 4, 10'000);
@@ -291,8 +295,8 @@ TEMPLATE_TEST_CASE("a retry goes to a backend that was not tried, the nearest fi
                    earliest_deadline) {
   auto pool =
       balancer_of<TestType>({{.weight = 1000}, {}, {.zone = 2}, {.zone = 1}, {.zone = 1}, {}});
-  pool.set_health(4, backend_health::unhealthy, {});
-  pool.set_health(5, backend_health::drained, {});
+  REQUIRE(pool.set_health(4, backend_health::unhealthy, {}).code == synod::errc::ok);
+  REQUIRE(pool.set_health(5, backend_health::drained, {}).code == synod::errc::ok);
   synod::splitmix64 random{1};
   std::vector<typename load_balancer<TestType>::permit> calls;  // so that 0 looks ever better
   std::vector<std::uint32_t> tried{0};
@@ -305,7 +309,7 @@ TEMPLATE_TEST_CASE("a retry goes to a backend that was not tried, the nearest fi
   }
   CHECK(pool.state_of(0).active == 0);
   CHECK(picked(pool, instant{}, random, tried) <= 1);  // all were tried: as if none were
-  for (std::uint32_t i = 0; i < 6; ++i) pool.remove(i);
+  for (std::uint32_t i = 0; i < 6; ++i) REQUIRE(pool.remove(i).code == synod::errc::ok);
   CHECK(picked(pool, instant{}, random, tried) == no_backend);
 }
 
@@ -328,11 +332,12 @@ TEST_CASE("a backend that turns healthy starts slowly again", "[balance][lb_slow
   // Those that are there from the start are not new, also where the clock begins at 0.
   CHECK(counts(pool, 2, 1000) == std::vector<int>{500, 500});
   instant now{seconds(1000).ns};
-  pool.set_health(0, backend_health::unhealthy, now);
+  REQUIRE(pool.set_health(0, backend_health::unhealthy, now).code == synod::errc::ok);
   now = now + seconds(1000);
-  pool.set_health(0, backend_health::healthy, now);
+  REQUIRE(pool.set_health(0, backend_health::healthy, now).code == synod::errc::ok);
   now = now + seconds(25);
-  pool.set_health(0, backend_health::healthy, now);  // told again: nothing new
+  REQUIRE(pool.set_health(0, backend_health::healthy, now).code ==
+          synod::errc::ok);  // told again: nothing new
   auto const all = counts(pool, 2, 1000, now);
   CHECK(std::abs(all[0] - 200) <= 2);  // 0.25 : 1
   CHECK(counts(pool, 2, 1000, now + seconds(75)) == std::vector<int>{500, 500});
@@ -364,7 +369,7 @@ TEST_CASE("load balancers print themselves", "[balance]") {
   auto pool = balancer_of<round_robin>(equal_backends(3));
   synod::splitmix64 random{1};
   auto const call = pool.pick({}, random);
-  pool.set_health(2, backend_health::unhealthy, {});
+  REQUIRE(pool.set_health(2, backend_health::unhealthy, {}).code == synod::errc::ok);
   CHECK(synod::to_text(pool) == "3 backends, 2 of them healthy, 1 requests");
   CHECK(synod::to_text(pool.state_of(0)) == "healthy, 1 requests");
   CHECK(synod::to_text(pool.state_of(3)) == "not there");

@@ -141,9 +141,10 @@ TEST_CASE("ejection and health are two things", "[balance]") {
   three.fails[1] = true;
   three.shares_in(1);
   CHECK(synod::to_text(three.pool.state_of(1)) == "ejected, 0 requests");
-  three.pool.set_health(1, synod::backend_health::healthy, {});  // a health check knows no better
+  REQUIRE(three.pool.set_health(1, synod::backend_health::healthy, {}).code ==
+          synod::errc::ok);  // a health check knows no better
   CHECK(three.shares_in(10)[1] == 0);
-  three.pool.remove(1);
+  REQUIRE(three.pool.remove(1).code == synod::errc::ok);
   REQUIRE(three.pool.add({}, {}).value() == 1);  // another one of that number
   three.fails[1] = false;
   CHECK(three.shares_in(25)[1] > 30);
@@ -151,7 +152,7 @@ TEST_CASE("ejection and health are two things", "[balance]") {
 
 TEST_CASE("a backend does not inherit the ejection of one that had its number", "[balance]") {
   auto pool = with_first_ejected();
-  pool.remove(0);
+  REQUIRE(pool.remove(0).code == synod::errc::ok);
   REQUIRE(pool.add({}, {2}).value() == 0);
   CHECK(counts(pool, 3, 30, instant{} + seconds(10))[0] == 10);  // after a sweep
 }
@@ -167,14 +168,14 @@ TEST_CASE("a backend whose ejection ends begins its slow start", "[balance]") {
   auto pool = with_first_ejected();
   instant const back = instant{} + seconds(40);
   SECTION("in time") { picks(pool, 1, back); }
-  SECTION("when it is told to") { pool.uneject(0, back); }
+  SECTION("when it is told to") { REQUIRE(pool.uneject(0, back).code == synod::errc::ok); }
   CHECK(pool.state_of(0).healthy_since == back);
 }
 
 TEST_CASE("no retry goes to an ejected backend that is drained or unhealthy, too", "[balance]") {
   auto pool = with_first_ejected();
-  pool.set_health(0, GENERATE(synod::backend_health::drained, synod::backend_health::unhealthy),
-                  {2});
+  auto const health = GENERATE(synod::backend_health::drained, synod::backend_health::unhealthy);
+  REQUIRE(pool.set_health(0, health, {2}).code == synod::errc::ok);
   synod::splitmix64 random{1};
   std::vector<std::uint32_t> const others{1, 2};
   CHECK(picked(pool, instant{3}, random, others) != 0);

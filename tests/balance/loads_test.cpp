@@ -83,14 +83,15 @@ TEST_CASE("weighted random picks are in proportion", "[balance]") {
   all.erase(all.begin() + 5);
   CHECK(chi_squared(all, {5, 1, 0.25, 3, 3, 7.75}) < 20.5);  // p = 0.001, 5 degrees of freedom
 
-  pool.set_weight(0, 100);
+  REQUIRE(pool.set_weight(0, 100).code == synod::errc::ok);
   all = counts(pool, 7, 115'000);
   CHECK(std::abs(all[0] - 100'000) < 500);
 }
 
 TEST_CASE("weighted random is in proportion within each zone", "[balance]") {
   auto pool = balancer_of<weighted_random>({{1}, {2}, {4}, {1, 1}, {2, 1}, {}, {}, {}});
-  for (std::uint32_t i = 5; i < 8; ++i) pool.set_health(i, synod::backend_health::unhealthy, {});
+  for (std::uint32_t i = 5; i < 8; ++i)
+    REQUIRE(pool.set_health(i, synod::backend_health::unhealthy, {}).code == synod::errc::ok);
   CHECK(chi_squared(counts(pool, 5, 20'000), {10, 20, 40, 10, 20}) < 18.5);  // p = 0.001
 }
 
@@ -126,8 +127,8 @@ TEST_CASE("two choices keep the fullest backend low", "[balance]") {
 
 TEST_CASE("in a panic the healthier of two is picked", "[balance]") {
   auto pool = balancer_of<power_of_two>(equal_backends(3));
-  pool.set_health(0, synod::backend_health::unhealthy, {});
-  pool.set_health(1, synod::backend_health::unhealthy, {});
+  REQUIRE(pool.set_health(0, synod::backend_health::unhealthy, {}).code == synod::errc::ok);
+  REQUIRE(pool.set_health(1, synod::backend_health::unhealthy, {}).code == synod::errc::ok);
   auto const all = counts(pool, 3, 3000);
   CHECK(std::abs(all[2] - 2000) < 150);  // whenever it is one of the two
   CHECK(all[0] > 400);
@@ -143,7 +144,8 @@ TEST_CASE("least request has Envoy's formula and order in each zone, ties includ
   std::multimap<double, std::uint32_t> due[2];  // equal deadlines stay in the order they were set
   for (std::uint32_t i = 0; i < 2 * size; ++i) {
     due[i % 2].emplace(1 / given[i].weight, i);
-    pool.set_health(2 * size + i, synod::backend_health::unhealthy, {});
+    REQUIRE(pool.set_health(2 * size + i, synod::backend_health::unhealthy, {}).code ==
+            synod::errc::ok);
   }
   std::vector<load_balancer<least_request>::permit> calls(3 * size);
   synod::splitmix64 random{1};
@@ -253,7 +255,7 @@ TEST_CASE("peak EWMA picks by Finagle's formula", "[balance]") {
 
 TEST_CASE("an unknown backend gets one request and is waited for", "[balance]") {
   auto pool = two_known(milliseconds(1), milliseconds(1));
-  pool.remove(0);
+  REQUIRE(pool.remove(0).code == synod::errc::ok);
   REQUIRE(pool.add({}, {1'000'000}).value() == 0);  // nothing is left of what its predecessor cost
   synod::splitmix64 random{1};
   auto first = pool.pick({2'000'000}, random);
@@ -284,7 +286,7 @@ TEST_CASE("to fail fast is not to be fast", "[balance][lb_failures_look_fast]") 
 
 TEST_CASE("a backend that never worked is not tried over and over", "[balance]") {
   auto pool = two_known(milliseconds(10), milliseconds(10));
-  pool.remove(1);
+  REQUIRE(pool.remove(1).code == synod::errc::ok);
   REQUIRE(pool.add({}, start).value() == 1);
   synod::splitmix64 random{1};
   instant now = start;

@@ -73,9 +73,9 @@ TEST_CASE("round robin goes on where it was when the list changes",
           "[balance][lb_change_begins_anew]") {
   auto pool = balancer_of<round_robin>(equal_backends(4));
   CHECK(picks(pool, 2) == "ab");
-  pool.set_health(0, backend_health::unhealthy, {});
+  REQUIRE(pool.set_health(0, backend_health::unhealthy, {}).code == synod::errc::ok);
   CHECK(picks(pool, 2) == "cd");
-  pool.set_health(0, backend_health::healthy, {});
+  REQUIRE(pool.set_health(0, backend_health::healthy, {}).code == synod::errc::ok);
   CHECK(picks(pool, 2) == "ab");
   CHECK(pool.remove(2).code == synod::errc::ok);
   CHECK(picks(pool, 3) == "dab");
@@ -112,7 +112,8 @@ TEST_CASE("smooth weighted round robin is nginx's with failures and peers that a
     if (fate.below(20) == 0) {
       auto const flips = static_cast<std::uint32_t>(fate.below(4));
       bool const down = model.peers[flips].down = !model.peers[flips].down;
-      pool.set_health(flips, down ? backend_health::unhealthy : backend_health::healthy, {});
+      REQUIRE(pool.set_health(flips, down ? backend_health::unhealthy : backend_health::healthy, {})
+                  .code == synod::errc::ok);
     }
   }
 }
@@ -121,7 +122,7 @@ TEST_CASE("smooth weighted round robin stays fair when backends leave in debt", 
   auto pool = balancer_of<smooth_weighted>({{1}, {1}, {1}, {1}});
   for (int i = 0; i < 1000; ++i) {  // the one that was just picked leaves, a new one comes
     auto const gone = static_cast<std::uint32_t>(picks(pool, 1)[0] - 'a');
-    pool.remove(gone);
+    REQUIRE(pool.remove(gone).code == synod::errc::ok);
     REQUIRE(pool.add({}, {}).value() == gone);
   }
   CHECK(counts(pool, 4, 400) == std::vector<int>{100, 100, 100, 100});
@@ -190,7 +191,8 @@ TEST_CASE("deadlines outlast changes of the others", "[balance]") {
   auto pool = balancer_of<earliest_deadline>({{1}, {99}, {1}});
   int light = 0;
   for (int i = 0; i < 2000; ++i) {
-    pool.set_health(2, i % 2 == 0 ? backend_health::drained : backend_health::healthy, {});
+    REQUIRE(pool.set_health(2, i % 2 == 0 ? backend_health::drained : backend_health::healthy, {})
+                .code == synod::errc::ok);
     light += picks(pool, 1) == "a" ? 1 : 0;
   }
   CHECK(light >= 18);
@@ -200,22 +202,22 @@ TEST_CASE("deadlines outlast changes of the others", "[balance]") {
 TEST_CASE("a new weight counts from the next pick of the backend on", "[balance]") {
   auto pool = balancer_of<earliest_deadline>({{1}, {2}});
   CHECK(picks(pool, 3) == "bab");
-  pool.set_weight(0, 2);
-  pool.set_weight(1, 1);
+  REQUIRE(pool.set_weight(0, 2).code == synod::errc::ok);
+  REQUIRE(pool.set_weight(1, 1).code == synod::errc::ok);
   CHECK(picks(pool, 7) == "babaaba");  // b is still due at 1.5, a at 2
 }
 
 TEST_CASE("weights may change by any factor", "[balance]") {
   auto pool = balancer_of<earliest_deadline>({{1}, {1e-9}});
   CHECK(picks(pool, 3) == "aaa");
-  pool.set_weight(1, 1);
+  REQUIRE(pool.set_weight(1, 1).code == synod::errc::ok);
   CHECK(std::abs(counts(pool, 2, 1000)[0] - 500) <= 2);
-  pool.set_weight(1, 1e-9);
+  REQUIRE(pool.set_weight(1, 1e-9).code == synod::errc::ok);
   CHECK(counts(pool, 2, 1000)[0] >= 999);
   // Time has gone far beyond what a step of 1e-9 can move; it begins anew then.
-  pool.remove(0);
+  REQUIRE(pool.remove(0).code == synod::errc::ok);
   CHECK(picks(pool, 2) == "bb");
-  pool.set_weight(1, 1e9);
+  REQUIRE(pool.set_weight(1, 1e9).code == synod::errc::ok);
   CHECK(pool.add({5e8}, {}).value() == 0);
   auto const all = counts(pool, 2, 3000);
   CHECK(std::abs(all[0] - 1000) <= 2);

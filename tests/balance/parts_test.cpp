@@ -158,20 +158,20 @@ TEST_CASE("an unhealthy backend's keys go elsewhere and come back", "[balance]")
   std::uint32_t const owner = pool.placement().owner_index("key");
   std::vector<hashed::permit> calls;
   for (int i = 0; i < 10; ++i) calls.push_back(pool.pick("key"));
-  REQUIRE(pool.set_healthy(owner, false).code == errc::ok);
+  REQUIRE(pool.set_healthy(owner, false).code == synod::errc::ok);
   std::uint64_t const left = pool.active(owner);
   for (int i = 0; i < 200; ++i) {
     calls.push_back(pool.pick(i));
     REQUIRE(calls.back().backend() != owner);
   }
   CHECK(pool.active(owner) == left);
-  for (std::uint32_t i = 0; i < 4; ++i) pool.set_healthy(i, false);
+  for (std::uint32_t i = 0; i < 4; ++i) REQUIRE(pool.set_healthy(i, false).code == synod::errc::ok);
   CHECK(picked(pool, "key") == no_backend);
   CHECK(pool.set_healthy(4, true).code == errc::unknown);
   calls.clear();
-  REQUIRE(pool.change(nodes_of(6)).code == errc::ok);  // the two new ones are healthy
+  REQUIRE(pool.change(nodes_of(6)).code == synod::errc::ok);  // the two new ones are healthy
   for (int i = 0; i < 100; ++i) REQUIRE(picked(pool, i) >= 4);
-  pool.set_healthy(owner, true);
+  REQUIRE(pool.set_healthy(owner, true).code == synod::errc::ok);
   CHECK(picked(pool, "key") != no_backend);
 }
 
@@ -191,7 +191,7 @@ TEST_CASE("the keys of a backend that fails go elsewhere for a while, and no oth
 
 TEST_CASE("where most hashed backends are ejected, all that are healthy are used", "[balance]") {
   auto pool = hashed::make(nodes_of(5)).value();
-  pool.set_healthy(4, false);
+  REQUIRE(pool.set_healthy(4, false).code == synod::errc::ok);
   auto const usual = hashed_round(pool, 100, 0);
   CHECK(hashed_round(pool, 100, 2)[0] == 5);  // half of them are no panic
   hashed_round(pool, 100, 3);
@@ -215,7 +215,7 @@ TEST_CASE("hashed requests outlive backends and balancer", "[balance][dropped_pe
     for (int i = 0; i < 30; ++i) calls.push_back(pool.pick(i));
     std::uint64_t const gone = pool.active(2);
     REQUIRE(gone > 0);
-    REQUIRE(pool.change(nodes_of(2)).code == errc::ok);
+    REQUIRE(pool.change(nodes_of(2)).code == synod::errc::ok);
     CHECK(pool.active(0) + pool.active(1) == 30 - gone);
     {
       auto const cancelled = pool.pick("k");

@@ -38,8 +38,10 @@ void only_making_allocates() {
       call.finish(i % 7 == 0 ? synod::call_outcome::failure : synod::call_outcome::success, now);
       call = pool.pick(now, random);
       expect(call.backend() < 8, "somebody is picked");
-      if (i % 10 == 0) pool.set_health(1, synod::backend_health::unhealthy, now);
-      if (i % 10 == 5) pool.set_health(1, synod::backend_health::healthy, now);
+      auto const health =
+          i % 2 == 0 ? synod::backend_health::unhealthy : synod::backend_health::healthy;
+      if (i % 5 == 0)
+        expect(pool.set_health(1, health, now).code == synod::errc::ok, "it is there");
       if (i % 50 == 0) expect(static_cast<bool>(pool.add({2.5}, now)), "there is room");
       if (i % 50 == 25) expect(pool.remove(3).code == synod::errc::ok, "it was there");
     }
