@@ -6,6 +6,7 @@ set(SYNOD_HEADERS
   # the main header of each module
   synod/balance.hpp
   synod/caspaxos.hpp
+  synod/disk_machine.hpp
   synod/election.hpp
   synod/check.hpp
   synod/format.hpp
@@ -95,6 +96,7 @@ set(SYNOD_HEADERS
   # reflect
   synod/reflect/base_types.hpp
   synod/reflect/decode.hpp
+  synod/reflect/detail/accessor.hpp
   synod/reflect/encode.hpp
   synod/reflect/equality.hpp
   synod/reflect/fingerprint.hpp
@@ -390,6 +392,7 @@ set(SYNOD_HEADERS
   synod/node/detail/replica_group.hpp
   synod/node/detail/request_table.hpp
   synod/node/detail/snapshot_streams.hpp
+  synod/node/detail/snapshot_throttle.hpp
   synod/node/detail/snapshot_worker.hpp
   synod/node/detail/sole_group.hpp
   synod/node/node_list.hpp
@@ -428,13 +431,21 @@ set(SYNOD_HEADERS
   synod/adapters/files/restore.hpp
   synod/adapters/rocksdb/detail/database_check.hpp
   synod/machine/cow_map.hpp
+  synod/machine/disk_machine.hpp
   synod/machine/detail/frozen_copy.hpp
   synod/machine/detail/typed_checks.hpp
   synod/node/detail/backup_source.hpp
   synod/node/detail/call_router.hpp
   synod/node/detail/compat/client_table.hpp
   synod/node/detail/command_admission.hpp
+  synod/node/detail/disk_calls.hpp
+  synod/node/detail/disk_formats.hpp
+  synod/node/detail/disk_host.hpp
+  synod/node/detail/disk_loader.hpp
+  synod/node/detail/disk_state.hpp
   synod/node/detail/disk_watch.hpp
+  synod/node/detail/disk_worker.hpp
+  synod/node/detail/guarded_database.hpp
   synod/node/detail/divergence_guard.hpp
   synod/node/detail/group_turn.hpp
   synod/node/detail/compat/join_barrier.hpp
@@ -473,6 +484,9 @@ set(SYNOD_HEADERS
   synod/sim/detail/node_simulation.hpp
   synod/sim/detail/node_world.hpp
   synod/sim/detail/response_oracle.hpp
+  synod/sim/detail/service_cluster.hpp
+  synod/sim/detail/service_oracle.hpp
+  synod/sim/detail/service_process.hpp
   synod/sim/detail/time_jumps.hpp
   synod/sim/simulate_options.hpp
   synod/store/backup_info.hpp
@@ -484,6 +498,7 @@ set(SYNOD_HEADERS
   synod/machine/limit_visitor.hpp
   synod/node/detail/initial_state_check.hpp
   synod/replica/detail/history_entries.hpp
+  synod/replica/detail/hook_checks.hpp
   synod/replica/detail/apply_costs.hpp
   synod/service/era_options.hpp
   synod/service/limits.hpp
@@ -509,6 +524,7 @@ set(SYNOD_HEADERS
   synod/service/detail/scheduler.hpp
   synod/service/detail/send_window.hpp
   synod/service/detail/virtual_client.hpp
+  synod/service/detail/wide_log.hpp
   synod/service/lease.hpp
   synod/service/leased.hpp
   synod/service/operation.hpp
@@ -597,6 +613,7 @@ set(SYNOD_HEADERS
   synod/replica/detail/proposal_pacer.hpp
   synod/replica/detail/proposal_queue.hpp
   synod/replica/detail/range_index.hpp
+  synod/replica/detail/read_lease.hpp
   synod/replica/detail/wake_scopes.hpp
   synod/service/detail/parked_queries.hpp
   synod/service/pages.hpp
@@ -767,6 +784,7 @@ set(SYNOD_HEADERS
   synod/replica/stamps.hpp
   synod/sim/counting_clients.hpp
   synod/sim/detail/counter_workload.hpp
+  synod/sim/detail/disk_testing.hpp
   synod/sim/detail/key_check.hpp
   synod/sim/disks.hpp
   synod/sim/exactly_once.hpp
@@ -836,6 +854,7 @@ set(SYNOD_HEADERS
   # sim
   synod/sim/ballast.hpp
   synod/sim/caught_machine.hpp
+  synod/sim/check_disk_machine.hpp
   synod/sim/client_history.hpp
   synod/sim/clock.hpp
   synod/sim/connections.hpp
@@ -864,6 +883,7 @@ set(SYNOD_HEADERS
   synod/sim/setup.hpp
   synod/sim/shrink.hpp
   synod/sim/simulate.hpp
+  synod/sim/simulate_disk.hpp
   synod/sim/simulate_upgrade.hpp
   synod/sim/simulation.hpp
   synod/sim/snapshot_oracle.hpp

@@ -40,6 +40,23 @@ if(TARGET synod::asio)
     PASS_REGULAR_EXPRESSION "done, left 100\ndone, left 70")
 endif()
 
+find_package(SQLite3 QUIET)
+if(TARGET synod::asio AND TARGET synod::rocksdb AND TARGET SQLite::SQLite3)
+  # ./dev disk-state builds its own program.
+  add_executable(synod-disk-state-node EXCLUDE_FROM_ALL "${PROJECT_SOURCE_DIR}/tests/disk/large_state/node.cpp")
+  target_include_directories(synod-disk-state-node PRIVATE "${PROJECT_SOURCE_DIR}")
+  target_link_libraries(synod-disk-state-node PRIVATE synod-library-node synod::rocksdb)
+  if("heavy" IN_LIST SYNOD_TESTS)
+    add_executable(synod-example-disk disk/main.cpp)
+    target_link_libraries(synod-example-disk PRIVATE synod-library-node synod::rocksdb SQLite::SQLite3)
+    foreach(database rocksdb sqlite)
+      set(run "echo append key abc | $<TARGET_FILE:synod-example-disk> ${database} 1 1=127.0.0.1:0 ${database} 2>/dev/null")
+      add_test(NAME examples.synod-example-disk.${database} COMMAND sh -c "rm -rf ${database} && ${run} && ${run}")
+      set_tests_properties(examples.synod-example-disk.${database} PROPERTIES TIMEOUT 120 PASS_REGULAR_EXPRESSION "3\n6")
+    endforeach()
+  endif()
+endif()
+
 if(TARGET synod::asio AND TARGET gRPC::grpc_cpp_plugin AND TARGET protobuf::protoc) # SYNOD_WITH_ETCD finds them
   add_subdirectory(grpc)
   target_compile_options(synod-example-grpc PRIVATE $<$<CONFIG:>:-O0>)

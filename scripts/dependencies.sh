@@ -18,6 +18,7 @@ range-v3      | librange-v3-dev       | /usr/include/range/v3/version.hpp   | ra
 catch2        | catch2                | /usr/include/catch2/catch*.hpp      | Catch2::Catch2
 cli11         | libcli11-dev          | /usr/include/CLI/CLI.hpp            | CLI11::CLI11
 rocksdb       | librocksdb-dev        | /usr/include/rocksdb/db.h           | synod-found::rocksdb
+sqlite        | libsqlite3-dev        | /usr/include/sqlite3.h              | SQLite::SQLite3
 openssl       | libssl-dev            | /usr/include/openssl/ssl.h          | OpenSSL::SSL
 crypt         | libcrypt-dev          | /usr/include/crypt.h                | synod-found::crypt
 lua           | liblua5.1-0-dev       | /usr/include/lua5.1/lua.h           | synod-found::lua
@@ -66,7 +67,7 @@ expand_groups() {
       server) expand_groups library openssl cli11 crypt lua ;;
       synod-etcd) expand_groups library openssl cli11 nghttp2 protobuf protoc ;;
       backends) expand_groups library openssl grpc grpc-plugin protobuf protoc hiredis ;;
-      tests) expand_groups server rocksdb range-v3 catch2 ;;
+      tests) expand_groups server rocksdb sqlite range-v3 catch2 ;;
       conan | mypy | ruff | redis-py) printf '%s ' python venv "$part" ;;
       system) # except the cross compilers, which are large
         awk 'NF && $1 != "cross" { printf "%s ", $1 }' <<<"$system_parts"

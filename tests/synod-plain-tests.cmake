@@ -26,7 +26,10 @@ set(need_exceptions
   sim/detail/node_deployment sim/detail/node_recovery
   adapters/files/sharded_backup sharded_cluster sim/detail/shard_hosts sim/detail/shard_process
   shard/detail/checked_options shard/detail/node_network shard/detail/shard_client shard/detail/running_node
-  shard/detail/shard_node shard/detail/node_health sim/detail/key_check)
+  shard/detail/shard_node shard/detail/node_health sim/detail/key_check
+  disk_machine node/detail/disk_calls node/detail/disk_host node/detail/disk_loader
+  node/detail/disk_worker node/detail/guarded_database sim/check_disk_machine sim/simulate_disk
+  sim/detail/disk_testing sim/detail/service_cluster sim/detail/service_oracle sim/detail/service_process)
 list(TRANSFORM need_exceptions REPLACE ".+" "include/synod/\\0.hpp")
 list(REMOVE_ITEM plain_headers ${need_exceptions})
 foreach(header IN LISTS plain_headers)
@@ -67,6 +70,15 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64" AND NOT CMAKE_CXX_FLAGS MATCHES
           $<TARGET_OBJECTS:synod-two-isas-${level}-avx2>)
     endif()
   endforeach()
+endif()
+
+if(LINUX)
+  add_library(synod-hidden-library SHARED hidden_visibility/library.cpp)
+  add_executable(synod-hidden-visibility hidden_visibility/main.cpp)
+  set_target_properties(synod-hidden-library synod-hidden-visibility PROPERTIES CXX_VISIBILITY_PRESET hidden)
+  target_link_libraries(synod-hidden-library PUBLIC synod::synod)
+  target_link_libraries(synod-hidden-visibility PRIVATE synod-hidden-library)
+  add_test(NAME hidden_visibility COMMAND synod-hidden-visibility)
 endif()
 
 # Readers of a ring beside a writer, watched by the thread sanitizer, where the compiler has it.

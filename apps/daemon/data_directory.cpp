@@ -78,7 +78,7 @@ opened_log open(node_options const& options, std::function<void()> on_progress) 
   auto const store = std::make_shared<Store>(std::move(opened).value());
   return {synod::any_log{store}, [&log = *store] {
             log_figures now{log.last().value, log.syncs()};
-            if constexpr (!std::is_same_v<Store, adapters::file_log>)
+            if constexpr (!std::is_same_v<Options, adapters::file_log_options>)
               now.rocksdb_memory = log.memory_bytes();
             return now;
           }};
@@ -109,12 +109,14 @@ opened_log open_data_directory(node_options const& options, std::function<void()
                                  "RocksDB. Use a build with RocksDB; nothing was changed"};
 #else
     opened_log opened =
-        open<adapters::rocksdb_log, adapters::rocksdb_options>(options, std::move(on_progress));
+        open<adapters::sized_rocksdb_log<synod::largest_group_size>, adapters::rocksdb_options>(
+            options, std::move(on_progress));
     add_notes_missing_from_format_1(opened.log, options.data);
     return opened;
 #endif
   }
-  return open<adapters::file_log, adapters::file_log_options>(options, std::move(on_progress));
+  return open<adapters::sized_file_log<synod::largest_group_size>, adapters::file_log_options>(
+      options, std::move(on_progress));
 }
 
 void leave_alone(node_options const& options, event_log& out) {

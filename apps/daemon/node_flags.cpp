@@ -81,7 +81,9 @@ void describe_locations(CLI::App& line, node_options& o) {
            "joining node lists itself and at least one member. "
            "An address may be followed by /learner or /priority=N",
            "ID=HOST:PORT,...",
-           [&o](std::string const& text) { return synod::adapters::parse_peers(text, o.peers); })
+           [&o](std::string const& text) {
+             return synod::adapters::parse_peers(text, o.peers, synod::adapters::max_service_nodes);
+           })
       ->required();
   add_text(line, "--peer-listen", "address to bind for peers, if not the one in --peers",
            "HOST:PORT", reads_address(o.peer_listen));

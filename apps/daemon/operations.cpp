@@ -38,7 +38,8 @@ node_change plan_nodes(cluster_view const& now, std::string_view list) {
   if (list.size() > synod::machine::max_node_list_bytes)
     return {"the list is longer than 1024 bytes"};
   node_list next;
-  if (auto const wrong = parse_peers(list, next)) return {*wrong};
+  if (auto const wrong = parse_peers(list, next, synod::adapters::max_service_nodes))
+    return {*wrong};
   if (2 * next.size() < now.nodes.size()) {
     return {text_of("the list must name all nodes that are to stay. It has ", next.size(),
                     ", the cluster ", now.nodes.size(), ": remove at most half of them at a time")};

@@ -31,7 +31,7 @@ namespace {
 
 using namespace synod;
 using tool::bad_input;
-using recovered = wal::recovered_directory<adapters::posix_files>;
+using recovered = wal::recovered_directory<adapters::posix_files, largest_group_size>;
 
 constexpr char about[] =
     "Reads and verifies the log of a stopped node.\n"
@@ -40,10 +40,11 @@ constexpr char about[] =
 
 using player = std::size_t (*)(std::span<std::string const>);
 using any_storage = option::storage<any_log>;
+using any_size = option::max_members<largest_group_size>;
 
 struct wishes {
   std::string trace;
-  player plays = replay<raft::with<any_storage>>;
+  player plays = replay<raft::with<any_storage, any_size>>;
   std::string directory;
   std::string address;
   std::string shard;
@@ -90,7 +91,8 @@ recovered read(std::string const& directory) {
   if (!owner) throw bad_input{directory + ": damaged: no segment has a valid header"};
   wal::recovery_options how;
   how.chunk_bytes = entry_table::usual_chunk_bytes;
-  auto held = wal::recovery<adapters::posix_files>(*files, *owner, how, why).run();
+  auto held =
+      wal::recovery<adapters::posix_files, largest_group_size>(*files, *owner, how, why).run();
   if (!held) throw bad_input{directory + "/" + why};
   return std::move(held).value();
 }
@@ -138,7 +140,7 @@ std::string readable(std::span<std::byte const> bytes) {
   return bytes.size() > 60 ? text + "..." : text;
 }
 
-void list(log_table const& log, wishes const& wanted, std::ostream& out) {
+void list(auto const& log, wishes const& wanted, std::ostream& out) {
   table::writer rows{out, wanted.how, {{"index"}, {"term"}, {"kind"}, {"bytes"}, {"content"}}};
   log_index at{std::max(wanted.from, log.base().index.value + 1)};
   for (std::uint64_t n = 0; n < wanted.most && at <= log.last(); ++n, at = next(at)) {
@@ -230,8 +232,8 @@ int main(int count, char** words) {
   again.add_option("FILE", wanted.trace, "trace from synod-server --trace")->required();
   tool::add_choice(again, "--protocol", wanted.plays, "the node's consensus protocol",
                    {{"raft", wanted.plays},
-                    {"paxos", player{replay<paxos::with<any_storage>>}},
-                    {"zab", player{replay<zab::with<any_storage>>}}});
+                    {"paxos", player{replay<paxos::with<any_storage, any_size>>}},
+                    {"zab", player{replay<zab::with<any_storage, any_size>>}}});
   synod_log::backup_commands backups{command_line};
   return tool::run(command_line, count, words, [&] {
     if (backups.run()) return;

@@ -46,7 +46,7 @@ bool is_sharded(synod::log_identity const& owner) {
   return owner.cluster.ends_with(sharded_suffix);
 }
 
-shard_logs::shard_logs(synod::log_table& batches, std::string const& directory) {
+shard_logs::shard_logs(synod::detail::wide_log_table& batches, std::string const& directory) {
   if (std::string why; replay_batches(batches, stored_, why).code != synod::errc::ok)
     throw tool::bad_input{directory + ": " + why};
 }

@@ -19,7 +19,7 @@ bool is_sharded(synod::log_identity const& owner);
 class shard_logs {
  public:
   /// Consumes the batches.
-  shard_logs(synod::log_table& batches, std::string const& directory);
+  shard_logs(synod::detail::wide_log_table& batches, std::string const& directory);
 
   void show(synod::log_identity const& owner, std::ostream& out) const;
   /// `name` is a shard's number, or "metadata".

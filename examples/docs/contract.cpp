@@ -142,6 +142,13 @@ synod::log_index lead_alone(core const& started, synod::memory_log& log, synod::
 }
 // end core_host
 
+// begin wide
+struct wide : synod::raft::with<synod::option::storage<synod::sized_memory_log<9>>,
+                                synod::option::max_members<9>> {};
+using wide_core = synod::raft::core<wide>;
+// end wide
+static_assert(synod::log_protocol<wide_core>);
+
 int main() {
   node alone;
   synod::membership one;

@@ -66,6 +66,13 @@ int serve(synod::service_options const& options) {
 }
 // end serve
 
+void serve_with_lease(synod::service_options options) {
+  // begin lease
+  options.read_lease = std::chrono::milliseconds(500);
+  // end lease
+  serve(options);
+}
+
 // begin joins
 void start_the_fourth() {
   serve({.id = 4,
@@ -110,6 +117,16 @@ int main() {
   std::cout << machine.call(total{}) << '\n';  // 8
   // end threads
   if (machine.call(total{}).value() != 8) return 1;
+
+  // begin stale
+  std::cout << machine.stale().call(total{}) << '\n';
+  // end stale
+
+  // begin own
+  machine.call(add{-1}).value();
+  auto const own = machine.stale(machine.last_index()).call(total{});  // includes that command
+  // end own
+  if (own.value() != 7 || !machine.call(add{1})) return 1;
 
   // begin metrics
   if (machine.metrics().who_leads.leads) std::cout << "this node leads\n";

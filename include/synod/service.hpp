@@ -121,6 +121,19 @@ class service : public basic_service<detail::any_typed_machine>, public replicat
                                                   detail::erase_type<Machine>(std::move(initial)))),
         replicated<Machine>(host()) {}
 
+  /// A machine on disk can be tuned.
+  service(service_options const& options, Machine initial, service_tuning const& tuning)
+    requires detail::is_disk_machine<Machine>
+      : basic_service(starts<Machine, Core>(options, tuning,
+                                            detail::erase_type<Machine>(std::move(initial)))),
+        replicated<Machine>(host()) {}
+  service(boost::asio::io_context& loop, service_options const& options, Machine initial,
+          service_tuning const& tuning)
+    requires detail::is_disk_machine<Machine>
+      : basic_service(loop, starts<Machine, Core>(options, tuning,
+                                                  detail::erase_type<Machine>(std::move(initial)))),
+        replicated<Machine>(host()) {}
+
   /// Changes which nodes the service has, and their roles, while it runs: the new list, as `peers`.
   /// Start those that are new with `joins`; they catch up before they vote, and those that are left
   /// out serve until then. Returns once the list is in the log; `metrics` and `events` tell how far

@@ -94,6 +94,8 @@ class cluster_parts {
 ///     bank.wait_until_balanced().value();
 template <class Machine>
 class sharded_cluster : private detail::sharding::cluster_parts, public sharded<Machine> {
+  static_assert(!detail::is_disk_machine<Machine>, "shards cannot have a disk_machine");
+
   using caller = std::source_location;
 
  public:

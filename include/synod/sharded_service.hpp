@@ -28,6 +28,8 @@ namespace synod::inline SYNOD_ABI {
 ///     auto const balance = bank.call("ann", deposit{"ann", 100});
 template <class Machine>
 class sharded_service : private adapters::running_host, public sharded<Machine> {
+  static_assert(!detail::is_disk_machine<Machine>, "shards cannot have a disk_machine");
+
  public:
   /// Runs in its own thread. Each shard of a new service starts as a copy of its first leader's
   /// `initial`, so pass the same on all nodes. Throws `service_error`.

@@ -7,6 +7,7 @@ include(../../cmake/synod-dependencies.cmake)
 include(../../cmake/synod-programs.cmake)
 find_package(Catch2 CONFIG QUIET)
 find_package(benchmark CONFIG QUIET)
+find_package(SQLite3 QUIET)
 
 get_directory_property(targets IMPORTED_TARGETS)
 foreach(target IN LISTS targets)

@@ -108,8 +108,10 @@ TEST_CASE("options: each error names its option", "[server]") {
   CHECK(names(problem_of({"--peers", "1=h:1,2=h:1"}), "the address is named twice"));
   CHECK(names(problem_of({"--peers", "1=h:1,"}), "--peers: entry 2: '': not ID=HOST:PORT"));
   CHECK(names(problem_of({"--peers", "x=h:1"}), "--peers: entry 1: 'x=h:1': not ID"));
-  CHECK(names(problem_of({"--peers", "1=h:1,2=h:2,3=h:3,4=h:4,5=h:5,6=h:6,7=h:7,8=h:8"}),
-              "--peers: more than 7 nodes"));
+  std::string seventeen = "1=h:1";
+  for (int id = 2; id <= 17; ++id)
+    seventeen += "," + std::to_string(id) + "=h:" + std::to_string(id);
+  CHECK(names(problem_of({"--peers", seventeen.c_str()}), "--peers: more than 16 nodes"));
   CHECK(names(problem_of({"--cluster", ""}), "--cluster"));
   CHECK(names(problem_of({"--cluster", std::string(65, 'x')}), "--cluster"));
   CHECK(names(problem_of({"--cluster", "a b"}), "--cluster"));

@@ -75,6 +75,7 @@ struct cluster final : node_driver {
     static std::unique_ptr<state_hasher<number>> make_hasher() {
       return std::make_unique<scripted_hasher>();
     }
+    static void checkpoint(log_index) {}
     static node_id node_of(node_id member) { return member; }
     static std::optional<node_id> leader() { return node_id{1}; }
     bool leads() const { return settings.self == node_id{1}; }

@@ -55,3 +55,42 @@ TEST_CASE("what cores did in a simulated run they do again, and a changed line i
   lines.push_back("1 at noon");
   CHECK(replay<simulated_raft>(lines) == lines.size());
 }
+
+TEST_CASE("a traced core obeys its host's vetoes, and so does the replay") {
+  struct vetoing_host : raft_trace::nobody {
+    sized_memory_log<9> log{};
+    bool campaigns = false;
+    bool commits = false;
+    sized_memory_log<9> const& storage() noexcept { return log; }
+    void write(basic_log_batch<9> const& batch, write_id id) noexcept { log.write(batch, {}, id); }
+    bool may_campaign() const noexcept { return campaigns; }
+    bool may_commit() const noexcept { return commits; }
+  } host;
+  struct config : raft::with<option::storage<sized_memory_log<9>>, option::max_members<9>> {};
+  using core = traced_core<config, kept_lines>;
+  basic_membership<9> who;
+  for (std::uint64_t id = 1; id <= 9; ++id) who.add_voter({id});
+  for (auto& each : who.members) {
+    each.learner = each.node != node_id{1};
+    each.incoming = !each.learner;
+  }
+  REQUIRE(host.log.bootstrap(who));
+  kept_lines::all.clear();
+  core node = core::start({.self = {1}}, host.log.recover().value(), {}).value();
+  instant now;
+  auto const wait = [&] {
+    now = now + seconds(3);
+    node.step(timer_expired{}, now, host);
+    while (auto const done = host.log.poll(now)) node.step(persisted{*done}, now, host);
+  };
+  wait();
+  CHECK_FALSE(node.leads());
+  host.campaigns = true;
+  wait();
+  REQUIRE(node.leads());
+  CHECK(node.commit() == log_index{1});
+  host.commits = true;
+  node.step(core::commit_allowed{}, now, host);
+  CHECK(node.commit() == log_index{2});
+  CHECK(replay<config>(kept_lines::all) == 0);
+}

@@ -96,6 +96,13 @@
 #define SYNOD_WEAK
 #endif
 
+// A variable that all shared libraries of a program share, even with -fvisibility=hidden.
+#if defined(__GNUC__) && !defined(_WIN32)
+#define SYNOD_SHARED [[gnu::visibility("default")]]
+#else
+#define SYNOD_SHARED
+#endif
+
 // The enclosing function's signature, with its template arguments where the compiler gives them.
 #if SYNOD_HAS_EXTENSIONS
 #define SYNOD_FUNCTION_SIGNATURE __PRETTY_FUNCTION__

@@ -52,7 +52,7 @@ inline void print_violation(contract_violation const& one) noexcept {
   }
 }
 
-inline contract_handler installed_contract_handler = print_violation;
+SYNOD_SHARED inline contract_handler installed_contract_handler = print_violation;
 
 [[noreturn]] SYNOD_COLD SYNOD_NOINLINE inline void violated(error const& what,
                                                             std::source_location by) {

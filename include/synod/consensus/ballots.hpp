@@ -11,14 +11,16 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// The first ballot above `above` that belongs to the voter in `slot`: each has every seventh, so
-/// that no ballot ever has two leaders.
-constexpr ballot next_ballot(ballot above, std::size_t slot) noexcept {
+/// The first ballot above `above` that belongs to the voter in `slot`: each has every seventh, or
+/// one in every `members` if those are more, so that no ballot ever has two leaders.
+constexpr ballot next_ballot(ballot above, std::size_t slot,
+                             std::size_t members = max_group_size) noexcept {
   if (SYNOD_MUTANT(paxos_shared_ballots, false, true)) return next(above);
-  ballot const of_this_round{above.value - above.value % max_group_size + slot};
-  return of_this_round > above ? of_this_round : ballot{of_this_round.value + max_group_size};
+  std::size_t const owners = members > max_group_size ? members : max_group_size;
+  ballot const of_this_round{above.value - above.value % owners + slot};
+  return of_this_round > above ? of_this_round : ballot{of_this_round.value + owners};
 }
-/// The slot of the voter that a ballot belongs to.
+/// The slot of the voter that a ballot belongs to, in a group of at most seven.
 constexpr std::size_t owner_of(ballot which) noexcept {
   return static_cast<std::size_t>(which.value % max_group_size);
 }

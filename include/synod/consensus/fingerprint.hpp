@@ -3,6 +3,7 @@
 #pragma once
 
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -36,7 +37,8 @@ class fingerprint_visitor {
     fold(r.last.value);
     fold(static_cast<std::uint64_t>(r.kind));
   }
-  void operator()(char const*, membership const& who) noexcept {
+  template <std::size_t N>
+  void operator()(char const*, basic_membership<N> const& who) noexcept {
     fold(who.members.size());
     for (group_member const& one : who.members) {
       fold(one.node.value);

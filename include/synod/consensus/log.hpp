@@ -38,25 +38,52 @@ struct entry_run {
   friend constexpr bool operator==(entry_run const&, entry_run const&) = default;
 };
 
+/// The default of `option::max_members`. Each `basic_` type below has an alias for it.
 inline constexpr std::size_t max_group_size = decltype(membership::members)::capacity();
 
-/// A configuration and the entry that carries it. In force from the moment it is in the log.
-struct configuration {
-  log_position at;
-  membership who;
+/// The limit of `option::max_members`.
+inline constexpr std::size_t largest_group_size = 32;
 
-  friend constexpr bool operator==(configuration const&, configuration const&) = default;
+/// How many members a core, its options or a store can hold: `T::member_capacity`, or the default.
+template <class T>
+inline constexpr std::size_t member_capacity_of = max_group_size;
+template <class T>
+  requires requires { T::member_capacity; }
+inline constexpr std::size_t member_capacity_of<T> = T::member_capacity;
+
+/// A configuration and the entry that carries it. In force from the moment it is in the log.
+template <std::size_t N>
+struct basic_configuration {
+  log_position at;
+  basic_membership<N> who;
+
+  template <std::size_t Other>
+    requires(Other != N)
+  constexpr operator basic_configuration<Other>() const noexcept {
+    return {at, who};
+  }
+  friend constexpr bool operator==(basic_configuration const&,
+                                   basic_configuration const&) = default;
 };
+using configuration = basic_configuration<max_group_size>;
 
 /// What a snapshot is: the state after the entry `at`, the configuration in force there, its
 /// length.
-struct snapshot_info {
+template <std::size_t N>
+struct basic_snapshot_info {
   log_position at;
-  membership who;
+  basic_membership<N> who;
   std::uint64_t bytes = 0;
 
-  friend constexpr bool operator==(snapshot_info const&, snapshot_info const&) = default;
+  template <std::size_t Other>
+    requires(Other != N)
+  constexpr operator basic_snapshot_info<Other>() const noexcept {
+    return {at, who, bytes};
+  }
+  friend constexpr bool operator==(basic_snapshot_info const&,
+                                   basic_snapshot_info const&) = default;
 };
+using snapshot_info = basic_snapshot_info<max_group_size>;
 
 /// A part of the snapshot `at`: `count` bytes from `offset` on, of `total`.
 struct snapshot_chunk {
@@ -84,30 +111,67 @@ struct hard_state {
 /// 0 begins anew. The last chunk makes what is staged the snapshot, whose configuration is `who`:
 /// entries up to `chunk->at` go, and those behind it too, unless the log holds `chunk->at`. It
 /// counts as committed.
-struct log_batch {
+template <std::size_t N>
+struct basic_log_batch {
+  static constexpr std::size_t member_capacity = N;
+
   hard_state hard;
   std::optional<log_index> truncate_from;
   std::optional<entry_run> entries;
   std::uint32_t skip = 0;
-  std::optional<membership> who;
+  std::optional<basic_membership<N>> who;
   std::optional<snapshot_chunk> chunk;
 
   // Neither an aggregate nor constexpr: g++ 12 would clear every byte before it sets the few in
   // use.
-  log_batch() noexcept {}
+  basic_log_batch() noexcept {}
+
+  template <std::size_t Other>
+    requires(Other != N)
+  operator basic_log_batch<Other>() const noexcept {
+    basic_log_batch<Other> copy;
+    copy.hard = hard;
+    copy.truncate_from = truncate_from;
+    copy.entries = entries;
+    copy.skip = skip;
+    if (who) copy.who = who->operator basic_membership<Other>();
+    copy.chunk = chunk;
+    return copy;
+  }
 };
+using log_batch = basic_log_batch<max_group_size>;
 
 /// What a storage holds when a node starts. `runs` and `configurations` are the newest, oldest
 /// first, at least one configuration (a snapshot's counts); they refer to the storage and live
 /// until it is written to. `commit` is at least the snapshot's index, where there is one.
-struct recovered_log {
+template <std::size_t N>
+struct basic_recovered_log {
   synod::life life;
   hard_state hard;
   log_position base;  ///< the last compacted entry; {0, 0}: none
   std::span<entry_run const> runs;
-  std::span<configuration const> configurations;
+  std::span<basic_configuration<N> const> configurations;
   log_index commit;
 };
+using recovered_log = basic_recovered_log<max_group_size>;
+
+namespace detail {
+
+// For code that is compiled once for all capacities.
+using wide_membership = basic_membership<largest_group_size>;
+using wide_configuration = basic_configuration<largest_group_size>;
+using wide_snapshot_info = basic_snapshot_info<largest_group_size>;
+using wide_log_batch = basic_log_batch<largest_group_size>;
+
+/// The place is the number of members.
+constexpr error group_too_large(std::size_t members) noexcept {
+  return {errc::too_large,
+          "the group is larger than this node's log store or core can hold; build them with a "
+          "higher option::max_members (its members)",
+          members};
+}
+
+}  // namespace detail
 
 [[deprecated("use max_group_size")]] inline constexpr std::size_t max_voters = max_group_size;
 

@@ -56,11 +56,13 @@ constexpr leave_joint last_value(leave_joint) noexcept { return leave_joint::exp
 
 /// An operator's request: the group becomes another one, and goes on meanwhile. Newcomers catch up
 /// before they vote. Accepted means that it is under way; it survives the leader.
-struct change_members {
+template <std::size_t N>
+struct basic_change_members {
   ticket id;
-  fixed_vector<membership_change, max_group_size> changes;
+  fixed_vector<membership_change, N> changes;
   leave_joint leave = leave_joint::automatically;
 };
+using change_members = basic_change_members<max_group_size>;
 /// An operator's request: that voter is to lead; 0: any other one. What becomes of it shows in
 /// `leadership()`.
 struct transfer_leadership {
@@ -88,7 +90,9 @@ concept log_reader = requires(S const& storage, log_index i, std::uint64_t bytes
   { storage.run_at(i) } noexcept -> std::same_as<std::optional<entry_run>>;
   { storage.base() } noexcept -> std::same_as<log_position>;
   { storage.fits(i, i, bytes) } noexcept -> std::same_as<log_index>;
-  { storage.configuration_before(i) } noexcept -> std::same_as<std::optional<configuration>>;
+  {
+    storage.configuration_before(i)
+  } noexcept -> std::same_as<std::optional<basic_configuration<member_capacity_of<S>>>>;
 };
 
 /// The first part of a run that the storage holds, as long as one `read` of a log store
@@ -140,7 +144,9 @@ concept log_host = effect_sink<Host, Core> &&
 /// issued last installs; empty where there is none.
 template <class S>
 concept snapshot_reader = log_reader<S> && requires(S const& storage) {
-  { storage.snapshot() } noexcept -> std::same_as<std::optional<snapshot_info>>;
+  {
+    storage.snapshot()
+  } noexcept -> std::same_as<std::optional<basic_snapshot_info<member_capacity_of<S>>>>;
 };
 
 /// What a host hears of its reads.
@@ -157,8 +163,8 @@ template <class Core>
 concept log_protocol =
     protocol<Core> && log_reader<typename Core::storage> && log_host<host_archetype<Core>, Core> &&
     std::same_as<typename Core::decision, log_index> &&
-    std::same_as<typename Core::batch, log_batch> &&
-    std::same_as<typename Core::recovered, recovered_log> &&
+    std::same_as<typename Core::batch, basic_log_batch<member_capacity_of<Core>>> &&
+    std::same_as<typename Core::recovered, basic_recovered_log<member_capacity_of<Core>>> &&
     std::same_as<typename Core::request, propose> &&
     requires(Core const core, typename Core::message const& message) {
       { Core::payload_of(message) } noexcept -> std::same_as<std::optional<entry_run>>;
@@ -177,12 +183,14 @@ concept linearizable_reads =
 /// whether a leader hears that node, and it is about as far as a quorum.
 template <class Core>
 concept reconfigurable =
-    log_protocol<Core> &&
-    requires(Core core, instant now, host_archetype<Core>& host, change_members const& change,
-             transfer_leadership const& transfer) {
+    log_protocol<Core> && requires(Core core, instant now, host_archetype<Core>& host,
+                                   basic_change_members<member_capacity_of<Core>> const& change,
+                                   transfer_leadership const& transfer) {
       { core.step(change, now, host) } noexcept;
       { core.step(transfer, now, host) } noexcept;
-      { core.members() } noexcept -> std::same_as<configuration const&>;
+      {
+        core.members()
+      } noexcept -> std::same_as<basic_configuration<member_capacity_of<Core>> const&>;
       { core.successor() } noexcept -> std::same_as<node_id>;
       { core.keeps_up(node_id{}, now) } noexcept -> std::same_as<bool>;
     };
@@ -210,7 +218,7 @@ concept installs_snapshots =
 template <class Core>
   requires requires { typename Core::storage; }
 struct host_archetype<Core> {
-  void write(log_batch const&, write_id) noexcept;
+  void write(basic_log_batch<member_capacity_of<Core>> const&, write_id) noexcept;
   void send(node_id, sealed<typename Core::message> const&) noexcept;
   void decided(log_index) noexcept;
   void stopped(error) noexcept;

@@ -42,6 +42,11 @@ struct pre_vote {};
 template <bool On>
 struct check_quorum {};
 
+/// How many members a group can have, learners included: 7 to 32. The store must have the same
+/// capacity (docs/group-size.md).
+template <std::size_t N>
+struct max_members {};
+
 }  // namespace option
 
 namespace detail {
@@ -65,6 +70,12 @@ inline constexpr bool is_switch<Switch, Switch<On>> = true;
 template <template <bool> class Switch, class... Given>
 inline constexpr std::size_t times_switched =
     (std::size_t{0} + ... + std::size_t{is_switch<Switch, Given>});
+
+/// 0 for any other option.
+template <class Given>
+inline constexpr std::size_t members_given = 0;
+template <std::size_t N>
+inline constexpr std::size_t members_given<option::max_members<N>> = N;
 
 template <template <class> class Option, class Default, class... Given>
 struct given_or {

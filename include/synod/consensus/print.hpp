@@ -2,6 +2,7 @@
 // What people see of logs and of who agrees on them.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
@@ -36,8 +37,8 @@ void print_refusal(Stream& out, refusal reason, Leader const& leader) {
 }  // namespace detail
 
 /// `voters 1 2 3 from index 4 of term 2 on`
-template <text_stream Stream>
-Stream& operator<<(Stream& out, configuration const& one) {
+template <text_stream Stream, std::size_t N>
+Stream& operator<<(Stream& out, basic_configuration<N> const& one) {
   out << one.who << " from " << one.at << " on";
   return out;
 }
@@ -51,8 +52,8 @@ Stream& operator<<(Stream& out, entry_run const& one) {
 }
 
 /// `snapshot up to index 17 of term 2, 4096 bytes, voters 1 2 3`
-template <text_stream Stream>
-Stream& operator<<(Stream& out, snapshot_info const& one) {
+template <text_stream Stream, std::size_t N>
+Stream& operator<<(Stream& out, basic_snapshot_info<N> const& one) {
   out << "snapshot up to " << one.at << ", " << one.bytes << " bytes, " << one.who;
   return out;
 }

@@ -108,6 +108,9 @@ struct answer_type<Machine, Call>
           std::remove_cvref_t<decltype(detail::receiver_of<Call>(std::declval<Machine const&>())
                                            .query(std::declval<Call const&>()))>> {};
 
+template <class Machine>
+concept is_disk_machine = requires { typename Machine::disk_machine_tag; };
+
 using call_number = std::uint16_t;
 
 template <class Call, class List>

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "synod/base/any_duration.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/time.hpp"
 
@@ -50,17 +51,17 @@ struct lease_lookup {
 
 // Set only while a machine executes. They are not members of `context`, because machines may store
 // and encode a context, and queries have none.
-inline thread_local wake_sink* current_wake_sink = nullptr;
-inline thread_local lease_lookup const* current_leases = nullptr;
+SYNOD_SHARED inline thread_local wake_sink* current_wake_sink = nullptr;
+SYNOD_SHARED inline thread_local lease_lookup const* current_leases = nullptr;
 /// Where a query that is woken can resume: nothing that it waits for changed before `position`.
 struct wake_mark {
   void const* source = nullptr;  ///< the object that defines the position; null: none
   std::int64_t position = 0;
 };
 // Set by a machine while it wakes keys, and by the replica while it reruns a woken query.
-inline thread_local wake_mark current_wake_mark;
+SYNOD_SHARED inline thread_local wake_mark current_wake_mark;
 // Whether all nodes apply the current command by the rules of `history_version`.
-inline thread_local bool has_history_rules = false;
+SYNOD_SHARED inline thread_local bool has_history_rules = false;
 
 }  // namespace detail
 

@@ -39,6 +39,11 @@ constexpr char const* name_of(session_verb what) noexcept {
 }
 using synod::operator<<;
 
+namespace detail {
+/// Begins an entry that sets the duration of read leases, in 8 bytes of nanoseconds.
+inline constexpr std::byte read_lease_verb{0x82};
+}  // namespace detail
+
 /// Opens a session, whose id is the `context::index` of this command. It ends when so much
 /// replicated time passes without a command of its own.
 struct session_open {

@@ -245,7 +245,7 @@ class sessions {
                      history_.has_limits);
     }
     if (history_.has_limits) history_access::save_settings(*this, history);
-    detail::save(now_, nodes_, protocol_, cluster_id_, history, open_, out);
+    detail::save(now_, nodes_, protocol_, cluster_id_, history, open_, out, history_.read_lease);
   }
 
   static session_response answered(session_status status, log_index session = {}) noexcept {
@@ -259,6 +259,8 @@ class sessions {
                           std::span<std::byte> out) noexcept {
     if (command.empty()) return answered(session_status::bad_command);
     auto const body = command.subspan(1);
+    if (command.front() == detail::read_lease_verb)
+      return answered(history_access::set_read_lease(*this, body));
     auto const verb = static_cast<session_verb>(command.front());
     switch (verb) {
       case session_verb::open: return on<session_open>(index, body);

@@ -48,7 +48,7 @@ inline bool joins(service_options const& o) noexcept { return o.joins || o.repla
 /// Gives the nodes. Throws `service_error`.
 inline std::vector<peer_location> check(service_options const& o) {
   std::vector<peer_location> nodes;
-  if (auto const wrong = parse_peers(o.peers, nodes)) refuse("peers", *wrong);
+  if (auto const wrong = parse_peers(o.peers, nodes, max_service_nodes)) refuse("peers", *wrong);
   bool is_named = false;
   for (auto const& node : nodes) is_named = is_named || node.node.value == o.id;
   if (!is_named) refuse("id", "node " + std::to_string(o.id) + " is not among the peers");
@@ -59,6 +59,8 @@ inline std::vector<peer_location> check(service_options const& o) {
   if (o.election_timeout < milliseconds(10) || o.election_timeout > minutes(1)) {
     refuse("election_timeout", "must be between 10 ms and a minute");
   }
+  if (o.read_lease != duration{} && (o.read_lease < milliseconds(10) || o.read_lease > seconds(10)))
+    refuse("read_lease", "must be 0, or between 10 ms and 10 s");
   if (!o.clients.empty()) (void)read_address("clients", o.clients);
   if (!o.peer_listen.empty()) (void)read_address("peer_listen", o.peer_listen);
   if (!o.status.empty()) (void)read_address("status", o.status);

@@ -11,6 +11,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/consensus/log.hpp"
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/quorum/membership.hpp"
@@ -35,8 +36,9 @@ inline bool has_roles(node_list const& nodes) noexcept {
 }
 
 /// The group that these nodes found.
-inline membership founding_members(node_list const& nodes) noexcept {
-  membership who;
+template <std::size_t N = max_group_size>
+basic_membership<N> founding_members(node_list const& nodes) noexcept {
+  basic_membership<N> who;
   for (peer_location const& each : nodes) who.add_voter(each.node);
   for (group_member& one : who.members) {
     one.learner = find_node(nodes, one.node)->learner;
@@ -46,23 +48,26 @@ inline membership founding_members(node_list const& nodes) noexcept {
 }
 
 /// Adds the node that `comes`, if any, and takes out the one that `goes`, unless that is 0. Gives
-/// what is wrong, in words, and then changes nothing.
+/// what is wrong, in words, and then changes nothing. `capacity` is that of the group.
 [[nodiscard]] inline std::optional<std::string> amend(node_list& nodes,
                                                       std::optional<peer_location> const& comes,
-                                                      node_id goes) {
+                                                      node_id goes,
+                                                      std::size_t capacity = max_group_size) {
   node_list next = nodes;
   auto const gone =
       std::erase_if(next, [&](peer_location const& each) { return each.node == goes; });
   if (goes != node_id{} && gone == 0) {
     return "node " + std::to_string(goes.value) + " is not among the nodes " + list_of(nodes);
   }
-  if (comes && nodes.size() == max_group_size) return "there are 7 nodes already: remove one first";
+  // The group holds the node that goes until the other has caught up.
+  if (comes && (nodes.size() >= capacity || next.size() >= max_service_nodes))
+    return "there are " + std::to_string(nodes.size()) + " nodes already: remove one first";
   if (comes) next.push_back(*comes);
   if (next.empty()) return "it is the last node";
   std::string const text = text_of_peers(next);
   if (text.size() > machine::max_node_list_bytes)
     return "the list of nodes would be longer than 1024 bytes";
-  if (auto wrong = parse_peers(text, next)) return wrong;
+  if (auto wrong = parse_peers(text, next, max_service_nodes)) return wrong;
   nodes = next;
   return std::nullopt;
 }
@@ -83,7 +88,8 @@ struct next_change {
 
 /// The next change on the way from a group to the list; none where it is there, or on its way.
 /// Voters become learners last, when those who take their votes have come.
-inline std::optional<next_change> change_toward(node_list const& wanted, membership const& now) {
+inline std::optional<next_change> change_toward(node_list const& wanted,
+                                                synod::detail::wide_membership const& now) {
   if (now.is_joint()) return now.auto_leave ? std::nullopt : std::optional{next_change{}};
   next_change first;
   next_change last{{}, leave_joint::explicitly};
@@ -109,7 +115,8 @@ inline std::optional<next_change> change_toward(node_list const& wanted, members
 
 /// The members that wait for the vote which the list gives them, and of which `is_there(node)` is
 /// false.
-node_list absent_newcomers(node_list const& wanted, membership const& now, auto const& is_there) {
+node_list absent_newcomers(node_list const& wanted, synod::detail::wide_membership const& now,
+                           auto const& is_there) {
   node_list absent;
   for (group_member const& one : now.members) {
     peer_location const* const listed = one.learner ? find_node(wanted, one.node) : nullptr;
@@ -121,7 +128,8 @@ node_list absent_newcomers(node_list const& wanted, membership const& now, auto 
 /// The list to go by while those newcomers are absent: they only learn until the others have their
 /// votes. But the list does not say who leaves for whom, so all wait where more voters would leave
 /// than come.
-inline node_list postpone(node_list const& absent, node_list wanted, membership const& now) {
+inline node_list postpone(node_list const& absent, node_list wanted,
+                          synod::detail::wide_membership const& now) {
   std::size_t come = 0;
   std::size_t stay = 0;
   for (peer_location const& each : wanted) {

@@ -89,7 +89,7 @@ inline bool note_arrival(any_log& log, node_id peer, bool has_same_disk) {
 /// The nodes that the log is of, as `list_of` writes them.
 inline std::string members_in(any_log const& log) {
   node_list held;
-  if (auto const last = log.configuration_before({max_index})) {
+  if (auto const last = log.wide().configuration_before({max_index})) {
     for (group_member const& one : last->who.members) held.push_back({one.node, {}, one.learner});
   }
   return list_of(held);
@@ -103,7 +103,7 @@ inline bool is_unused(any_log const& log) {
 /// Whether the log tells who the nodes are, and not the list that it was founded with: of a node
 /// that joins, and once they have changed.
 inline bool tells_nodes(any_log const& log) {
-  auto const last = log.configuration_before({max_index});
+  auto const last = log.wide().configuration_before({max_index});
   return !last || last->at.index > log_index{1};
 }
 
@@ -129,7 +129,7 @@ inline result<bool> found_if_empty(any_log& log, node_list const& nodes, bool jo
         "with. If this node never got into its cluster, remove the directory instead");
   }
   if (joins) return false;
-  auto const founded = log.bootstrap(founding_members(nodes));
+  auto const founded = log.wide().bootstrap(founding_members<largest_group_size>(nodes));
   if (!founded && founded.error().code != errc::not_empty) return founded.error();
   if (members_in(log).empty()) {
     return refused("it has not finished joining a cluster: start this node as a joining node");

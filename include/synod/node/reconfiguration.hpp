@@ -3,6 +3,7 @@
 // leadership to the node of the highest priority.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -96,7 +97,21 @@ class reconfiguration {
   static constexpr bool has_versions =
       requires(Replica& node) { node.machine().inner().known_versions(); };
 
-  configuration const& members() const noexcept { return replica_.core().members(); }
+  auto const& members() const noexcept { return replica_.core().members(); }
+  /// Programs before protocol 9 hold 7 members.
+  std::size_t capacity() const noexcept {
+    if (table_ == nullptr) return max_group_size;
+    return std::min(member_capacity_of<typename Replica::core_type>, log_.max_members());
+  }
+  bool has_room_for(next_change const& next) const noexcept {
+    std::size_t size = members().who.members.size();
+    for (membership_change const each : next.changes) {
+      group_member const* const member = members().who.find(each.node);
+      if (member == nullptr) ++size;
+      if (member != nullptr && member->learner && each.role == role_change::removed) --size;
+    }
+    return size <= std::max(capacity(), members().who.members.size());
+  }
   peer_location const& own() const noexcept { return *find_node(options_.nodes, options_.self); }
   std::optional<node_id> leader() const noexcept { return replica_.core().leadership().leader; }
   static std::string_view as_text(std::span<std::byte const> bytes) noexcept {
@@ -124,7 +139,7 @@ class reconfiguration {
     std::string_view const text = as_text(replica_.machine().nodes());
     if (text == read_) return;
     read_ = text;
-    if (parse_peers(text, wanted_)) wanted_.clear();  // from a newer version
+    if (parse_peers(text, wanted_, max_service_nodes)) wanted_.clear();  // from a newer version
     for (peer_location const& each : wanted_) transport_.meet(each);
     peer_location const* const listed = find_node(wanted_, options_.self);
     if (listed != nullptr && listed->at != own().at) {
@@ -170,14 +185,16 @@ class reconfiguration {
                           ? change_toward(goal, who)
                           : change_toward(postpone(absent_, goal, who), who);
     std::optional<refusal> why;
-    if (next) why = replica_.change_members(next->changes, now, next->leave);
+    if (next)
+      why = has_room_for(*next) ? replica_.change_members(next->changes, now, next->leave)
+                                : refusal::impossible;
     if (std::exchange(stuck_by_, why) == why) return;
     if (why == refusal::no_quorum)
       reports_.warn("the membership cannot change yet: too few nodes are reachable");
     if (why == refusal::impossible) {
-      reports_.warn(
-          "the nodes cannot become " + read_ +
-          ": with those that leave, they are more than 7, or no safe quorums are known for them");
+      reports_.warn("the nodes cannot become " + read_ +
+                    ": with those that leave, they are more than " + std::to_string(capacity()) +
+                    ", or no safe quorums are known for them");
     }
   }
   void members_changed() {
@@ -202,7 +219,7 @@ class reconfiguration {
       return;
     auto const run = log_.run_at(members_at_.index);
     if (run && run->first.ballot == members_at_.ballot) return;
-    auto const before = log_.configuration_before(members_at_.index);
+    auto const before = log_.wide().configuration_before(members_at_.index);
     if (!before) return;
     for (group_member const& one : before->who.members) {
       if (last_members_.find(one.node) == nullptr) note_arrival(log_, one.node, true);
@@ -210,7 +227,7 @@ class reconfiguration {
     last_members_ = before->who;
   }
   /// Only a node that has left the group may come back with another disk.
-  void forget_disks(membership const& who) {
+  void forget_disks(synod::detail::wide_membership const& who) {
     for (group_member const& one : last_members_.members) {
       if (who.find(one.node) == nullptr) note_departure(log_, one.node);
     }
@@ -282,7 +299,7 @@ class reconfiguration {
     read_wanted();
     node_list next = nodes();
     auto reply = reply_to_join(comes, replaces);
-    if (!reply) reply = amend(next, comes, replaces);
+    if (!reply) reply = amend(next, comes, replaces, capacity());
     if (reply) return send(from, forwarded_type::join_reply, 0, *reply);
     auto const framed = amendment(next);
     if (replica_.core().leadership().leads) return replica_.propose(payload{framed, 1}, now);
@@ -362,7 +379,7 @@ class reconfiguration {
   node_list wanted_;                  // that list
   std::optional<refusal> stuck_by_;   // why the change to it does not begin
   log_position members_at_{{1}, {}};  // of the members that were told last
-  membership last_members_;
+  synod::detail::wide_membership last_members_;
   node_list absent_;  // newcomers that are not connected
   std::optional<instant> warns_of_absent_;
   bool knows_founders_;

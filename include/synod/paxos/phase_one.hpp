@@ -78,7 +78,7 @@ class phase_one {
 
   // --- an acceptor ---
 
-  static void on_pre_vote(auto& node, node_id from, message const& request) noexcept {
+  static void on_pre_vote(auto& node, node_id from, auto const& request) noexcept {
     answer_pre_vote(node, from, request, may_lead(node.state, request));
   }
 
@@ -88,12 +88,12 @@ class phase_one {
   /// a pre-vote: candidates that reach no quorum would keep it from its own turn for ever.
   template <class Config, class Host>
   static void on_vote(raft::step_context<Config, Host>& node, node_id from,
-                      message const& request) noexcept {
+                      auto const& request) noexcept {
     auto& s = node.state;
     bool const promised =
         can_vote_for(s, from, request.term) && (request.yes || may_lead(s, request));
     std::optional<instant> const due = s.deadline;
-    answer_vote(node, from, promised, [&](message& promise) {
+    answer_vote(node, from, promised, [&](auto& promise) {
       promise.number = s.log.last().index.value;
       promise.total = s.log.last().ballot.value;
       if (promised && request.yes) add_entries(node, request.position, promise);
@@ -105,7 +105,7 @@ class phase_one {
 
   // --- the candidate ---
 
-  void on_reply(auto& node, node_id from, message const& reply) noexcept {
+  void on_reply(auto& node, node_id from, auto const& reply) noexcept {
     if (!answers_request(node.state, reply)) return;
     if (is_taking_over_) return take_over(node, from, reply);
     log_position const last{{reply.number}, {reply.total}};
@@ -136,8 +136,8 @@ class phase_one {
  private:
   /// Any node may lead, whatever its log holds, if it counts the promises of the members that this
   /// one knows. Otherwise only one whose log holds no less, as in Raft.
-  template <class System>
-  static bool may_lead(raft::state<System> const& s, message const& request) noexcept {
+  template <class System, std::size_t N>
+  static bool may_lead(raft::state<System, N> const& s, auto const& request) noexcept {
     bool const knows_members = request.who == s.in_force.who;
     return SYNOD_MUTANT(paxos_promises_former_members, knows_members, true) ||
            !holds_more(s.log.last(), request.position);
@@ -149,7 +149,7 @@ class phase_one {
     is_taking_over_ = false;
     most_ = s.log.last();
     holder_ = s.options.self;
-    campaign(node, next_ballot(s.term, s.own_place()), transfer);
+    campaign(node, next_ballot(s.term, s.own_place(), s.member_count()), transfer);
   }
 
   template <class Config, class Host>
@@ -169,7 +169,7 @@ class phase_one {
   void ask_after(auto& node, log_position last) noexcept {
     asked_ = last;
     reset_election_timer(node.state, node.now);
-    node.send(holder_, node.needs_nothing(), message_type::vote, [&](message& request) {
+    node.send(holder_, node.needs_nothing(), message_type::vote, [&](auto& request) {
       request.yes = true;
       request.position = last;
     });
@@ -179,7 +179,7 @@ class phase_one {
   /// that one is not in this log. None after the same one: they are compacted.
   template <class Config, class Host>
   static void add_entries(raft::step_context<Config, Host> const& node, log_position last,
-                          message& promise) noexcept {
+                          auto& promise) noexcept {
     auto const log = node.log();
     auto const& storage = node.host.storage();
     promise.commit = last.index;
@@ -199,7 +199,7 @@ class phase_one {
   }
 
   /// Where its log and that one differ, it follows that one: what may have been chosen is there.
-  void take_over(auto& node, node_id from, message const& page) noexcept {
+  void take_over(auto& node, node_id from, auto const& page) noexcept {
     auto& s = node.state;
     if (from != holder_ || !page.yes || s.log.last() == most_) return;
     if (page.commit != asked_.index) return;  // an answer to another question
@@ -216,8 +216,8 @@ class phase_one {
 
   /// What it lacks is compacted there, and only a leader sends snapshots. It gives everybody else
   /// the time to ask for promises first.
-  template <class System>
-  static void leave_it_to_others(raft::state<System>& s, instant now) noexcept {
+  template <class System, std::size_t N>
+  static void leave_it_to_others(raft::state<System, N>& s, instant now) noexcept {
     forget_leader(s, now);
     s.deadline = *s.deadline + duration{2 * s.options.election_timeout.ns};
   }

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // Memberships described once, for the codec, printing and relabelling. Apart from membership.hpp,
-// so that it needs no reflection. A membership of another capacity is described by one line more,
-// like the last one here.
+// so that it needs no reflection.
 #pragma once
+
+#include <cstddef>
 
 #include "synod/quorum/membership.hpp"
 #include "synod/reflect/base_types.hpp"
+#include "synod/reflect/detail/accessor.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -20,4 +22,12 @@ constexpr char const* name_of(role_change b) {
 BOOST_HANA_ADAPT_STRUCT(synod::group_member, node, incoming, outgoing, learner, learner_next,
                         witness, joining, retiring);
 BOOST_HANA_ADAPT_STRUCT(synod::membership_change, node, role);
-BOOST_HANA_ADAPT_STRUCT(synod::membership, members, auto_leave);
+
+// BOOST_HANA_ADAPT_STRUCT takes no template.
+template <std::size_t N>
+struct boost::hana::accessors_impl<synod::basic_membership<N>> {
+  static constexpr auto apply() {
+    using type = synod::basic_membership<N>;
+    return hana::make_tuple(SYNOD_ACCESSOR(type, members), SYNOD_ACCESSOR(type, auto_leave));
+  }
+};

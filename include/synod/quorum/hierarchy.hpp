@@ -44,7 +44,9 @@ class basic_hierarchy {
   static constexpr result<basic_hierarchy> make(std::span<grouped const> members) noexcept {
     if (members.empty()) return error{errc::empty, "hierarchy: no members", 0};
     if (members.size() > Capacity) {
-      return error{errc::too_large, "hierarchy: more members than the capacity", members.size()};
+      return error{errc::too_large,
+                   "hierarchy: more members than the capacity; use basic_hierarchy<N>",
+                   members.size()};
     }
     basic_hierarchy made;
     std::array<std::uint32_t, Capacity> names{};
@@ -83,7 +85,8 @@ class basic_hierarchy {
   static constexpr result<basic_hierarchy> make(std::size_t groups, std::size_t each) noexcept {
     if (groups == 0 || each == 0) return error{errc::empty, "hierarchy: no members", 0};
     if (groups > Capacity / each) {
-      return error{errc::too_large, "hierarchy: more members than the capacity", groups};
+      return error{errc::too_large,
+                   "hierarchy: more members than the capacity; use basic_hierarchy<N>", groups};
     }
     std::array<grouped, Capacity> members{};
     for (std::size_t slot = 0; slot < groups * each; ++slot) {

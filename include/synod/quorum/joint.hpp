@@ -38,7 +38,9 @@ class joint {
       return error{errc::bad_input, "joint: more members stay than a half has", staying};
     }
     std::size_t const n = old.size() + next.size() - staying;
-    if (n > Set::max_slots) return error{errc::too_large, "joint: too many members", n};
+    if (n > Set::max_slots)
+      return error{errc::too_large, "joint: too many members; use a voter_set_for<N> as its Set",
+                   n};
     joint made;
     made.old_ = old;
     made.next_ = next;

@@ -315,7 +315,23 @@ struct basic_membership {
     return made ? *made : joint<half, half>{};
   }
 
+  /// Converts to another capacity, which the members must fit.
+  template <std::size_t Other>
+    requires(Other != Capacity)
+  constexpr operator basic_membership<Other>() const noexcept {
+    SYNOD_EXPECTS(members.size() <= Other, "membership: more nodes than the capacity");
+    basic_membership<Other> copy;
+    for (group_member const& one : members) copy.members.push_back(one);
+    copy.auto_leave = auto_leave;
+    return copy;
+  }
+
   friend constexpr bool operator==(basic_membership const&, basic_membership const&) = default;
+  template <std::size_t Other>
+    requires(Other < Capacity)
+  constexpr bool operator==(basic_membership<Other> const& smaller) const noexcept {
+    return *this == smaller.operator basic_membership();
+  }
 
  private:
   template <class F>
@@ -332,7 +348,8 @@ struct basic_membership {
   };
 
   static constexpr error full(std::size_t place) noexcept {
-    return {errc::too_large, "membership: more nodes than the capacity", place};
+    return {errc::too_large, "membership: more nodes than the capacity; use basic_membership<N>",
+            place};
   }
 
   constexpr error somebody_votes(bool group_member::* half) const noexcept {
@@ -450,7 +467,7 @@ struct basic_membership {
   }
 };
 
-/// What logs, messages and cores carry: up to 7 nodes in 128 bytes.
+/// What logs, messages and cores carry by default: up to 7 nodes in 128 bytes.
 using membership = basic_membership<7>;
 
 using becomes [[deprecated("use role_change")]] = role_change;

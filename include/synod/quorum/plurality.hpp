@@ -155,10 +155,11 @@ class plurality {
     if (candidates == 0) return {errc::empty, "plurality: no candidates", 0};
     if (voters == 0) return {errc::empty, "plurality: no voters", 0};
     if (candidates > Candidates) {
-      return {errc::too_large, "plurality: more candidates than the capacity", candidates};
+      return {errc::too_large, "plurality: more candidates than the capacity; raise Candidates",
+              candidates};
     }
     if (voters > Voters) {
-      return {errc::too_large, "plurality: more voters than the capacity", voters};
+      return {errc::too_large, "plurality: more voters than the capacity; raise Voters", voters};
     }
     return {};
   }

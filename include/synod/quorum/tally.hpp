@@ -62,8 +62,9 @@ class tally {
   constexpr explicit tally(System const& system,
                            std::source_location by = std::source_location::current()) noexcept
       : system_(system) {
-    SYNOD_EXPECTS_OF(by, system.size() <= Set::max_slots,
-                     "tally: more members than its set has room for");
+    SYNOD_EXPECTS_OF(
+        by, system.size() <= Set::max_slots,
+        "tally: more members than its set has room for; use a voter_set_for<N> as its Set");
   }
 
   /// Of the majority of so many voters.

@@ -54,7 +54,8 @@ class basic_voter_set {
   /// The slots 0 .. n-1: all members of a system of n.
   static constexpr basic_voter_set first(
       std::size_t n, std::source_location by = std::source_location::current()) noexcept {
-    SYNOD_EXPECTS_OF(by, n <= max_slots, "voter_set: more slots than it has room for");
+    SYNOD_EXPECTS_OF(by, n <= max_slots,
+                     "voter_set: more slots than it has room for; use voter_set_for<N>");
     basic_voter_set set;
     for (std::size_t w = 0; w < Words; ++w) {
       set.words_[w] = n > 64 * w ? detail::low_bits(n - 64 * w) : 0;
@@ -64,7 +65,8 @@ class basic_voter_set {
 
   constexpr void insert(std::size_t slot,
                         std::source_location by = std::source_location::current()) noexcept {
-    SYNOD_EXPECTS_OF(by, slot < max_slots, "voter_set: a slot beyond its room");
+    SYNOD_EXPECTS_OF(by, slot < max_slots,
+                     "voter_set: a slot beyond its room; use voter_set_for<N>");
     words_[word_of(slot)] |= bit_of(slot);
   }
   constexpr bool contains(std::size_t slot) const noexcept {

@@ -64,7 +64,9 @@ class basic_weighted {
  private:
   static constexpr result<basic_weighted> of(std::uint64_t const* votes, std::size_t n) noexcept {
     if (n == 0) return error{errc::empty, "weighted: no members", 0};
-    if (n > Capacity) return error{errc::too_large, "weighted: more members than the capacity", n};
+    if (n > Capacity)
+      return error{errc::too_large,
+                   "weighted: more members than the capacity; use basic_weighted<N>", n};
     basic_weighted made;
     std::uint64_t total = 0;
     for (std::size_t slot = 0; slot < n; ++slot) {

@@ -30,7 +30,9 @@ class witnessed {
                                           std::size_t copies = 1) noexcept {
     std::size_t const n = system.size();
     if (n == 0) return error{errc::empty, "witnessed: no members", 0};
-    if (n > Set::max_slots) return error{errc::too_large, "witnessed: too many members", n};
+    if (n > Set::max_slots)
+      return error{errc::too_large,
+                   "witnessed: too many members; use a voter_set_for<N> as its Set", n};
     for (std::size_t slot = n; slot < Set::max_slots; ++slot) {
       if (witnesses.contains(slot)) {
         return error{errc::unknown, "witnessed: a witness is not a member", slot};

@@ -88,7 +88,7 @@ inline bool send_append(auto& node, std::size_t place, bool with_entries) noexce
     return false;
   }
   if (with_entries) node.state.peers[place].sent(next.last());
-  node.send(node.peer(place), node.needs_nothing(), message_type::append, [&](message& request) {
+  node.send(node.peer(place), node.needs_nothing(), message_type::append, [&](auto& request) {
     request.position = {next.previous.index, next.previous.ballot};
     request.commit = SYNOD_MUTANT(
         Z04, node.state.commit,
@@ -124,7 +124,7 @@ inline bool has_room_in_flight(auto const& node, progress const& peer) noexcept 
 /// configuration in a crash need the member's vote again, but the member would refuse their shorter
 /// logs, and as a learner would not campaign itself.
 SYNOD_NOINLINE bool is_losing_its_vote(auto const& node, std::size_t place) noexcept {
-  configuration const& last = node.state.in_force;
+  auto const& last = node.state.in_force;
   if (node.state.commit >= last.at.index || last.who.members[place].votes()) return false;
   auto const before = node.host.storage().configuration_before(last.at.index);
   return SYNOD_MUTANT(demotes_before_commit, before && votes_in(before->who, node.peer(place)),
@@ -158,9 +158,9 @@ struct verification {
 /// Compares the log with an append of the current term. Committed entries always match (the leader
 /// completeness property, section 5.4), so no entry at or below the commit index is ever replaced.
 /// Entries past the end of the append are kept unless an earlier entry conflicts.
-template <class System, class View>
-SYNOD_NOINLINE verification compare_logs(state<System> const& s, View const& log,
-                                         message const& request) noexcept {
+template <class System, class View, std::size_t N>
+SYNOD_NOINLINE verification compare_logs(state<System, N> const& s, View const& log,
+                                         auto const& request) noexcept {
   log_position const previous = request.position;
   log_index const end{previous.index.value + request.count};
   verification v;
@@ -197,9 +197,9 @@ SYNOD_NOINLINE verification compare_logs(state<System> const& s, View const& log
 }
 
 /// Like `compare_logs`, with a fast path for the usual case: an append at the end of the log.
-template <class System, class View>
-inline verification verify(state<System> const& s, View const& log,
-                           message const& request) noexcept {
+template <class System, class View, std::size_t N>
+inline verification verify(state<System, N> const& s, View const& log,
+                           auto const& request) noexcept {
   if (request.position != s.log.last()) [[unlikely]]
     return compare_logs(s, log, request);
   return {true, {}, {request.position.index.value + request.count}, 0, {}};
@@ -215,10 +215,10 @@ SYNOD_NOINLINE void truncate_after(auto& node, log_position kept) noexcept {
 }
 
 /// Writes the entries that the log lacks, replacing any conflicting entries.
-SYNOD_ALWAYS_INLINE inline void append_missing(auto& node, message const& request,
+SYNOD_ALWAYS_INLINE inline void append_missing(auto& node, auto const& request,
                                                verification const& v) noexcept {
   if (v.already_in_log == request.count) return node.write_term_if_new();
-  log_batch b;
+  auto b = node.new_batch();
   if (v.truncate_after) {
     truncate_after(node, *v.truncate_after);
     b.truncate_from = next(v.truncate_after->index);
@@ -237,18 +237,18 @@ SYNOD_ALWAYS_INLINE inline void append_missing(auto& node, message const& reques
   node.write(b);
 }
 
-SYNOD_NOINLINE void reject_append(auto& node, node_id to, message const& request,
+SYNOD_NOINLINE void reject_append(auto& node, node_id to, auto const& request,
                                   log_position hint) noexcept {
-  node.send(to, node.needs_term(), message_type::append_reply, [&](message& reply) {
+  node.send(to, node.needs_term(), message_type::append_reply, [&](auto& reply) {
     reply.position = hint;
     reply.number = request.position.index.value;  // which append is rejected
   });
 }
 
-SYNOD_NOINLINE void handle_append(auto& node, node_id from, message const& request) noexcept {
+SYNOD_NOINLINE void handle_append(auto& node, node_id from, auto const& request) noexcept {
   auto& s = node.state;
   if (request.term < s.term) [[unlikely]] {  // the reply only reports the newer term
-    return node.send(from, node.needs_term(), message_type::append_reply, [](message&) {});
+    return node.send(from, node.needs_term(), message_type::append_reply, [](auto&) {});
   }
   if (!follow_leader(node, from)) return;
   if (SYNOD_MUTANT(follows_other_rules, s.quorums.contradicts(request), false)) {
@@ -271,11 +271,17 @@ SYNOD_NOINLINE void handle_append(auto& node, node_id from, message const& reque
 
 // --- receiving the reply ---
 
+/// A host with read leases makes a new leader wait until those of earlier leaders have ended.
+SYNOD_ALWAYS_INLINE inline bool may_commit([[maybe_unused]] auto& host) noexcept {
+  if constexpr (requires { host.may_commit(); }) return host.may_commit();
+  return true;
+}
+
 /// Advances the commit index to the last entry that is durable on a quorum, counting the leader.
 /// Only entries of the current term commit by counting replicas; older entries commit with them
 /// (section 5.4.2). `match` is a member's new match index. Returns true if `commit` advanced.
-template <class System>
-SYNOD_ALWAYS_INLINE inline bool advance_commit(state<System>& s, log_index match) noexcept {
+template <class System, std::size_t N>
+SYNOD_ALWAYS_INLINE inline bool advance_commit(state<System, N>& s, log_index match) noexcept {
   if (match <= s.commit) return false;
   log_index const quorum_match = reached_by_quorum(
       s, s.on_disk.last(), [&](std::size_t place) { return s.peers[place].match_index; });
@@ -285,7 +291,7 @@ SYNOD_ALWAYS_INLINE inline bool advance_commit(state<System>& s, log_index match
   return true;
 }
 
-inline void handle_append_reply(auto& node, std::size_t place, message const& reply) noexcept {
+inline void handle_append_reply(auto& node, std::size_t place, auto const& reply) noexcept {
   auto& s = node.state;
   progress& peer = s.peers[place];
   log_index const match = reply.position.index;
@@ -304,7 +310,7 @@ inline void handle_append_reply(auto& node, std::size_t place, message const& re
   } else if (match <= s.log.last_index() && peer.acknowledged(match)) {
     bool const can_take_over = node.peer(place) == s.successor && match == s.log.last_index();
     if (can_take_over) heartbeat_at_once(s, node.now);  // the heartbeat sends timeout_now
-    bool const rose = advance_commit(s, match);
+    bool const rose = may_commit(node.host) && advance_commit(s, match);
     if (SYNOD_MUTANT(Z06, false, match == s.term_start)) peer.sent(s.log.last_index());
     replicate_to(node, place);
     if (rose) node.host.decided(s.commit);

@@ -64,10 +64,15 @@ namespace synod::inline SYNOD_ABI::raft {
 /// A Raft node: a `log_protocol` of `Config`, a set of options (raft/with.hpp).
 template <class Config>
 class core {
+ public:
+  static constexpr std::size_t member_capacity = member_capacity_of<Config>;
+
+ private:
+  using own_message = basic_message<member_capacity>;
   using messages = typename checked<Config>::messages;
   using system = typename checked<Config>::quorum;
   /// The election rules: Raft's (vote.hpp), or those of Paxos or Zab, which share this core.
-  using elections = typename Config::elections;
+  using elections = typename sized_elections<typename Config::elections, member_capacity>::type;
   /// A group with a `quorum_pair` (Flexible Paxos) cannot change its members. Its election quorums
   /// need not intersect: a ballot has one leader only because the ballots are assigned to the
   /// members round-robin, by their index in the member list (paxos/phase_one.hpp), and a change
@@ -76,10 +81,10 @@ class core {
 
  public:
   using options = raft::options;
-  using recovered = recovered_log;
+  using recovered = basic_recovered_log<member_capacity>;
   using storage = typename checked<Config>::storage;
   using message = typename messages::message;
-  using batch = log_batch;
+  using batch = basic_log_batch<member_capacity>;
   using decision = log_index;
   using request = propose;
   /// The protocol's name. All nodes of a group must run the same protocol.
@@ -131,7 +136,7 @@ class core {
     auto const& read = messages::read(event.message);
     if (!read || event.from == s_.options.self) [[unlikely]]
       return;
-    raft::message const& f = *read;
+    own_message const& f = *read;
     if (!plausible(f, event.entries, event.bytes, elections::entries_also_in)) [[unlikely]]
       return;
     step_context<Config, Host> node{s_, host, now};
@@ -156,7 +161,8 @@ class core {
     bool const rose = s_.on_disk.advance_to(s_.writes.upto(), s_.writes.latest().life);
     if (s_.role == role::leader) {
       s_.last_contact[s_.own_place()] = now;
-      if (rose && advance_commit(s_, s_.on_disk.last())) host.decided(s_.commit);
+      if (rose && may_commit(host) && advance_commit(s_, s_.on_disk.last()))
+        host.decided(s_.commit);
       step_context<Config, Host> node{s_, host, now};
       schedule_change(node);
     } else if (s_.role == role::candidate && s_.term_is_durable() && !s_.writes.full()) {
@@ -210,7 +216,7 @@ class core {
   /// - `impossible`: `first_configuration` fails, or the new quorums would not be safe.
   template <log_host<core> Host>
     requires changes_members
-  void step(change_members const& asked, instant now, Host& host) noexcept {
+  void step(basic_change_members<member_capacity> const& asked, instant now, Host& host) noexcept {
     auto const next = first_configuration(s_.in_force.who, asked);
     auto reason = refusal_of(next ? *next : s_.in_force.who, now);
     if (!reason && !next) {
@@ -262,6 +268,14 @@ class core {
     host.decided(s_.commit);
   }
 
+  /// The host's `may_commit()` has become true.
+  struct commit_allowed {};
+
+  template <log_host<core> Host>
+  void step(commit_allowed, instant, Host& host) noexcept {
+    if (is_running() && leads() && advance_commit(s_, s_.log.last_index())) host.decided(s_.commit);
+  }
+
   std::optional<instant> next_deadline() const noexcept { return s_.deadline; }
 
   /// Returns a hash of the state. It omits the options other than `self`, the random generator, all
@@ -282,7 +296,7 @@ class core {
   /// Whether this node is a candidate or pre-candidate.
   bool campaigns() const noexcept { return !leads() && s_.role != role::follower; }
   /// Returns the latest configuration in the log, committed or not.
-  configuration const& members() const noexcept { return s_.in_force; }
+  basic_configuration<member_capacity> const& members() const noexcept { return s_.in_force; }
   /// Returns the target of this leader's leadership transfer, or 0 if there is none.
   node_id successor() const noexcept { return leads() ? s_.successor : node_id{}; }
   /// Whether this node leads, had a reply from `node` within an election time-out, and has sent it
@@ -308,7 +322,7 @@ class core {
     return false;
   }
   /// Returns the full state, for observers and debugging.
-  state<system> const& observe() const noexcept { return s_; }
+  state<system, member_capacity> const& observe() const noexcept { return s_; }
 
   /// Returns the run of entries whose payload must be sent with `m`, if any.
   static std::optional<entry_run> payload_of(message const& m) noexcept {
@@ -358,7 +372,7 @@ class core {
   }
 
   /// Handles all requests except appends. They are rare, so they are kept off the hot path.
-  SYNOD_NOINLINE void handle_request(auto& node, node_id from, raft::message const& f) noexcept {
+  SYNOD_NOINLINE void handle_request(auto& node, node_id from, own_message const& f) noexcept {
     switch (f.type) {
       case message_type::pre_vote: return elections_.on_pre_vote(node, from, f);
       case message_type::vote: return elections_.on_vote(node, from, f);
@@ -370,7 +384,7 @@ class core {
 
   /// A reply with a higher term only makes this node step down. A leader handles only current-term
   /// replies from members; late vote and pre-vote replies do not count for check-quorum.
-  void handle_reply(auto& node, node_id from, raft::message const& f) noexcept {
+  void handle_reply(auto& node, node_id from, own_message const& f) noexcept {
     if (node.hard_state_dirty) return node.write_hard_state();  // the reply had a higher term
     if (s_.role != role::leader) [[unlikely]]
       return handle_election_reply(node, from, f);
@@ -389,7 +403,7 @@ class core {
   }
 
   SYNOD_NOINLINE void handle_election_reply(auto& node, node_id from,
-                                            raft::message const& f) noexcept {
+                                            own_message const& f) noexcept {
     if (!tells_of_removal(node, f)) return elections_.on_reply(node, from, f);
     node.stop({errc::removed, "this node was removed from its group", f.position.index.value});
   }
@@ -411,7 +425,8 @@ class core {
     }
     return std::nullopt;
   }
-  std::optional<refusal> refusal_of(membership const& next, instant now) const noexcept {
+  std::optional<refusal> refusal_of(basic_membership<member_capacity> const& next,
+                                    instant now) const noexcept {
     if (!is_running()) return refusal::stopped;
     if (s_.role != role::leader || s_.successor != node_id{}) return refusal::not_leader;
     if (!may_configure(s_)) return refusal::full;
@@ -429,7 +444,7 @@ class core {
     return std::nullopt;
   }
 
-  state<system> s_;
+  state<system, member_capacity> s_;
   [[no_unique_address]] elections elections_;
 };
 

@@ -3,10 +3,13 @@
 // Not in raft.hpp, so that the core needs no reflection.
 #pragma once
 
+#include <cstddef>
+
 #include "synod/consensus/log.hpp"
 #include "synod/quorum/description.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/reflect/base_types.hpp"
+#include "synod/reflect/detail/accessor.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -19,5 +22,16 @@ constexpr message_type last_value(message_type) { return message_type::timeout_n
 }  // namespace raft
 }  // namespace synod::inline SYNOD_ABI
 
-BOOST_HANA_ADAPT_STRUCT(synod::raft::message, type, yes, kind, count, term, position, entry_term,
-                        commit, number, total, who);
+// BOOST_HANA_ADAPT_STRUCT takes no template.
+template <std::size_t N>
+struct boost::hana::accessors_impl<synod::raft::basic_message<N>> {
+  static constexpr auto apply() {
+    using described = synod::raft::basic_message<N>;
+    return hana::make_tuple(SYNOD_ACCESSOR(described, type), SYNOD_ACCESSOR(described, yes),
+                            SYNOD_ACCESSOR(described, kind), SYNOD_ACCESSOR(described, count),
+                            SYNOD_ACCESSOR(described, term), SYNOD_ACCESSOR(described, position),
+                            SYNOD_ACCESSOR(described, entry_term),
+                            SYNOD_ACCESSOR(described, commit), SYNOD_ACCESSOR(described, number),
+                            SYNOD_ACCESSOR(described, total), SYNOD_ACCESSOR(described, who));
+  }
+};

@@ -19,15 +19,15 @@ namespace synod::inline SYNOD_ABI::raft {
 inline constexpr std::uint8_t max_quick_elections = 5;
 
 /// Returns the length of a fail-over round: one turn per member, 1/256 election time-out each.
-template <class System>
-duration failover_round(state<System> const& s) noexcept {
+template <class System, std::size_t N>
+duration failover_round(state<System, N> const& s) noexcept {
   return {s.options.election_timeout.ns / 256 * s.member_count()};
 }
 
 /// Schedules this node's pre-vote after the connection to the leader broke. Members take turns in
 /// order of place (index in the member list), starting after the leader.
-template <class System>
-void start_failover(state<System>& s, instant now) noexcept {
+template <class System, std::size_t N>
+void start_failover(state<System, N>& s, instant now) noexcept {
   std::size_t const after =
       (s.own_place() + s.member_count() - s.in_force.who.place_of(*s.leader)) % s.member_count();
   std::size_t const turns = after == 0 ? 0 : after - 1;
@@ -39,8 +39,8 @@ void start_failover(state<System>& s, instant now) noexcept {
 
 /// Called when this node grants a pre-vote. In a fail-over, delays its own pre-vote until at least
 /// one fail-over round from now, so that the other node can win.
-template <class System>
-void skip_failover_round(state<System>& s, instant now) noexcept {
+template <class System, std::size_t N>
+void skip_failover_round(state<System, N>& s, instant now) noexcept {
   if (s.quick_elections == 0) return;
   duration const round = failover_round(s);
   instant const next = now + round + duration{round.ns / s.member_count() * s.own_place()};
@@ -48,8 +48,8 @@ void skip_failover_round(state<System>& s, instant now) noexcept {
 }
 
 /// In a fail-over, schedules a retry of the pre-vote, in case too few voters grant it.
-template <class System>
-void plan_quick_retry(state<System>& s, instant now) noexcept {
+template <class System, std::size_t N>
+void plan_quick_retry(state<System, N>& s, instant now) noexcept {
   if (s.quick_elections == 0) return;
   s.deadline = now + duration{failover_round(s).ns << (max_quick_elections - s.quick_elections)};
   --s.quick_elections;
@@ -57,8 +57,8 @@ void plan_quick_retry(state<System>& s, instant now) noexcept {
 
 /// In a fail-over, cuts a candidate's election time-out to an eighth, which leaves the voters time
 /// to persist their votes.
-template <class System>
-void shorten_election(state<System>& s, instant now) noexcept {
+template <class System, std::size_t N>
+void shorten_election(state<System, N>& s, instant now) noexcept {
   if (s.quick_elections == 0) return;
   s.deadline = now + duration{s.randomized_election_timeout.ns / 8};
 }

@@ -14,8 +14,8 @@
 namespace synod::inline SYNOD_ABI::raft {
 
 /// Returns the name of the first violated invariant, or null if all hold.
-template <class System>
-char const* broken_invariant(state<System> const& s) noexcept {
+template <class System, std::size_t N>
+char const* broken_invariant(state<System, N> const& s) noexcept {
   log_index const last = s.log.last_index();
   if (s.commit > last) return "raft: commit <= last entry";
   if (s.on_disk.last() > last) return "raft: durable entries <= last entry";
@@ -39,8 +39,8 @@ char const* broken_invariant(state<System> const& s) noexcept {
 }
 
 /// Calls `visitor(name, value)` once for each part of the state that goes into a fingerprint.
-template <class System, class Visitor>
-void visit(state<System> const& s, Visitor& visitor) {
+template <class System, class Visitor, std::size_t N>
+void visit(state<System, N> const& s, Visitor& visitor) {
   visitor("self", std::optional{s.options.self});
   visitor("term", s.term);
   visitor("vote", s.vote);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Decides whether a leader counts as alive. This is not a read lease: see read_index.hpp. A leader
+// Decides whether a leader counts as alive. This is not a read lease (docs/reads.md). A leader
 // without a quorum steps down (check-quorum, Raft dissertation, section 6.2), and a node with a
 // live leader votes for no other node (section 4.2.3).
 #pragma once
@@ -16,8 +16,8 @@
 namespace synod::inline SYNOD_ABI::raft {
 
 /// Whether a quorum, this leader included, has answered it within the last election time-out.
-template <class System>
-bool is_quorum_active(state<System> const& s, instant now) noexcept {
+template <class System, std::size_t N>
+bool is_quorum_active(state<System, N> const& s, instant now) noexcept {
   instant const since =
       reached_by_quorum(s, now, [&](std::size_t place) { return s.last_contact[place]; });
   duration const silence = SYNOD_MUTANT(R27, now - since, duration{});
@@ -27,8 +27,8 @@ bool is_quorum_active(state<System> const& s, instant now) noexcept {
 /// Whether this leader's disk is idle or has completed a write within the last election time-out. A
 /// leader with a hung disk must step down, or its heartbeats would keep the other nodes from
 /// electing a working leader.
-template <class System>
-bool is_disk_active(state<System> const& s, instant now) noexcept {
+template <class System, std::size_t N>
+bool is_disk_active(state<System, N> const& s, instant now) noexcept {
   return s.writes.outstanding() == 0 || is_heard(s, s.own_place(), now);
 }
 

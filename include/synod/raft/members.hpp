@@ -31,8 +31,8 @@ namespace synod::inline SYNOD_ABI::raft {
 
 /// Moves each peer's progress to its place (member index) in `next`. New members are treated as
 /// having just replied.
-template <class System>
-void rearrange_peers(state<System>& s, membership const& next, instant now) noexcept {
+template <class System, std::size_t N>
+void rearrange_peers(state<System, N>& s, basic_membership<N> const& next, instant now) noexcept {
   auto const peers = s.peers;
   auto const last_contact = s.last_contact;
   if (SYNOD_MUTANT(peers_keep_their_places, false, true)) return;
@@ -49,8 +49,9 @@ void rearrange_peers(state<System>& s, membership const& next, instant now) noex
 /// sets `auto_leave`, so that a departing leader first transfers leadership, as in other changes.
 /// Errors: those of `membership::toward` and `entered`; `bad_input` if there is no joint
 /// configuration to leave, a witness is added, or members added by another change are catching up.
-inline result<membership> first_configuration(membership who,
-                                              change_members const& asked) noexcept {
+template <std::size_t N = max_group_size>
+result<basic_membership<N>> first_configuration(basic_membership<N> who,
+                                                basic_change_members<N> const& asked) noexcept {
   std::span const changes{asked.changes.begin(), asked.changes.size()};
   if (changes.empty()) {
     if (!who.is_joint() || who.auto_leave)
@@ -68,7 +69,7 @@ inline result<membership> first_configuration(membership who,
 }
 
 /// Leader only: appends a configuration, which takes effect immediately.
-inline void configure(auto& node, membership const& who) noexcept {
+inline void configure(auto& node, auto const& who) noexcept {
   auto& s = node.state;
   log_position const at{next(s.log.last_index()), s.term};
   rearrange_peers(s, who, node.now);
@@ -79,8 +80,8 @@ inline void configure(auto& node, membership const& who) noexcept {
 /// Whether the leader may append a configuration. The previous one must be committed (one change at
 /// a time: dissertation, section 4.1). An entry of this term must be committed too; otherwise an
 /// earlier leader's change could still take effect alongside the new change.
-template <class System>
-bool may_configure(state<System> const& s) noexcept {
+template <class System, std::size_t N>
+bool may_configure(state<System, N> const& s) noexcept {
   bool const is_committed = SYNOD_MUTANT(R17, s.commit >= s.in_force.at.index, true) &&
                             SYNOD_MUTANT(R18, s.commit >= s.term_start, true);
   return SYNOD_MUTANT(configures_twice, is_committed, true) && !s.writes.full();
@@ -89,8 +90,9 @@ bool may_configure(state<System> const& s) noexcept {
 /// Whether the voters that replied within the last election time-out form a quorum of `next` (of
 /// both voter sets, if joint). If not, `next` would stall the group. `is_heard` alone is too weak:
 /// it is true for all members just after an election, and for a while after a node has died.
-template <class System>
-bool has_live_quorum(state<System> const& s, membership const& next, instant now) noexcept {
+template <class System, std::size_t N>
+bool has_live_quorum(state<System, N> const& s, basic_membership<N> const& next,
+                     instant now) noexcept {
   auto heard = tally{commit_quorum<System>(next)};
   verdict outcome = verdict::pending;
   std::size_t slot = 0;
@@ -108,15 +110,15 @@ bool has_live_quorum(state<System> const& s, membership const& next, instant now
 /// Whether all committed entries have been sent to this member, so that it is at most
 /// `max_in_flight` behind a quorum. (Under load, no follower has been sent the whole log.) The
 /// member must also have acknowledged an entry: with an empty log it cannot vote.
-template <class System>
-bool has_caught_up(state<System> const& s, std::size_t place) noexcept {
+template <class System, std::size_t N>
+bool has_caught_up(state<System, N> const& s, std::size_t place) noexcept {
   progress const& peer = s.peers[place];
   return peer.state == replication_state::replicate && peer.match_index != log_index{} &&
          peer.next_index > SYNOD_MUTANT(full_windows_are_behind, s.commit, s.log.last_index());
 }
 /// Whether all `joining` members have caught up.
-template <class System>
-bool joiners_caught_up(state<System> const& s) noexcept {
+template <class System, std::size_t N>
+bool joiners_caught_up(state<System, N> const& s) noexcept {
   for (std::size_t place = 0; place < s.member_count(); ++place) {
     bool const has = has_caught_up(s, place);
     if (s.in_force.who.members[place].joining && !SYNOD_MUTANT(promotes_the_empty, has, true)) {
@@ -127,8 +129,8 @@ bool joiners_caught_up(state<System> const& s) noexcept {
 }
 
 /// Whether all members that gain a vote in `joint` have caught up.
-template <class System>
-bool new_voters_caught_up(state<System> const& s, membership const& joint) noexcept {
+template <class System, std::size_t N>
+bool new_voters_caught_up(state<System, N> const& s, basic_membership<N> const& joint) noexcept {
   for (group_member const& one : joint.members) {
     if (!one.incoming || votes_in(s.in_force.who, one.node)) continue;
     std::size_t const place = s.in_force.who.place_of(one.node);
@@ -138,11 +140,11 @@ bool new_voters_caught_up(state<System> const& s, membership const& joint) noexc
 }
 
 /// Returns the next configuration of the change in progress, or nullopt if none is ready.
-template <class System>
-SYNOD_NOINLINE std::optional<membership> next_configuration(state<System> const& s,
-                                                            instant now) noexcept {
+template <class System, std::size_t N>
+SYNOD_NOINLINE std::optional<basic_membership<N>> next_configuration(state<System, N> const& s,
+                                                                     instant now) noexcept {
   if (s.successor != node_id{} || !may_configure(s) || !joiners_caught_up(s)) return std::nullopt;
-  std::optional<membership> const next = s.in_force.who.following();
+  std::optional<basic_membership<N>> const next = s.in_force.who.following();
   return next && (s.in_force.who.is_joint() || has_live_quorum(s, *next, now)) ? next
                                                                                : std::nullopt;
 }
@@ -152,7 +154,7 @@ SYNOD_NOINLINE std::optional<membership> next_configuration(state<System> const&
 inline void continue_change(auto& node) noexcept {
   auto& s = node.state;
   if (s.all_vote) return;
-  std::optional<membership> const next = next_configuration(s, node.now);
+  auto const next = next_configuration(s, node.now);
   if (!next) return;
   if (SYNOD_MUTANT(leads_from_outside, votes_in(*next, s.options.self), true)) {
     return configure(node, *next);
@@ -165,7 +167,7 @@ inline void continue_change(auto& node) noexcept {
 inline void schedule_change(auto& node) noexcept {
   auto& s = node.state;
   if (s.all_vote) return;
-  std::optional<membership> const next = next_configuration(s, node.now);
+  auto const next = next_configuration(s, node.now);
   if (!next) return;
   // Without a possible successor, replies and heartbeats would trigger each other forever.
   bool const can_go_on = votes_in(*next, s.options.self) ||

@@ -6,6 +6,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -70,7 +71,8 @@ static_assert(!is_reply(message_type::vote) && is_reply(message_type::vote_reply
 /// | timeout_now    | nothing: a leader tells its successor to start an election at once          |
 ///
 /// An append_reply answers a snapshot's last chunk, and any chunk of an unneeded snapshot.
-struct message {
+template <std::size_t N>
+struct basic_message {
   message_type type = message_type::vote;
   bool yes = false;
   synod::entry_kind kind = entry_kind::payload;
@@ -81,26 +83,35 @@ struct message {
   log_index commit;
   std::uint64_t number = 0;
   std::uint64_t total = 0;
-  std::optional<membership> who;  ///< set for configurations, snapshots and Paxos votes
+  std::optional<basic_membership<N>> who;  ///< set for configurations, snapshots and Paxos votes
 
   // Neither an aggregate nor constexpr: g++ 12 would clear every byte before it sets the few in
   // use.
-  message() noexcept {}
-  friend constexpr bool operator==(message const&, message const&) = default;
+  basic_message() noexcept {}
+  friend constexpr bool operator==(basic_message const&, basic_message const&) = default;
 };
+using message = basic_message<max_group_size>;
+
+template <class T>
+inline constexpr bool is_message = false;
+template <std::size_t N>
+inline constexpr bool is_message<basic_message<N>> = true;
 
 /// Whether `f.term` is a term the candidate has not entered yet: in a pre-vote or its grant.
-constexpr bool names_next_term(message const& f) noexcept {
+template <std::size_t N = max_group_size>
+constexpr bool names_next_term(basic_message<N> const& f) noexcept {
   return f.type == message_type::pre_vote || (f.type == message_type::pre_vote_reply && f.yes);
 }
 
 /// Returns the run of entries that an append carries. Requires `count` != 0.
-constexpr entry_run entries_of(message const& f) noexcept {
+template <std::size_t N = max_group_size>
+constexpr entry_run entries_of(basic_message<N> const& f) noexcept {
   return {{{f.position.index.value + 1}, f.entry_term}, {f.position.index.value + f.count}, f.kind};
 }
 
 /// Returns the chunk that a `snapshot` message carries.
-constexpr snapshot_chunk chunk_in(message const& f) noexcept {
+template <std::size_t N = max_group_size>
+constexpr snapshot_chunk chunk_in(basic_message<N> const& f) noexcept {
   return {f.position, f.number, f.count, f.total};
 }
 
@@ -108,12 +119,14 @@ constexpr snapshot_chunk chunk_in(message const& f) noexcept {
 inline constexpr std::uint64_t max_snapshot_bytes = (std::uint64_t{1} << 60) - 1;
 
 /// Whether `who` is a valid membership that is not empty.
-SYNOD_NOINLINE constexpr bool is_group(std::optional<membership> const& who) noexcept {
+template <std::size_t N = max_group_size>
+SYNOD_NOINLINE constexpr bool is_group(std::optional<basic_membership<N>> const& who) noexcept {
   return who && !who->members.empty() && who->check().code == errc::ok;
 }
 
 /// Whether a `snapshot` message describes a valid chunk, given `bytes` bytes of attached data.
-constexpr bool plausible_chunk(message const& f, std::uint64_t bytes) noexcept {
+template <std::size_t N = max_group_size>
+constexpr bool plausible_chunk(basic_message<N> const& f, std::uint64_t bytes) noexcept {
   return f.count != 0 && f.count == bytes && f.total <= max_snapshot_bytes && f.count <= f.total &&
          f.number <= f.total - f.count && f.position.index != log_index{} && is_group(f.who);
 }
@@ -121,8 +134,9 @@ constexpr bool plausible_chunk(message const& f, std::uint64_t bytes) noexcept {
 /// Whether `f` is well-formed, given the number of payload entries or snapshot bytes attached to
 /// it. The core drops a message that fails this check, as if lost. `entries_also_in`: the other
 /// message type that may carry entries (in Paxos `vote_reply`); `append` if there is none.
+template <std::size_t N = max_group_size>
 SYNOD_ALWAYS_INLINE constexpr bool plausible(
-    message const& f, std::uint32_t payload_entries, std::uint64_t bytes = 0,
+    basic_message<N> const& f, std::uint32_t payload_entries, std::uint64_t bytes = 0,
     message_type entries_also_in = message_type::append) noexcept {
   if (f.type > message_type::timeout_now || f.kind > entry_kind::configuration) return false;
   static_assert(max_ballot == max_index && (max_index & (max_index + 1)) == 0);
@@ -141,11 +155,13 @@ SYNOD_ALWAYS_INLINE constexpr bool plausible(
 
 /// A message policy converts a `raft::message` to the program's own message type (`make`) and back
 /// (`read`). This one, the default, converts nothing.
-struct own_messages {
-  using message = raft::message;
+template <std::size_t N>
+struct basic_own_messages {
+  using message = basic_message<N>;
   static constexpr message const& make(message const& f) noexcept { return f; }
   static constexpr message const* read(message const& f) noexcept { return &f; }
 };
+using own_messages = basic_own_messages<max_group_size>;
 
 using fields [[deprecated("use message")]] = message;
 using verb [[deprecated("use message_type")]] = message_type;

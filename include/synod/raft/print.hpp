@@ -2,6 +2,7 @@
 // Human-readable output for a Raft node, its options and its messages.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
@@ -39,8 +40,8 @@ void print_hard_state(Stream& out, hard_state const& held) {
 
 /// Prints `id 2, follower of 1, term 5, log 3..17, commit 12`. The range begins with the oldest
 /// entry that the core keeps in memory; the storage may have older ones.
-template <text_stream Stream, class System>
-Stream& operator<<(Stream& out, state<System> const& s) {
+template <text_stream Stream, class System, std::size_t N>
+Stream& operator<<(Stream& out, state<System, N> const& s) {
   if (s.options.self == node_id{}) return out << "not started", out;
   out << "id " << s.options.self.value << ", " << name_of(s.role);
   if (s.role == role::follower) {
@@ -61,8 +62,8 @@ Stream& operator<<(Stream& out, state<System> const& s) {
   return out;
 }
 
-template <text_stream Stream>
-void print_append(Stream& out, message const& m) {
+template <text_stream Stream, std::size_t N>
+void print_append(Stream& out, basic_message<N> const& m) {
   out << " after " << m.position << ": ";
   if (m.count == 0) {
     out << "no entries";
@@ -79,8 +80,8 @@ void print_append(Stream& out, message const& m) {
 ///     append in term 5 after index 7 of term 4: 3 entries of term 5, commit 6
 ///     append_reply in term 5: yes, up to index 10
 ///     vote in term 6, last entry index 10 of term 5
-template <text_stream Stream>
-Stream& operator<<(Stream& out, message const& m) {
+template <text_stream Stream, std::size_t N>
+Stream& operator<<(Stream& out, basic_message<N> const& m) {
   out << name_of(m.type) << " in term " << m.term.value;
   switch (m.type) {
     case message_type::vote:

@@ -33,32 +33,43 @@ using synod::election_quorum;
 /// A quorum system as a truth table: for each set of voters, whether it is a quorum.
 using quorum_table = basic_truth_table<max_group_size>;
 
+/// Tables double with each voter. So quorums other than the majority allow 12 voters at most.
+template <std::size_t N>
+using table_for = basic_truth_table<(N < 12 ? N : 12)>;
+
+template <class Table, std::size_t N>
+constexpr bool fits_table(basic_membership<N> const& who) noexcept {
+  auto const counts = who.counts();
+  return counts.incoming <= Table::max_members && counts.outgoing <= Table::max_members;
+}
+
 // --- quorums that depend only on the number of voters ---
 
 /// Returns the joint quorum system of the old and the new voters. `of(n)` builds the system for a
 /// half with n voters.
-template <class Half>
-constexpr joint<Half, Half> of_both(membership const& who, Half (*of)(std::size_t)) noexcept {
+template <class Half, std::size_t N = max_group_size>
+constexpr joint<Half, Half> of_both(basic_membership<N> const& who,
+                                    Half (*of)(std::size_t)) noexcept {
   auto const [outgoing, incoming, both] = who.counts();
   auto const made = joint<Half, Half>::make(of(outgoing), of(incoming), both);
   return made ? *made : joint<Half, Half>{};
 }
-template <class System>
-constexpr auto election_quorum(membership const& who) noexcept {
+template <class System, std::size_t N = max_group_size>
+constexpr auto election_quorum(basic_membership<N> const& who) noexcept {
   return of_both(who, +[](std::size_t voters) { return election_quorum<System>(voters); });
 }
-template <class System>
-constexpr auto commit_quorum(membership const& who) noexcept {
+template <class System, std::size_t N = max_group_size>
+constexpr auto commit_quorum(basic_membership<N> const& who) noexcept {
   return of_both(who, +[](std::size_t voters) { return commit_quorum<System>(voters); });
 }
 
 // --- quorums that depend on the voters' ids ---
 
 /// A view of `system` with permuted slots (voter indexes): slot i maps to its slot `rank[i]`.
-template <class System>
+template <class System, std::size_t N = max_group_size>
 struct reordered {
   System const* system = nullptr;
-  std::array<std::uint8_t, max_group_size> rank{};
+  std::array<std::uint8_t, N> rank{};
 
   constexpr std::size_t size() const noexcept { return system->size(); }
   constexpr bool is_quorum(voter_set slots) const noexcept {
@@ -73,12 +84,12 @@ struct reordered {
 
 /// Returns the quorums that `Rule` defines for `voters`, or no quorums if it fails. The rule sees
 /// the voters sorted by id, so that they get the same system in a joint configuration, too.
-template <quorum_rule Rule, bool Elects>
-constexpr quorum_table table_by_rule(std::span<node_id const> voters) noexcept {
-  quorum_table const none{voters.size()};
+template <quorum_rule Rule, bool Elects, std::size_t N = max_group_size>
+constexpr table_for<N> table_by_rule(std::span<node_id const> voters) noexcept {
+  table_for<N> const none{voters.size()};
   if (voters.empty()) return none;
-  std::array<std::uint8_t, max_group_size> rank{};  // by slot
-  std::array<node_id, max_group_size> ordered{};
+  std::array<std::uint8_t, N> rank{};  // by slot
+  std::array<node_id, N> ordered{};
   for (std::size_t slot = 0; slot < voters.size(); ++slot) {
     std::size_t before = 0;
     for (node_id const other : voters) before += other < voters[slot];
@@ -89,7 +100,7 @@ constexpr quorum_table table_by_rule(std::span<node_id const> voters) noexcept {
   auto const* const given = detail::system_in(made);
   if (given == nullptr) return none;
   auto const ask = [&]<class System>(System const& system) {
-    return system.size() == voters.size() ? quorum_table::of(reordered<System>{&system, rank})
+    return system.size() == voters.size() ? table_for<N>::of(reordered<System, N>{&system, rank})
                                           : none;
   };
   if constexpr (!quorum_pair<std::remove_cvref_t<decltype(*given)>>) {
@@ -100,24 +111,26 @@ constexpr quorum_table table_by_rule(std::span<node_id const> voters) noexcept {
   }
 }
 
-template <quorum_rule Rule, bool Elects>
-constexpr joint<quorum_table, quorum_table> both_by_rule(membership const& who) noexcept {
+template <quorum_rule Rule, bool Elects, std::size_t N = max_group_size>
+constexpr joint<table_for<N>, table_for<N>> both_by_rule(basic_membership<N> const& who) noexcept {
+  using both_halves = joint<table_for<N>, table_for<N>>;
+  if (!fits_table<table_for<N>>(who)) return {};
   auto const [outgoing, incoming, both] = who.counts();
   auto const voters = who.voters();
   std::span<node_id const> const all{voters.data(), voters.size()};
-  auto const made = joint<quorum_table, quorum_table>::make(
-      table_by_rule<Rule, Elects>(all.first(outgoing)),
-      table_by_rule<Rule, Elects>(
-          SYNOD_MUTANT(new_half_by_old_voters, all.last(incoming), all.first(incoming))),
-      both);
-  return made ? *made : joint<quorum_table, quorum_table>{};
+  auto const made =
+      both_halves::make(table_by_rule<Rule, Elects, N>(all.first(outgoing)),
+                        table_by_rule<Rule, Elects, N>(SYNOD_MUTANT(
+                            new_half_by_old_voters, all.last(incoming), all.first(incoming))),
+                        both);
+  return made ? *made : both_halves{};
 }
-template <quorum_rule Rule>
-constexpr auto election_quorum(membership const& who) noexcept {
+template <quorum_rule Rule, std::size_t N = max_group_size>
+constexpr auto election_quorum(basic_membership<N> const& who) noexcept {
   return both_by_rule<Rule, true>(who);
 }
-template <quorum_rule Rule>
-constexpr auto commit_quorum(membership const& who) noexcept {
+template <quorum_rule Rule, std::size_t N = max_group_size>
+constexpr auto commit_quorum(basic_membership<N> const& who) noexcept {
   return both_by_rule<Rule, false>(who);
 }
 
@@ -125,7 +138,8 @@ constexpr auto commit_quorum(membership const& who) noexcept {
 
 /// Whether every election quorum intersects every commit quorum and, if `elections_must_meet`,
 /// every other election quorum.
-constexpr bool quorums_meet(quorum_table const& elect, quorum_table const& commit,
+template <class Table = quorum_table>
+constexpr bool quorums_meet(Table const& elect, Table const& commit,
                             bool elections_must_meet) noexcept {
   // `of_complements`: the sets that are disjoint from some quorum. None may win an election.
   return (elect & commit.of_complements()).none() &&
@@ -134,16 +148,17 @@ constexpr bool quorums_meet(quorum_table const& elect, quorum_table const& commi
 
 /// Whether, for the old and for the new voters: quorums exist, every superset of a quorum is a
 /// quorum, and `quorums_meet` holds.
-template <class System>
-constexpr bool is_safe(membership const& who, bool elections_must_meet) noexcept {
+template <class System, std::size_t N = max_group_size>
+constexpr bool is_safe(basic_membership<N> const& who, bool elections_must_meet) noexcept {
   if constexpr (std::same_as<System, majority>) {
     return true;
   } else {
+    if (!fits_table<table_for<N>>(who)) return false;
     auto const elect = election_quorum<System>(who);
     auto const commit = commit_quorum<System>(who);
     auto const half_is_safe = [elections_must_meet](auto const& electing, auto const& committing) {
-      auto const elections = quorum_table::of(electing);
-      auto const commits = quorum_table::of(committing);
+      auto const elections = table_for<N>::of(electing);
+      auto const commits = table_for<N>::of(committing);
       if (elections.size() == 0) return true;  // there is no such half
       return !elections.none() && !commits.none() && elections.is_monotone() &&
              commits.is_monotone() && quorums_meet(elections, commits, elections_must_meet);
@@ -153,9 +168,10 @@ constexpr bool is_safe(membership const& who, bool elections_must_meet) noexcept
   }
 }
 /// Whether `next` and all later configurations of its change are safe.
-template <class System>
-constexpr bool all_steps_are_safe(membership const& next, bool elections_must_meet) noexcept {
-  for (std::optional<membership> step = next; step; step = step->following()) {
+template <class System, std::size_t N = max_group_size>
+constexpr bool all_steps_are_safe(basic_membership<N> const& next,
+                                  bool elections_must_meet) noexcept {
+  for (std::optional<basic_membership<N>> step = next; step; step = step->following()) {
     if (!is_safe<System>(*step, elections_must_meet)) return false;
   }
   return true;
@@ -177,55 +193,57 @@ constexpr bool meets_in_all_groups(bool elections_must_meet) noexcept {
 
 /// The commit quorums of the current configuration. If they depend only on the number of voters,
 /// they are computed on demand, which is cheaper than storing them.
-template <class System>
+template <class System, std::size_t N = max_group_size>
 struct quorums_in_force {
-  static void adopt(membership const&) noexcept {}
+  static void adopt(basic_membership<N> const&) noexcept {}
   /// Fast path for the usual case: the configuration is not joint and has no learners.
   static auto when_all_vote(std::size_t voters) noexcept { return commit_quorum<System>(voters); }
-  static auto of(membership const& who) noexcept { return commit_quorum<System>(who); }
+  static auto of(basic_membership<N> const& who) noexcept { return commit_quorum<System>(who); }
 
-  static void add_hashes(message&) noexcept {}
+  static void add_hashes(basic_message<N>&) noexcept {}
   /// Whether the sender of `append` has a `quorum_rule`, while this node has none.
-  static constexpr bool contradicts(message const& append) noexcept { return append.total != 0; }
+  static constexpr bool contradicts(basic_message<N> const& append) noexcept {
+    return append.total != 0;
+  }
 
   friend constexpr bool operator==(quorums_in_force, quorums_in_force) = default;
 };
 
 /// With a `quorum_rule` the quorums are computed once per configuration. A leader puts their hash
 /// into each append (`add_hashes`), so that a follower with a different rule notices.
-template <quorum_rule Rule>
-class quorums_in_force<Rule> {
+template <quorum_rule Rule, std::size_t N>
+class quorums_in_force<Rule, N> {
  public:
-  void adopt(membership const& who) noexcept {
+  void adopt(basic_membership<N> const& who) noexcept {
     commit_ = commit_quorum<Rule>(who);
     auto const elect = election_quorum<Rule>(who);
     fingerprint_visitor group;
     group("in force", who);
     members_hash_ = group.value() | 1;
     fingerprint_visitor tables;
-    auto const add = [&](quorum_table const& half) {
+    auto const add = [&](table_for<N> const& half) {
       for (std::size_t w = 0; w < half.words(); ++w) tables("answers", half.word(w));
     };
     for (auto const& both : {elect, commit_}) add(both.old_half()), add(both.new_half());
     quorums_hash_ = tables.value();
   }
   /// Returns the precomputed table; the voter count is not needed.
-  quorum_table const& when_all_vote(std::size_t) const noexcept { return commit_.new_half(); }
-  auto const& of(membership const&) const noexcept { return commit_; }
+  table_for<N> const& when_all_vote(std::size_t) const noexcept { return commit_.new_half(); }
+  auto const& of(basic_membership<N> const&) const noexcept { return commit_; }
 
-  void add_hashes(message& append) const noexcept {
+  void add_hashes(basic_message<N>& append) const noexcept {
     append.number = members_hash_;
     append.total = quorums_hash_;
   }
   /// Whether the sender of `append` has no rule, or different quorums for the same configuration.
-  bool contradicts(message const& append) const noexcept {
+  bool contradicts(basic_message<N> const& append) const noexcept {
     return append.number == 0 || (append.number == members_hash_ && append.total != quorums_hash_);
   }
 
   friend bool operator==(quorums_in_force const&, quorums_in_force const&) = default;
 
  private:
-  joint<quorum_table, quorum_table> commit_;
+  joint<table_for<N>, table_for<N>> commit_;
   std::uint64_t members_hash_ = 0;  // never 0 once there is a configuration
   std::uint64_t quorums_hash_ = 0;
 };

@@ -23,7 +23,7 @@ namespace synod::inline SYNOD_ABI::raft {
 
 inline void request_confirmation(auto& node, std::size_t place) noexcept {
   node.send(node.peer(place), node.needs_nothing(), message_type::confirm,
-            [&](message& request) { request.number = node.state.reads.round; });
+            [&](auto& request) { request.number = node.state.reads.round; });
 }
 inline void request_confirmations(auto& node) noexcept {
   node.for_each_peer([&](std::size_t place) { request_confirmation(node, place); });
@@ -61,10 +61,10 @@ inline void start_read(auto& node, ticket read) noexcept {
 
 /// Echoes the read round. A stale leader instead gets round 0 and the newer term: round numbers are
 /// reset by a restart, so echoing an old number could confirm a read of a later term.
-inline void handle_confirm(auto& node, node_id from, message const& request) noexcept {
+inline void handle_confirm(auto& node, node_id from, auto const& request) noexcept {
   if (request.term == node.state.term && !follow_leader(node, from)) return;
   node.write_term_if_new();
-  node.send(from, node.needs_term(), message_type::confirm_reply, [&](message& reply) {
+  node.send(from, node.needs_term(), message_type::confirm_reply, [&](auto& reply) {
     bool const counts = request.term == node.state.term;
     reply.number = SYNOD_MUTANT(confirms_old_terms, counts, true) ? request.number : 0;
   });
@@ -72,7 +72,7 @@ inline void handle_confirm(auto& node, node_id from, message const& request) noe
 
 // --- receiving the reply ---
 
-inline void handle_confirm_reply(auto& node, std::size_t place, message const& reply) noexcept {
+inline void handle_confirm_reply(auto& node, std::size_t place, auto const& reply) noexcept {
   pending_reads const& reads = node.state.reads;
   std::uint64_t const before = reads.round - reads.waiting.size();
   if (reply.number > before && reply.number <= reads.round) {

@@ -4,6 +4,8 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <cstddef>
+
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/random.hpp"
@@ -16,7 +18,8 @@
 namespace synod::inline SYNOD_ABI::raft {
 
 /// Checks recovered state. Returns an error, with a log index, if no core could have written it.
-constexpr error check(recovered_log const& stored, bool joins = false) noexcept {
+template <std::size_t N = max_group_size>
+constexpr error check(basic_recovered_log<N> const& stored, bool joins = false) noexcept {
   auto const bad = [](char const* what, log_index at) {
     return error{errc::bad_recovered, what, at.value};
   };
@@ -27,7 +30,7 @@ constexpr error check(recovered_log const& stored, bool joins = false) noexcept 
   if (stored.configurations.empty() && !(joins && is_empty)) {
     return bad("raft: recovered: no configuration; bootstrap the storage first", {});
   }
-  for (configuration const& c : stored.configurations) {
+  for (auto const& c : stored.configurations) {
     if (c.who.members.empty() || c.who.check().code != errc::ok) {
       return bad("raft: recovered: invalid configuration (its index)", c.at.index);
     }
@@ -66,9 +69,9 @@ constexpr error check(recovered_log const& stored, bool joins = false) noexcept 
 /// Returns a follower with the stored term, vote and log. `stored` must have passed `check`. A
 /// store may omit older runs of entries; the first run it returns then serves only as the base of
 /// `s.log`.
-template <class System>
-state<System> restore(options const& chosen, recovered_log const& stored) noexcept {
-  state<System> s;
+template <class System, std::size_t N = max_group_size>
+state<System, N> restore(options const& chosen, basic_recovered_log<N> const& stored) noexcept {
+  state<System, N> s;
   s.options = chosen;
   s.random = splitmix64{mix64(chosen.seed) ^ stored.life.value};
   s.writes = write_ledger{stored.life};

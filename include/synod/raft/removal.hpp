@@ -3,6 +3,8 @@
 // out and requests votes. The replies report the removal.
 #pragma once
 
+#include <cstddef>
+
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/consensus/log.hpp"
@@ -12,15 +14,15 @@
 namespace synod::inline SYNOD_ABI::raft {
 
 /// Returns the position of the current configuration if it is committed and lacks `node`, else 0.
-template <class System>
-log_position removed_by(state<System> const& s, node_id node) noexcept {
+template <class System, std::size_t N>
+log_position removed_by(state<System, N> const& s, node_id node) noexcept {
   bool const is_out = s.in_force.who.find(node) == nullptr && s.commit >= s.in_force.at.index;
   return is_out ? s.in_force.at : log_position{};
 }
 
 /// Whether a refused vote names a committed configuration that excludes this node and is not in its
 /// log. No leader will send it that entry, so this reply is its only notice.
-inline bool tells_of_removal(auto& node, message const& reply) noexcept {
+inline bool tells_of_removal(auto& node, auto const& reply) noexcept {
   bool const refuses =
       (reply.type == message_type::vote_reply || reply.type == message_type::pre_vote_reply) &&
       node.state.role != role::follower && !reply.yes;

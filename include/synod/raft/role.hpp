@@ -2,6 +2,7 @@
 // Transitions between follower, candidate and leader (Raft, figure 4), and the election timer.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -20,31 +21,31 @@
 namespace synod::inline SYNOD_ABI::raft {
 
 /// Picks a time-out in [election_timeout, 2 * election_timeout), so that split votes are rare.
-template <class System>
-void randomize_election_timeout(state<System>& s) noexcept {
+template <class System, std::size_t N>
+void randomize_election_timeout(state<System, N>& s) noexcept {
   std::uint64_t const least = s.options.election_timeout.ns;
   s.randomized_election_timeout = {least + s.random.below(least)};
 }
 
-template <class System>
-void reset_election_timer(state<System>& s, instant now) noexcept {
+template <class System, std::size_t N>
+void reset_election_timer(state<System, N>& s, instant now) noexcept {
   s.deadline = now + s.randomized_election_timeout;
 }
 /// Whether the election timer was reset less than `election_timeout` ago.
-template <class System>
-bool is_timer_fresh(state<System> const& s, instant now) noexcept {
+template <class System, std::size_t N>
+bool is_timer_fresh(state<System, N> const& s, instant now) noexcept {
   return now + s.randomized_election_timeout < *s.deadline + s.options.election_timeout;
 }
 
 /// Leader only: makes the next heartbeat due now. On a leader, `deadline` is the heartbeat timer.
-template <class System>
-void heartbeat_at_once(state<System>& s, instant now) noexcept {
+template <class System, std::size_t N>
+void heartbeat_at_once(state<System, N>& s, instant now) noexcept {
   s.deadline = now;
 }
 
 /// Becomes a follower, keeping `term`, `leader` and `vote`. Only a new term clears the vote.
-template <class System>
-void become_follower(state<System>& s, instant now) noexcept {
+template <class System, std::size_t N>
+void become_follower(state<System, N>& s, instant now) noexcept {
   s.role = role::follower;
   s.has_restarted = false;
   s.quick_elections = 0;
@@ -52,16 +53,16 @@ void become_follower(state<System>& s, instant now) noexcept {
 }
 
 /// Becomes a follower without a known leader, so `in_lease` no longer makes it refuse candidates.
-template <class System>
-void forget_leader(state<System>& s, instant now) noexcept {
+template <class System, std::size_t N>
+void forget_leader(state<System, N>& s, instant now) noexcept {
   s.leader.reset();
   become_follower(s, now);
 }
 
 /// Becomes a follower of `leader`. Picks a new random time-out if the leader changed: the old
 /// time-out tends to be long, since another node timed out first.
-template <class System>
-SYNOD_ALWAYS_INLINE inline void follow(state<System>& s, node_id leader, instant now) noexcept {
+template <class System, std::size_t N>
+SYNOD_ALWAYS_INLINE inline void follow(state<System, N>& s, node_id leader, instant now) noexcept {
   if (s.leader != leader) {
     s.leader = leader;
     randomize_election_timeout(s);
@@ -104,8 +105,8 @@ SYNOD_ALWAYS_INLINE inline bool follow_leader(auto& node, node_id from) noexcept
 
 /// Clears the vote tally and restarts the election timer with a new random time-out. Also forgets
 /// the leader, so that `in_lease` does not make this node refuse other candidates.
-template <class System>
-void reset_election(state<System>& s, instant now) noexcept {
+template <class System, std::size_t N>
+void reset_election(state<System, N>& s, instant now) noexcept {
   s.leader.reset();
   s.has_restarted = false;
   s.votes = s.new_votes();
@@ -114,8 +115,8 @@ void reset_election(state<System>& s, instant now) noexcept {
 }
 
 /// Becomes a pre-candidate without changing the term.
-template <class System>
-void become_pre_candidate(state<System>& s, instant now) noexcept {
+template <class System, std::size_t N>
+void become_pre_candidate(state<System, N>& s, instant now) noexcept {
   s.role = role::pre_candidate;
   reset_election(s, now);
   plan_quick_retry(s, now);
@@ -132,8 +133,8 @@ inline void become_candidate(auto& node, ballot term) noexcept {
 
 /// Becomes leader; followers are probed starting at the end of the log. Returns the no-op entry to
 /// append: older entries commit only through an entry of the current term (sections 5.4.2 and 8).
-template <class System>
-entry_run become_leader(state<System>& s, instant now) noexcept {
+template <class System, std::size_t N>
+entry_run become_leader(state<System, N>& s, instant now) noexcept {
   s.role = role::leader;
   s.leader = s.options.self;
   s.term_start = next(s.log.last_index());

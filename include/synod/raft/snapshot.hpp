@@ -27,7 +27,7 @@ namespace synod::inline SYNOD_ABI::raft {
 // --- sending the request ---
 
 template <class Config, class Host>
-inline std::optional<snapshot_info> newest_snapshot(
+inline std::optional<basic_snapshot_info<member_capacity_of<Config>>> newest_snapshot(
     step_context<Config, Host> const& node) noexcept {
   if constexpr (snapshot_reader<typename Config::storage>) {
     return node.host.storage().snapshot();
@@ -37,7 +37,8 @@ inline std::optional<snapshot_info> newest_snapshot(
 }
 
 /// Returns the largest chunk that starts at `offset` and fits into one message.
-constexpr snapshot_chunk chunk_at(std::uint64_t offset, snapshot_info const& whole,
+template <std::size_t N = max_group_size>
+constexpr snapshot_chunk chunk_at(std::uint64_t offset, basic_snapshot_info<N> const& whole,
                                   std::uint64_t max_message_bytes) noexcept {
   std::uint64_t count = std::numeric_limits<std::uint32_t>::max();
   if (count > max_message_bytes) count = max_message_bytes;
@@ -48,13 +49,13 @@ constexpr snapshot_chunk chunk_at(std::uint64_t offset, snapshot_info const& who
 /// Sends the next chunk of the newest snapshot to the follower at `place` (its member index). If
 /// the snapshot has changed, the follower replies with offset 0 and the transfer restarts.
 inline void send_snapshot(auto& node, std::size_t place) noexcept {
-  std::optional<snapshot_info> const whole = newest_snapshot(node);
+  auto const whole = newest_snapshot(node);
   if (!whole) return;
   progress& peer = node.state.peers[place];
   if (peer.snapshot_offset() >= whole->bytes) peer.become_snapshot(0);
   snapshot_chunk const chunk =
       chunk_at(peer.snapshot_offset(), *whole, node.state.options.max_message_bytes);
-  node.send(node.peer(place), node.needs_nothing(), message_type::snapshot, [&](message& request) {
+  node.send(node.peer(place), node.needs_nothing(), message_type::snapshot, [&](auto& request) {
     request.position = chunk.at;
     request.number = chunk.offset;
     request.count = chunk.count;
@@ -73,24 +74,24 @@ inline void start_snapshot(auto& node, std::size_t place) noexcept {
 // --- receiving the request ---
 
 /// Restarts at offset 0 if `chunk` does not belong to the snapshot being received.
-template <class System>
-void follow_snapshot(state<System>& s, snapshot_chunk const& chunk) noexcept {
+template <class System, std::size_t N>
+void follow_snapshot(state<System, N>& s, snapshot_chunk const& chunk) noexcept {
   if (s.receiving.at != chunk.at || s.receiving.total != chunk.total) {
     s.receiving = {chunk.at, chunk.total, 0};
   }
 }
 /// Whether the chunk starts at the expected offset. If not, it is a duplicate or follows a lost
 /// one.
-template <class System>
-bool is_next_chunk(state<System> const& s, snapshot_chunk const& chunk) noexcept {
+template <class System, std::size_t N>
+bool is_next_chunk(state<System, N> const& s, snapshot_chunk const& chunk) noexcept {
   return SYNOD_MUTANT(R22, chunk.offset == s.receiving.received,
                       chunk.offset >= s.receiving.received);
 }
 
 /// Updates the state for a fully received snapshot. Later entries are kept only if the log contains
 /// the snapshot's last entry (`holds`). No committed entry is lost.
-template <class System>
-void install_snapshot(state<System>& s, log_position at, membership const& who,
+template <class System, std::size_t N>
+void install_snapshot(state<System, N>& s, log_position at, basic_membership<N> const& who,
                       bool holds) noexcept {
   s.receiving = {};
   if (SYNOD_MUTANT(R23, holds, at.index <= s.log.last_index())) {
@@ -106,13 +107,13 @@ void install_snapshot(state<System>& s, log_position at, membership const& who,
 /// Replies with the byte offset that this follower expects next.
 inline void acknowledge_chunk(auto& node, node_id leader, log_position of,
                               write_id needs) noexcept {
-  node.send(leader, needs, message_type::snapshot_reply, [&](message& reply) {
+  node.send(leader, needs, message_type::snapshot_reply, [&](auto& reply) {
     reply.position = of;
     reply.number = node.state.receiving.received;
   });
 }
 
-inline void handle_snapshot(auto& node, node_id from, message const& request) noexcept {
+inline void handle_snapshot(auto& node, node_id from, auto const& request) noexcept {
   auto& s = node.state;
   log_position const at = request.position;
   if (request.term < s.term) return acknowledge_chunk(node, from, at, node.needs_term());
@@ -121,7 +122,7 @@ inline void handle_snapshot(auto& node, node_id from, message const& request) no
     node.write_term_if_new();
     return node.acknowledge(from, s.commit);
   }
-  log_batch b;
+  auto b = node.new_batch();
   b.chunk = chunk_in(request);
   follow_snapshot(s, *b.chunk);
   if (!is_next_chunk(s, *b.chunk)) {
@@ -143,9 +144,9 @@ inline void handle_snapshot(auto& node, node_id from, message const& request) no
 // --- receiving the reply ---
 
 /// Sends the requested chunk. Ignores a duplicate of the last reply: heartbeats resend lost chunks.
-inline void handle_snapshot_reply(auto& node, std::size_t place, message const& reply) noexcept {
+inline void handle_snapshot_reply(auto& node, std::size_t place, auto const& reply) noexcept {
   progress& peer = node.state.peers[place];
-  std::optional<snapshot_info> const whole = newest_snapshot(node);
+  auto const whole = newest_snapshot(node);
   if (peer.state != replication_state::snapshot || !whole) return;
   bool const another = reply.position != whole->at;
   if (!another && (reply.number == peer.snapshot_offset() || reply.number >= whole->bytes)) return;

@@ -57,7 +57,8 @@ struct incoming_snapshot {
 /// The last 12 runs of the log, without their commands. For older ones a core asks the storage.
 using recent_runs = run_list<12>;
 
-constexpr bool votes_in(membership const& who, node_id node) noexcept {
+template <std::size_t N = max_group_size>
+constexpr bool votes_in(basic_membership<N> const& who, node_id node) noexcept {
   group_member const* const member = who.find(node);
   return member != nullptr && member->votes();
 }
@@ -65,8 +66,11 @@ constexpr bool votes_in(membership const& who, node_id node) noexcept {
 /// Invariants: commit <= log.last; on_disk.last <= log.last; on a leader, for every peer
 /// match_index < next_index <= log.last + 1 (except in `snapshot`, where next_index counts bytes),
 /// and term_start <= log.last.
-template <class System>
+template <class System, std::size_t N = max_group_size>
 struct state {
+  using membership = basic_membership<N>;
+  using configuration = basic_configuration<N>;
+
   raft::options options;
   splitmix64 random;
 
@@ -84,7 +88,7 @@ struct state {
   /// voters).
   bool all_vote = false;
   std::uint8_t place_of_self = 0;  ///< index among the members; member_count() if not one
-  [[no_unique_address]] quorums_in_force<System> quorums;  ///< the commit quorums
+  [[no_unique_address]] quorums_in_force<System, N> quorums;  ///< the commit quorums
 
   // Volatile.
   raft::role role = role::follower;
@@ -105,8 +109,8 @@ struct state {
 
   // Leader only. `peers` and `last_contact` are indexed by place.
   log_index term_start;  ///< index of the leader's first entry in this term
-  std::array<progress, max_group_size> peers{};
-  std::array<instant, max_group_size>
+  std::array<progress, N> peers{};
+  std::array<instant, N>
       last_contact{};  ///< each peer's last reply; at own_place(), the last completed write
   pending_reads reads;
   node_id successor;  ///< target of the leadership transfer; 0 if none
@@ -142,17 +146,16 @@ struct state {
 /// Whether the member at `place` has replied to the leader within the last election time-out;
 /// winning the election counts as a reply from every member. For the leader itself: whether its
 /// disk has completed a write, or was found idle, in that time.
-template <class System>
-bool is_heard(state<System> const& s, std::size_t place, instant now) noexcept {
+template <class System, std::size_t N>
+bool is_heard(state<System, N> const& s, std::size_t place, instant now) noexcept {
   return now - s.last_contact[place] <= s.options.election_timeout;
 }
 
 /// Slow path of `reached_by_quorum`: some members do not vote, or the configuration is joint.
-template <class Value, class System, class Has>
-SYNOD_NOINLINE Value reached_by_voters(state<System> const& s, Has has) noexcept {
-  // 9, not 7, only to silence a false warning of g++ about bounds in `commit_index`.
-  std::array<Value, 9> reached;
-  static_assert(max_group_size <= 9);
+template <class Value, class System, class Has, std::size_t N>
+SYNOD_NOINLINE Value reached_by_voters(state<System, N> const& s, Has has) noexcept {
+  // At least 9, only to silence a false warning of g++ about bounds in `commit_index`.
+  std::array<Value, (N < 9 ? 9 : N)> reached;
   auto const voters = s.in_force.who.voters();
   for (std::size_t slot = 0; slot < voters.size(); ++slot) {
     reached[slot] = has(s.in_force.who.place_of(voters[slot]));
@@ -162,8 +165,8 @@ SYNOD_NOINLINE Value reached_by_voters(state<System> const& s, Has has) noexcept
 }
 
 /// Returns the highest value reached by a commit quorum; peers are at `of(place)`, self at `own`.
-template <class Value, class System, class Of>
-inline Value reached_by_quorum(state<System> const& s, Value own, Of of) noexcept {
+template <class Value, class System, class Of, std::size_t N>
+inline Value reached_by_quorum(state<System, N> const& s, Value own, Of of) noexcept {
   auto const has = [own, of, self = s.own_place()](std::size_t place) {
     return place == self ? own : of(place);
   };
@@ -171,7 +174,7 @@ inline Value reached_by_quorum(state<System> const& s, Value own, Of of) noexcep
   if (s.member_count() == 3) {  // fast path
     return commit_index(s.quorums.when_all_vote(3), std::array<Value, 3>{has(0), has(1), has(2)});
   }
-  std::array<Value, 9> reached;
+  std::array<Value, (N < 9 ? 9 : N)> reached;
   for (std::size_t slot = 0; slot < s.member_count(); ++slot) reached[slot] = has(slot);
   return commit_index(s.quorums.when_all_vote(s.member_count()),
                       std::span<Value const>{reached.data(), s.member_count()});

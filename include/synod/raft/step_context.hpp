@@ -32,7 +32,11 @@ struct step_context {
   using messages = typename Config::messages;
   using message = typename messages::message;
 
-  raft::state<typename Config::quorum>& state;
+  static constexpr std::size_t member_capacity = member_capacity_of<Config>;
+  using own_message = basic_message<member_capacity>;
+  using batch = basic_log_batch<member_capacity>;
+
+  raft::state<typename Config::quorum, member_capacity>& state;
   Host& host;
   instant now;
   /// This step has entered a term, or voted in `follow_leader`, and has not written that yet.
@@ -50,8 +54,10 @@ struct step_context {
 
   // --- writes ---
 
+  static batch new_batch() noexcept { return {}; }
+
   /// Issues `b` as one write. Every write includes the term and the vote.
-  SYNOD_ALWAYS_INLINE void write(log_batch& b) noexcept {
+  SYNOD_ALWAYS_INLINE void write(batch& b) noexcept {
     b.hard = term_and_vote{state.term, state.vote}.to_hard_state();
     write_id const id = state.writes.issue();
     if (b.entries || b.truncate_from || (b.chunk && b.chunk->is_last())) {
@@ -66,15 +72,16 @@ struct step_context {
     if (!state.reads.waiting.empty()) fail_reads();
   }
   SYNOD_NOINLINE void write_hard_state() noexcept {
-    log_batch b;
+    batch b;
     write(b);
   }
   void write_term_if_new() noexcept {
     if (hard_state_dirty) write_hard_state();
   }
-  SYNOD_ALWAYS_INLINE void append(entry_run added, membership const* who = nullptr) noexcept {
+  SYNOD_ALWAYS_INLINE void append(entry_run added,
+                                  basic_membership<member_capacity> const* who = nullptr) noexcept {
     state.log.append(added);
-    log_batch b;
+    batch b;
     b.entries = added;
     if (who != nullptr) b.who = *who;
     write(b);
@@ -98,13 +105,13 @@ struct step_context {
   template <class Fill>
   void send(node_id to, write_id needs, message_type type, Fill&& fill) const noexcept {
     auto const build = [&] {
-      raft::message f;
+      own_message f;
       f.type = type;
       f.term = state.term;
       fill(f);
       return f;
     };
-    if constexpr (!std::same_as<message, raft::message>) {
+    if constexpr (!std::same_as<message, own_message>) {
       host.send(to, sealed<message>{messages::make(build()), needs});
     } else if constexpr (requires { host.emplace_message(to, needs, build); }) {
       host.emplace_message(to, needs, build);
@@ -115,7 +122,7 @@ struct step_context {
   /// Acknowledges an append or a complete snapshot: the log matches the leader's up to `last`.
   void acknowledge(node_id to, log_index last) const noexcept {
     send(to, SYNOD_MUTANT(Z01, needs_all_writes(), needs_term()), message_type::append_reply,
-         [&](raft::message& reply) {
+         [&](own_message& reply) {
            reply.yes = true;
            reply.position.index = last;
          });

@@ -22,8 +22,8 @@ namespace synod::inline SYNOD_ABI::raft {
 
 /// Returns the voter with the highest match index among the peers that stay in the group and last
 /// replied at most `within` ago, or 0 if there is none. Ties go to the lowest place (member index).
-template <class System>
-node_id best_successor(state<System> const& s, instant now, duration within) noexcept {
+template <class System, std::size_t N>
+node_id best_successor(state<System, N> const& s, instant now, duration within) noexcept {
   node_id best;
   log_index best_match;
   for (std::size_t place = 0; place < s.member_count(); ++place) {
@@ -46,15 +46,15 @@ inline constexpr std::uint8_t max_transfer_heartbeats = 10;
 
 /// Starts a transfer to `to`, during which the leader refuses proposals. If `to` is 0, uses
 /// `best_successor`; if that finds no voter, no transfer starts.
-template <class System>
-void start_transfer(state<System>& s, node_id to, instant now) noexcept {
+template <class System, std::size_t N>
+void start_transfer(state<System, N>& s, node_id to, instant now) noexcept {
   s.chose_successor = to == node_id{};
   s.successor = s.chose_successor ? best_successor(s, now, s.options.election_timeout) : to;
   s.transfer_heartbeats_left = max_transfer_heartbeats;
 }
 
-template <class System>
-bool successor_has_all(state<System> const& s) noexcept {
+template <class System, std::size_t N>
+bool successor_has_all(state<System, N> const& s) noexcept {
   progress const& peer = s.peers[s.in_force.who.place_of(s.successor)];
   bool const has_all =
       peer.state != replication_state::snapshot && peer.match_index == s.log.last_index();
@@ -64,8 +64,8 @@ bool successor_has_all(state<System> const& s) noexcept {
 /// Replaces a successor that has not replied for more than two heartbeats with a voter that has, if
 /// any. The old successor may be down, as when several nodes are shut down at once. If both nodes
 /// campaign, the normal election rules apply.
-template <class System>
-void replace_silent_successor(state<System>& s, instant now) noexcept {
+template <class System, std::size_t N>
+void replace_silent_successor(state<System, N>& s, instant now) noexcept {
   duration const within{2 * s.options.heartbeat.ns};
   if (now - s.last_contact[s.in_force.who.place_of(s.successor)] <= within) return;
   if (node_id const other = best_successor(s, now, within); other != node_id{}) s.successor = other;
@@ -85,14 +85,14 @@ inline void continue_transfer(auto& node) noexcept {
     replace_silent_successor(s, node.now);
   }
   if (successor_has_all(s)) {
-    node.send(s.successor, node.needs_nothing(), message_type::timeout_now, [](message&) {});
+    node.send(s.successor, node.needs_nothing(), message_type::timeout_now, [](auto&) {});
   }
 }
 
 // --- receiving the request ---
 
 /// Starts an election, but only if this node is a voter and `from` is its leader in this term.
-inline void handle_timeout_now(auto& node, node_id from, message const& request,
+inline void handle_timeout_now(auto& node, node_id from, auto const& request,
                                auto& elections) noexcept {
   auto& s = node.state;
   bool const heard_leader = s.role == role::follower && request.term == s.term && s.leader == from;

@@ -23,7 +23,7 @@ namespace synod::inline SYNOD_ABI::raft {
 
 /// The `number` of a vote request in a leadership transfer. Such a request bypasses `in_lease`.
 inline constexpr std::uint64_t by_transfer = 1;
-constexpr bool is_by_transfer(message const& request) noexcept {
+constexpr bool is_by_transfer(auto const& request) noexcept {
   return request.type == message_type::vote && request.number == by_transfer;
 }
 
@@ -45,7 +45,7 @@ template <class Config, class Host>
 inline void request_votes(step_context<Config, Host>& node, message_type type, ballot term,
                           write_id needs, bool transfer = false) noexcept {
   node.for_each_peer([&](std::size_t place) {
-    node.send(node.peer(place), needs, type, [&](message& request) {
+    node.send(node.peer(place), needs, type, [&](auto& request) {
       request.term = term;
       request.position = node.state.log.last();
       if (transfer) request.number = by_transfer;
@@ -89,8 +89,8 @@ constexpr bool up_to_date(log_position candidate, log_position own) noexcept {
 
 /// Whether this node may vote for `candidate`. A node votes once per term, but grants repeated
 /// requests from the same candidate. A node that has no configuration yet does not vote.
-template <class System>
-bool can_vote_for(state<System> const& s, node_id candidate, ballot term) noexcept {
+template <class System, std::size_t N>
+bool can_vote_for(state<System, N> const& s, node_id candidate, ballot term) noexcept {
   return term == s.term && SYNOD_MUTANT(R19, s.member_count() != 0, s.is_voter()) &&
          (s.role == role::follower || s.role == role::pre_candidate) &&
          (!s.vote || *s.vote == candidate);
@@ -109,7 +109,7 @@ inline void answer_vote(auto& node, node_id from, bool granted, Fill&& fill) noe
   }
   if (SYNOD_MUTANT(Z03, first || node.hard_state_dirty, false)) node.write_hard_state();
   node.send(from, granted ? node.needs_all_writes() : node.needs_term(), message_type::vote_reply,
-            [&](message& reply) {
+            [&](auto& reply) {
               reply.yes = granted;
               reply.position = removed_by(s, from);
               fill(reply);
@@ -117,27 +117,27 @@ inline void answer_vote(auto& node, node_id from, bool granted, Fill&& fill) noe
 }
 
 /// Handles a vote request. Grants the vote only if the candidate's log is up to date.
-inline void handle_vote(auto& node, node_id from, message const& request) noexcept {
+inline void handle_vote(auto& node, node_id from, auto const& request) noexcept {
   bool const is_fit = up_to_date(request.position, node.state.log.last());
   bool const granted = can_vote_for(node.state, from, request.term) &&
                        SYNOD_MUTANT(R29, is_fit, is_fit || is_by_transfer(request));
-  answer_vote(node, from, granted, [](message&) {});
+  answer_vote(node, from, granted, [](auto&) {});
 }
 
 /// Sends a non-binding reply. Changes no state, except that a grant may delay this node's own
 /// pre-vote in a fail-over.
-inline void answer_pre_vote(auto& node, node_id from, message const& request,
+inline void answer_pre_vote(auto& node, node_id from, auto const& request,
                             bool is_candidate_fit) noexcept {
   bool const granted = request.term > node.state.term && is_candidate_fit;
   if (granted) skip_failover_round(node.state, node.now);
-  node.send(from, node.needs_term(), message_type::pre_vote_reply, [&](message& reply) {
+  node.send(from, node.needs_term(), message_type::pre_vote_reply, [&](auto& reply) {
     reply.yes = granted;
     reply.position = removed_by(node.state, from);
     if (granted) reply.term = request.term;
   });
 }
 
-inline void handle_pre_vote(auto& node, node_id from, message const& request) noexcept {
+inline void handle_pre_vote(auto& node, node_id from, auto const& request) noexcept {
   bool const can_vote =
       SYNOD_MUTANT(pre_votes_without_members, node.state.member_count() != 0, true);
   answer_pre_vote(node, from, request,
@@ -145,19 +145,19 @@ inline void handle_pre_vote(auto& node, node_id from, message const& request) no
 }
 
 /// Refuses a vote or pre-vote. The reply carries this node's term, not the candidate's.
-inline void reject_vote(auto& node, node_id from, message const& request) noexcept {
+inline void reject_vote(auto& node, node_id from, auto const& request) noexcept {
   message_type const reply =
       request.type == message_type::vote ? message_type::vote_reply : message_type::pre_vote_reply;
   node.send(from, node.needs_term(), reply,
-            [&](message& refused) { refused.position = removed_by(node.state, from); });
+            [&](auto& refused) { refused.position = removed_by(node.state, from); });
 }
 
 // --- receiving the reply ---
 
 /// Whether `reply` matches the outstanding vote or pre-vote request in type and term. A candidate
 /// has no request outstanding until its own vote is durable.
-template <class System>
-bool answers_request(state<System> const& s, message const& reply) noexcept {
+template <class System, std::size_t N>
+bool answers_request(state<System, N> const& s, auto const& reply) noexcept {
   if (s.role == role::pre_candidate) {
     return reply.type == message_type::pre_vote_reply && reply.yes && reply.term == next(s.term);
   }
@@ -189,13 +189,13 @@ struct elections {
   static void begin(auto& node) noexcept { start_election(node); }
   /// Called when the leader transfers leadership to this node.
   static void on_timeout_now(auto& node) noexcept { campaign(node, next(node.state.term), true); }
-  static void on_vote(auto& node, node_id from, message const& f) noexcept {
+  static void on_vote(auto& node, node_id from, auto const& f) noexcept {
     handle_vote(node, from, f);
   }
-  static void on_pre_vote(auto& node, node_id from, message const& f) noexcept {
+  static void on_pre_vote(auto& node, node_id from, auto const& f) noexcept {
     handle_pre_vote(node, from, f);
   }
-  static void on_reply(auto& node, node_id from, message const& f) noexcept {
+  static void on_reply(auto& node, node_id from, auto const& f) noexcept {
     if (answers_request(node.state, f)) count_vote(node, from, f.yes);
   }
   /// Called when the candidate's vote for itself is durable.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <type_traits>
@@ -25,28 +26,37 @@ struct elections;
 ///     using node = synod::raft::core<my_raft>;
 ///
 /// The named struct keeps symbols and errors short. `storage` must be given; `message` defaults to
-/// synod's own, `quorum` to the majority, `pre_vote` and `check_quorum` to true.
+/// synod's own, `quorum` to the majority, `pre_vote` and `check_quorum` to true, `max_members`
+/// to 7.
 template <class... Options>
 struct with {
   template <class Given>
   static constexpr bool is_known =
       detail::is_option<option::storage, Given> || detail::is_option<option::message, Given> ||
       detail::is_option<option::quorum, Given> || detail::is_switch<option::pre_vote, Given> ||
-      detail::is_switch<option::check_quorum, Given>;
+      detail::is_switch<option::check_quorum, Given> || detail::members_given<Given> != 0;
   static constexpr bool all_known = (true && ... && is_known<Options>);
   static_assert(all_known,
                 "raft: an unknown option; it has: storage, message, quorum, "
-                "pre_vote, check_quorum");
+                "pre_vote, check_quorum, max_members");
 
   static constexpr bool each_once = detail::times_given<option::storage, Options...> <= 1 &&
                                     detail::times_given<option::message, Options...> <= 1 &&
                                     detail::times_given<option::quorum, Options...> <= 1 &&
                                     detail::times_switched<option::pre_vote, Options...> <= 1 &&
-                                    detail::times_switched<option::check_quorum, Options...> <= 1;
+                                    detail::times_switched<option::check_quorum, Options...> <= 1 &&
+                                    (0 + ... + int{detail::members_given<Options> != 0}) <= 1;
   static_assert(each_once, "raft: an option is given twice");
 
+  static constexpr std::size_t member_capacity =
+      (false || ... || (detail::members_given<Options> != 0))
+          ? (std::size_t{0} + ... + detail::members_given<Options>)
+          : max_group_size;
+  static_assert(member_capacity >= max_group_size && member_capacity <= largest_group_size,
+                "raft: max_members must be between 7 and 32");
+
   using storage = given_or<option::storage, detail::not_given, Options...>;
-  using messages = given_or<option::message, own_messages, Options...>;
+  using messages = given_or<option::message, basic_own_messages<member_capacity>, Options...>;
   using quorum = given_or<option::quorum, majority, Options...>;
   using elections = raft::elections;
   /// Whether each term is assigned to one node, the only node that can be elected in it.
@@ -72,16 +82,18 @@ inline constexpr bool storage_has_fits = requires(Storage const& s, log_index i,
 };
 template <class Storage>
 inline constexpr bool storage_has_configuration_before = requires(Storage const& s, log_index i) {
-  { s.configuration_before(i) } noexcept -> std::same_as<std::optional<configuration>>;
+  {
+    s.configuration_before(i)
+  } noexcept -> std::same_as<std::optional<basic_configuration<member_capacity_of<Storage>>>>;
 };
-template <class Messages>
-inline constexpr bool messages_have_make = requires(message const& f) {
+template <class Messages, std::size_t N = max_group_size>
+inline constexpr bool messages_have_make = requires(basic_message<N> const& f) {
   { Messages::make(f) } noexcept -> std::convertible_to<typename Messages::message>;
 };
-template <class Messages>
+template <class Messages, std::size_t N = max_group_size>
 inline constexpr bool messages_have_read = requires(typename Messages::message const& m) {
   { static_cast<bool>(Messages::read(m)) } noexcept;
-  { *Messages::read(m) } noexcept -> std::convertible_to<message const&>;
+  { *Messages::read(m) } noexcept -> std::convertible_to<basic_message<N> const&>;
 };
 
 /// Whether it is known at compile time that `quorums_meet` fails for some group size. Quorum rules,
@@ -96,6 +108,13 @@ template <class System, bool ElectionsMeet>
 inline constexpr bool has_disjoint_quorums<System, ElectionsMeet> =
     !meets_in_all_groups<System>(ElectionsMeet);
 
+/// Election rules that keep something for each member have a variant `sized<N>`.
+template <class Elections, std::size_t N>
+struct sized_elections : std::type_identity<Elections> {};
+template <class Elections, std::size_t N>
+  requires requires { typename Elections::template sized<N>; }
+struct sized_elections<Elections, N> : std::type_identity<typename Elections::template sized<N>> {};
+
 /// Instantiated by the core: reports the first requirement that `Config` does not satisfy.
 template <class Config>
 struct checked {
@@ -108,8 +127,8 @@ struct checked {
   static constexpr bool has_fits = !has_storage || storage_has_fits<storage>;
   static constexpr bool has_configuration_before =
       !has_storage || storage_has_configuration_before<storage>;
-  static constexpr bool has_make = messages_have_make<messages>;
-  static constexpr bool has_read = messages_have_read<messages>;
+  static constexpr bool has_make = messages_have_make<messages, member_capacity_of<Config>>;
+  static constexpr bool has_read = messages_have_read<messages, member_capacity_of<Config>>;
   static constexpr bool has_quorum =
       quorum_system<quorum> || quorum_pair<quorum> || quorum_rule<quorum>;
   /// A pair's election quorums need not intersect, which is safe only with `owned_terms`.
@@ -131,6 +150,9 @@ struct checked {
   static_assert(has_configuration_before,
                 "raft: storage lacks: optional<configuration> configuration_before(log_index) "
                 "const noexcept");
+  static_assert(!has_storage || member_capacity_of<storage> == member_capacity_of<Config>,
+                "raft: the storage has another capacity than max_members<N>; use "
+                "sized_memory_log<N>, sized_file_log<N> or sized_rocksdb_log<N>");
   static_assert(has_make, "raft: message lacks: static M make(raft::message const&) noexcept");
   static_assert(has_read,
                 "raft: message lacks: static optional<raft::message> read(M const&) noexcept");

@@ -41,6 +41,8 @@ class chunk_writer {
       byte_writer{reserve(encoded_size(value))}.put(value);
     }
   }
+  bool is_stopped() const noexcept { return is_stopped_; }
+
   void flush() {
     is_stopped_ = is_stopped_ || (used_ != 0 && !pass_(sink_, {buffer_.data(), used_}));
     used_ = 0;

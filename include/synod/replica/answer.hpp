@@ -43,6 +43,9 @@ struct answer {
   std::span<std::byte const> response;  ///< valid only during `on_answer`
   refusal reason = refusal::stopped;
   std::optional<node_id> leader;
+  /// Of a response, with `replica_options::reports_indexes`: a `context::index` at or after the
+  /// state that gave it.
+  log_index index = {};
 };
 
 /// Returns the `pending` answer, for a query that the machine cannot answer yet.

@@ -45,6 +45,8 @@ class applier {
   static constexpr bool shares_buffer = requires(Machine const& m) { m.inner().response_buffer(); };
 
  public:
+  using snapshot_info = basic_snapshot_info<member_capacity_of<Store>>;
+
   /// True if both the store and the machine support snapshots.
   static constexpr bool takes_snapshots = snapshot_store<Store> && saveable<Machine>;
 
@@ -124,6 +126,16 @@ class applier {
     installed_ = 0;  // a restore at start does not count as an install
     return bad;
   }
+  /// In place of `restore`, for a machine that has kept its state up to `at`.
+  void resume(log_index at, Store const& store) noexcept
+    requires takes_snapshots
+  {
+    applied_ = at;
+    fit_buffer();
+    if (auto const held = store.snapshot()) snapshots_.restored(held->at.index, held->bytes);
+    if (snapshots_.at() < at) snapshots_.applied(store.bytes_of(next(snapshots_.at()), at));
+  }
+
   bool snapshot_is_due(bool sending, Store const& store) const noexcept
     requires takes_snapshots
   {
@@ -162,8 +174,8 @@ class applier {
   {
     if (!snapshots_.awaits_bytes()) return false;
     std::uint64_t const offset = snapshots_.add_bytes(bytes.size(), total);
-    snapshot_info whole =
-        SYNOD_MUTANT(snapshot_is_of_its_end, snapshots_.info(), info_of(applied_, store));
+    snapshot_info whole = snapshots_.info();
+    if (SYNOD_MUTANT(snapshot_is_of_its_end, false, true)) whole = info_of(applied_, store);
     whole.bytes = total;
     store.keep_snapshot(whole, bytes, offset);
     if (!snapshots_.awaits_bytes()) {

@@ -16,6 +16,7 @@
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/consensus/protocol.hpp"
+#include "synod/replica/detail/hook_checks.hpp"
 #include "synod/replica/transport.hpp"
 #include "synod/store/log_store.hpp"
 
@@ -29,8 +30,11 @@ namespace synod::inline SYNOD_ABI {
 /// protocol requires `appended(first)`, `refused(reason, leader)`, `read_ready(ticket, index)` and
 /// `read_failed(ticket, reason, leader)`. Optional for any protocol: `decided(decision)`;
 /// `stepped()`, which is called after each step; and `may_campaign()`, which can veto an election.
-template <protocol Core, class Store, transport<typename Core::message> Transport>
+template <protocol Core, class Store, class Transport>
 class core_host {
+  static constexpr bool can_send = transport<Transport, typename Core::message>;
+  static_assert(can_send, "transport lacks: void send(node_id, message const&, payload) noexcept");
+
  public:
   using message = typename Core::message;
   /// Whether the core keeps a log, rather than one record (record_host.hpp).
@@ -53,10 +57,12 @@ class core_host {
   /// Passes `event` to the core. `content` is a proposal's entries or a message's attached bytes.
   template <class Event, class Sink>
   void step(Event const& event, payload content, instant now, Sink&& sink) noexcept {
+    detail::check_sink_hooks<Sink, typename Core::decision>();
     effects<Sink> host{*this, sink, content};
     core_.step(event, now, host);
-    // A store that rejects a snapshot chunk is left unchanged, so the node must stop immediately.
-    if (host.wrote_chunk) look_for_failure(now, sink);
+    // A store that rejects a snapshot chunk or a configuration is left unchanged, so the node must
+    // stop immediately.
+    if (host.may_be_rejected) look_for_failure(now, sink);
     if constexpr (requires { sink.stepped(); }) sink.stepped();
   }
 
@@ -98,11 +104,11 @@ class core_host {
     core_host& self;
     Sink& sink;
     payload content;
-    bool wrote_chunk = false;  // whether this step wrote a snapshot chunk
+    bool may_be_rejected = false;  // this step's write
 
     SYNOD_ALWAYS_INLINE void write(typename Core::batch const& batch, write_id id) noexcept {
       self.store_->write(batch, content, id);
-      if constexpr (on_log) wrote_chunk = batch.chunk.has_value();
+      if constexpr (on_log) may_be_rejected = batch.chunk || batch.who;
     }
     SYNOD_ALWAYS_INLINE void send(node_id to, sealed<message> const& m) noexcept {
       // `open` returns null until the writes that the message depends on are durable.
@@ -131,17 +137,37 @@ class core_host {
       return true;
     }
 
+    bool may_commit() const noexcept {
+      if constexpr (requires { sink.may_commit(); }) return sink.may_commit();
+      return true;
+    }
+
     Store const& storage() noexcept { return *self.store_; }
-    void appended(ticket, log_position first) noexcept { sink.appended(first); }
+    void appended(ticket, log_position first) noexcept {
+      constexpr bool has_it = requires { sink.appended(first); };
+      static_assert(has_it, "core_host: the sink lacks: void appended(log_position first)");
+      if constexpr (has_it) sink.appended(first);
+    }
     [[deprecated("use appended")]] void accepted(ticket id, log_position first) noexcept {
       appended(id, first);
     }
     void refused(ticket, refusal reason, std::optional<node_id> leader) noexcept {
-      sink.refused(reason, leader);
+      constexpr bool has_it = requires { sink.refused(reason, leader); };
+      static_assert(has_it,
+                    "core_host: the sink lacks: void refused(refusal, std::optional<node_id>)");
+      if constexpr (has_it) sink.refused(reason, leader);
     }
-    void read_ready(ticket round, log_index index) noexcept { sink.read_ready(round, index); }
+    void read_ready(ticket round, log_index index) noexcept {
+      constexpr bool has_it = requires { sink.read_ready(round, index); };
+      static_assert(has_it, "core_host: the sink lacks: void read_ready(ticket, log_index)");
+      if constexpr (has_it) sink.read_ready(round, index);
+    }
     void read_failed(ticket round, refusal reason, std::optional<node_id> leader) noexcept {
-      sink.read_failed(round, reason, leader);
+      constexpr bool has_it = requires { sink.read_failed(round, reason, leader); };
+      static_assert(
+          has_it,
+          "core_host: the sink lacks: void read_failed(ticket, refusal, std::optional<node_id>)");
+      if constexpr (has_it) sink.read_failed(round, reason, leader);
     }
   };
 
@@ -177,7 +203,7 @@ class core_host {
         }
       }
     }
-    net_.send(to, m, beside);
+    if constexpr (can_send) net_.send(to, m, beside);
   }
 
   Core core_;

@@ -25,6 +25,8 @@ struct replica_counters {
   std::uint64_t keyed_queries = 0;        ///< queries that `wait_on` a key right now
   std::uint64_t keyed_overflows = 0;      ///< times that a query did not fit in `max_keyed_bytes`
   std::uint64_t blocked_runs = 0;         ///< times that a query ran and had to wait
+  std::uint64_t leased_rounds = 0;        ///< read rounds that a lease has confirmed
+  std::uint64_t stale_queries = 0;        ///< queries that needed no read round
 
   friend constexpr bool operator==(replica_counters const&, replica_counters const&) = default;
 };

@@ -60,7 +60,9 @@ struct forwarded_request {
   std::uint32_t offset = 0;   ///< a request's `flow_id`; an answer's offset within the proposal
   synod::outcome outcome = synod::outcome::unknown;
   refusal reason = refusal::stopped;  ///< refusals only
-  std::optional<node_id> leader;      ///< refusals only: the node to retry at
+  /// In a refusal: the node to retry at. A response has its `answer::index` here, and a client's
+  /// stale query its minimum index. Programs before protocol 9 ignore both.
+  std::optional<node_id> leader;
 
   using verb [[deprecated("use forwarded_type")]] = forwarded_type;
 };
@@ -78,10 +80,15 @@ enum answer_class : std::uint8_t {
 constexpr forwarded_request answer_to(std::uint64_t number, answer const& what,
                                       flow_id flow = {}) noexcept {
   auto const how = flow == flow_id::urgent() ? detail::urgent_answer : detail::ordinary_answer;
-  return {forwarded_type::answer, number, how, what.offset, what.what, what.reason, what.leader};
+  auto const leader = what.index != log_index{} ? node_id{what.index.value} : what.leader;
+  return {forwarded_type::answer, number, how, what.offset, what.what, what.reason, leader};
 }
 
 namespace detail {
+constexpr log_index index_in(forwarded_request const& reply) noexcept {
+  return {reply.outcome == outcome::response && reply.leader ? reply.leader->value : 0};
+}
+
 constexpr forwarded_request answer_to_query(std::uint64_t number, answer const& what,
                                             flow_id flow) noexcept {
   forwarded_request reply = answer_to(number, what, flow);

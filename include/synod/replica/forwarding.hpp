@@ -190,6 +190,7 @@ class forwarding {
     what.what = reply.outcome;
     what.offset = request.is_question ? 0 : reply.offset;
     if (reply.outcome == outcome::response) what.response = response;
+    what.index = detail::index_in(reply);
     if (reply.outcome == outcome::refused) {
       what.offset = 0;
       what.reason = reply.reason;

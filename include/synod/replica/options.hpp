@@ -73,6 +73,13 @@ struct replica_options {
   /// replica adopts them. A log that began without them is compacted once. Services set this.
   bool logs_initial_state = false;
 
+  /// For a `machine::sessions` at protocol 9: how long this node, as the leader, answers queries
+  /// without asking a quorum. This relies on clock rates (docs/reads.md). 0: off. At most 10 s.
+  duration read_lease = {};
+
+  /// For a `machine::sessions`: whether responses carry `answer::index`. Services set this.
+  bool reports_indexes = false;
+
   friend constexpr bool operator==(replica_options const&, replica_options const&) = default;
 };
 
@@ -89,6 +96,7 @@ constexpr error check(replica_options const& o) noexcept {
   if (o.snapshot_entries == 0) return bad("replica: snapshot_entries is zero");
   if (o.snapshot_bytes == 0) return bad("replica: snapshot_bytes is zero");
   if (o.max_apply_entries == 0) return bad("replica: max_apply_entries is zero");
+  if (o.read_lease > seconds(10)) return bad("replica: read_lease is more than 10 seconds");
   if (o.time_resolution == duration{}) return bad("replica: time_resolution is zero");
   return {};
 }

@@ -55,6 +55,14 @@ class pending_queries {
     return true;
   }
 
+  /// Likewise, but the query needs no read round.
+  template <int = 0>
+  bool add_stale(requester const& who, std::span<std::byte const> question, instant now) {
+    if (!budget_.has_room(question.size())) return false;
+    defer(who, question, now);
+    return true;
+  }
+
   std::size_t max_bytes() const noexcept { return budget_.limit(); }
 
   bool wants_round() const noexcept { return in_round_.empty() && !waiting_.empty(); }

@@ -37,7 +37,9 @@
 #include "synod/replica/detail/commit_notices.hpp"
 #include "synod/replica/detail/follower_round.hpp"
 #include "synod/replica/detail/history_entries.hpp"
+#include "synod/replica/detail/hook_checks.hpp"
 #include "synod/replica/detail/proposal_pacer.hpp"
+#include "synod/replica/detail/read_lease.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/replica/forwarding.hpp"
 #include "synod/replica/options.hpp"
@@ -65,8 +67,11 @@ namespace synod::inline SYNOD_ABI {
 /// defines `may_campaign(core)`, the node starts no election while that returns false. If it
 /// defines `budget()`, which returns a `turn_budget*`, commands and queries yield to the event
 /// loop, and requests with a `flow_id` are queued fairly (docs/load.md).
-template <log_protocol Core, class Transport, state_machine Machine, answer_handler Handler>
+template <log_protocol Core, class Transport, state_machine Machine, class Handler>
 class replica {
+  static_assert(answer_handler<Handler>,
+                "replica: the handler lacks: void on_answer(ticket, answer const&) noexcept");
+
   using host_type = core_host<Core, typename Core::storage, Transport>;
   using applier_type = applier<typename Core::storage, Machine>;
 
@@ -74,6 +79,7 @@ class replica {
   using core_type = Core;
   using store_type = typename Core::storage;
   using message = typename Core::message;
+  using snapshot_info = basic_snapshot_info<member_capacity_of<Core>>;
 
   static constexpr bool collects = tells_leadership<Core>;
   static constexpr bool answers_questions = linearizable_reads<Core> && queryable<Machine>;
@@ -92,14 +98,22 @@ class replica {
   static result<replica> start(typename Core::options const& options, store_type& store,
                                Transport net, Machine initial, Handler& handler, instant now,
                                replica_options const& chosen = {}) {
+    detail::check_handler_hooks<Handler, Core, Machine>();
     if (error const bad = check(chosen); bad.code != errc::ok) return bad;
     std::uint64_t max_uncommitted = ~std::uint64_t{0};
     if constexpr (requires { options.max_uncommitted; }) max_uncommitted = options.max_uncommitted;
     if (moves_time && max_uncommitted == 1) {
       return error{errc::bad_option, "max_uncommitted: 1 leaves no room beside a time entry"};
     }
-    result<recovered_log> const stored = store.recover();
+    result<typename Core::recovered> stored = store.recover();
     if (!stored) return stored.error();
+    log_index resumed;  // of a machine on disk
+    if constexpr (requires { handler.resume_from_disk(initial); }) {
+      result<log_index> const at = handler.resume_from_disk(initial);
+      if (!at) return at.error();
+      resumed = *at;
+      stored->commit = std::max(stored->commit, resumed);
+    }
     result<Core> core = Core::start(options, *stored, now);
     if (!core) return core.error();
     replica started({std::move(core).value(), store, std::move(net)}, {std::move(initial), chosen},
@@ -110,7 +124,8 @@ class replica {
       }
     }
     started.max_uncommitted_ = max_uncommitted;
-    if (error const bad = started.restore(stored->base.index); bad.code != errc::ok) return bad;
+    if (error const bad = started.restore(stored->base.index, resumed); bad.code != errc::ok)
+      return bad;
     return started;
   }
 
@@ -145,6 +160,23 @@ class replica {
     start_query(requester::client(id).with(flow).with(detail::query_mode::until_cancelled),
                 question, now);
   }
+  /// Runs the query on this node's state, which may be out of date, if that has reached the
+  /// `context::index` `min_index`. Otherwise it is like `query_until_cancelled`.
+  void query_stale(ticket id, std::span<std::byte const> question, log_index min_index, instant now,
+                   flow_id flow = {}) noexcept
+    requires answers_questions
+  {
+    if (!is_running() || applied() < log().base().index || applier_.awaits_initial_state() ||
+        SYNOD_MUTANT(stale_reads_ignore_the_index, context_index(applied()) < min_index, false))
+      return query_until_cancelled(id, question, now, flow);
+    detail::no_reentry const in(busy_);
+    auto const who = requester::client(id).with(flow).with(detail::query_mode::until_cancelled);
+    ++counters_.stale_queries;
+    if (!queries_.add_stale(who, question, now))
+      refuse(who, question.size() > queries_.max_bytes() ? refusal::too_large : lack_of_room(who));
+    settle(now);
+  }
+
   /// The query still gets an answer, usually `pending` within half of `answer_timeout`. Unlike the
   /// other functions, this one may be called from the handler.
   void cancel_query(ticket id) noexcept
@@ -355,8 +387,8 @@ class replica {
   {
     detail::no_reentry const in(busy_);
     if (!is_running()) return refusal::stopped;
-    if (changes.size() > max_group_size) return refusal::impossible;
-    synod::change_members asked{{}, {}, leave};
+    if (changes.size() > member_capacity_of<Core>) return refusal::impossible;
+    basic_change_members<member_capacity_of<Core>> asked{{}, {}, leave};
     for (membership_change const one : changes) asked.changes.push_back(one);
     std::optional<refusal> refused;
     host_.step(asked, {}, now, change_sink{*this, refused});
@@ -370,6 +402,9 @@ class replica {
   {
     detail::no_reentry const in(busy_);
     if (!is_running()) return;
+    if constexpr (has_leases) {  // so that the successor need not wait
+      if (leads_ && may_log_lease() && logged_lease() != duration{}) log_lease({}, now);
+    }
     step(synod::transfer_leadership{to}, {}, now);
     settle(now);
   }
@@ -399,6 +434,9 @@ class replica {
     }
     if constexpr (answers_questions) or_at(queries_.held_until());
     if constexpr (forwards) or_at(forwarding_.next_deadline());
+    if constexpr (has_leases) {
+      if (leads_) or_at(lease_.next_deadline(core().leadership().ballot));
+    }
     if constexpr (supports_follower_reads) {
       or_at(follower_round_.next_deadline());
       or_at(notices_.next_deadline());
@@ -441,6 +479,8 @@ class replica {
 
  private:
   static constexpr bool logs_history = collects && detail::keeps_history<Machine>;
+  static constexpr bool has_leases =
+      logs_history && moves_time && requires { typename Core::commit_allowed; };
   static constexpr bool paces = collects && detail::has_budget<Handler>;
   // Used instead of an empty optional, which g++ copies slowly (a store-forwarding stall).
   static constexpr instant never{~std::uint64_t{0}};
@@ -467,14 +507,20 @@ class replica {
         return self.handler_->may_campaign(self.core());
       return true;
     }
+    bool may_commit() const noexcept {
+      if constexpr (has_leases) return self.may_commit(now);
+      return true;
+    }
     void appended(log_position first) noexcept { self.appended(source, first, now); }
     void refused(refusal reason, std::optional<node_id> leader) noexcept {
       self.forward_or_refuse(source, reason, leader, now);
     }
     void read_ready(ticket round, log_index index) noexcept {
+      if constexpr (has_leases) self.lease_.end_round(round, true);
       if constexpr (answers_questions) self.queries_.ready(round, index);
     }
     void read_failed(ticket round, refusal reason, std::optional<node_id> leader) noexcept {
+      if constexpr (has_leases) self.lease_.end_round(round, false);
       if constexpr (answers_questions) self.queries_.failed(round, reason, leader);
     }
   };
@@ -504,9 +550,12 @@ class replica {
         notices_(detail::make_part<decltype(notices_)>(o)) {}
 
   /// Rebuilds the machine from the snapshot and the entries known to be committed.
-  error restore(log_index compacted) noexcept {
+  error restore(log_index compacted, [[maybe_unused]] log_index resumed) noexcept {
     if constexpr (takes_snapshots) {
-      if (error const bad = applier_.restore(host_.store(), *handler_); bad.code != errc::ok) {
+      if (resumed != log_index{}) {
+        applier_.resume(resumed, host_.store());
+      } else if (error const bad = applier_.restore(host_.store(), *handler_);
+                 bad.code != errc::ok) {
         return bad;
       }
     }
@@ -537,10 +586,19 @@ class replica {
     if constexpr (requires { handler_->stepped(core()); }) handler_->stepped(core());
     // A non-leader applies no more than this step committed, and leaves the backlog to `poll`:
     // otherwise a burst of messages would apply all of it.
-    if (is_running() && applied() < core().commit()) {
+    if (is_running() && applied() < applicable()) {
       apply(SYNOD_MUTANT(every_step_applies_the_backlog, backlog_, 0));
     }
   }
+  /// A database must not get ahead of this node's log.
+  log_index applicable() const noexcept {
+    if constexpr (requires { handler_->is_on_disk() && core().observe().on_disk.last().value; }) {
+      if (SYNOD_MUTANT(database_overtakes_the_log, handler_->is_on_disk(), false))
+        return std::min(core().commit(), core().observe().on_disk.last());
+    }
+    return core().commit();
+  }
+
   /// Commands and queries take turns at going first.
   void apply_backlog([[maybe_unused]] instant now) noexcept {
     if constexpr (answers_questions && detail::has_budget<Handler>) {
@@ -554,7 +612,8 @@ class replica {
   /// Applies committed entries within the budget; a non-leader also leaves at least `keep_backlog`
   /// of them for later.
   SYNOD_NOINLINE void apply(std::uint64_t keep_backlog = 0) noexcept {
-    log_index upto = core().commit();
+    log_index const end = applicable();
+    log_index upto = end;
     if constexpr (collects) {
       std::uint64_t const due = upto > applied() ? upto.value - applied().value : 0;
       if ((due > settings_.max_apply_entries || keep_backlog != 0) && !core().leadership().leads) {
@@ -563,8 +622,8 @@ class replica {
     }
     [[maybe_unused]] auto const relay = relay_wakes();
     error const bad = applier_.apply(upto, host_.store(), to_requester(), *handler_);
-    bool const has_more = (upto <= applied() || is_budget_spent()) && applied() < core().commit();
-    backlog_ = has_more ? core().commit().value - applied().value : 0;
+    bool const has_more = (upto <= applied() || is_budget_spent()) && applied() < end;
+    backlog_ = has_more ? end.value - applied().value : 0;
     if (bad.code != errc::ok) host_.stop(bad);
     // A store may remember this, so that a restart applies up to this index without a leader.
     if constexpr (requires { host_.store().committed(applied()); }) {
@@ -600,6 +659,7 @@ class replica {
         batcher_.applied(paces && backlog_ != 0 ? core().commit() : applied(), now);
         if constexpr (paces) more |= release_proposals(now);
         if constexpr (logs_history) more |= log_history(now);
+        if constexpr (has_leases) more |= leads_ && serve_lease(now);
         if (batcher_.ready(now)) {
           flush(now);
           more = true;
@@ -637,6 +697,10 @@ class replica {
     }
     if constexpr (supports_follower_reads) notices_.clear();
     if constexpr (logs_history) history_.begin_term();
+    if constexpr (has_leases) {
+      lease_.give_up();
+      lease_.logged_at = {};
+    }
   }
 
   /// Returns whether it appended an entry.
@@ -702,12 +766,15 @@ class replica {
   {
     log_index const last =
         std::max(applied(), batcher_.under_way() ? batcher_.last() : core().commit());
+    bool is_held = false;
+    if constexpr (requires { handler_->holds_proposals(); }) is_held = handler_->holds_proposals();
     return {machine(),
             *budget(),
             applier_.pending(),
             core().commit(),
             last.value - applied().value + batcher_.queued_entries(),
-            batcher_.queued_bytes()};
+            batcher_.queued_bytes(),
+            is_held};
   }
   /// A large batch does not wait for the one in flight, or the links would idle meanwhile.
   bool should_pipeline() const noexcept
@@ -928,6 +995,16 @@ class replica {
       }
     }
     log_index at_least;
+    if constexpr (has_leases) {
+      if (leads_ && settings_.read_lease != duration{} && lease_.is_held(lease_clock(now))) {
+        // A time entry would cost the round trip that the lease saves.
+        if (machine().next_deadline().value_or(never) <= time_.clock.estimate(now))
+          at_least = refresh_time(now);
+        ++counters_.leased_rounds;
+        queries_.ready(queries_.begin_round(at_least), core().commit());
+        return true;
+      }
+    }
     if constexpr (moves_time) at_least = refresh_time(now);
     step(read_index{queries_.begin_round(at_least)}, {}, now);
     return true;
@@ -953,7 +1030,8 @@ class replica {
       tell(who, {outcome::response, 0, {}, refusal::stopped, {}});
       return true;
     }
-    answer const said = applier_.ask(question);
+    answer said = applier_.ask(question);
+    if (reports_index(said)) said.index = context_index(applied());
     bool const is_blocked = said.what == outcome::pending;
     ++(is_blocked ? counters_.blocked_runs : counters_.questions);
     if (is_blocked) return false;
@@ -965,6 +1043,73 @@ class replica {
       }
     }
     tell(who, said);
+    return true;
+  }
+
+  log_index context_index(log_index at) const noexcept {
+    if constexpr (logs_history) at.value += Machine::history_access::of(machine()).index_offset;
+    return at;
+  }
+
+  bool reports_index(answer const& what) const noexcept {
+    return logs_history && settings_.reports_indexes && what.index == log_index{} &&
+           what.what == outcome::response;
+  }
+
+  // --- lease reads ---
+
+  duration logged_lease() const noexcept {
+    return Machine::history_access::of(machine()).read_lease;
+  }
+
+  instant lease_clock(instant now) const noexcept {
+    if constexpr (requires { handler_->lease_clock(); }) return handler_->lease_clock();
+    return now;
+  }
+
+  bool may_commit(instant now) noexcept {
+    return lease_.may_commit(core().leadership().ballot, now, [&]() -> std::optional<duration> {
+      if (applied() < log().base().index) return std::nullopt;
+      return detail::last_logged_lease(log(), applied(), logged_lease());
+    });
+  }
+
+  /// Whether earlier leases have ended, and `logged_lease` is the last one in the log.
+  bool may_log_lease() const noexcept {
+    return applied() >= std::max(core().observe().term_start, lease_.logged_at) &&
+           core().observe().successor == node_id{} &&
+           Machine::history_access::allows_read_lease(machine());
+  }
+
+  void log_lease(duration span, instant now) noexcept {
+    lease_.give_up();
+    auto const entry = detail::framed_lease(span);
+    std::uint64_t const before = counters_.batches;
+    propose_to_core({{}, {entry, 1}}, now);
+    if (counters_.batches != before) {
+      lease_.logged_at = batcher_.last();
+    } else {
+      lease_.pause_until(now + replicated_clock::retry_pause);
+    }
+  }
+
+  /// On the leader. Returns whether it stepped the core.
+  bool serve_lease(instant now) noexcept {
+    if (!may_commit(now)) return false;
+    if (lease_.is_waiting()) {
+      lease_.end_wait();
+      step(typename Core::commit_allowed{}, {}, now);
+      return true;
+    }
+    duration const own = settings_.read_lease;
+    if (!lease_.is_due(now)) return false;
+    lease_.pause_until({});
+    if ((own == duration{} && logged_lease() == own) || !may_log_lease()) return false;
+    if (logged_lease() != own) {
+      log_lease(own, now);
+    } else {
+      step(read_index{lease_.begin_round(own, lease_clock(now), now)}, {}, now);
+    }
     return true;
   }
 
@@ -1006,7 +1151,7 @@ class replica {
   {
     if constexpr (reconfigurable<Core>) {
       if (!notices_.broadcast(core().commit())) return;
-      membership const who = core().members().who;
+      auto const who = core().members().who;
       for (group_member const& one : who.members) {
         if (one.node != core().leadership().leader) send_commit(one.node, 0, true);
       }
@@ -1102,7 +1247,12 @@ class replica {
   // --- answers ---
 
   auto to_requester() noexcept {
-    return [this](requester const& who, answer const& what) { tell(who, what); };
+    return [this](requester const& who, answer const& what) {
+      if (!reports_index(what)) return tell(who, what);
+      answer indexed = what;
+      indexed.index = context_index(core().commit());
+      tell(who, indexed);
+    };
   }
   auto to_sender() noexcept {
     return [this](requester const& who, answer const& what) { tell_sender(who, what); };
@@ -1130,7 +1280,7 @@ class replica {
         return;
       }
     }
-    handler_->on_answer({who.number}, what);
+    if constexpr (answer_handler<Handler>) handler_->on_answer({who.number}, what);
   }
   void refuse(requester const& who, refusal reason, std::optional<node_id> leader = {}) noexcept {
     tell(who, refused(reason, leader));
@@ -1181,6 +1331,7 @@ class replica {
       follower_round_;
   [[no_unique_address]] detail::part_if<supports_follower_reads, detail::commit_notices> notices_;
   [[no_unique_address]] detail::part_if<logs_history, detail::history_entries<Machine>> history_;
+  [[no_unique_address]] detail::part_if<has_leases, detail::read_lease> lease_;
   std::optional<node_id> subscribed_to_;  // for commit notices
   std::uint64_t installs_seen_ = 0;
 };

@@ -55,7 +55,9 @@ result<Machine> machine_of(std::span<std::byte const> bytes, Machine const& like
 /// Restores a machine from the store's snapshot. Errors: those of `machine_of`; `corrupt`, with the
 /// chunk's offset, if a chunk cannot be read from the store.
 template <saveable Machine, snapshot_store Store>
-result<Machine> machine_in(Store const& store, snapshot_info const& info, Machine const& like) {
+result<Machine> machine_in(Store const& store,
+                           basic_snapshot_info<member_capacity_of<Store>> const& info,
+                           Machine const& like) {
   constexpr std::uint64_t chunk = std::uint64_t{1} << 20;
   std::vector<std::byte> bytes;
   while (bytes.size() < info.bytes) {
@@ -123,7 +125,7 @@ class snapshot_watch {
   /// Bytes of commands applied since the last snapshot.
   std::uint64_t since() const noexcept { return since_; }
 
-  void began(snapshot_info const& info) noexcept {
+  void began(detail::wide_snapshot_info const& info) noexcept {
     restored(info.at.index, bytes_);
     in_progress_ = awaits_bytes_ = true;
     taken_ = info;
@@ -131,7 +133,7 @@ class snapshot_watch {
   }
   bool awaits_bytes() const noexcept { return awaits_bytes_; }
   /// Describes the snapshot being taken. Its length is not set.
-  snapshot_info const& info() const noexcept { return taken_; }
+  detail::wide_snapshot_info const& info() const noexcept { return taken_; }
   /// Counts `bytes` more of a snapshot of `total` bytes, and returns their offset.
   std::uint64_t add_bytes(std::size_t bytes, std::uint64_t total) noexcept {
     bytes_ = total;
@@ -189,7 +191,7 @@ class snapshot_watch {
   std::uint64_t since_ = 0;  // bytes applied since at_
   bool in_progress_ = false;
   bool awaits_bytes_ = false;
-  snapshot_info taken_;
+  detail::wide_snapshot_info taken_;
   std::uint64_t added_ = 0;  // bytes added so far to the snapshot in progress
 };
 

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
@@ -47,11 +48,19 @@ class any_log : public completes_writes {
 
   explicit operator bool() const noexcept { return store_ != nullptr; }
 
+  /// How many members the store can hold.
+  std::size_t max_members() const noexcept { return store_->max_members(); }
+
   result<log_position> bootstrap(membership const& who) { return store_->bootstrap(who); }
+  /// Errors: also `too_large`, for a group of more than 7.
   result<recovered_log> recover() {
-    auto what = store_->recover();
-    if (what) life_ = what->life;
-    return what;
+    auto const found = wide().recover();
+    if (!found) return found.error();
+    for (auto const& each : found->configurations) {
+      if (each.who.members.size() > max_group_size)
+        return detail::group_too_large(each.who.members.size());
+    }
+    return with_capacity(*found, recovered_);
   }
   /// As `recover` has said.
   life current_life() const noexcept { return life_; }
@@ -70,25 +79,26 @@ class any_log : public completes_writes {
   std::uint64_t bytes_of(log_index first, log_index last) const noexcept {
     return store_->bytes_of(first, last);
   }
+  /// This and `snapshot` list only the first 7 members of a larger group.
   std::optional<configuration> configuration_before(log_index i) const noexcept {
-    return store_->configuration_before(i);
+    return narrowed<configuration>(store_->configuration_before(i));
   }
   std::optional<payload> read(entry_run const& which) const noexcept { return store_->read(which); }
 
   void keep_snapshot(snapshot_info const& info, std::span<std::byte const> bytes,
                      std::uint64_t offset = 0) noexcept {
-    kept_at_ = info.at.index;
-    kept_bytes_ = offset + bytes.size();
-    store_->keep_snapshot(info, bytes, offset);
+    wide().keep_snapshot(info, bytes, offset);
   }
   /// What `keep_snapshot` was given of a snapshot that has not replaced the current one yet.
   std::uint64_t unfinished_snapshot_bytes() const noexcept {
-    auto const current = snapshot();
+    auto const current = store_->snapshot();
     return current && current->at.index >= kept_at_ ? 0 : kept_bytes_;
   }
   /// Free space on the store's volume; empty if unknown. Optional for a store.
   std::optional<std::uint64_t> available_bytes() const { return store_->available_bytes(); }
-  std::optional<snapshot_info> snapshot() const noexcept { return store_->snapshot(); }
+  std::optional<snapshot_info> snapshot() const noexcept {
+    return narrowed<snapshot_info>(store_->snapshot());
+  }
   std::optional<std::span<std::byte const>> read_snapshot(
       snapshot_chunk const& part) const noexcept {
     return store_->read_snapshot(part);
@@ -106,12 +116,60 @@ class any_log : public completes_writes {
   error sync() { return store_->sync(); }
   std::string last_error() const { return store_->last_error(); }
 
+  /// The functions whose types depend on the capacity, for groups of any size.
+  template <class Log>
+  struct wide_access {
+    Log& log;
+
+    result<log_position> bootstrap(detail::wide_membership const& who) const {
+      return log.store_->bootstrap(who);
+    }
+    result<basic_recovered_log<largest_group_size>> recover() const {
+      auto found = log.store_->recover();
+      if (found) log.life_ = found->life;
+      return found;
+    }
+    void write(detail::wide_log_batch const& batch, payload entries, write_id id) const noexcept {
+      log.store_->write(batch, entries, id);
+    }
+    auto configuration_before(log_index i) const noexcept {
+      return log.store_->configuration_before(i);
+    }
+    void keep_snapshot(detail::wide_snapshot_info const& info, std::span<std::byte const> bytes,
+                       std::uint64_t offset) const noexcept {
+      log.kept_at_ = info.at.index;
+      log.kept_bytes_ = offset + bytes.size();
+      log.store_->keep_snapshot(info, bytes, offset);
+    }
+    auto snapshot() const noexcept { return log.store_->snapshot(); }
+  };
+  wide_access<any_log> wide() noexcept { return {*this}; }
+  wide_access<any_log const> wide() const noexcept { return {*this}; }
+
  private:
+  using wide_recovered_log = basic_recovered_log<largest_group_size>;
+
+  /// The result refers to `copies`.
+  template <std::size_t From, std::size_t To>
+  static basic_recovered_log<To> with_capacity(basic_recovered_log<From> const& found,
+                                               std::vector<basic_configuration<To>>& copies) {
+    copies.assign(found.configurations.begin(), found.configurations.end());
+    return {found.life, found.hard, found.base, found.runs, copies, found.commit};
+  }
+
+  template <class Narrow, class Wide>
+  static std::optional<Narrow> narrowed(std::optional<Wide> value) noexcept {
+    if (!value) return std::nullopt;
+    while (value->who.members.size() > max_group_size) value->who.members.pop_back();
+    return value->operator Narrow();
+  }
+
   struct face {
+    virtual std::size_t max_members() const noexcept = 0;
     virtual ~face() = default;
-    virtual result<log_position> bootstrap(membership const&) = 0;
-    virtual result<recovered_log> recover() = 0;
-    virtual void write(log_batch const&, payload, write_id) noexcept = 0;
+    virtual result<log_position> bootstrap(detail::wide_membership const&) = 0;
+    virtual result<wide_recovered_log> recover() = 0;
+    virtual void write(detail::wide_log_batch const&, payload, write_id) noexcept = 0;
     virtual std::optional<completion> poll(instant) noexcept = 0;
     virtual std::optional<instant> next_completion() const noexcept = 0;
     virtual std::optional<failed_write> failure() const noexcept = 0;
@@ -119,11 +177,12 @@ class any_log : public completes_writes {
     virtual log_position base() const noexcept = 0;
     virtual log_index fits(log_index, log_index, std::uint64_t) const noexcept = 0;
     virtual std::uint64_t bytes_of(log_index, log_index) const noexcept = 0;
-    virtual std::optional<configuration> configuration_before(log_index) const noexcept = 0;
+    virtual std::optional<detail::wide_configuration> configuration_before(
+        log_index) const noexcept = 0;
     virtual std::optional<payload> read(entry_run const&) const noexcept = 0;
-    virtual void keep_snapshot(snapshot_info const&, std::span<std::byte const>,
+    virtual void keep_snapshot(detail::wide_snapshot_info const&, std::span<std::byte const>,
                                std::uint64_t) noexcept = 0;
-    virtual std::optional<snapshot_info> snapshot() const noexcept = 0;
+    virtual std::optional<detail::wide_snapshot_info> snapshot() const noexcept = 0;
     virtual std::optional<std::span<std::byte const>> read_snapshot(
         snapshot_chunk const&) const noexcept = 0;
     virtual std::size_t unwritten_snapshot_parts() const noexcept = 0;
@@ -141,16 +200,29 @@ class any_log : public completes_writes {
   struct held final : face {
     explicit held(std::shared_ptr<Store> which) : store(std::move(which)) {}
 
-    result<log_position> bootstrap(membership const& who) override { return store->bootstrap(who); }
-    result<recovered_log> recover() override { return store->recover(); }
-    void write(log_batch const& batch, payload entries, write_id id) noexcept override {
-      store->write(batch, entries, id);
+    result<log_position> bootstrap(detail::wide_membership const& who) override {
+      if (who.members.size() > max_members()) return detail::group_too_large(who.members.size());
+      return store->bootstrap(who);
+    }
+    std::size_t max_members() const noexcept override { return member_capacity_of<Store>; }
+    result<wide_recovered_log> recover() override {
+      auto const found = store->recover();
+      if (!found) return found.error();
+      return with_capacity(*found, recovered);
+    }
+    void write(detail::wide_log_batch const& batch, payload entries,
+               write_id id) noexcept override {
+      if (batch.who && batch.who->members.size() > max_members() && !rejected)
+        rejected = failed_write{id, detail::group_too_large(batch.who->members.size())};
+      if (!rejected) store->write(batch, entries, id);
     }
     std::optional<completion> poll(instant now) noexcept override { return store->poll(now); }
     std::optional<instant> next_completion() const noexcept override {
       return store->next_completion();
     }
-    std::optional<failed_write> failure() const noexcept override { return store->failure(); }
+    std::optional<failed_write> failure() const noexcept override {
+      return rejected ? rejected : store->failure();
+    }
     std::optional<entry_run> run_at(log_index i) const noexcept override {
       return store->run_at(i);
     }
@@ -161,17 +233,20 @@ class any_log : public completes_writes {
     std::uint64_t bytes_of(log_index first, log_index last) const noexcept override {
       return store->bytes_of(first, last);
     }
-    std::optional<configuration> configuration_before(log_index i) const noexcept override {
+    std::optional<detail::wide_configuration> configuration_before(
+        log_index i) const noexcept override {
       return store->configuration_before(i);
     }
     std::optional<payload> read(entry_run const& which) const noexcept override {
       return store->read(which);
     }
-    void keep_snapshot(snapshot_info const& info, std::span<std::byte const> bytes,
+    void keep_snapshot(detail::wide_snapshot_info const& info, std::span<std::byte const> bytes,
                        std::uint64_t offset) noexcept override {
       store->keep_snapshot(info, bytes, offset);
     }
-    std::optional<snapshot_info> snapshot() const noexcept override { return store->snapshot(); }
+    std::optional<detail::wide_snapshot_info> snapshot() const noexcept override {
+      return store->snapshot();
+    }
     std::optional<std::span<std::byte const>> read_snapshot(
         snapshot_chunk const& part) const noexcept override {
       return store->read_snapshot(part);
@@ -200,9 +275,12 @@ class any_log : public completes_writes {
     std::string last_error() const override { return store->last_error(); }
 
     std::shared_ptr<Store> store;
+    std::vector<detail::wide_configuration> recovered;
+    std::optional<failed_write> rejected;
   };
 
   std::unique_ptr<face> store_;
+  std::vector<configuration> recovered_;
   life life_;
   log_index kept_at_;
   std::uint64_t kept_bytes_ = 0;

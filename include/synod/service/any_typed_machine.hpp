@@ -16,9 +16,16 @@
 
 namespace synod::inline SYNOD_ABI::detail {
 
+class disk_state;
+
 /// Holds a `typed_machine`, and does what that does. Of an empty one nothing may be asked.
 class any_typed_machine {
  public:
+  struct base;
+  template <class Machine>
+  struct holder;
+
+  explicit any_typed_machine(std::unique_ptr<base> held) noexcept : held_(std::move(held)) {}
   any_typed_machine() = default;
   template <class Machine>
   explicit any_typed_machine(typed_machine<Machine> value)
@@ -55,7 +62,11 @@ class any_typed_machine {
   bool saves_within(std::uint64_t budget) const noexcept { return held_->saves_within(budget); }
   /// Whether the machine offers a frozen view. If not, `freeze` copies the whole state.
   bool can_freeze() const noexcept { return held_->can_freeze(); }
-  auto freeze() const { return frozen_copy<any_typed_machine>{*this}; }
+  auto freeze() const { return frozen_copy<any_typed_machine>{any_typed_machine{held_->frozen()}}; }
+
+  /// Null unless the machine is a `disk_machine`.
+  disk_state* disk() const noexcept { return held_->disk(); }
+  std::optional<std::uint64_t> state_bytes() const noexcept { return held_->state_bytes(); }
   result<any_typed_machine> restored(std::span<std::byte const> bytes) const {
     return held_->restored(bytes);
   }
@@ -81,10 +92,12 @@ class any_typed_machine {
     return of_a == of_b;
   }
 
- private:
   struct base {
     virtual ~base() = default;
     virtual base* copy() const = 0;
+    virtual std::unique_ptr<base> frozen() const { return std::unique_ptr<base>{copy()}; }
+    virtual disk_state* disk() const noexcept { return nullptr; }
+    virtual std::optional<std::uint64_t> state_bytes() const noexcept { return std::nullopt; }
     virtual std::size_t apply(context const&, std::span<std::byte const>,
                               std::span<std::byte>) noexcept = 0;
     virtual std::size_t query(std::span<std::byte const>, std::span<std::byte>) const noexcept = 0;
@@ -105,14 +118,13 @@ class any_typed_machine {
     virtual std::vector<machine_version> known_versions() const = 0;
     virtual std::vector<std::byte> announcement(node_id, std::vector<node_id>) const = 0;
   };
-  template <class Machine>
-  struct holder;
 
+ private:
   std::unique_ptr<base> held_;
 };
 
 template <class Machine>
-struct any_typed_machine::holder final : base {
+struct any_typed_machine::holder : base {
   explicit holder(typed_machine<Machine> from) : value(std::move(from)) {}
 
   base* copy() const override { return new holder(value); }

@@ -8,6 +8,7 @@
 #include <source_location>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/ids.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/base/time.hpp"
 
@@ -38,6 +39,7 @@ struct untyped_call {
   cancel_scope* scope = nullptr;
   std::uint64_t order = 0;          ///< of `new_order`; 0: any
   call_type const* type = nullptr;  ///< see `codecs_of_callers`; null: the target's table has it
+  std::optional<log_index> min_index = {};  ///< set: a question may be stale
 };
 
 /// A client compiles the codecs of all its machine's calls, since any translation unit may send any
@@ -58,6 +60,7 @@ class call_target {
   virtual void submit(untyped_call const& call, call_listener listener) = 0;
   virtual void cancel(cancel_scope& scope) = 0;
   virtual std::uint64_t new_order() noexcept = 0;
+  virtual log_index last_index() const noexcept { return {}; }
   /// Null if this target supports only single calls.
   virtual scheduler* timers() noexcept { return nullptr; }
 

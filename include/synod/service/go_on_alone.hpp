@@ -58,10 +58,10 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
         "recovery: the log uses a different consensus protocol; call `go_on_alone` with its core",
         0};
   }
-  auto const held = log.recover();
+  auto const held = log.wide().recover();
   if (!held) return held.error();
   if (held->configurations.empty()) return {errc::empty, "recovery: the log is empty", 0};
-  configuration const last = held->configurations.back();
+  auto const last = held->configurations.back();
   if (last.who.find(self) == nullptr) {
     return {errc::removed, "recovery: this node is not in its group", last.at.index.value};
   }
@@ -76,7 +76,7 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
     detail::note_era(log, *floor);
   }
 
-  membership alone;
+  detail::wide_membership alone;
   alone.add_voter(self);
   entries.set_members(SYNOD_MUTANT(OM07, alone, last.at.index > held->commit ? last.who : alone));
 

@@ -39,6 +39,10 @@ namespace synod::inline SYNOD_ABI {
 /// passes; those calls go to a node that is neither killed nor cut off.
 template <class Machine>
 class local_cluster : public replicated<Machine> {
+  static_assert(
+      !detail::is_disk_machine<Machine>,
+      "local_cluster: a disk_machine needs a synod::service, or synod/sim/simulate_disk.hpp");
+
  public:
   /// 1 to 7 nodes. Virtual time begins at 0.
   explicit local_cluster(std::size_t nodes = 3, Machine initial = {},

@@ -2,6 +2,7 @@
 // The log of a service that keeps nothing on disk.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -17,9 +18,12 @@ namespace synod::inline SYNOD_ABI {
 
 /// A `memory_log` with the notes of a node: what it holds lives as long as it does, so that a
 /// service can be ended and started again on it. `incarnation`: any number that no other one has.
-class memory_disk : public memory_log {
+template <std::size_t N>
+class sized_memory_disk : public sized_memory_log<N> {
  public:
-  explicit memory_disk(std::uint64_t incarnation) noexcept : incarnation_(incarnation) {}
+  using memory_disk = sized_memory_disk;  ///< for derived classes
+
+  explicit sized_memory_disk(std::uint64_t incarnation) noexcept : incarnation_(incarnation) {}
 
   std::uint64_t incarnation() const noexcept { return incarnation_; }
   std::optional<std::string> note(std::string_view name) const {
@@ -30,12 +34,14 @@ class memory_disk : public memory_log {
     notes_.insert_or_assign(std::string(name), std::string(text));
   }
   error sync() noexcept { return {}; }
-  std::string last_error() const { return failure() ? failure()->why.what : ""; }
+  std::string last_error() const { return this->failure() ? this->failure()->why.what : ""; }
 
  private:
   std::uint64_t incarnation_;
   std::map<std::string, std::string, std::less<>> notes_;
 };
+
+using memory_disk = sized_memory_disk<max_group_size>;
 
 static_assert(node_store<memory_disk>);
 

@@ -10,6 +10,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/text_stream.hpp"
+#include "synod/consensus/log.hpp"
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/replica/counters.hpp"
 #include "synod/service/load_metrics.hpp"
@@ -34,8 +35,8 @@ struct limit_metrics {
 
 struct service_metrics {
   leadership who_leads;
-  std::size_t connected = 0;  ///< other nodes
-  membership members;         ///< the nodes, as of the last entry that says so
+  std::size_t connected = 0;        ///< other nodes
+  detail::wide_membership members;  ///< the nodes, as of the last entry that says so
   log_index committed;
   log_index applied;           ///< by the machine
   log_index compacted;         ///< older entries are only in the snapshot
@@ -107,6 +108,8 @@ Stream& operator<<(Stream& out, service_metrics const& m) {
   all("commands_total", m.counters.commands);
   all("batches_total", m.counters.batches);
   all("questions_total", m.counters.questions);
+  all("leased_read_rounds_total", m.counters.leased_rounds);
+  all("stale_queries_total", m.counters.stale_queries);
   now("keyed_queries", m.counters.keyed_queries);
   all("keyed_overflows_total", m.counters.keyed_overflows);
   all("blocked_query_runs_total", m.counters.blocked_runs);

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "synod/base/abi.hpp"
@@ -64,6 +65,8 @@ struct outstanding_call {
   /// those whose time is up at about the same moment end together.
   duration leeway = milliseconds(100);
   instant since = {};  ///< when the host received it
+  /// Set for a question that may be stale; ignored in an order.
+  std::optional<log_index> min_index = {};
 };
 
 namespace detail {

@@ -77,7 +77,8 @@ class outstanding_calls {
       command_bytes_ += call.bytes;
       if (verdict != call_status::done) return tell(call, verdict);
     }
-    if (call.order == 0 && (is_question || call.how == delivery::exactly_once)) {
+    bool const is_stale = is_question && call.order == 0 && call.min_index;
+    if (call.order == 0 && !is_stale && (is_question || call.how == delivery::exactly_once)) {
       return (is_question ? questions_ : commands_).push(bytes, call);
     }
     std::size_t const added = take_place(is_question ? kind::question : kind::command);
@@ -85,6 +86,8 @@ class outstanding_calls {
     one.call = call;
     one.bytes.assign(bytes.begin(), bytes.end());
     one.command_size = bytes.size();
+    if (is_stale) return stale_.push_back(added);
+    one.call.min_index.reset();
     if (is_renewal) one.call.how = delivery::exactly_once;
     if (!is_renewal || call.order != 0) return orders_.append(call.order, added);
     one.is_urgent = SYNOD_MUTANT(renewals_wait_for_calls, true, false);
@@ -126,6 +129,7 @@ class outstanding_calls {
     send_cancellations(to);
     rest_where_refused(now);
     send_renewals(to);
+    send_stale(to);
     if (now >= resumes_) send_others(to);
     rest_where_refused(now);
     observe_backlog(now);
@@ -139,6 +143,7 @@ class outstanding_calls {
   /// What became of something that was sent, as a replica tells it. An answer to what is not waited
   /// for changes nothing.
   void on_answer(ticket id, answer const& what) {
+    last_index_ = std::max(last_index_, what.index);
     if (id.value < front_) {
       if (auto const which = parked_.find(id.value)) return hear(*which, what);
     }
@@ -177,6 +182,9 @@ class outstanding_calls {
   bool waits() const noexcept { return in_use_ != 0 || !commands_.empty() || !questions_.empty(); }
   /// Whether a query has been in flight for long, presumably because a node holds it.
   bool has_held_queries() const noexcept { return parked_.size() != 0; }
+  /// The highest `answer::index`.
+  log_index last_index() const noexcept { return last_index_; }
+
   /// How often a machine has answered.
   std::uint64_t responses() const noexcept { return responses_; }
 
@@ -199,8 +207,10 @@ class outstanding_calls {
       finish(i, may_be_executed(one) ? call_status::unknown : call_status::not_running);
     }
     auto untold = std::move(finished_);
+    log_index const last = last_index_;
     *this = outstanding_calls(session_timeout_, resolution_, use_);
     finished_ = std::move(untold);
+    last_index_ = last;
   }
 
   /// Those without a `handler`, the oldest first; to be taken by who drives this.
@@ -272,7 +282,7 @@ class outstanding_calls {
     bool const has_commands = !commands_.empty() || !ready_.empty() || !without_session_.empty() ||
                               !orders_.blocked.empty();
     command_window_.observe(has_commands, now);
-    query_window_.observe(!questions_.empty() || !asked_again_.empty(), now);
+    query_window_.observe(!questions_.empty() || !asked_again_.empty() || !stale_.empty(), now);
     if (command_window_.needs_turns() || query_window_.needs_turns())
       looks_ = std::min(looks_, now + detail::send_window::period);
   }
@@ -293,12 +303,23 @@ class outstanding_calls {
       flush(to, flow_id::urgent());
     }
   }
+  /// They need no leader, so they wait neither for refusals nor for a session to close.
+  template <class To>
+  void send_stale(To& to) {
+    for (std::size_t left = stale_.size(); left != 0 && query_window_.has_room(); --left) {
+      std::size_t const which = stale_.front();
+      stale_.drop_front(1);
+      ask(to, which);
+    }
+  }
+
   template <class To>
   void send_others(To& to) {
     std::uint64_t before = 0;
     do {
       before = responses_;
       send_renewals(to);
+      send_stale(to);
       is_query_refused_ = false;
       send_orders(to);
       // Queries that find no room must not hold up commands, such as lease renewals.
@@ -352,6 +373,10 @@ class outstanding_calls {
     std::uint64_t const id = front_ + sent_.size();
     note_sent(which, id);
     std::span<std::byte const> const question = places_[which].bytes;
+    if constexpr (requires { to.query_stale(ticket{id}, question, log_index{}, flow); }) {
+      if (auto const min_index = places_[which].call.min_index)
+        return to.query_stale(ticket{id}, question, *min_index, flow);
+    }
     if constexpr (requires { to.query(ticket{id}, question, flow); }) {
       to.query(ticket{id}, question, flow);
     } else {
@@ -734,7 +759,7 @@ class outstanding_calls {
   void give_up_all(call_status reason, std::vector<std::size_t> ending) {
     if (ending.empty()) return;
     for (std::size_t const i : ending) places_[i].is_ending = true;
-    for (auto* const queue : {&asked_again_, &ready_, &without_session_, &urgent_})
+    for (auto* const queue : {&asked_again_, &ready_, &without_session_, &urgent_, &stale_})
       forget_ending(*queue);
     std::sort(ending.begin(), ending.end());
     for (std::size_t const i : ending) {
@@ -926,6 +951,8 @@ class outstanding_calls {
   array_queue<std::size_t> without_session_;  // theirs has ended, and they were in no log
   array_queue<std::size_t> asked_again_;      // questions that were refused
   array_queue<std::size_t> urgent_;           // renewals to be proposed
+  array_queue<std::size_t> stale_;            // questions that were not sent yet
+  log_index last_index_;
   detail::send_window command_window_;
   detail::send_window query_window_;
   detail::call_orders orders_;

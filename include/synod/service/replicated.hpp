@@ -13,6 +13,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/base/ids.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/base/time.hpp"
 #include "synod/machine/calls.hpp"
@@ -144,8 +145,20 @@ class replicated {
   ///
   ///     auto const next = jobs.within(std::chrono::minutes(10)).call(next_job{});
   replicated_within<Machine> within(clamped_duration timeout) const {
-    return replicated_within<Machine>{*target_, timeout, scope_, order_};
+    return replicated_within<Machine>{*target_, timeout, scope_, order_, min_index_};
   }
+
+  /// The same machine, whose queries run on the state of the node that is asked, without a leader.
+  /// That state may be out of date, but it includes everything up to `min_index` (docs/reads.md).
+  /// Commands and `ordered` calls are not affected.
+  ///
+  ///     auto const balance = bank.stale(bank.last_index()).call(balance_of{"ann"});
+  replicated_within<Machine> stale(log_index min_index = {}) const {
+    return replicated_within<Machine>{*target_, timeout_, scope_, order_, min_index};
+  }
+
+  /// A `context::index` that covers every call for which this service or client has had a response.
+  log_index last_index() const noexcept { return target_->last_index(); }
 
   /// Obtains a lease that is renewed in the background: a `reply<leased<Machine>>`. Blocks, unless
   /// it is given a callback or a completion token. Needs synod/service/leased.hpp.
@@ -157,8 +170,9 @@ class replicated {
 
  protected:
   explicit replicated(detail::call_target& target, std::optional<duration> timeout = {},
-                      detail::cancel_scope* scope = nullptr, std::uint64_t order = 0) noexcept
-      : target_(&target), timeout_(timeout), scope_(scope), order_(order) {}
+                      detail::cancel_scope* scope = nullptr, std::uint64_t order = 0,
+                      std::optional<log_index> min_index = {}) noexcept
+      : target_(&target), timeout_(timeout), scope_(scope), order_(order), min_index_(min_index) {}
   ~replicated() = default;
 
  private:
@@ -173,6 +187,7 @@ class replicated {
     static_assert(call_of<Call, Machine>, "the machine does not name this in its list of `calls`");
     detail::untyped_call made{detail::place_in<Call, detail::all_calls<Machine>>, &call, timeout_,
                               scope_, order_};
+    made.min_index = min_index_;
     if constexpr (detail::callers_bring_codecs<Machine> && call_of<Call, Machine>)
       made.type = detail::codecs_of_callers<Machine>::template of<Call>();
     return made;
@@ -182,9 +197,10 @@ class replicated {
   std::optional<duration> timeout_;
   detail::cancel_scope* scope_;
   std::uint64_t order_;
+  std::optional<log_index> min_index_;
 };
 
-/// What `within` gives. It must not outlive the service, client or `cancellable`.
+/// What `within` and `stale` give. It must not outlive the service, client or `cancellable`.
 template <class Machine>
 class replicated_within final : public replicated<Machine> {
   friend replicated<Machine>;
@@ -203,7 +219,8 @@ class cancellable final : public replicated<Machine> {
   /// Not of another `cancellable`, whose `cancel` would not reach these calls.
   explicit cancellable(replicated<Machine> const& machine,
                        std::source_location by = std::source_location::current())
-      : replicated<Machine>(*machine.target_, machine.timeout_, &own_, machine.order_) {
+      : replicated<Machine>(*machine.target_, machine.timeout_, &own_, machine.order_,
+                            machine.min_index_) {
     SYNOD_EXPECTS_OF(by, machine.scope_ == nullptr, "cancellable: cannot be nested");
   }
 

@@ -66,7 +66,7 @@ enum class bootstrap_policy : std::uint8_t {
 struct service_options {
   /// Of this node, as in `peers`; not 0. For all time: a node that lost its disk needs a new one.
   std::uint64_t id = 0;
-  /// All nodes, this one too: "1=10.0.0.1:7379,2=10.0.0.2:7379,3=10.0.0.3:7379". At most 7. The
+  /// All nodes, this one too: "1=10.0.0.1:7379,2=10.0.0.2:7379,3=10.0.0.3:7379". At most 16. The
   /// same on all of them. A node listens at its own address. Once `service::change_nodes` was
   /// called, the log tells the others. "/learner" behind an address: that node has the state and
   /// serves calls, but does not vote. "/priority=1" (up to 9): the highest leads while it runs.
@@ -129,6 +129,10 @@ struct service_options {
   std::size_t max_keyed_bytes = std::size_t{128} << 20;
   /// The rate at which this node sends snapshots to each peer. 0: as fast as the link allows.
   std::uint64_t snapshot_bytes_per_second = 0;
+  /// For this long after a majority has confirmed it, this node, as the leader, answers queries
+  /// alone. Its successor waits as long before it serves. Every node's clock must run within 5% of
+  /// the true rate (docs/reads.md). 0: off; otherwise 10 ms to 10 s.
+  clamped_duration read_lease = duration{};
 };
 
 struct client_options {

@@ -12,6 +12,7 @@
 #include <type_traits>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/detail/type_name.hpp"
 #include "synod/base/time.hpp"
 #include "synod/machine/blocking.hpp"
@@ -36,7 +37,7 @@ std::string_view type_name() {
 }
 
 /// Which law a machine broke last, and at which call; empty: none since somebody asked.
-inline thread_local std::string broken_law;
+SYNOD_SHARED inline thread_local std::string broken_law;
 
 }  // namespace detail
 

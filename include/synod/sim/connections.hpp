@@ -69,11 +69,11 @@ class sim_connections {
 
  private:
   static constexpr std::size_t link(std::size_t from, std::size_t to) noexcept {
-    return from * max_group_size + to;
+    return from * largest_group_size + to;
   }
 
-  std::array<std::uint32_t, max_group_size * max_group_size> number_{};
-  std::array<instant, max_group_size * max_group_size> last_{};
+  std::array<std::uint32_t, largest_group_size * largest_group_size> number_{};
+  std::array<instant, largest_group_size * largest_group_size> last_{};
   sim_pool<parcel> pool_;
 };
 

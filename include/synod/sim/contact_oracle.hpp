@@ -75,17 +75,17 @@ class contact_oracle {
 
  private:
   struct contacts {
-    std::array<instant, max_group_size> heard{};  // by slot
-    std::uint32_t met = 0;                        // who was heard at all in this life
-    instant since;                                // it leads
-    instant wrote;                                // the disk's last progress
+    std::array<instant, largest_group_size> heard{};  // by slot
+    std::uint32_t met = 0;                            // who was heard at all in this life
+    instant since;                                    // it leads
+    instant wrote;                                    // the disk's last progress
   };
 
   duration allowed() const noexcept { return {2 * election_timeout_.ns}; }
 
   // The latest instant since which a quorum was heard, this node included.
   instant quorum_heard(std::size_t slot, instant now) const {
-    std::array<instant, max_group_size> heard = of_[slot].heard;
+    std::array<instant, largest_group_size> heard = of_[slot].heard;
     heard[slot] = now;
     instant latest;
     for (std::size_t a = 0; a < nodes_; ++a) {
@@ -103,7 +103,7 @@ class contact_oracle {
   log_quorums quorums_;
   duration election_timeout_;
   sim_verdict* verdict_ = nullptr;
-  std::array<contacts, max_group_size> of_{};
+  std::array<contacts, largest_group_size> of_{};
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -48,7 +48,8 @@ constexpr ghost_entry ghost_after(std::uint64_t chain, ballot in, std::uint64_t 
 }
 
 /// What an entry without payload says: its kind, and a configuration's members.
-inline std::uint64_t ghost_content(entry_kind k, std::optional<membership> const& who) noexcept {
+inline std::uint64_t ghost_content(entry_kind k,
+                                   std::optional<detail::wide_membership> const& who) noexcept {
   std::uint64_t h = mix64(static_cast<std::uint64_t>(k) + 77);
   if (!who) return h;
   fingerprint_visitor members;
@@ -96,15 +97,15 @@ class ghost_log {
   }
 
   /// What an empty store was founded with: on disk at once.
-  void found(membership const& who) {
+  void found(detail::wide_membership const& who) {
     live_.entries.push_back(ghost_after(0, {}, ghost_content(entry_kind::configuration, who)));
     disk_ = live_;
   }
 
   /// A write was issued; `visit(index, entry)` sees every entry it brings.
   template <class Visit>
-  void wrote(log_batch const& batch, log_promise const& promise, payload content, write_id id,
-             Visit&& visit) {
+  void wrote(detail::wide_log_batch const& batch, log_promise const& promise, payload content,
+             write_id id, Visit&& visit) {
     std::size_t kept = live_.entries.size();
     if (batch.truncate_from) {
       kept = std::min(kept, static_cast<std::size_t>(batch.truncate_from->value) - 1);
@@ -166,7 +167,7 @@ class ghost_log {
   }
 
   template <class Visit>
-  void append(log_batch const& batch, payload content, Visit&& visit) {
+  void append(detail::wide_log_batch const& batch, payload content, Visit&& visit) {
     payload_reader reader{content};
     bool const carries = batch.entries->kind == entry_kind::payload;
     if (carries) {

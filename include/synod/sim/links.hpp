@@ -12,7 +12,7 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// Directed links between up to `max_group_size` nodes, by slot.
+/// Directed links between up to `largest_group_size` nodes, by slot.
 class sim_links {
  public:
   bool open(std::size_t from, std::size_t to) const noexcept { return (cut_[from] >> to & 1) == 0; }
@@ -48,7 +48,7 @@ class sim_links {
   friend bool operator==(sim_links const&, sim_links const&) = default;
 
  private:
-  std::array<std::uint32_t, max_group_size> cut_{};
+  std::array<std::uint32_t, largest_group_size> cut_{};
 };
 
 }  // namespace synod::inline SYNOD_ABI

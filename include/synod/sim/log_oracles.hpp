@@ -85,8 +85,8 @@ class log_oracles {
 
   /// A new run. Keeps the memory of the last one.
   /// `who`: all nodes, by slot. `founders`: those that the group begins with, the first of them.
-  void begin(membership const& who, membership const& founders, quorums_of quorums,
-             sim_verdict& verdict, quorum_rule rule = nullptr) {
+  void begin(detail::wide_membership const& who, detail::wide_membership const& founders,
+             quorums_of quorums, sim_verdict& verdict, quorum_rule rule = nullptr) {
     who_ = who;
     quorums_ = quorums;
     rule_ = rule;
@@ -129,8 +129,8 @@ class log_oracles {
     report("O-LEFT", name(slot) + " believes that it was removed from its group");
   }
 
-  void wrote(std::size_t slot, log_batch const& batch, log_promise const& promise, payload content,
-             write_id id) {
+  void wrote(std::size_t slot, detail::wide_log_batch const& batch, log_promise const& promise,
+             payload content, write_id id) {
     if (batch.truncate_from && *batch.truncate_from <= seen_[slot].commit) {
       report("O-TRUNC", name(slot) + " drops entry " + text(*batch.truncate_from) +
                             " on, decided up to " + text(seen_[slot].commit));
@@ -276,7 +276,7 @@ class log_oracles {
   struct known_configuration {
     log_index at;
     std::uint64_t chain = 0;
-    membership who;
+    detail::wide_membership who;
   };
 
   std::size_t size() const noexcept { return who_.members.size(); }
@@ -288,7 +288,7 @@ class log_oracles {
     configurations_.push_back(c);
   }
   // The last one in a node's log.
-  membership const& in_force(std::size_t slot) const noexcept {
+  detail::wide_membership const& in_force(std::size_t slot) const noexcept {
     known_configuration const* last = &configurations_.front();
     for (known_configuration const& known : configurations_) {
       if (known.at >= last->at && logs_[slot].live().holds(known.at, known.chain)) last = &known;
@@ -297,8 +297,9 @@ class log_oracles {
   }
   // Whether the nodes that `belongs(slot)` picks are a quorum, of each half where it is joint.
   template <class Belongs>
-  bool is_quorum(membership const& who, std::size_t log_quorums::* kind, Belongs&& belongs) const {
-    std::array<fixed_vector<node_id, max_group_size>, 2> voters{}, picked{};
+  bool is_quorum(detail::wide_membership const& who, std::size_t log_quorums::* kind,
+                 Belongs&& belongs) const {
+    std::array<fixed_vector<node_id, largest_group_size>, 2> voters{}, picked{};
     for (std::size_t slot = 0; slot < size(); ++slot) {
       group_member const* const member = who.find(who_.members[slot].node);
       if (member == nullptr) continue;
@@ -447,16 +448,16 @@ class log_oracles {
     return std::to_string(n.value);
   }
 
-  membership who_;
+  detail::wide_membership who_;
   quorums_of quorums_ = log_quorums::majority_of;
   quorum_rule rule_ = nullptr;
   sim_verdict* verdict_ = nullptr;
-  std::array<ghost_log, max_group_size> logs_;
-  std::array<log_observation, max_group_size> seen_{};
-  std::array<log_index, max_group_size> applied_{};
-  std::array<std::vector<node_id>, max_group_size> votes_;  // by ballot
-  std::vector<std::uint8_t> leaders_;                       // by ballot: slot + 1
-  std::vector<known_entry> known_;                          // by index
+  std::array<ghost_log, largest_group_size> logs_;
+  std::array<log_observation, largest_group_size> seen_{};
+  std::array<log_index, largest_group_size> applied_{};
+  std::array<std::vector<node_id>, largest_group_size> votes_;  // by ballot
+  std::vector<std::uint8_t> leaders_;                           // by ballot: slot + 1
+  std::vector<known_entry> known_;                              // by index
   std::vector<known_entry> more_known_;
   std::vector<decided_entry> committed_;  // by index
   std::vector<known_configuration> configurations_;

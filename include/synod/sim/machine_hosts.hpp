@@ -59,7 +59,7 @@ class machine_hosts {
     std::size_t given = 0;
     std::uint64_t state = 0;
   };
-  std::array<saved, max_group_size> of_;
+  std::array<saved, largest_group_size> of_;
 };
 
 }  // namespace synod::inline SYNOD_ABI

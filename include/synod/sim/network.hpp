@@ -89,7 +89,7 @@ class sim_network {
     if (!cut.open(l.from, l.to)) {
       if (mix64(l.number) % 4 != 0 || !strikes(sim_fault::outlived)) return false;
     }
-    std::uint64_t& newest = arrived_[l.from * max_group_size + l.to];
+    std::uint64_t& newest = arrived_[l.from * largest_group_size + l.to];
     if (l.number < newest) sim_->count(sim_fault::reorder);
     newest = std::max(newest, l.number);
     if (l.life != born) sim_->count(sim_fault::old_copy);
@@ -114,7 +114,7 @@ class sim_network {
     l.from = static_cast<std::uint8_t>(from);
     l.to = static_cast<std::uint8_t>(to);
     l.life = born;
-    l.number = ++sent_[from * max_group_size + to];
+    l.number = ++sent_[from * largest_group_size + to];
     if constexpr (trims) {
       if (mix_->trimmed != 0 && random_.below(fault_mix::certain) < mix_->trimmed) trim(l);
     }
@@ -145,8 +145,9 @@ class sim_network {
   fault_mix const* mix_ = nullptr;
   Sim* sim_ = nullptr;
   sim_pool<sim_letter<Message>> mail_;
-  std::array<std::uint64_t, max_group_size * max_group_size> sent_{};     // by link
-  std::array<std::uint64_t, max_group_size * max_group_size> arrived_{};  // the newest, by link
+  std::array<std::uint64_t, largest_group_size * largest_group_size> sent_{};  // by link
+  std::array<std::uint64_t, largest_group_size * largest_group_size>
+      arrived_{};  // the newest, by link
 };
 
 }  // namespace synod::inline SYNOD_ABI

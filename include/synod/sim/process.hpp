@@ -74,7 +74,9 @@ class sim_watcher final : public disk_watcher<Batch> {
   bool on_write(Batch const& batch, payload content, write_id id) noexcept override {
     return sim_->writes(slot_, batch, content, id);
   }
-  bool on_snapshot(snapshot_info const& info) noexcept override { return sim_->keeps(slot_, info); }
+  bool on_snapshot(basic_snapshot_info<member_capacity_of<Batch>> const& info) noexcept override {
+    return sim_->keeps(slot_, info);
+  }
   void on_answer(ticket id, answer const& what) noexcept { sim_->answers(slot_, id, what); }
   void stepped(auto const& core) noexcept { sim_->stepped(slot_, core); }
   void decided(auto const& decision) noexcept { sim_->decides(slot_, decision); }

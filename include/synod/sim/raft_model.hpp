@@ -24,10 +24,11 @@
 namespace synod::inline SYNOD_ABI {
 
 /// `Config` has synod's own messages; its storage is `crashable<Log>` or a `Log` that copies.
-template <class Config, class Log = memory_log>
+template <class Config, class Log = sized_memory_log<member_capacity_of<Config>>>
 struct raft_observer {
   using core = raft::core<Config>;
   using store = crashable<Log>;
+  using message = raft::basic_message<member_capacity_of<Config>>;
   static constexpr duration election_timeout = milliseconds(100);
   static constexpr bool pre_vote = Config::pre_vote;
   static constexpr bool check_quorum = Config::check_quorum;
@@ -66,7 +67,7 @@ struct raft_observer {
     return {term, vote};
   }
 
-  static log_testimony testimony(node_id from, node_id to, raft::message const& m) noexcept {
+  static log_testimony testimony(node_id from, node_id to, message const& m) noexcept {
     log_testimony t;
     t.ballot = m.term;
     switch (m.type) {
@@ -98,14 +99,14 @@ struct raft_observer {
     return log_progress{s.peers[slot].match_index, s.peers[slot].next_index};
   }
 
-  static std::uint32_t entries_in(raft::message const& m) noexcept {
+  static std::uint32_t entries_in(message const& m) noexcept {
     return m.type == raft::message_type::append || m.type == Config::elections::entries_also_in
                ? m.count
                : 0;
   }
-  static void trim(raft::message& m, std::uint32_t count) noexcept { m.count = count; }
+  static void trim(message& m, std::uint32_t count) noexcept { m.count = count; }
 
-  static std::string describe(raft::message const& m) {
+  static std::string describe(message const& m) {
     std::string text = name_of(m.type);
     text += " term " + std::to_string(m.term.value);
     if (m.type == raft::message_type::vote_reply || m.type == raft::message_type::append_reply ||
@@ -141,11 +142,12 @@ struct raft_observer {
 
 /// The same in a group that changes while it is harassed: at most three found it, the others come
 /// and go. Who must have been heard before a node leads or stands, nobody judges here.
-template <class Config, class Log = memory_log>
+template <class Config, class Log = sized_memory_log<member_capacity_of<Config>>>
 struct changing_raft_observer : raft_observer<Config, Log> {
   static constexpr bool pre_vote = false;
   static constexpr bool check_quorum = false;
   static constexpr bool changes_members = true;
+  using membership = basic_membership<member_capacity_of<Config>>;
 
   static membership founders(membership all) noexcept {
     while (all.members.size() > 3) all.members.pop_back();
@@ -180,7 +182,8 @@ struct counter_workload;
 }  // namespace detail
 
 /// The default workload, a counter, needs `synod/sim.hpp`.
-template <class Config, class Workload = detail::counter_workload<>, class Log = memory_log>
+template <class Config, class Workload = detail::counter_workload<>,
+          class Log = sized_memory_log<member_capacity_of<Config>>>
 using raft_model = replica_model<raft_observer<Config, Log>, Workload>;
 
 }  // namespace synod::inline SYNOD_ABI

@@ -9,6 +9,7 @@
 
 #include <array>
 #include <charconv>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -36,62 +37,82 @@
 #include "synod/reflect/encode.hpp"
 #include "synod/reflect/print.hpp"
 #include "synod/replica/description.hpp"
+#include "synod/service/detail/wide_log.hpp"
 
 namespace synod::inline SYNOD_ABI::raft_trace {
 
 // --- events ---
 
-struct start {
+template <std::size_t N>
+struct basic_start {
   raft::options options;
   synod::life life;
   hard_state hard;
   log_position base;
   std::vector<entry_run> runs;
-  std::vector<configuration> configurations;
+  std::vector<basic_configuration<N>> configurations;
   log_index commit;
 };
+using start = basic_start<max_group_size>;
 struct write_done {
   write_id id;
 };
-struct message_came {
+template <std::size_t N>
+struct basic_message_came {
   node_id from;
-  raft::message message;
+  raft::basic_message<N> message;
   std::uint32_t entries = 0;
   std::uint64_t bytes = 0;
 };
+using message_came = basic_message_came<max_group_size>;
 struct commit_noticed {
   log_position at;
 };
-using event =
-    std::variant<start, timer_expired, write_done, write_failed, message_came, connection_lost,
-                 propose, read_index, change_members, transfer_leadership, commit_noticed>;
+struct commits_allowed {};
+template <std::size_t N>
+using basic_event =
+    std::variant<basic_start<N>, timer_expired, write_done, write_failed, basic_message_came<N>,
+                 connection_lost, propose, read_index, basic_change_members<N>, transfer_leadership,
+                 commit_noticed, commits_allowed>;
+using event = basic_event<max_group_size>;
 inline constexpr std::array event_names{
-    "start",          "timer_expired",       "persisted",    "write_failed",
-    "received",       "connection_lost",     "propose",      "read_index",
-    "change_members", "transfer_leadership", "commit_notice"};
+    "start",          "timer_expired",       "persisted",     "write_failed",
+    "received",       "connection_lost",     "propose",       "read_index",
+    "change_members", "transfer_leadership", "commit_notice", "commit_allowed"};
 
-inline event as_event(persisted const& e) { return write_done{e.done.id()}; }
-inline event as_event(received<raft::message> const& e) {
-  return message_came{e.from, e.message, e.entries, e.bytes};
+template <std::size_t N = max_group_size>
+basic_event<N> as_event(persisted const& e) {
+  return write_done{e.done.id()};
 }
-inline event as_event(auto const& e) { return e; }
+template <std::size_t N = max_group_size>
+basic_event<N> as_event(received<raft::basic_message<N>> const& e) {
+  return basic_message_came<N>{e.from, e.message, e.entries, e.bytes};
+}
+template <std::size_t N = max_group_size, std::convertible_to<basic_event<N>> Event>
+basic_event<N> as_event(Event const& e) {
+  return e;
+}
 
 // --- effects ---
 
-struct written {
+template <std::size_t N>
+struct basic_written {
   write_id id;
   hard_state hard;
   std::optional<log_index> truncate_from;
   std::optional<entry_run> entries;
   std::uint32_t skip = 0;
-  std::optional<membership> who;
+  std::optional<basic_membership<N>> who;
   std::optional<snapshot_chunk> chunk;
 };
-struct sent {
+using written = basic_written<max_group_size>;
+template <std::size_t N>
+struct basic_sent {
   node_id to;
   write_id needs;
-  raft::message message;
+  raft::basic_message<N> message;
 };
+using sent = basic_sent<max_group_size>;
 struct refused {
   ticket id;
   refusal reason;
@@ -99,6 +120,9 @@ struct refused {
 };
 
 // --- lines ---
+
+inline constexpr char const* commit_veto = "may not commit";
+inline constexpr char const* campaign_veto = "may not campaign";
 
 template <class T>
 std::string encoded(T const& value) {
@@ -129,21 +153,25 @@ inline std::string asked(char const* what, std::uint64_t a = 0, std::uint64_t b 
 }
 
 /// What a core asks of its storage: of a real one, or of a trace.
-class storage {
+template <std::size_t N>
+class basic_storage {
  public:
+  static constexpr std::size_t member_capacity = N;
+
   virtual std::optional<entry_run> run_at(log_index) const noexcept = 0;
   virtual log_position base() const noexcept = 0;
   virtual log_index fits(log_index, log_index, std::uint64_t) const noexcept = 0;
   virtual std::uint64_t bytes_of(log_index, log_index) const noexcept = 0;
-  virtual std::optional<configuration> configuration_before(log_index) const noexcept = 0;
-  virtual std::optional<snapshot_info> snapshot() const noexcept = 0;
+  virtual std::optional<basic_configuration<N>> configuration_before(log_index) const noexcept = 0;
+  virtual std::optional<basic_snapshot_info<N>> snapshot() const noexcept = 0;
 
  protected:
-  ~storage() = default;
+  ~basic_storage() = default;
 };
+using storage = basic_storage<max_group_size>;
 template <class Config>
 struct traced : Config {
-  using storage = raft_trace::storage;
+  using storage = basic_storage<member_capacity_of<Config>>;
 };
 
 /// Opens messages to look at them, whatever is on disk: they are not sent.
@@ -152,7 +180,8 @@ class opener : completes_writes {
   opener() = default;
   explicit opener(life of) noexcept : writes_(of) {}
 
-  raft::message const& open(sealed<raft::message> const& m) noexcept {
+  template <class Message>
+  Message const& open(sealed<Message> const& m) noexcept {
     while (writes_.latest().sequence < m.needs().sequence) {
       writes_.persisted(complete(writes_.issue()));
     }
@@ -165,24 +194,24 @@ class opener : completes_writes {
 };
 
 /// A host whose core's effects become lines, `say(text)`, before they go on to the `Next` host.
-template <class Say, class Next>
+template <class Say, class Next, std::size_t N = max_group_size>
 struct telling_host {
-  raft_trace::storage const& log;
+  basic_storage<N> const& log;
   opener& messages;
   Say say;
   Next& next;
   bool tells;
 
-  raft_trace::storage const& storage() noexcept { return log; }
-  void write(log_batch const& b, write_id id) noexcept {
+  basic_storage<N> const& storage() noexcept { return log; }
+  void write(basic_log_batch<N> const& b, write_id id) noexcept {
     if (tells)
-      say("writes " +
-          to_text(written{id, b.hard, b.truncate_from, b.entries, b.skip, b.who, b.chunk}));
+      say("writes " + to_text(basic_written<N>{id, b.hard, b.truncate_from, b.entries, b.skip,
+                                               b.who, b.chunk}));
     next.write(b, id);
   }
-  void send(node_id to, sealed<raft::message> const& m) noexcept {
+  void send(node_id to, sealed<raft::basic_message<N>> const& m) noexcept {
     if (tells) {
-      sent const what{to, m.needs(), messages.open(m)};
+      basic_sent<N> const what{to, m.needs(), messages.open(m)};
       say("sends " + to_text(what) + encoded(what));  // the text does not show every field
     }
     next.send(to, m);
@@ -211,10 +240,22 @@ struct telling_host {
     if (tells) say("refuses to read " + to_text(raft_trace::refused{id, reason, leader}));
     next.read_failed(id, reason, leader);
   }
+  bool may_commit() noexcept { return told(raft::may_commit(next), commit_veto); }
+  bool may_campaign() noexcept {
+    if constexpr (requires { next.may_campaign(); })
+      return told(next.may_campaign(), campaign_veto);
+    return true;
+  }
+
+ private:
+  bool told(bool is_allowed, char const* veto) noexcept {
+    if (tells && !is_allowed) say(veto);
+    return is_allowed;
+  }
 };
 
-template <class Say, class Next>
-telling_host(storage const&, opener&, Say, Next&, bool) -> telling_host<Say, Next>;
+template <class Say, class Next, std::size_t N>
+telling_host(basic_storage<N> const&, opener&, Say, Next&, bool) -> telling_host<Say, Next, N>;
 
 /// Hears everything, and does nothing.
 struct nobody {
@@ -235,8 +276,8 @@ concept takes = requires(Core core, Event const& event, instant now, host_archet
 };
 
 /// Steps cores through a trace. After a difference the rest of the step gets empty answers.
-template <class Config>
-class player final : storage {
+template <class Config, std::size_t N = member_capacity_of<Config>>
+class player final : public basic_storage<N> {
   using core = raft::core<traced<Config>>;
 
  public:
@@ -248,7 +289,7 @@ class player final : storage {
       std::string_view const line = lines_[at_++];
       node_ = line.substr(0, line.find(' ') + 1);
       std::string_view const rest = line.substr(node_.size());
-      auto const told = decoded<event>(line);
+      auto const told = decoded<basic_event<N>>(line);
       if (!told || !rest.starts_with("at ")) return at_;
       instant const now{std::strtoull(rest.data() + 3, nullptr, 10)};
       std::visit([&](auto const& e) { play(e, now); }, *told);
@@ -262,24 +303,34 @@ class player final : storage {
     opener messages;
   };
 
-  void play(start const& e, instant now) {
+  void play(basic_start<N> const& e, instant now) {
     auto const made =
         core::start(e.options, {e.life, e.hard, e.base, e.runs, e.configurations, e.commit}, now);
     if (!made) return differ();
     nodes_[std::string(node_)] = {*made, opener{e.life}};
   }
   void play(write_done const& e, instant now) { step(opener::as_persisted(e.id), now); }
-  void play(message_came const& e, instant now) {
-    step(received<raft::message>{e.from, e.message, e.entries, e.bytes}, now);
+  void play(basic_message_came<N> const& e, instant now) {
+    step(received<raft::basic_message<N>>{e.from, e.message, e.entries, e.bytes}, now);
   }
   void play(propose const& e, instant now) { e.count != 0 ? step(e, now) : differ(); }
   void play(commit_noticed const& e, instant now) { step(typename core::commit_notice{e.at}, now); }
+  void play(commits_allowed, instant now) { step(typename core::commit_allowed{}, now); }
   void play(auto const& e, instant now) { step(e, now); }
+
+  struct recorded_host : nobody {
+    player const& of;
+    bool may_commit() const noexcept { return !is_next(commit_veto); }
+    bool may_campaign() const noexcept { return !is_next(campaign_veto); }
+    bool is_next(char const* text) const noexcept {
+      return of.at_ < of.lines_.size() && of.lines_[of.at_].ends_with(text);
+    }
+  };
 
   void step(auto const& e, instant now) {
     auto const found = nodes_.find(std::string(node_));
     if (found == nodes_.end()) return differ();
-    nobody next;
+    recorded_host next{{}, *this};
     telling_host host{*this, found->second.messages,
                       [this](std::string const& text) { expect(text); }, next, true};
     if constexpr (takes<core, std::remove_cvref_t<decltype(e)>>) {
@@ -315,12 +366,13 @@ class player final : storage {
   std::uint64_t bytes_of(log_index first, log_index last) const noexcept override {
     return answer<std::uint64_t>("bytes_of", first.value, last.value);
   }
-  std::optional<configuration> configuration_before(log_index i) const noexcept override {
-    auto const held = answer<std::optional<configuration>>("configuration_before", i.value);
-    return held ? held : configuration{};
+  std::optional<basic_configuration<N>> configuration_before(log_index i) const noexcept override {
+    auto const held =
+        answer<std::optional<basic_configuration<N>>>("configuration_before", i.value);
+    return held ? held : basic_configuration<N>{};
   }
-  std::optional<snapshot_info> snapshot() const noexcept override {
-    return answer<std::optional<snapshot_info>>("snapshot");
+  std::optional<basic_snapshot_info<N>> snapshot() const noexcept override {
+    return answer<std::optional<basic_snapshot_info<N>>>("snapshot");
   }
 
   std::span<std::string const> lines_;
@@ -341,11 +393,13 @@ namespace synod::inline SYNOD_ABI {
 template <class Config, class Sink>
 class traced_core : public raft::core<raft_trace::traced<Config>> {
   using core = raft::core<raft_trace::traced<Config>>;
+  static constexpr std::size_t N = member_capacity_of<Config>;
+  using any_event = raft_trace::basic_event<N>;
 
  public:
   using storage = typename Config::storage;
 
-  static result<traced_core> start(raft::options const& chosen, recovered_log const& held,
+  static result<traced_core> start(raft::options const& chosen, basic_recovered_log<N> const& held,
                                    instant now) noexcept {
     result<core> const started = core::start(chosen, held, now);
     if (!started) return started.error();
@@ -353,13 +407,14 @@ class traced_core : public raft::core<raft_trace::traced<Config>> {
     static_cast<core&>(made) = *started;
     made.messages_ = raft_trace::opener{held.life};
     if (!is_traced()) return made;
-    made.tell(now, raft_trace::start{chosen,
-                                     held.life,
-                                     held.hard,
-                                     held.base,
-                                     {held.runs.begin(), held.runs.end()},
-                                     {held.configurations.begin(), held.configurations.end()},
-                                     held.commit});
+    made.tell(now,
+              raft_trace::basic_start<N>{chosen,
+                                         held.life,
+                                         held.hard,
+                                         held.base,
+                                         {held.runs.begin(), held.runs.end()},
+                                         {held.configurations.begin(), held.configurations.end()},
+                                         held.commit});
     return made;
   }
 
@@ -374,10 +429,11 @@ class traced_core : public raft::core<raft_trace::traced<Config>> {
   }
 
  private:
-  static raft_trace::event as_event(auto const& e) { return raft_trace::as_event(e); }
-  static raft_trace::event as_event(typename core::commit_notice const& e) {
+  static any_event as_event(auto const& e) { return raft_trace::as_event<N>(e); }
+  static any_event as_event(typename core::commit_notice const& e) {
     return raft_trace::commit_noticed{e.at};
   }
+  static any_event as_event(typename core::commit_allowed) { return raft_trace::commits_allowed{}; }
   static bool is_traced() noexcept {
     if constexpr (requires { Sink::is_open(); }) return Sink::is_open();
     return true;
@@ -385,12 +441,12 @@ class traced_core : public raft::core<raft_trace::traced<Config>> {
   void line(std::string const& text) const {
     Sink::line(std::to_string(this->observe().options.self.value) + ' ' + text);
   }
-  void tell(instant now, raft_trace::event const& event) const {
+  void tell(instant now, any_event const& event) const {
     line("at " + std::to_string(now.ns) + ' ' + raft_trace::event_names[event.index()] + ' ' +
          to_text(event) + raft_trace::encoded(event));
   }
 
-  struct reads final : raft_trace::storage {
+  struct reads final : raft_trace::basic_storage<N> {
     reads(traced_core const& teller, typename Config::storage const& asked)
         : by(teller), log(asked) {}
 
@@ -411,10 +467,11 @@ class traced_core : public raft::core<raft_trace::traced<Config>> {
     std::uint64_t bytes_of(log_index first, log_index last) const noexcept override {
       return say("bytes_of", log.bytes_of(first, last), first.value, last.value);
     }
-    std::optional<configuration> configuration_before(log_index i) const noexcept override {
+    std::optional<basic_configuration<N>> configuration_before(
+        log_index i) const noexcept override {
       return say("configuration_before", log.configuration_before(i), i.value);
     }
-    std::optional<snapshot_info> snapshot() const noexcept override {
+    std::optional<basic_snapshot_info<N>> snapshot() const noexcept override {
       return say("snapshot", log.snapshot());
     }
 
@@ -424,6 +481,13 @@ class traced_core : public raft::core<raft_trace::traced<Config>> {
 
   raft_trace::opener messages_;
 };
+
+namespace detail {
+template <class Config, class Sink>
+  requires can_widen<Config>
+struct widened<traced_core<Config, Sink>>
+    : std::type_identity<traced_core<wide_options<Config>, Sink>> {};
+}  // namespace detail
 
 /// Steps cores of `Config` through a trace, of one node or of several. The number of the first line
 /// that is not what a core does, from 1 on; 0 where there is none. Where it was told something

@@ -431,8 +431,8 @@ class replica_clients {
   std::vector<std::byte> plain_;   // the framed command of the client without a session
   std::vector<std::byte> frames_;  // what is being proposed
   client_history<model> history_;
-  std::vector<command_count> counts_;           // by hash
-  std::array<bool, max_group_size> is_well_{};  // healed, and a member
+  std::vector<command_count> counts_;               // by hash
+  std::array<bool, largest_group_size> is_well_{};  // healed, and a member
   bool is_alone_ = false;  // the last request went to such a node, and no other was open
   bool silent_ = false;
   bool sends_copies_ = false;

@@ -70,6 +70,9 @@ class replica_model {
   using store = typename core::storage;
   using message = typename core::message;
   using simulator = sim<replica_model>;
+  using membership = basic_membership<member_capacity_of<core>>;
+  using log_batch = typename core::batch;
+  using snapshot_info = basic_snapshot_info<member_capacity_of<core>>;
   using wire = sim_wire<simulator, message>;
   static constexpr bool charges_time = detail::charges_time<Workload>;
   using watcher = sim_watcher<simulator, log_batch, charges_time>;
@@ -694,8 +697,8 @@ class replica_model {
   detail::time_jumps jumps_;
   mutable std::optional<log_index> last_at_check_;  // of `converged`
   replica_clients<simulator, Workload> clients_;
-  std::array<store*, max_group_size> disks_{};
-  std::array<observed_node, max_group_size> of_{};
+  std::array<store*, largest_group_size> disks_{};
+  std::array<observed_node, largest_group_size> of_{};
   std::vector<std::uint64_t> states_;   // fingerprints, by index; 0: not yet known
   std::vector<node_text> first_there_;  // whose they were, where somebody reads it
   log_index judged_;                    // the last state whose invariants were asked

@@ -83,8 +83,9 @@ class sim {
 
   /// The model outlives the simulator, and serves one.
   explicit sim(Model& model) : model_(model) {
-    watchers_.reserve(max_group_size);
-    for (std::size_t slot = 0; slot < max_group_size; ++slot) watchers_.emplace_back(*this, slot);
+    watchers_.reserve(largest_group_size);
+    for (std::size_t slot = 0; slot < largest_group_size; ++slot)
+      watchers_.emplace_back(*this, slot);
   }
   sim(sim const&) = delete;
   sim& operator=(sim const&) = delete;
@@ -228,7 +229,7 @@ class sim {
     fold(id.sequence);
     return true;
   }
-  bool keeps(std::size_t slot, snapshot_info const& info) noexcept {
+  bool keeps(std::size_t slot, auto const& info) noexcept {
     if (!leaves(slot)) return false;
     model_.kept(slot, info);
     return true;
@@ -317,7 +318,7 @@ class sim {
     std::uint64_t const of_clients = random();
     core_seed_ = random();
 
-    membership who;
+    detail::wide_membership who;
     for (std::uint64_t id = 1; id <= report_.nodes; ++id) who.add_voter({id});
     nodes_.clear();
     nodes_.resize(report_.nodes);
@@ -333,7 +334,7 @@ class sim {
     phases{*this}.begin();
   }
 
-  store found(membership const& who, std::size_t slot) {
+  store found(detail::wide_membership const& who, std::size_t slot) {
     if constexpr (requires { model_.found(who, slot); })
       return model_.found(who, slot);
     else

@@ -86,7 +86,7 @@ class snapshot_oracle {
 
   sim_verdict* verdict_ = nullptr;
   std::vector<std::uint64_t> states_;  // by index; 0: none was saved
-  std::array<coming, max_group_size> coming_{};
+  std::array<coming, largest_group_size> coming_{};
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -78,8 +78,8 @@ class time_oracle {
 
   sim_verdict* verdict_ = nullptr;
   duration jumped_;
-  std::array<known, max_group_size> known_{};
-  std::array<instant, max_group_size> elected_{};
+  std::array<known, largest_group_size> known_{};
+  std::array<instant, largest_group_size> elected_{};
   known found_;                     // at the first entry of the latest ballot
   std::vector<proposal> expected_;  // by index
 };

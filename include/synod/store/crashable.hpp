@@ -25,9 +25,8 @@ namespace synod::inline SYNOD_ABI {
 
 template <class Store>
 concept keeps_snapshots =
-    requires(Store& store, snapshot_info const& info, std::span<std::byte const> bytes) {
-      store.keep_snapshot(info, bytes, 0);
-    };
+    requires(Store& store, basic_snapshot_info<member_capacity_of<Store>> const& info,
+             std::span<std::byte const> bytes) { store.keep_snapshot(info, bytes, 0); };
 
 /// Sees what a process asks of its disk, before the disk does. False: the power has failed, and
 /// nothing more reaches it, whatever the process goes on to believe.
@@ -35,7 +34,7 @@ template <class Batch>
 class disk_watcher {
  public:
   virtual bool on_write(Batch const& batch, payload entries, write_id id) noexcept = 0;
-  virtual bool on_snapshot(snapshot_info const& info) noexcept = 0;
+  virtual bool on_snapshot(basic_snapshot_info<member_capacity_of<Batch>> const& info) noexcept = 0;
 
  protected:
   ~disk_watcher() = default;
@@ -52,9 +51,12 @@ class disk_watcher {
 /// Reads as the live store does, and so can be a core's storage itself. Costs twice the memory and
 /// twice the writes of the store; allocates nothing once the journal has reached its size. Running
 /// out of memory in `write` ends the program.
-template <class Store, class Batch = log_batch>
+template <class Store, class Batch = basic_log_batch<member_capacity_of<Store>>>
 class crashable : public completes_writes {
  public:
+  static constexpr std::size_t member_capacity = member_capacity_of<Store>;
+  using snapshot_info = basic_snapshot_info<member_capacity>;
+
   crashable() = default;
   /// Both begin as this store, all of it on disk.
   explicit crashable(Store const& begin) : live_(begin), image_(begin) {}

@@ -22,9 +22,13 @@ namespace synod::inline SYNOD_ABI {
 
 /// What is wrong with a configuration that a log is to be founded with: `empty` (no voters), or as
 /// of `membership::check`.
-constexpr error check_founders(membership const& who) noexcept {
+template <std::size_t N>
+constexpr error check_founders(basic_membership<N> const& who) noexcept {
   if (who.members.empty()) return {errc::empty, "bootstrap: no voters"};
   return who.check();
+}
+constexpr error check_founders(membership const& who) noexcept {
+  return check_founders<max_group_size>(who);
 }
 
 /// `bootstrap(membership)` founds an empty store: the configuration at position {index 1, ballot
@@ -41,16 +45,18 @@ constexpr error check_founders(membership const& who) noexcept {
 /// it is in the log. So whoever reads a run that may be long reads it as
 /// `one_piece` (consensus/log_protocol.hpp) after `one_piece`; a message carries what `fits` gave.
 template <class S>
-concept log_store = log_reader<S> && std::derived_from<S, completes_writes> &&
-                    requires(S& store, S const& same, membership const& who, log_batch const& batch,
-                             payload entries, write_id id, entry_run const& which, instant now) {
-                      { store.bootstrap(who) } -> std::same_as<result<log_position>>;
-                      { store.recover() } -> std::same_as<result<recovered_log>>;
-                      { store.write(batch, entries, id) } noexcept;
-                      { store.poll(now) } noexcept -> std::same_as<std::optional<completion>>;
-                      { same.next_completion() } noexcept -> std::same_as<std::optional<instant>>;
-                      { same.read(which) } noexcept -> std::same_as<std::optional<payload>>;
-                    };
+concept log_store =
+    log_reader<S> && std::derived_from<S, completes_writes> &&
+    requires(S& store, S const& same, basic_membership<member_capacity_of<S>> const& who,
+             basic_log_batch<member_capacity_of<S>> const& batch, payload entries, write_id id,
+             entry_run const& which, instant now) {
+      { store.bootstrap(who) } -> std::same_as<result<log_position>>;
+      { store.recover() } -> std::same_as<result<basic_recovered_log<member_capacity_of<S>>>>;
+      { store.write(batch, entries, id) } noexcept;
+      { store.poll(now) } noexcept -> std::same_as<std::optional<completion>>;
+      { same.next_completion() } noexcept -> std::same_as<std::optional<instant>>;
+      { same.read(which) } noexcept -> std::same_as<std::optional<payload>>;
+    };
 
 /// A store that keeps snapshots. `keep_snapshot(info, bytes, offset)` takes one of this node's own
 /// machine over, or a part of it: they follow each other, and the first one of another snapshot
@@ -64,8 +70,8 @@ concept log_store = log_reader<S> && std::derived_from<S, completes_writes> &&
 template <class S>
 concept snapshot_store =
     log_store<S> && snapshot_reader<S> &&
-    requires(S& store, S const& same, snapshot_info const& info, std::span<std::byte const> bytes,
-             snapshot_chunk const& part, log_index upto) {
+    requires(S& store, S const& same, basic_snapshot_info<member_capacity_of<S>> const& info,
+             std::span<std::byte const> bytes, snapshot_chunk const& part, log_index upto) {
       { store.keep_snapshot(info, bytes, upto.value) } noexcept;
       {
         same.read_snapshot(part)

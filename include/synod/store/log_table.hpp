@@ -25,13 +25,18 @@ namespace synod::inline SYNOD_ABI {
 /// Runs, configurations and entries behind `base()`. Look-ups of runs are O(log runs), of
 /// configurations O(configurations), of the newest O(1). Entries are kept in chunks of so many
 /// bytes (`entry_table`).
-class log_table {
+template <std::size_t N>
+class basic_log_table {
  public:
-  explicit log_table(std::size_t chunk_bytes = entry_table::usual_chunk_bytes) noexcept
+  static constexpr std::size_t member_capacity = N;
+  using membership = basic_membership<N>;
+  using configuration = basic_configuration<N>;
+
+  explicit basic_log_table(std::size_t chunk_bytes = entry_table::usual_chunk_bytes) noexcept
       : entries_(chunk_bytes) {}
   /// Behind an entry that is compacted; `before` is the last configuration at or below it.
-  log_table(log_position base, std::optional<configuration> const& before,
-            std::size_t chunk_bytes = entry_table::usual_chunk_bytes)
+  basic_log_table(log_position base, std::optional<configuration> const& before,
+                  std::size_t chunk_bytes = entry_table::usual_chunk_bytes)
       : base_(base), entries_(chunk_bytes) {
     entries_.restart_behind(base.index);
     if (before) configurations_.push_back(*before);
@@ -166,6 +171,12 @@ class log_table {
   std::vector<configuration> configurations_;
   entry_table entries_;
 };
+
+using log_table = basic_log_table<max_group_size>;
+
+namespace detail {
+using wide_log_table = basic_log_table<largest_group_size>;
+}
 
 static_assert(log_reader<log_table>);
 

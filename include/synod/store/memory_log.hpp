@@ -37,11 +37,20 @@ namespace synod::inline SYNOD_ABI {
 /// Keeps one snapshot, the newest; parts of another one are staged beside it, and are lost by a
 /// restart. A staged snapshot that is no whole frame fails the write that brought its last part:
 /// that write and what is written after it never complete, and change nothing.
-class memory_log : public completes_writes {
+template <std::size_t N>
+class sized_memory_log : public completes_writes {
  public:
-  memory_log() = default;
-  explicit memory_log(duration sync_delay,
-                      std::size_t chunk_bytes = entry_table::usual_chunk_bytes) noexcept
+  using memory_log = sized_memory_log;  ///< for derived classes
+  static constexpr std::size_t member_capacity = N;
+  using membership = basic_membership<N>;
+  using configuration = basic_configuration<N>;
+  using snapshot_info = basic_snapshot_info<N>;
+  using log_batch = basic_log_batch<N>;
+  using recovered_log = basic_recovered_log<N>;
+
+  sized_memory_log() = default;
+  explicit sized_memory_log(duration sync_delay,
+                            std::size_t chunk_bytes = entry_table::usual_chunk_bytes) noexcept
       : sync_delay_(sync_delay), log_(chunk_bytes) {}
 
   result<log_position> bootstrap(membership const& who) {
@@ -203,7 +212,7 @@ class memory_log : public completes_writes {
   duration sync_delay_;
   synod::life life_;
   hard_state hard_;
-  log_table log_;
+  basic_log_table<N> log_;
   std::optional<snapshot_info> snapshot_;
   std::vector<std::byte> snapshot_bytes_;
   std::vector<std::byte> staged_;  // of the snapshot that is coming in, from its first byte on
@@ -215,6 +224,8 @@ class memory_log : public completes_writes {
   std::uint64_t completed_ = 0;
   instant sync_due_;
 };
+
+using memory_log = sized_memory_log<max_group_size>;
 
 static_assert(snapshot_store<memory_log> && fallible_store<memory_log>);
 

@@ -155,12 +155,17 @@ inline std::optional<std::string> read_peer(std::string_view entry, peer_locatio
 
 }  // namespace detail
 
-/// Reads "1=10.0.0.1:7001,2=10.0.0.2:7001": at most 7 nodes, each id (from 1 on) and each address
-/// once; port 0 only where there is no other node that must know it. An address may be followed by
+/// Voters and learners of a plain service.
+inline constexpr std::size_t max_service_nodes = 16;
+
+/// Reads "1=10.0.0.1:7001,2=10.0.0.2:7001": at most `max_nodes`, each id (from 1 on) and each
+/// address once; port 0 only where there is no other node that must know it. An address may be
+/// followed by
 /// "/learner" or by "/priority=1" (up to 9). Gives what is wrong, in words,
 /// and otherwise nothing.
-[[nodiscard]] inline std::optional<std::string> parse_peers(std::string_view text,
-                                                            std::vector<peer_location>& nodes) {
+[[nodiscard]] inline std::optional<std::string> parse_peers(
+    std::string_view text, std::vector<peer_location>& nodes,
+    std::size_t max_nodes = max_group_size) {
   nodes.clear();
   auto wrong =
       detail::read_entries(text, [&](std::string_view entry) -> std::optional<std::string> {
@@ -175,7 +180,7 @@ inline std::optional<std::string> read_peer(std::string_view entry, peer_locatio
         return std::nullopt;
       });
   if (wrong) return wrong;
-  if (nodes.size() > max_group_size) return "more than 7 nodes";
+  if (nodes.size() > max_nodes) return "more than " + std::to_string(max_nodes) + " nodes";
   if (std::all_of(nodes.begin(), nodes.end(), [](auto const& each) { return each.learner; })) {
     return "nobody votes";
   }

@@ -42,6 +42,11 @@ inline constexpr std::uint32_t peer_frame_version = 1;
 /// The longest payload of a frame before both sides know each other.
 inline constexpr std::size_t max_hello_bytes = 512;
 
+namespace detail {
+/// A cluster with more than 7 initial members, which all know protocol 9, sends longer ones.
+inline constexpr std::size_t max_received_hello_bytes = max_hello_bytes + 16 * 9;
+}  // namespace detail
+
 enum class frame_kind : std::uint8_t {
   hello = 1,
   ready,

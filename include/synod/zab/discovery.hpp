@@ -68,8 +68,12 @@ constexpr bool is_better(preference const& one, preference const& other) noexcep
 }
 
 /// The elections of a core, as `raft::elections` are.
-class discovery {
+template <std::size_t Capacity>
+class basic_discovery {
  public:
+  template <std::size_t Other>
+  using sized = basic_discovery<Other>;
+
   static constexpr char const* name = "zab";
   static constexpr message_type entries_also_in = message_type::append;
   static constexpr bool tells_members = false;
@@ -84,7 +88,7 @@ class discovery {
     decide(node);
   }
 
-  void on_pre_vote(auto& node, node_id from, message const& vote) noexcept {
+  void on_pre_vote(auto& node, node_id from, auto const& vote) noexcept {
     auto& s = node.state;
     if (!SYNOD_MUTANT(zab_ignores_the_veto, raft::counts_as_voter(node), s.is_voter()) ||
         !votes_in(s.in_force.who, from))
@@ -116,10 +120,10 @@ class discovery {
 
   // --- discovery: the follower ---
 
-  static void on_vote(auto& node, node_id from, message const& epoch) noexcept {
+  static void on_vote(auto& node, node_id from, auto const& epoch) noexcept {
     auto const& s = node.state;
     bool const acknowledged = can_vote_for(s, from, epoch.term);
-    answer_vote(node, from, acknowledged, [&](message& reply) {
+    answer_vote(node, from, acknowledged, [&](auto& reply) {
       reply.number = s.log.last().index.value;
       reply.total = s.log.last().ballot.value;
     });
@@ -127,7 +131,7 @@ class discovery {
 
   // --- discovery: the leader to be ---
 
-  void on_reply(auto& node, node_id from, message const& reply) noexcept {
+  void on_reply(auto& node, node_id from, auto const& reply) noexcept {
     auto& s = node.state;
     if (s.role != role::candidate || !answers_request(s, reply)) return;
     if (!votes_in(s.in_force.who, from)) return;  // what only an observer has is not committed
@@ -144,7 +148,7 @@ class discovery {
 
   template <class Visitor>
   void visit(Visitor&) const noexcept {}
-  friend constexpr bool operator==(discovery const&, discovery const&) = default;
+  friend constexpr bool operator==(basic_discovery const&, basic_discovery const&) = default;
 
  private:
   /// Nobody's vote is known, but the own one: for itself.
@@ -157,7 +161,7 @@ class discovery {
     epoch_ = next(s.term);
   }
   void tell(auto& node, node_id to) const noexcept {
-    node.send(to, node.needs_term(), message_type::pre_vote, [&](message& vote) {
+    node.send(to, node.needs_term(), message_type::pre_vote, [&](auto& vote) {
       vote.term = std::max(next(node.state.term), mine_.history.ballot);
       vote.yes = node.state.role == role::pre_candidate;
       vote.position = mine_.history;
@@ -173,15 +177,15 @@ class discovery {
 
   /// Whether it has decided to follow a node that may still change its mind: those who were heard
   /// first may be a quorum before the best one is heard. Nobody would begin an epoch then.
-  template <class System>
-  bool waits_for_epoch(raft::state<System> const& s) const noexcept {
+  template <class System, std::size_t N>
+  bool waits_for_epoch(raft::state<System, N> const& s) const noexcept {
     return s.role == role::follower && !s.leader && epoch_ > s.term;
   }
 
   /// Whether the node whose epoch it has acknowledged looks again: that epoch will never begin.
-  template <class System>
-  static bool has_given_up(raft::state<System> const& s, node_id from,
-                           message const& vote) noexcept {
+  template <class System, std::size_t N>
+  static bool has_given_up(raft::state<System, N> const& s, node_id from,
+                           auto const& vote) noexcept {
     bool const is_awaited = s.role == role::follower && !s.leader && s.vote == from;
     return SYNOD_MUTANT(zab_waits_in_vain, is_awaited && vote.yes && vote.term > s.term, false);
   }
@@ -207,10 +211,10 @@ class discovery {
   /// One of the two does not know yet, or no more, that both vote. If the sender counts this node,
   /// it agrees, unless it has a more recent history itself: then the sender may have left, and is
   /// told.
-  static void answer_stranger(auto& node, node_id from, message const& vote) noexcept {
+  static void answer_stranger(auto& node, node_id from, auto const& vote) noexcept {
     if (is_more_recent(node.state.log.last(), vote.position)) return reject_vote(node, from, vote);
     if (!vote.yes || SYNOD_MUTANT(zab_refuses_strangers, false, true)) return;
-    node.send(from, node.needs_term(), message_type::pre_vote, [&](message& same) {
+    node.send(from, node.needs_term(), message_type::pre_vote, [&](auto& same) {
       same.term = std::max(next(node.state.term), vote.position.ballot);
       same.position = vote.position;
       same.number = vote.number;
@@ -221,9 +225,10 @@ class discovery {
   std::uint64_t round_ = 0;
   preference mine_;
   // By place among the members. Where these have changed since, a node may begin an epoch in vain.
-  std::array<preference, max_group_size> heard_{};
+  std::array<preference, Capacity> heard_{};
   ballot epoch_;  // above all that were acknowledged, as far as heard
 };
+using discovery = basic_discovery<max_group_size>;
 
 }  // namespace synod::inline SYNOD_ABI::zab
 

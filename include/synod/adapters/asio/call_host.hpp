@@ -99,6 +99,7 @@ class call_host : public synod::detail::call_target,
               synod::detail::call_listener listener) override {
     synod::detail::call_type const& type = type_in(types_, call);
     outstanding_call what{type.how(), {}, call.order, 0, type.size(call.call), listener, &type};
+    what.min_index = call.min_index;
     call_status verdict = router_.admit(what);
     if (call.timeout == duration{}) verdict = call_status::timed_out;
     std::size_t const size = verdict == call_status::done ? what.bytes : 0;
@@ -113,6 +114,7 @@ class call_host : public synod::detail::call_target,
   }
   void cancel(synod::detail::cancel_scope& scope) override { router_.cancel(scope); }
   std::uint64_t new_order() noexcept override { return ++orders_; }
+  log_index last_index() const noexcept override { return {last_index_}; }
   synod::detail::scheduler* timers() noexcept override { return scheduler_.get(); }
 
   /// As `service::change_nodes`.
@@ -222,6 +224,7 @@ class call_host : public synod::detail::call_target,
   mutable std::mutex failure_mutex_;
   std::optional<service_error> failure_;
   std::atomic<std::uint64_t> orders_{0};
+  std::atomic<std::uint64_t> last_index_{0};
 
   std::vector<std::shared_ptr<std::promise<char const*>>> when_settled_;
   loop_caller* caller_ = nullptr;

@@ -130,7 +130,7 @@ class large_machine {
 
   /// A part a turn.
   template <class Log, class Became>
-  void read(auto& of, Log const& log, snapshot_info const& whole, Became became) {
+  void read(auto& of, Log const& log, auto const& whole, Became became) {
     std::uint64_t const count = std::min(part_bytes, whole.bytes - bytes_.size());
     auto const part = log.read_snapshot(
         {whole.at, bytes_.size(), static_cast<std::uint32_t>(count), whole.bytes});
@@ -142,7 +142,7 @@ class large_machine {
     });
   }
   template <class Became>
-  void restore([[maybe_unused]] auto& of, snapshot_info const& whole, Became became) {
+  void restore([[maybe_unused]] auto& of, auto const& whole, Became became) {
     bool const has_begun = run([this, whole, became] {
       auto made = std::make_shared<result<Machine>>(machine_of(bytes_, like_));
       free_bytes();

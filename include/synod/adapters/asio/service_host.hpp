@@ -124,6 +124,10 @@ class service_host final : public service_node<Machine>,
   void query_in(flow_id flow, ticket id, std::span<std::byte const> query) noexcept override {
     node_.query(id, query, flow);
   }
+  void query_stale_in(flow_id flow, ticket id, std::span<std::byte const> query,
+                      log_index min_index) noexcept override {
+    node_.query_stale(id, query, min_index, flow);
+  }
   void cancel_query(ticket id) noexcept override { node_.cancel_query(id); }
   void read_barrier(ticket id) noexcept override { node_.read_barrier(id); }
   void on_activity() noexcept override { this->turn(); }
@@ -150,7 +154,7 @@ class service_host final : public service_node<Machine>,
     if (options_.open_log) {
       log = options_.open_log(by, why);
     } else if (options_.data.empty()) {
-      log = any_log{std::make_shared<memory_disk>(by.entropy)};
+      log = any_log{std::make_shared<sized_memory_disk<largest_group_size>>(by.entropy)};
     } else {
       log = open_data(options_.data, by, why);
     }

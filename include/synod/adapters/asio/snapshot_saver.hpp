@@ -24,6 +24,7 @@
 #include "synod/adapters/asio/detail/background_worker.hpp"
 #include "synod/adapters/detail/posix.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/disk_state.hpp"
 #include "synod/node/detail/snapshot_worker.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
@@ -66,7 +67,8 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
     int const to = ends[1];
     if (!detail::has_frozen_view(machine))
       return worker_.start_child(to, [&] { detail::send_all(to, snapshot_of(machine)); });
-    auto const start = [&](auto view) { begin_thread(std::move(view), to); };
+    bool const is_urgent = synod::detail::disk_of(machine) != nullptr;  // commands may wait for it
+    auto const start = [&](auto view) { begin_thread(std::move(view), to, is_urgent); };
     if (!detail::runs_without_exception([&] { detail::with_frozen_view(machine, start); }))
       ::close(to);
   }
@@ -94,15 +96,17 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
  private:
   /// If saving throws, the reader sees an early end of the stream.
   template <class View>
-  void begin_thread(View view, int to) {
-    worker_.start_thread([to, frozen = std::move(view)]() mutable {
-      detail::runs_without_exception([&] {
-        View last = std::move(frozen);  // whose end may take long
-        stream_snapshot(last,
-                        [&](auto bytes, std::uint64_t) { return detail::send_all(to, bytes); });
-      });
-      ::close(to);
-    });
+  void begin_thread(View view, int to, bool is_urgent) {
+    worker_.start_thread(
+        [to, frozen = std::move(view)]() mutable {
+          detail::runs_without_exception([&] {
+            View last = std::move(frozen);  // whose end may take long
+            stream_snapshot(last,
+                            [&](auto bytes, std::uint64_t) { return detail::send_all(to, bytes); });
+          });
+          ::close(to);
+        },
+        is_urgent);
   }
 
   void came(std::size_t n) {

@@ -23,9 +23,10 @@ inline any_log open_data(std::string const& directory, log_opening const& by, st
   options.entropy = by.entropy;
   options.on_progress = by.on_progress;
   options.max_snapshot_version = snapshot_version;
-  auto log = file_log::open(directory, {by.cluster, by.node}, options, why);
+  using store = sized_file_log<largest_group_size>;
+  auto log = store::open(directory, {by.cluster, by.node}, options, why);
   if (!log) return {};
-  return any_log{std::make_shared<file_log>(std::move(log).value())};
+  return any_log{std::make_shared<store>(std::move(log).value())};
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters

@@ -60,15 +60,21 @@ struct file_log_options {
 ///
 /// Destroying it is an orderly end: what was written is on disk. Running out of memory ends the
 /// program.
-class file_log : public basic_file_log<log_thread<posix_files>> {
+template <std::size_t N>
+class sized_file_log : public basic_file_log<log_thread<posix_files>, N> {
+  using base_log = basic_file_log<log_thread<posix_files>, N>;
+  using base_log::writer;
+
  public:
+  using file_log = sized_file_log;  ///< for derived classes
+
   /// Opens the directory, or founds it where there is none. `why` gets the whole text of an error.
   ///
   /// Errors: `bad_option` (an option out of its range; the path is no directory), `not_empty`
   /// (another node's or another cluster's, or files that are no log), `duplicate` (in use by a
   /// running process), `corrupt` (damaged; the text names the file, place: the offset in it),
   /// `bad_input` (of another version of the format), `write_failed` (cannot be created, read or
-  /// written: permissions, a full disk).
+  /// written: permissions, a full disk), `too_large` (it holds a group of more than N members).
   static result<file_log> open(std::string const& path, log_identity const& who,
                                file_log_options const& options, std::string& why) {
     if (char const* const bad = out_of_range(who, options)) {
@@ -79,7 +85,7 @@ class file_log : public basic_file_log<log_thread<posix_files>> {
     if (!files) return files.error();
     wal::recovery_options const how{options.entropy, options.segment_bytes, options.log_chunk_bytes,
                                     options.max_snapshot_version};
-    auto held = wal::recovery<posix_files>(*files, who, how, why).run();
+    auto held = wal::recovery<posix_files, N>(*files, who, how, why).run();
     if (!held) {
       why = path + ": " + why;
       return held.error();
@@ -97,12 +103,12 @@ class file_log : public basic_file_log<log_thread<posix_files>> {
   }
 
  private:
-  file_log(posix_files&& files, wal::recovered_directory<posix_files>&& held,
-           file_log_options const& options)
-      : basic_file_log(log_thread<posix_files>(
-                           wal::journal<posix_files>(std::move(files), held, options.segment_bytes),
-                           {options.mark_after, options.sync_delay, options.on_progress}),
-                       std::move(held), options.snapshot_part_bytes) {}
+  sized_file_log(posix_files&& files, wal::recovered_directory<posix_files, N>&& held,
+                 file_log_options const& options)
+      : base_log(log_thread<posix_files>(
+                     wal::journal<posix_files>(std::move(files), held, options.segment_bytes),
+                     {options.mark_after, options.sync_delay, options.on_progress}),
+                 std::move(held), options.snapshot_part_bytes) {}
 
   static char const* out_of_range(log_identity const& who, file_log_options const& options) {
     auto const within = [](std::size_t n, std::size_t least, std::size_t most) {
@@ -124,6 +130,8 @@ class file_log : public basic_file_log<log_thread<posix_files>> {
     return nullptr;
   }
 };
+
+using file_log = sized_file_log<max_group_size>;
 
 static_assert(snapshot_store<file_log> && fallible_store<file_log>);
 

@@ -20,6 +20,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "synod/adapters/detail/posix.hpp"
 #include "synod/adapters/rocksdb/detail/log_writer.hpp"
@@ -49,25 +50,43 @@ namespace synod::inline SYNOD_ABI::adapters {
 ///
 /// Destroying it is an orderly end: what was written is on disk. Running out of memory ends the
 /// program.
-class rocksdb_log : public completes_writes {
+template <std::size_t N>
+class sized_rocksdb_log : public completes_writes {
  public:
+  using rocksdb_log = sized_rocksdb_log;  ///< for derived classes
+  static constexpr std::size_t member_capacity = N;
+  using membership = basic_membership<N>;
+  using configuration = basic_configuration<N>;
+  using snapshot_info = basic_snapshot_info<N>;
+  using log_batch = basic_log_batch<N>;
+  using recovered_log = basic_recovered_log<N>;
+
   /// Opens the directory, or founds it where there is none. `why` gets the whole text of an error.
   ///
   /// Errors: `bad_option` (an option out of its range; the path is no directory), `not_empty`
   /// (another node's or another cluster's, or no log at all), `duplicate` (in use by a running
   /// process), `corrupt` (damaged; place: the index of the log or the offset of the snapshot where
   /// it is there), `write_failed` (cannot be created, read or written: permissions, a full disk),
-  /// `bad_input` (a format that is too new, or that cannot be migrated).
+  /// `bad_input` (a format that is too new, or that cannot be migrated), `too_large` (it holds a
+  /// group of more than N members).
   ///
   /// A directory of format 1 is migrated in place; see docs/stored-formats.md.
   static result<rocksdb_log> open(std::string const& path, log_identity const& who,
                                   rocksdb_options const& options, std::string& why) {
     result<detail::opened> all = detail::opening(path, who, options, why).run();
     if (!all) return all.error();
+    std::size_t largest = all->content.now.meta.who.members.size();
+    for (auto const& each : all->content.log.configurations())
+      largest = std::max(largest, each.who.members.size());
+    if (largest > N) {
+      error const too_large = synod::detail::group_too_large(largest);
+      why = path + ": " + too_large.what + ": " + std::to_string(largest);
+      return too_large;
+    }
     return rocksdb_log(std::move(all).value(), options);
   }
 
-  rocksdb_log(rocksdb_log&&) noexcept = default;
+  sized_rocksdb_log(rocksdb_log&&) noexcept = default;
   rocksdb_log& operator=(rocksdb_log&&) noexcept = default;
 
   /// As of `log_store`. Waits for the disk. Errors: also `write_failed`.
@@ -101,12 +120,9 @@ class rocksdb_log : public completes_writes {
     m_->issued = m_->handed_out = 0;
     log_index known = std::max(m_->commit, std::max(base().index, log_index{1}));
     if (auto const kept = snapshot()) known = std::max(known, kept->at.index);
-    return recovered_log{m_->life,
-                         m_->hard,
-                         base(),
-                         m_->log.runs(),
-                         m_->log.configurations(),
-                         std::min(known, last())};
+    m_->recovered.assign(m_->log.configurations().begin(), m_->log.configurations().end());
+    return recovered_log{m_->life,       m_->hard,      base(),
+                         m_->log.runs(), m_->recovered, std::min(known, last())};
   }
 
   void write(log_batch const& batch, payload entries, write_id id) noexcept {
@@ -273,7 +289,8 @@ class rocksdb_log : public completes_writes {
           notes(std::move(all.content.notes)),
           writer(std::move(all.env), std::move(all.db), options, all.content.now) {}
 
-    log_table log;
+    synod::detail::wide_log_table log;
+    std::vector<configuration> recovered;
     array_queue<detail::piece_ref> pieces;
     detail::snapshot_shelf shelf;
     synod::life life;
@@ -290,7 +307,7 @@ class rocksdb_log : public completes_writes {
     detail::log_writer writer;  // last: its end needs nothing of the others
   };
 
-  rocksdb_log(detail::opened&& all, rocksdb_options const& options)
+  sized_rocksdb_log(detail::opened&& all, rocksdb_options const& options)
       : m_(std::make_unique<memory>(std::move(all), options)) {}
 
   bool is_founded() const noexcept { return last() != log_index{}; }
@@ -387,6 +404,8 @@ class rocksdb_log : public completes_writes {
 
   std::unique_ptr<memory> m_;
 };
+
+using rocksdb_log = sized_rocksdb_log<max_group_size>;
 
 static_assert(snapshot_store<rocksdb_log> && fallible_store<rocksdb_log>);
 

@@ -7,11 +7,12 @@
 #include <string_view>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
 /// Set by a typed machine, and reset by the node.
-inline thread_local std::string_view (*current_call_name)() noexcept = nullptr;
+SYNOD_SHARED inline thread_local std::string_view (*current_call_name)() noexcept = nullptr;
 
 }  // namespace synod::inline SYNOD_ABI::detail
 

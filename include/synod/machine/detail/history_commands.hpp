@@ -41,6 +41,16 @@ class history_commands {
   static bool awaits_settings(Sessions const& state) noexcept {
     return !state.history_.has_limits && state.protocol_ >= history_version;
   }
+  /// Whether every node, and every later one, waits for read leases.
+  static bool allows_read_lease(Sessions const& state) noexcept {
+    return state.protocol_ >= history_version && state.history_.has_limits;
+  }
+  static session_status set_read_lease(Sessions& state, bytes body) noexcept {
+    if (!allows_read_lease(state) || body.size() != 8) return session_status::bad_command;
+    reader{body}.get(state.history_.read_lease.ns);
+    return session_status::ok;
+  }
+
   /// Entries up to here must be compacted: they would be replayed from another initial state, or
   /// by a later program's `era_began`. 0: none.
   static log_index last_unrepeatable(Sessions const& state) noexcept {

@@ -35,6 +35,7 @@ struct session_history {
   std::uint64_t index_offset = 0;  ///< from log indexes to session IDs and `context::index`
   std::uint64_t initial_hash = 0;  ///< of the logged initial state; 0: there is none
   bool has_limits = false;         ///< snapshots contain the limits
+  duration read_lease = {};        ///< the longest that a leader may hold
 
   friend bool operator==(session_history const&, session_history const&) = default;
 };

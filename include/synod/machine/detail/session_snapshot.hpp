@@ -27,8 +27,9 @@ inline constexpr error newer_program{
 struct session_snapshot_head {
   static constexpr std::uint8_t plain = 1;  // as long as the log has said nothing of either
   static constexpr std::uint8_t with_nodes = 2;
-  static constexpr std::uint8_t with_protocol = 3;  // and nodes, perhaps none
-  static constexpr std::uint8_t with_history = 4;   // and the protocol, perhaps 0
+  static constexpr std::uint8_t with_protocol = 3;    // and nodes, perhaps none
+  static constexpr std::uint8_t with_history = 4;     // and the protocol, perhaps 0
+  static constexpr std::uint8_t with_read_lease = 5;  // its duration follows the history
   std::uint8_t format = plain;
   instant now;
   std::uint32_t sessions = 0;
@@ -74,17 +75,19 @@ void save(session const& which, auto& out) {
 /// `history` is empty for the earlier formats.
 void save(instant now, std::span<std::byte const> nodes, std::uint32_t protocol,
           std::uint64_t cluster_id, std::span<std::byte const> history, session_table const& open,
-          auto& out) {
+          auto& out, duration read_lease = {}) {
   using head = session_snapshot_head;
-  std::uint8_t const format = !history.empty() ? head::with_history
-                              : protocol != 0  ? head::with_protocol
-                              : !nodes.empty() ? head::with_nodes
-                                               : head::plain;
+  std::uint8_t const format = read_lease != duration{} ? head::with_read_lease
+                              : !history.empty()       ? head::with_history
+                              : protocol != 0          ? head::with_protocol
+                              : !nodes.empty()         ? head::with_nodes
+                                                       : head::plain;
   append_members(out, head{format, now, static_cast<std::uint32_t>(open.size())});
   if (format != head::plain) append(out, nodes);
   if (format >= head::with_protocol) append(out, protocol);
   if (protocol >= cluster_id_version) append(out, cluster_id);
   out.insert(out.end(), history.begin(), history.end());
+  if (format == head::with_read_lease) append(out, read_lease.ns);
   open.for_each([&](session const& each) { save(each, out); });
 }
 
@@ -126,12 +129,13 @@ class session_snapshot_reader {
   result<table> read() {
     session_snapshot_head head;
     if (!get(head)) return error_;
-    bool const has_history = head.format == session_snapshot_head::with_history;
+    bool const has_lease = head.format == session_snapshot_head::with_read_lease;
+    bool const has_history = has_lease || head.format == session_snapshot_head::with_history;
     bool const has_protocol = has_history || head.format == session_snapshot_head::with_protocol;
     bool const has_nodes = has_protocol || head.format == session_snapshot_head::with_nodes;
     if (!has_nodes && head.format != session_snapshot_head::plain) {
       return error{errc::bad_input,
-                   head.format > session_snapshot_head::with_history
+                   head.format > session_snapshot_head::with_read_lease
                        ? "sessions: the snapshot format is too new; upgrade synod"
                        : "sessions: unknown snapshot format",
                    0};
@@ -157,6 +161,8 @@ class session_snapshot_reader {
     }
     read.settings.sessions = limits_;
     if (has_history && !read_history(read)) return error_;
+    if (has_lease && !(in_.get(read.history.read_lease.ns) && read.history.read_lease.ns != 0))
+      return error{errc::bad_input, "sessions: invalid read lease", in_.at()};
     if (!read.history.has_limits && head.sessions > limits_.max_sessions_at(read.protocol)) {
       return error{errc::too_large, "sessions: the session count exceeds its limit", 9};
     }

@@ -17,6 +17,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/node_notes.hpp"
+#include "synod/wire/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -46,7 +47,7 @@ struct cluster_history {
     if (cluster_id == 0) cluster_id = other.cluster_id;
     is_upgraded = is_upgraded || other.is_upgraded;
     for (initial_disk const& each : other.disks) {
-      if (!disk_of(each.node) && disks.size() < max_group_size) disks.push_back(each);
+      if (!disk_of(each.node) && disks.size() < max_service_nodes) disks.push_back(each);
     }
   }
 
@@ -70,7 +71,8 @@ inline std::optional<cluster_history> parse_history(std::string_view text) {
   history.is_upgraded = upgraded != 0;
   while (!text.empty()) {
     initial_disk& disk = history.disks.emplace_back();
-    if (history.disks.size() > max_group_size || !take(disk.node.value) || !take(disk.incarnation))
+    if (history.disks.size() > max_service_nodes || !take(disk.node.value) ||
+        !take(disk.incarnation))
       return std::nullopt;
   }
   return history;
@@ -85,7 +87,7 @@ inline result<cluster_history> open_history(any_log& log, node_id self, bool joi
   }
   cluster_history history;
   history.is_upgraded = !is_unused(log);
-  auto const initial = log.configuration_before({max_index});
+  auto const initial = log.wide().configuration_before({max_index});
   if (!initial || joins || tells_nodes(log)) return history;
   for (group_member const& one : initial->who.members) {
     auto const disk =

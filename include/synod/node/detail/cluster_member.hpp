@@ -32,6 +32,7 @@
 #include "synod/raft/description.hpp"
 #include "synod/replica/replica.hpp"
 #include "synod/service/any_log.hpp"
+#include "synod/service/detail/wide_log.hpp"
 #include "synod/service/metrics.hpp"
 #include "synod/service/protocol_agreement.hpp"
 #include "synod/service/raft_on_any_log.hpp"
@@ -71,7 +72,7 @@ class cluster_member {
   /// Takes a log over, and founds it where it is empty: true, it was. Errors: those of the log,
   /// which `last_error` tells in full.
   result<bool> open(any_log log) {
-    log_ = std::move(log);
+    log_ = synod::detail::wide_log{std::move(log)};
     if (options_.bootstrap == bootstrap_policy::never && !options_.joins &&
         members_in(log_).empty()) {
       return error{errc::bad_option,
@@ -114,6 +115,7 @@ class cluster_member {
     }
     failed = group_.start_replica(protocol, chosen, std::move(initial), now());
     if (failed.code != errc::ok) return failed;
+    if (group_.disk) recover_member_table();
     if (!log_.note(protocol_note)) log_.put_note(protocol_note, name_of_protocol<Core>());
     group_.check.is_unchecked = true;
     group_host_.add(group_);
@@ -169,6 +171,7 @@ class cluster_member {
   void close() noexcept {
     group_.end_background_work();
     replica_.reset();
+    if (group_.disk) group_.disk->close();
     log_ = {};
   }
 
@@ -327,7 +330,7 @@ class cluster_member {
   }
   /// From `start` to `end`. `calls`: those that wait in this process.
   service_metrics metrics(std::size_t calls) const {
-    membership who;
+    synod::detail::wide_membership who;
     if constexpr (reconfigurable<Core>) who = replica_->core().members().who;
     return {replica_->core().leadership(),
             connected(),
@@ -372,11 +375,23 @@ class cluster_member {
 
   replica_host_options options_;
   Owner& owner_;
-  any_log log_;
+  synod::detail::wide_log log_;
   group_type group_{*this, log_};
   std::optional<running>& replica_ = group_.slot();
 
  private:
+  /// A database resumes after entries whose table may not have reached its note.
+  void recover_member_table() {
+    for (log_index at = log_.base().index; at < replica_->applied();) {
+      entry_run const run = *log_.run_at(next(at));
+      entry_run const piece = one_piece(
+          log_, {{next(at), run.first.ballot}, std::min(run.last, replica_->applied()), run.kind});
+      at = piece.last;
+      if (piece.kind != entry_kind::payload) continue;
+      for (payload_reader each{*log_.read(piece)}; !each.done();) members_.applied(each.next());
+    }
+  }
+
   /// This node, and where it listens.
   peer_location const& own_location() const noexcept {
     return *find_node(options_.nodes, options_.self);

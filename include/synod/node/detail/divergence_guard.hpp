@@ -90,8 +90,8 @@ class divergence_guard {
     due_ = instant{};
   }
   /// Until `patience`, a mismatch raises no alarm while a connected voter may still break the tie.
-  void add_own(log_index index, state_digest const& digest, membership const& group,
-               instant patience) {
+  void add_own(log_index index, state_digest const& digest,
+               synod::detail::wide_membership const& group, instant patience) {
     rounds_[index].group = group;
     rounds_[index].patience = patience;
     add(self_, index, digest);
@@ -126,7 +126,7 @@ class divergence_guard {
  private:
   struct round {
     digests_by_node digests;
-    membership group;
+    synod::detail::wide_membership group;
     instant patience;
   };
 

@@ -96,7 +96,7 @@ class durable_marks {
   /// Understands the messages of Raft, Paxos and Zab, and ignores others.
   template <class Message>
   void observe([[maybe_unused]] node_id from, [[maybe_unused]] Message const& message) noexcept {
-    if constexpr (std::same_as<Message, raft::message>) {
+    if constexpr (raft::is_message<Message>) {
       bool const acknowledges = message.type == raft::message_type::append_reply && message.yes;
       bool const votes = message.type == raft::message_type::vote_reply && message.yes;
       if (!acknowledges && !votes && message.type != raft::message_type::append) return;

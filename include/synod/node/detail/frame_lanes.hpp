@@ -20,7 +20,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// none gets a `confirm`. Other message types than Raft's, Paxos's and Zab's keep their order.
 template <class Message>
 lane lane_of([[maybe_unused]] Message const& message) noexcept {
-  if constexpr (std::same_as<Message, raft::message>) {
+  if constexpr (raft::is_message<Message>) {
     if (message.type == raft::message_type::snapshot) return lane::snapshots;
     bool const is_vote = message.type == raft::message_type::vote_reply;  // in Paxos, with entries
     if (message.type != raft::message_type::append && !(is_vote && message.count != 0))

@@ -90,7 +90,7 @@ class group_compactor {
   bool needs_selection() const noexcept { return total_ > limit_ && due_.empty() && !busy_; }
   std::uint64_t target() const noexcept { return limit_ - limit_ / 4; }
   static bool needs_worker(Group const& group) noexcept {
-    return group.replica().snapshot_to_restore() ||
+    return group.replica().snapshot_to_restore() || (group.disk && group.disk->needs_worker()) ||
            SYNOD_MUTANT(failed_snapshots_are_forgotten, group.replica().snapshot_needs_retry(),
                         false);
   }

@@ -135,6 +135,7 @@ class group_space {
     if constexpr (requires { group.replica().machine().inner().state_bytes(); })
       used.reported = group.replica().machine().inner().state_bytes();
     count(used, 1);
+    keeps_stubs_ = group.disk != nullptr;
     if (quota_ != 0 || slack_ == 0) review(group, now);
     if (quota_ != 0 && has_outgrown_its_log(group, now)) compactor_.request(group.id());
   }
@@ -232,7 +233,8 @@ class group_space {
     if (!available_) return;
     std::uint64_t const largest = sizes_.empty() ? 0 : *sizes_.rbegin();
     std::uint64_t const next = largest + growth_;
-    required_ = space_rules::required_bytes(settings_.disk_reserve_bytes, largest, next);
+    required_ = space_rules::required_bytes(settings_.disk_reserve_bytes,
+                                            keeps_stubs_ ? next : largest, next);
     slack_ = space_rules::minus(*available_, required_);
     std::uint64_t const budget = space_rules::log_budget(groups_.size() == 1 ? next : largest,
                                                          slack_ / settings_.log_overhead);
@@ -288,6 +290,7 @@ class group_space {
   std::optional<std::uint64_t> available_;
   std::uint64_t required_ = 0;
   std::uint64_t slack_ = space_rules::unlimited;
+  bool keeps_stubs_ = false;  // so that no full snapshot succeeds another
   instant measure_at_;
   instant review_at_;
   instant probe_at_;

@@ -16,6 +16,7 @@
 #include "synod/node/detail/cluster_history.hpp"
 #include "synod/node/detail/durable_marks.hpp"
 #include "synod/reflect/decode.hpp"
+#include "synod/wire/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -33,8 +34,8 @@ struct history_claim {
   std::string members = {};       ///< the sender's `member_table` as text, if it may be new
 };
 
-/// At most 178 bytes without `founders`, `shared` and `members`, so that it fits `max_hello_bytes`
-/// with any hello.
+/// Without `founders`, `shared` and `members`, it fits `max_hello_bytes` with any hello if there
+/// are at most 7 disks, and otherwise `max_received_hello_bytes`.
 inline std::vector<std::byte> encode_claim(history_claim const& claim) {
   auto const& [history, has_entries, receiver, founders, shared, generation, applies_for,
                logs_no_members, members] = claim;
@@ -77,7 +78,7 @@ inline std::optional<history_claim> decode_claim(std::span<std::byte const> byte
     return true;
   };
   if (!read(history.cluster_id, history.is_upgraded, has_entries) || !read_mark(receiver) ||
-      !read_size(history.disks, max_group_size))
+      !read_size(history.disks, max_service_nodes))
     return std::nullopt;
   for (initial_disk& each : history.disks) {
     if (!read(each.node.value, each.incarnation)) return std::nullopt;

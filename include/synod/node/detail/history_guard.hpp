@@ -204,7 +204,7 @@ class history_guard {
   /// A handshake is not enough: a voter that lacks a disk can still bootstrap with its successor.
   bool do_voters_agree_on_disks() const {
     if (!history_.is_provisional()) return true;
-    auto const last = log_.configuration_before({max_index});
+    auto const last = log_.wide().configuration_before({max_index});
     return last && std::all_of(last->who.members.begin(), last->who.members.end(),
                                [&](group_member const& one) {
                                  return !one.votes() || one.node == options_.self ||

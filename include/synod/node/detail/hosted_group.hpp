@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <algorithm>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -15,6 +16,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/catch_up_watch.hpp"
+#include "synod/node/detail/disk_state.hpp"
 #include "synod/node/detail/group_host.hpp"
 #include "synod/node/detail/snapshot_streams.hpp"
 #include "synod/replica/replica.hpp"
@@ -35,7 +37,9 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// It may also hide the public members that are marked as defaults.
 template <class Self, class Core, class Machine>
 class hosted_group {
-  static constexpr bool takes_chunks = std::same_as<typename Core::message, raft::message>;
+  static constexpr bool takes_chunks = raft::is_message<typename Core::message>;
+
+  static constexpr bool may_be_on_disk = synod::detail::may_be_on_disk<Machine>;
 
   struct sender {
     Self* group;
@@ -62,6 +66,9 @@ class hosted_group {
     void stepped(Core const& core) noexcept { group.on_stepped(core); }
     void applied(log_index index, std::span<std::byte const> command,
                  Machine const& state) noexcept {
+      if constexpr (may_be_on_disk) {
+        if (group.disk) group.disk->applied(index, command.size(), state);
+      }
       if (!command.empty() && command.front() != marker_verb) {
         group.check.applied(command, state);
       } else if (auto const token = marker_token(command); token && group.host != nullptr) {
@@ -80,6 +87,23 @@ class hosted_group {
     }
     turn_budget* budget() const noexcept {
       return group.host != nullptr ? &group.host->budget : nullptr;
+    }
+    instant lease_clock() const noexcept { return group.lease_clock(); }
+    bool is_on_disk() const noexcept
+      requires may_be_on_disk
+    {
+      return group.disk != nullptr;
+    }
+    bool holds_proposals() const noexcept
+      requires may_be_on_disk
+    {
+      return group.disk != nullptr && group.disk->holds_proposals();
+    }
+    result<log_index> resume_from_disk(Machine& state) const
+      requires may_be_on_disk
+    {
+      if (!group.disk) return log_index{};
+      return group.disk->resume(state, group.log(), group.max_held_bytes_);
     }
     bool has_older_peers() const { return group.has_older_peers(); }
     bool may_campaign(Core const& core) const noexcept { return group.may_campaign(core); }
@@ -103,6 +127,7 @@ class hosted_group {
   log_usage logged;
   space_usage space;
   check_status<state_type> check;
+  std::shared_ptr<synod::detail::disk_state> disk;  ///< null for a machine in memory
 
   group_id id() const noexcept { return id_; }
   replica_type& replica() noexcept { return *replica_; }
@@ -112,11 +137,13 @@ class hosted_group {
   bool leads() const noexcept { return replica_->core().leadership().leads; }
   std::optional<node_id> leader() const noexcept { return replica_->core().leadership().leader; }
   /// In place of `transmit`, for a chunk of a snapshot.
-  bool send_chunks(node_id to, raft::message const& request, payload bytes) noexcept {
-    auto const send = [&](raft::message const& chunk, payload part) {
+  bool send_chunks(node_id to, auto const& request, payload bytes) noexcept {
+    auto const send = [&](auto const& chunk, payload part) {
       return self().transmit(to, chunk, part);
     };
     link_lanes const* const link = self().link_to(to);
+    if (disk && (link == nullptr || !disk->request_full_snapshot())) return false;
+    if (disk) disk->on_chunk(raft::chunk_in(request));
     if (link == nullptr || !link->is_paced()) return send(request, bytes);
     streams_.send(to, request, bytes, *link, store_, send);
     return true;
@@ -129,9 +156,20 @@ class hosted_group {
   snapshot_worker* worker() {
     if constexpr (takes_snapshots) {
       if (!target_) target_ = std::make_unique<worker_target>(self());
+      if constexpr (may_be_on_disk) {
+        auto const make_inner = [this](auto& target) { return self().make_worker(target); };
+        if (!worker_ && disk) worker_ = disk->make_worker(*target_, make_inner);
+      }
       if (!worker_) worker_ = self().make_worker(*target_);
     }
     return worker_.get();
+  }
+
+  /// So that a view of the machine shows the entry that was just applied.
+  void checkpoint([[maybe_unused]] log_index index) noexcept {
+    if constexpr (may_be_on_disk) {
+      if (disk) disk->checkpoint(index, replica_->machine());
+    }
   }
 
   // --- defaults ---
@@ -145,12 +183,23 @@ class hosted_group {
   static void on_stepped(Core const&) noexcept {}
   static void on_applied(log_index, std::span<std::byte const>, Machine const&) noexcept {}
   static void on_restored(log_index, Machine const&) noexcept {}
-  std::optional<instant> next_deadline() const noexcept { return replica_->next_deadline(); }
+  instant lease_clock() const noexcept { return static_cast<Self const&>(*this).now(); }
+  std::optional<instant> next_deadline() const noexcept {
+    std::optional<instant> const due = replica_->next_deadline();
+    std::optional<instant> const of_disk = disk && due ? disk->next_deadline() : std::nullopt;
+    return of_disk ? std::min(due, of_disk) : due;
+  }
   void on_timer(instant now) noexcept { replica_->poll(now); }
   /// At the end of each turn in which the replica was used.
   void settle(instant now, std::uint64_t spare_disk) noexcept {
     catch_up_.set_spare_disk(spare_disk);
     catch_up_.turn(*replica_, now);
+    if constexpr (may_be_on_disk) {
+      if (!disk) return;
+      error const failure = disk->settle(replica_->applied(), replica_->machine(), now);
+      if (failure.code != errc::ok) return replica_->stop(failure, now);
+      if (disk->take_need_for_entry()) propose_unanswered(framed_marker(0), now);
+    }
   }
   /// Of the applied entries.
   std::uint64_t log_bytes() const noexcept {
@@ -165,8 +214,15 @@ class hosted_group {
   hosted_group(group_id id, log_type& store) noexcept : id_(id), store_(store) {}
   ~hosted_group() = default;
 
-  error start_replica(typename Core::options const& core, replica_options const& options,
-                      Machine initial, instant now) {
+  error start_replica(typename Core::options const& core, replica_options options, Machine initial,
+                      instant now) {
+    if (auto* const database = synod::detail::disk_of(initial)) {
+      disk = database->shared_from_this();
+      options.snapshot_in_place_bytes = 0;
+      // The log is in memory, and the state may be far larger than that.
+      if (options.catch_up_bytes == 0) options.catch_up_bytes = std::uint64_t{256} << 20;
+      max_held_bytes_ = options.catch_up_bytes;
+    }
     events_.emplace(events{self()});
     auto started =
         replica_type::start(core, store_, {&self()}, std::move(initial), *events_, now, options);
@@ -176,6 +232,7 @@ class hosted_group {
   }
   /// Ends threads and child processes, and waits for them.
   void end_background_work() noexcept {
+    if (disk) disk->cancel_scans();
     worker_.reset();
     check.hasher.reset();
   }
@@ -200,14 +257,15 @@ class hosted_group {
     std::size_t unwritten_snapshot_parts() const override {
       return group_.log().unwritten_snapshot_parts();
     }
-    std::optional<snapshot_info> snapshot_to_restore() const override {
+    std::optional<synod::detail::wide_snapshot_info> snapshot_to_restore() const override {
       return group_.replica().snapshot_to_restore();
     }
     std::optional<std::span<std::byte const>> read_snapshot(
         snapshot_chunk const& part) const override {
       return group_.log().read_snapshot(part);
     }
-    result<Machine> install_machine(result<Machine> saved, snapshot_info const& info) override {
+    result<Machine> install_machine(result<Machine> saved,
+                                    synod::detail::wide_snapshot_info const& info) override {
       group_.on_progress();
       return group_.replica().install_machine(std::move(saved), info, group_.now());
     }
@@ -220,6 +278,7 @@ class hosted_group {
   Self& self() noexcept { return static_cast<Self&>(*this); }
 
   group_id id_;
+  std::uint64_t max_held_bytes_ = 0;
   log_type& store_;
   std::optional<events> events_;
   snapshot_streams streams_;

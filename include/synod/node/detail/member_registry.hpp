@@ -120,7 +120,7 @@ class member_registry {
       return false;
     if constexpr (requires { raft::is_reply(message.type) && core.members().who.find(from); }) {
       // An older configuration means an earlier holder, for which this one must not be counted.
-      configuration const& group = core.members();
+      auto const& group = core.members();
       if (!raft::is_reply(message.type) || record->is_meant_by(group.at)) return true;
       group_member const* const member = group.who.find(from);
       return SYNOD_MUTANT(joiners_elect_obsolete_nodes,
@@ -130,8 +130,9 @@ class member_registry {
   }
 
   /// On a leader that has applied an entry of its term. Returns a framed entry; usually none.
-  std::vector<std::byte> lead(node_list const& listed, configuration const& group,
-                              log_position commit, instant now, duration retry) {
+  std::vector<std::byte> lead(node_list const& listed,
+                              synod::detail::wide_configuration const& group, log_position commit,
+                              instant now, duration retry) {
     if (group.at.index > commit.index || (proposed_after_ == changes_ && now < retry_at_))
       return {};
     applications_.clear();

@@ -55,7 +55,8 @@ struct member_table {
     return record != nullptr && !record->disk;
   }
   /// Whether all listed nodes are members, and none of their IDs is vacant.
-  bool is_settled(node_list const& listed, membership const& group) const noexcept {
+  bool is_settled(node_list const& listed,
+                  synod::detail::wide_membership const& group) const noexcept {
     return std::ranges::all_of(listed, [&](peer_location const& each) {
       return group.find(each.node) != nullptr && !is_vacant(each.node);
     });
@@ -81,7 +82,7 @@ struct application {
 /// The table that a leader logs next; empty if nothing is due. `group` is committed, and so is
 /// `commit`, an entry of the leader's term.
 inline std::optional<member_table> next_table(member_table const& current, node_list const& listed,
-                                              membership const& group,
+                                              synod::detail::wide_membership const& group,
                                               std::span<application const> applications,
                                               log_position commit) {
   member_table next{commit.ballot, current.version + 1, current.records};
@@ -117,7 +118,7 @@ inline std::optional<member_table> next_table(member_table const& current, node_
 /// The list that the group may move toward; empty while a vacancy has yet to be logged. A voter
 /// whose ID is vacant leaves the group, and then joins it again.
 inline std::optional<node_list> admissible_nodes(member_table const& table, node_list listed,
-                                                 membership const& group) {
+                                                 synod::detail::wide_membership const& group) {
   for (peer_location const& each : listed) {
     if (group.find(each.node) == nullptr && !table.is_vacant(each.node)) return std::nullopt;
   }

@@ -66,6 +66,8 @@ class node_driver {
   virtual instant now() const noexcept = 0;
   /// The time after a replica has executed this entry or query. A simulation charges for it.
   virtual instant time_after(std::span<std::byte const>) noexcept { return now(); }
+  /// Also counts the time during which the computer is suspended.
+  virtual instant lease_clock() const noexcept { return now(); }
   virtual std::uint64_t random_bits() = 0;
   /// Calls `cluster_node::poll` at that time or earlier, but not before returning. Empty: nothing
   /// is due.

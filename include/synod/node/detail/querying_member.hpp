@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <span>
+#include <type_traits>
 
 #include "synod/base/abi.hpp"
 #include "synod/node/call_limits.hpp"
@@ -20,6 +21,14 @@ class querying_member final : public Member {
   /// See `replica::query_until_cancelled`.
   void query(ticket id, std::span<std::byte const> question, flow_id flow = {}) noexcept {
     if (can_read(id)) local()->query_until_cancelled(id, question, this->now(), flow);
+  }
+  /// Linearizable while an older leader may have responded without an index.
+  void query_stale(ticket id, std::span<std::byte const> question, log_index min_index,
+                   flow_id flow = {}) noexcept {
+    if (!can_read(id)) return;
+    using history = typename std::remove_cvref_t<decltype(local()->machine())>::history_access;
+    if (!history::is_in_force(local()->machine())) return query(id, question, flow);
+    local()->query_stale(id, question, min_index, this->now(), flow);
   }
   /// For clients that cannot cancel.
   void timed_query(ticket id, std::span<std::byte const> question) noexcept {

@@ -26,6 +26,7 @@
 #include "synod/node/detail/group_turn.hpp"
 #include "synod/node/detail/querying_member.hpp"
 #include "synod/node/service_tuning.hpp"
+#include "synod/service/detail/wide_log.hpp"
 #include "synod/service/outstanding_calls.hpp"
 #include "synod/service/service_options.hpp"
 
@@ -62,8 +63,9 @@ class replica_group {
 
  public:
   using sessions = machine::sessions<Machine>;
-  using member_type = querying_member<Member<sessions, member_events, Core>,
-                                      cluster_member<sessions, member_events, Core>>;
+  using core_type = typename synod::detail::widened<Core>::type;
+  using member_type = querying_member<Member<sessions, member_events, core_type>,
+                                      cluster_member<sessions, member_events, core_type>>;
 
   /// `host` is the member's first argument. It, `calls` and `observer` outlive the group.
   replica_group(auto& host, service_options options, service_tuning tuning,
@@ -86,6 +88,8 @@ class replica_group {
     auto made = sessions::make(limits, std::move(initial));
     if (!made) refuse("limits", made.error().what);
     check_tuning();
+    if (synod::detail::disk_of(*made) && options_.data.empty() && !options_.open_log)
+      refuse("data", "a state machine on disk needs a data directory for its log");
     return std::move(made).value();
   }
   /// Tells which commands of a typed machine are `allowed_when_full`. `types` outlives the group.
@@ -196,6 +200,8 @@ class replica_group {
     chosen.replica.max_batch_bytes =
         std::max(tuning_.max_call_bytes, outstanding_calls::batch_bytes) + service_tuning::overhead;
     chosen.replica.answer_timeout = tuning_.answer_timeout;
+    chosen.replica.read_lease = options_.read_lease;
+    chosen.replica.reports_indexes = true;
     chosen.replica.keep_entries = tuning_.keep_entries;
     chosen.replica.catch_up_bytes = tuning_.catch_up_bytes;
     chosen.replica.broadcasts_commits = tuning_.broadcasts_commits;
@@ -225,7 +231,7 @@ class replica_group {
   }
   /// Whether this node joins, and has not come to the entry that names it.
   bool is_catching_up() const {
-    auto const last = node_.log().configuration_before({max_index});
+    auto const last = node_.log().wide().configuration_before({max_index});
     return detail::joins(options_) && last &&
            (last->who.find(self()) == nullptr || node_.has_joined());
   }

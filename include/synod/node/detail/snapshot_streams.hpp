@@ -23,8 +23,8 @@ class snapshot_streams {
  public:
   /// `request` is the core's message, with its `bytes`. `send(message, bytes)` returns false if the
   /// link has no room.
-  void send(node_id to, raft::message request, payload bytes, link_lanes const& link,
-            auto const& log, auto const& send) {
+  void send(node_id to, auto request, payload bytes, link_lanes const& link, auto const& log,
+            auto const& send) {
     stream& one = streams_[to];
     std::uint64_t const wanted = request.number;
     if (one.snapshot != request.position || one.term != request.term || wanted < one.wanted) {

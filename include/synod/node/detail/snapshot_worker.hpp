@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <vector>
@@ -27,6 +28,10 @@ class snapshot_worker {
   virtual void serve() = 0;
   /// Whether `serve` must be called in every turn. That includes the pause after a failure.
   virtual bool is_busy() = 0;
+
+  /// Runs a job that does not throw, in the background if possible. Not while it `has_job`.
+  virtual void start_job(std::function<void()> const& job) { job(); }
+  virtual bool has_job() { return false; }
 };
 
 /// The functions of a replica and its log that a worker uses.
@@ -41,9 +46,10 @@ class snapshot_target {
   virtual bool add_to_snapshot(std::span<std::byte const>, std::uint64_t total) = 0;
   virtual void give_up_snapshot() = 0;
   virtual std::size_t unwritten_snapshot_parts() const = 0;
-  virtual std::optional<snapshot_info> snapshot_to_restore() const = 0;
+  virtual std::optional<synod::detail::wide_snapshot_info> snapshot_to_restore() const = 0;
   virtual std::optional<std::span<std::byte const>> read_snapshot(snapshot_chunk const&) const = 0;
-  virtual result<Machine> install_machine(result<Machine>, snapshot_info const&) = 0;
+  virtual result<Machine> install_machine(result<Machine>,
+                                          synod::detail::wide_snapshot_info const&) = 0;
   virtual void give_up_restore() = 0;
 };
 

@@ -29,7 +29,8 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
   using base = hosted_group<sole_group, Core, Machine>;
 
  public:
-  sole_group(Member& member, any_log& log) noexcept : base(0, log), member_(member) {}
+  sole_group(Member& member, typename Core::storage& log) noexcept
+      : base(0, log), member_(member) {}
 
   using base::end_background_work;
   using base::start_replica;
@@ -74,6 +75,7 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
     return member_.guard_ && member_.guard_->may_campaign(core);
   }
   instant now() const noexcept { return member_.now(); }
+  instant lease_clock() const noexcept { return member_.host_.driver().lease_clock(); }
   void on_progress() noexcept { member_.wake(); }
   auto make_hasher() { return member_.make_hasher(); }
   std::unique_ptr<snapshot_worker> make_worker(snapshot_target<Machine>& target) {

@@ -150,6 +150,7 @@ class state_check {
     jobs_[group.id()] = {index, members->who, now};
     poll_at_ = now;
     if (!group.check.hasher) group.check.hasher = group.make_hasher();
+    group.checkpoint(index);
     group.check.hasher->begin(sessions.inner());
   }
 
@@ -207,7 +208,7 @@ class state_check {
   };
   struct hash_job {
     log_index index;
-    membership members;
+    synod::detail::wide_membership members;
     instant began;
   };
 

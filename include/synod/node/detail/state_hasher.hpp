@@ -72,6 +72,10 @@ template <class State>
 hashed_state hash_state(State const& state) noexcept {
   if constexpr (saveable<State>) {
     hashed_state hashed = hash_saved_bytes<State>([&](auto const& sink) {
+      if constexpr (requires { state.disk(); }) {
+        auto const pass_on = [&](std::span<std::byte const> chunk) { return sink(chunk), true; };
+        if (state.disk() != nullptr) return state.freeze().save(pass_on);
+      }
       std::vector<std::byte> bytes;
       state.save(bytes);
       sink(bytes);

@@ -24,7 +24,7 @@ enum class state_verdict : std::uint8_t {
 using digests_by_node = std::map<node_id, state_digest>;
 
 /// A joint configuration needs a majority of both halves.
-bool holds_for_majority(membership const& group, digests_by_node const& digests,
+bool holds_for_majority(synod::detail::wide_membership const& group, digests_by_node const& digests,
                         auto const& holds) {
   auto const in_half = [&](bool group_member::* half, bool if_empty) {
     int voters = 0;
@@ -41,8 +41,8 @@ bool holds_for_majority(membership const& group, digests_by_node const& digests,
 }
 
 /// `group` is the configuration at the index of the digests, so all nodes count the same voters.
-inline state_verdict tally_states(membership const& group, digests_by_node const& digests,
-                                  state_digest const& own) {
+inline state_verdict tally_states(synod::detail::wide_membership const& group,
+                                  digests_by_node const& digests, state_digest const& own) {
   auto const is_own = [&](state_digest const& other) {
     return compare_states(own, other) == comparison::equal;
   };

@@ -198,7 +198,7 @@ template <class Set, class Key, class System, class At>
 constexpr Key greatest_reached(System const& system, std::size_t n, At at, Key none) noexcept {
   auto const nobody = nobody_of<Set>(system);
   SYNOD_EXPECTS(counting_system<System> || weighing_system<System> || n <= Set::max_slots,
-                "commit_index: more members than the set has room for");
+                "commit_index: more members than the set has room for; use voter_set_for<N>");
   if (n > most_selected) return bisect(n, at, nobody, none);
   reached<Key> all[most_selected];  // in use up to n, like the spare room
   reached<Key> spare[most_selected];

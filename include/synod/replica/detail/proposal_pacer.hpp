@@ -27,6 +27,7 @@ struct log_state {
   log_index commit;
   std::uint64_t entries = 0;  ///< in the log or the batcher, and not yet applied
   std::uint64_t batched_bytes = 0;
+  bool is_held = false;  ///< by the handler
 };
 
 template <int Lazy = 0>
@@ -78,6 +79,7 @@ class proposal_pacer {
 
  private:
   typename queue_type::room room(auto const& log, instant now) const noexcept {
+    if (log.is_held) return {};
     if (log.entries == 0) log.pending.clear();  // some were refused or superseded
     auto const minus = [](std::uint64_t a, std::uint64_t b) { return a > b ? a - b : 0; };
     std::uint64_t const sharers = SYNOD_MUTANT(

@@ -30,7 +30,11 @@ std::vector<std::vector<struct_layout>> call_layouts() {
 
 template <class Machine>
 any_typed_machine erase_type(std::type_identity_t<Machine>&& initial) {
-  return any_typed_machine{typed_machine<Machine>{std::move(initial)}};
+  if constexpr (is_disk_machine<Machine>) {
+    return typed_machine<Machine>::erase(std::move(initial));
+  } else {
+    return any_typed_machine{typed_machine<Machine>{std::move(initial)}};
+  }
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail

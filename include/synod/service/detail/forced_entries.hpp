@@ -23,7 +23,7 @@ template <class Log>
 class forced_entries {
  public:
   /// `fresh` must be a new ballot: the lost replicas may have other entries at these indexes.
-  forced_entries(Log& log, recovered_log const& held, entered_ballot const& fresh)
+  forced_entries(Log& log, auto const& held, entered_ballot const& fresh)
       : log_(log),
         fresh_(fresh),
         end_(held.runs.empty() ? held.base.index : held.runs.back().last),

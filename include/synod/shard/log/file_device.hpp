@@ -90,7 +90,7 @@ class file_device : public log_device {
 inline constexpr char sharded_suffix[] = " (sharded)";
 
 /// Empties `log` as it goes.
-inline error replay_batches(log_table& log, log_replay& into, std::string& why) {
+error replay_batches(auto& log, log_replay& into, std::string& why) {
   error bad;
   while (bad.code == errc::ok && log.base().index < log.last()) {
     log_index const i = next(log.base().index);

@@ -15,7 +15,7 @@
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
 /// Whether `holds(node)` for a majority of the voters, and of the old voters too.
-bool has_majority(membership const& who, auto const& holds) {
+bool has_majority(synod::detail::wide_membership const& who, auto const& holds) {
   int incoming = 0;
   int outgoing = 0;
   for (group_member const& one : who.members) {

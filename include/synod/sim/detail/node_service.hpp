@@ -24,7 +24,7 @@ namespace synod::inline SYNOD_ABI::detail::node_sim {
 
 struct service_view {
   leadership role;
-  membership members;
+  synod::detail::wide_membership members;
   log_index applied;
   std::uint64_t cluster_id = 0;
   std::uint64_t snapshots_installed = 0;

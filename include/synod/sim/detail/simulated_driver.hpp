@@ -26,6 +26,9 @@ class simulated_driver : public adapters::detail::node_driver {
   std::function<duration()> step_cost;
   instant const& busy_until() const noexcept { return busy_until_; }
 
+  /// The process is stopped for so long.
+  void pause(duration span) noexcept { busy_until_ = true_time() + span; }
+
   /// `rate` is above 0, in the units of `sim_clock`.
   void skew_clock(duration jump, std::uint64_t rate) {
     clock_.jump(true_time(), jump);

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/time.hpp"
 #include "synod/replica/turn_budget.hpp"
 
@@ -19,7 +20,7 @@ template <class Call>
 concept states_cost = requires(Call const& call) { duration{call.simulated_cost()}; };
 
 /// Of the call that a simulated machine executed last, until a budget takes it.
-inline thread_local duration last_stated_cost;
+SYNOD_SHARED inline thread_local duration last_stated_cost;
 
 template <class Call>
 void state_cost([[maybe_unused]] Call const& call) {

@@ -41,9 +41,16 @@ namespace synod::inline SYNOD_ABI {
 /// all that was issued is on disk, or has failed; `durable()`, `kept()`: the last write of this
 /// life and the last own snapshot that are; `failed()`, `failure()`: whether a write did not reach
 /// it, and the text; `note_commit(index)`; `begin_life()`; `files()`.
-template <class Writer>
+template <class Writer, std::size_t N = max_group_size>
 class basic_file_log : public completes_writes {
  public:
+  static constexpr std::size_t member_capacity = N;
+  using membership = basic_membership<N>;
+  using configuration = basic_configuration<N>;
+  using snapshot_info = basic_snapshot_info<N>;
+  using log_batch = basic_log_batch<N>;
+  using recovered_log = basic_recovered_log<N>;
+
   /// `held` is what a directory holds: its log, its state and its snapshot are taken over.
   template <class Recovered>
   basic_file_log(Writer writer, Recovered&& held, std::size_t snapshot_part_bytes)
@@ -261,7 +268,11 @@ class basic_file_log : public completes_writes {
       bytes = {begin, end};
     }
     bool const names_members = added.kind == entry_kind::configuration;
-    to.records().add(wal::entries_record{added, names_members ? who : std::nullopt, bytes});
+    wal::entries_record record;
+    record.what = added;
+    if (names_members) record.who = who;
+    record.bytes = bytes;
+    to.records().add(record);
   }
   void install(snapshot_chunk const& last_part, std::optional<membership> const& who,
                wal::write_queue& to) {
@@ -281,7 +292,7 @@ class basic_file_log : public completes_writes {
     to.records().add(wal::base_record{base(), before, keeps});
   }
 
-  log_table log_;
+  basic_log_table<N> log_;
   mutable wal::snapshot_files snapshots_;  // reading reuses its memory
   synod::life life_;
   hard_state hard_;

@@ -46,7 +46,8 @@ class journal {
   using file = typename Files::file;
 
   /// Takes over the segments. `segment_bytes` is the length of new files.
-  journal(Files files, recovered_directory<Files>& from, std::uint64_t segment_bytes)
+  template <std::size_t N>
+  journal(Files files, recovered_directory<Files, N>& from, std::uint64_t segment_bytes)
       : files_(std::move(files)),
         segments_(std::move(from.segments)),
         header_(from.header),

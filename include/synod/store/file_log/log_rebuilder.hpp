@@ -21,10 +21,11 @@ namespace synod::inline SYNOD_ABI::wal {
 
 /// Knows from the beginning where the log begins at the end. So records may lack entries that a
 /// later one compacts or truncates: their segments may be gone.
-class log_rebuilder {
+template <std::size_t N>
+class basic_log_rebuilder {
  public:
-  log_rebuilder(log_position base, std::optional<configuration> const& before,
-                std::size_t chunk_bytes)
+  basic_log_rebuilder(log_position base, std::optional<basic_configuration<N>> const& before,
+                      std::size_t chunk_bytes)
       : base_(base.index), log_(base, before, chunk_bytes) {}
 
   bool apply(entries_record const& r) {
@@ -54,7 +55,7 @@ class log_rebuilder {
     return true;
   }
 
-  log_table take() noexcept { return std::move(log_); }
+  basic_log_table<N> take() noexcept { return std::move(log_); }
 
  private:
   void truncate_from(log_index i) noexcept {
@@ -63,8 +64,9 @@ class log_rebuilder {
   }
 
   log_index base_;
-  log_table log_;
+  basic_log_table<N> log_;
 };
+using log_rebuilder = basic_log_rebuilder<max_group_size>;
 
 }  // namespace synod::inline SYNOD_ABI::wal
 

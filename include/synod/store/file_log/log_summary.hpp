@@ -26,7 +26,7 @@ class log_summary {
   hard_state hard;
   log_index commit;
   log_position base;
-  std::optional<configuration> before;  ///< the last one at or below the base
+  std::optional<synod::detail::wide_configuration> before;  ///< the last one at or below the base
   log_index last;
   snapshot_record snapshot;
   std::map<std::string, std::string, std::less<>> notes;

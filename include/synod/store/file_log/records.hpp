@@ -40,20 +40,20 @@ struct truncate_record {
 /// Entries behind the last one; `bytes` are those of a payload.
 struct entries_record {
   entry_run what;
-  std::optional<membership> who;
+  std::optional<synod::detail::wide_membership> who;
   std::span<std::byte const> bytes;
 };
 /// Entries up to `at` are forgotten, and those behind it too unless it `keeps` them. `before` is
 /// the last configuration at or below it.
 struct base_record {
   log_position at;
-  std::optional<configuration> before;
+  std::optional<synod::detail::wide_configuration> before;
   bool keeps = true;
 };
 /// The file `id` holds the snapshot. `checksum` is that of the checksums of its slices.
 struct snapshot_record {
   std::uint64_t id = 0;  ///< 0: none
-  snapshot_info info;
+  synod::detail::wide_snapshot_info info;
   std::uint64_t checksum = 0;
 };
 struct note_record {
@@ -88,11 +88,12 @@ class record_writer {
   void add(entries_record const& r) {
     put(record_kind::entries, r.what.first.index.value, r.what.first.ballot.value,
         r.what.last.value, static_cast<std::uint64_t>(r.what.kind));
-    put_members(r.who ? *r.who : membership{});
+    r.who ? put_members(*r.who) : put_bytes({});  // no members are a zero, too
     put_bytes(r.bytes);
   }
   void add(base_record const& r) {
-    configuration const before = r.before ? *r.before : configuration{};
+    synod::detail::wide_configuration const before =
+        r.before ? *r.before : synod::detail::wide_configuration{};
     put(record_kind::base, r.at.index.value, r.at.ballot.value, r.keeps ? 1 : 0,
         before.at.index.value, before.at.ballot.value);
     put_members(before.who);
@@ -115,7 +116,7 @@ class record_writer {
     *at++ = static_cast<std::byte>(kind);
     ((synod::detail::put_number(at, static_cast<std::uint64_t>(n), 8), at += 8), ...);
   }
-  void put_members(membership const& who) {
+  void put_members(synod::detail::wide_membership const& who) {
     std::byte* at = extend(8 + 16 * who.members.size());
     synod::detail::put_number(at, who.members.size() * 2 + (who.auto_leave ? 1 : 0), 8);
     for (group_member const& one : who.members) {
@@ -158,11 +159,11 @@ class record_reader {
     log_index const at = index();
     return {at, {number()}};
   }
-  membership who() noexcept {
-    membership all;
+  synod::detail::wide_membership who() noexcept {
+    synod::detail::wide_membership all;
     std::uint64_t const n = number();
     all.auto_leave = n % 2 != 0;
-    failed_ = failed_ || n / 2 > max_group_size;
+    failed_ = failed_ || n / 2 > largest_group_size;
     for (std::uint64_t i = 0; i < n / 2 && !failed_; ++i) {
       node_id const node{number()};
       std::uint64_t const bits = number();
@@ -216,7 +217,7 @@ bool read_records(std::span<std::byte const> bytes, Visit&& visit) {
         r.what.last = in.index();
         std::uint64_t const kind = in.number();
         r.what.kind = static_cast<entry_kind>(kind);
-        if (membership const who = in.who(); !who.members.empty()) r.who = who;
+        if (synod::detail::wide_membership const who = in.who(); !who.members.empty()) r.who = who;
         r.bytes = in.bytes();
         sound = kind <= static_cast<std::uint64_t>(entry_kind::configuration) && seen(r);
         break;
@@ -225,7 +226,7 @@ bool read_records(std::span<std::byte const> bytes, Visit&& visit) {
         base_record r;
         r.at = in.position();
         r.keeps = in.number() != 0;
-        configuration before;
+        synod::detail::wide_configuration before;
         before.at = in.position();
         before.who = in.who();
         if (!before.who.members.empty()) r.before = before;

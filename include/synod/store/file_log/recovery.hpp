@@ -60,13 +60,13 @@ struct log_end {
 };
 
 /// All that a directory holds. Segments are in the order of their names.
-template <file_directory Files>
+template <file_directory Files, std::size_t N = max_group_size>
 struct recovered_directory {
   std::vector<segment_file<typename Files::file>> segments;
   segment_header header;  ///< with the highest sequence that was ever used
   log_end end;
   log_summary state;
-  log_table log;
+  basic_log_table<N> log;
   std::vector<std::uint64_t> slices;  ///< checksums of the snapshot's
   std::uint64_t highest_snapshot = 0;
 };
@@ -79,14 +79,14 @@ struct recovery_options {
 };
 
 /// One attempt. Changes nothing, unless it founds the log; `why` gets the text of an error.
-template <file_directory Files>
+template <file_directory Files, std::size_t N = max_group_size>
 class recovery {
  public:
   recovery(Files const& files, log_identity const& who, recovery_options const& options,
            std::string& why)
       : files_(files), who_(who), options_(options), why_(why) {}
 
-  result<recovered_directory<Files>> run() {
+  result<recovered_directory<Files, N>> run() {
     if (auto const bad = list(); bad.code != errc::ok) return bad;
     if (segments_ == 0) return found();
     if (auto const bad = open_segments(); bad.code != errc::ok) return bad;
@@ -181,7 +181,7 @@ class recovery {
     return {};
   }
 
-  result<recovered_directory<Files>> found() {
+  result<recovered_directory<Files, N>> found() {
     splitmix64 draw(options_.entropy);
     all_.header = {who_, draw(), draw(), 1, whole_blocks(options_.segment_bytes)};
     auto made = files_.create(segment_name(0), all_.header.bytes);
@@ -194,12 +194,12 @@ class recovery {
     all_.segments.push_back({std::move(made).value(), all_.header.bytes, 1});
     all_.end = {0, block_bytes, 0, 0, 1, 1};
     all_.state.apply(begin_record{}, 1);
-    all_.log = log_table(options_.chunk_bytes);
+    all_.log = basic_log_table<N>(options_.chunk_bytes);
     return std::move(all_);
   }
 
   // No header can be read. The first one is on disk before anything is written behind it.
-  result<recovered_directory<Files>> begin_again() {
+  result<recovered_directory<Files, N>> begin_again() {
     for (std::size_t i = 0; i < segments_; ++i) {
       if (auto const bad = load(i); bad.code != errc::ok) return bad;
       std::size_t const letters = std::min<std::size_t>(4, image_.size());
@@ -292,16 +292,32 @@ class recovery {
     return {};
   }
 
+  static std::size_t members_in(entries_record const& r) {
+    return r.who ? r.who->members.size() : 0;
+  }
+  static std::size_t members_in(base_record const& r) {
+    return r.before ? r.before->who.members.size() : 0;
+  }
+  static std::size_t members_in(snapshot_record const& r) { return r.info.who.members.size(); }
+  static std::size_t members_in(auto const&) { return 0; }
+
   error replay() {
     log_summary& state = all_.state;
-    error bad = walk(
-        [&](auto const& record, std::uint64_t segment) { return state.apply(record, segment); });
+    std::size_t largest = 0;
+    error bad = walk([&](auto const& record, std::uint64_t segment) {
+      largest = std::max(largest, members_in(record));
+      return state.apply(record, segment);
+    });
     if (bad.code != errc::ok) return bad;
     if (SYNOD_MUTANT(file_log_cuts_what_is_damaged, all_.end.number < durable_, false)) {
       return lost();
     }
     if (all_.end.number == 0) state.apply(begin_record{}, 0);
-    log_rebuilder log(state.base, state.before, options_.chunk_bytes);
+    if (largest > N) {
+      error const why = synod::detail::group_too_large(largest);
+      return say(why.code, "", std::string(why.what) + ": " + std::to_string(largest), largest);
+    }
+    basic_log_rebuilder<N> log(state.base, state.before, options_.chunk_bytes);
     bad = walk([&](auto const& record, std::uint64_t) { return log.apply(record); });
     if (bad.code != errc::ok) return bad;
     all_.log = log.take();
@@ -464,7 +480,7 @@ class recovery {
   log_identity const& who_;
   recovery_options const& options_;
   std::string& why_;
-  recovered_directory<Files> all_;
+  recovered_directory<Files, N> all_;
   std::size_t segments_ = 0;
   std::vector<std::byte> image_;  // of one file
   std::vector<seen_head> seen_;

@@ -36,7 +36,7 @@ class snapshot_files {
         last_id_(std::max(highest_id, shown.id)),
         part_bytes_(part_bytes) {}
 
-  std::optional<snapshot_info> snapshot() const noexcept {
+  std::optional<synod::detail::wide_snapshot_info> snapshot() const noexcept {
     if (shown_.record.id == 0) return std::nullopt;
     return shown_.record.info;
   }
@@ -65,7 +65,7 @@ class snapshot_files {
     arriving_.push_back({sequence, {staged_id_, part.offset, {bytes.begin(), bytes.end()}}});
   }
   /// What is staged becomes the snapshot.
-  void install(snapshot_info const& info, write_queue& to) {
+  void install(synod::detail::wide_snapshot_info const& info, write_queue& to) {
     shown_ = described({std::exchange(staged_id_, 0), info, 0}, staged_slices_.finish());
     std::vector<std::byte> table = bytes_of(shown_.slices);
     to.add({shown_.record.id, info.bytes, std::move(table)});
@@ -81,8 +81,8 @@ class snapshot_files {
   }
 
   /// A part of a snapshot of the node's own goes its way to the disk.
-  void keep(snapshot_info const& info, std::span<std::byte const> bytes, std::uint64_t offset,
-            write_queue& to) {
+  void keep(synod::detail::wide_snapshot_info const& info, std::span<std::byte const> bytes,
+            std::uint64_t offset, write_queue& to) {
     if (offset == 0) {
       own_slices_ = {};
       own_bytes_ = 0;
@@ -124,7 +124,7 @@ class snapshot_files {
   template <file_directory Files>
   std::optional<std::span<std::byte const>> read(snapshot_chunk const& part, Files const& files,
                                                  std::string& damage) {
-    snapshot_info const& info = shown_.record.info;
+    synod::detail::wide_snapshot_info const& info = shown_.record.info;
     if (shown_.record.id == 0 || info.at != part.at || info.bytes != part.total ||
         part.offset > part.total || part.count > part.total - part.offset) {
       return std::nullopt;

@@ -51,14 +51,15 @@ class background_worker {
   background_worker& operator=(background_worker const&) = delete;
   ~background_worker() { finish(); }
 
-  /// `job` must not throw. Throws if no thread can be started.
+  /// `job` must not throw. Throws if no thread can be started. A job that calls may have to wait
+  /// for `is_urgent`, and keeps the loop's priority.
   template <class Job>
-  void start_thread(Job job) {
+  void start_thread(Job job, bool is_urgent = false) {
     finish();
     blocked_signals const inherited;
     is_thread_done_ = false;
-    thread_ = std::thread([this, run = std::move(job)]() mutable {
-      lower_thread_priority();
+    thread_ = std::thread([this, is_urgent, run = std::move(job)]() mutable {
+      if (!is_urgent) lower_thread_priority();
       run();
       is_thread_done_ = true;
     });

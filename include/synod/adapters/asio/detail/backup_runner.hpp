@@ -9,6 +9,7 @@
 #include <chrono>
 #include <exception>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <thread>
@@ -19,6 +20,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
 #include "synod/node/detail/backup_source.hpp"
+#include "synod/node/detail/disk_state.hpp"
 #include "synod/service/go_on_alone.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -94,10 +96,43 @@ class backup_runner {
     if (!ran) throw_backup_error(path, "the service has stopped");
   }
 
+  /// Keeps the log's snapshot of a machine on disk from being replaced by a stub.
+  class snapshot_pin {
+   public:
+    snapshot_pin(backup_runner& runner, std::string const& path) : bridge_(runner.bridge_) {
+      runner.on_loop(path, [&] {
+        auto* const disk = synod::detail::disk_of(runner.node_.state());
+        if (disk != nullptr) (disk_ = disk->shared_from_this())->pin_snapshot(true);
+      });
+    }
+    snapshot_pin(snapshot_pin const&) = delete;
+    snapshot_pin& operator=(snapshot_pin const&) = delete;
+    ~snapshot_pin() {
+      if (disk_) bridge_.post([disk = std::move(disk_)] { disk->pin_snapshot(false); });
+    }
+
+   private:
+    loop_bridge& bridge_;
+    std::shared_ptr<synod::detail::disk_state> disk_;
+  };
+
+  void await_full_snapshot(std::string const& path) {
+    for (bool is_full = false;; pause()) {
+      on_loop(path, [&] {
+        auto* const disk = synod::detail::disk_of(node_.state());
+        is_full = disk == nullptr || disk->request_full_snapshot();
+        if (!is_full) node_.wake();
+      });
+      if (is_full) return;
+    }
+  }
+
   backup_info write(std::string const& path, duration timeout) {
+    snapshot_pin const pin{*this, path};
     for (int attempt = 0; attempt < max_attempts; ++attempt) {
       backup_output file{path};
       attempt == 0 ? catch_up(path, now() + timeout) : pause();
+      await_full_snapshot(path);
       if (copy(path, file)) return file.publish([&] { on_loop(path, [] {}); });
     }
     throw_backup_error(path,

@@ -12,7 +12,8 @@ SYNOD_INLINE void call_host::change_nodes(std::string const& list, std::source_l
   SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
                    "change_nodes: would deadlock on the event loop's thread");
   std::vector<peer_location> nodes;
-  if (auto const wrong = parse_peers(list, nodes)) throw service_error("nodes: " + *wrong);
+  if (auto const wrong = parse_peers(list, nodes, max_service_nodes))
+    throw service_error("nodes: " + *wrong);
   if (list.size() > machine::max_node_list_bytes)
     throw service_error("nodes: more than 1024 bytes");
   if (router_.is_closed()) throw service_error(has_stopped);
@@ -155,6 +156,7 @@ SYNOD_INLINE void call_host::tell_later() {
 }
 
 SYNOD_INLINE void call_host::tell() {
+  last_index_ = calls_.last_index().value;
   router_.deliver(calls_.finished(), [this, at = now()](finished_call const& one,
                                                         std::span<std::byte const> response) {
     count(one.what, one.status, at);

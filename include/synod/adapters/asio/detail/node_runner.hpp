@@ -8,6 +8,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <cstdint>
+#include <ctime>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -29,6 +30,17 @@ class node_runner final : public node_driver, public std::enable_shared_from_thi
   cluster_node& node() noexcept { return node_; }
 
   instant now() const noexcept override { return from_chrono(std::chrono::steady_clock::now()); }
+  instant lease_clock() const noexcept override {
+#if defined(CLOCK_BOOTTIME)
+    constexpr clockid_t counts_suspension = CLOCK_BOOTTIME;
+#else
+    constexpr clockid_t counts_suspension = CLOCK_MONOTONIC;
+#endif
+    timespec time{};
+    ::clock_gettime(counts_suspension, &time);
+    return instant{static_cast<std::uint64_t>(time.tv_nsec)} +
+           seconds(static_cast<std::uint64_t>(time.tv_sec));
+  }
   std::uint64_t random_bits() override { return adapters::random_bits(); }
   std::shared_ptr<peer_network> make_network(peer_options const& options,
                                              link_events& events) override {

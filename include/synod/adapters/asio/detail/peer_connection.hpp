@@ -158,8 +158,9 @@ class peer_connection final : public peer_link,
   void take_frames() {
     while (stage != link_stage::closed) {
       if (stage == link_stage::refused) return in_.clear();
-      auto const found = scan_frame(
-          in_.bytes(), stage == link_stage::open ? options_.max_frame_bytes : max_hello_bytes);
+      auto const found =
+          scan_frame(in_.bytes(), stage == link_stage::open ? options_.max_frame_bytes
+                                                            : max_received_hello_bytes);
       if (!found) return end_at(found.error(), 0);
       needed_ = found->needed;
       if (found->size == 0) return;

@@ -71,7 +71,7 @@ class disk_edit {
   }
 
   /// From here on this is the snapshot; the parts of the one before go.
-  void set_snapshot(std::uint64_t id, snapshot_info const& info) {
+  void set_snapshot(std::uint64_t id, synod::detail::wide_snapshot_info const& info) {
     if (now_.meta.snapshot != 0) drop_parts(now_.meta.snapshot);
     now_.meta.snapshot = id;
     now_.meta.at = info.at;
@@ -79,7 +79,7 @@ class disk_edit {
     now_.meta.bytes = info.bytes;
     put_meta();
   }
-  void set_configuration(configuration const& before) {
+  void set_configuration(synod::detail::wide_configuration const& before) {
     now_.meta.configured_at = before.at;
     now_.meta.configured = before.who;
     put_meta();

@@ -49,7 +49,7 @@ struct loaded {
   std::uint32_t snapshot_format = 0;        ///< the version of the snapshot's frame
   std::optional<identity_record> identity;  ///< empty: nothing was ever written
   disk_state now;
-  log_table log;
+  synod::detail::wide_log_table log;
   array_queue<piece_ref> pieces;
   part_list snapshot;
   std::uint64_t highest_id = 0;  ///< of any snapshot's parts
@@ -72,7 +72,7 @@ class loader {
     if (!read_format()) return std::nullopt;
     loaded all;
     all.format = format_;
-    all.log = log_table(chunk_bytes_);
+    all.log = synod::detail::wide_log_table(chunk_bytes_);
     if (!read_single(table::identity, all.identity)) return std::nullopt;
     std::optional<state_record> state;
     if (!read_single(table::state, state)) return std::nullopt;
@@ -156,9 +156,10 @@ class loader {
     }
     if (meta) all.now.meta = *meta;
     meta_record const& m = all.now.meta;
-    std::optional<configuration> before;
-    if (!m.configured.members.empty()) before = configuration{m.configured_at, {m.configured}};
-    all.log = log_table(all.now.state.base, before, chunk_bytes_);
+    std::optional<synod::detail::wide_configuration> before;
+    if (!m.configured.members.empty())
+      before = synod::detail::wide_configuration{m.configured_at, m.configured};
+    all.log = synod::detail::wide_log_table(all.now.state.base, before, chunk_bytes_);
     return true;
   }
 

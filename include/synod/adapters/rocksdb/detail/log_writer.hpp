@@ -34,7 +34,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// A snapshot of this node's own on its way to the disk.
 struct outgoing_snapshot {
   std::uint64_t id = 0;
-  snapshot_info info;
+  synod::detail::wide_snapshot_info info;
   std::deque<std::vector<std::byte>> parts;  ///< each with frame_overhead bytes of room before it
   std::uint64_t offset = 0;                  ///< of the first of them
 };

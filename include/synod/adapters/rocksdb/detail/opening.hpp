@@ -85,7 +85,7 @@ class opening {
     bool const exists = std::filesystem::exists(path_ + "/CURRENT");
     if (auto const bad = check_files(exists); bad.code != errc::ok) return bad;
     opened all;
-    all.content.log = log_table(options_.log_chunk_bytes);
+    all.content.log = synod::detail::wide_log_table(options_.log_chunk_bytes);
     std::uint64_t sequence = 0;
     if (exists) {
       if (auto const bad = check_content(all.content, sequence); bad.code != errc::ok) return bad;
@@ -296,7 +296,8 @@ class opening {
 
   // The result is read back with the checks of every other start.
   error migrate(opened& all) {
-    all.content.log = log_table(options_.log_chunk_bytes);  // frees memory for the migration
+    all.content.log =
+        synod::detail::wide_log_table(options_.log_chunk_bytes);  // frees memory for the migration
     ::rocksdb::Status const status = migration(*all.db, all.content).run();
     if (!status.ok()) return open_error(status, all, "while migrating from format 1");
     loader from(*all.db, options_.log_chunk_bytes);

@@ -70,10 +70,10 @@ struct state_record {
 struct meta_record {
   std::uint64_t snapshot = 0;  ///< the id of the snapshot; 0: there is none, and the next three too
   log_position at;
-  membership who;
+  synod::detail::wide_membership who;
   std::uint64_t bytes = 0;
   log_position configured_at;  ///< the last configuration at or below the base; none: no voters
-  membership configured;
+  synod::detail::wide_membership configured;
 };
 
 /// Consecutive entries of one ballot and one kind.
@@ -82,7 +82,7 @@ struct piece_record {
   log_position first;
   log_index last;
   std::uint8_t kind = 0;
-  membership who;                      ///< of a configuration
+  synod::detail::wide_membership who;  ///< of a configuration
   std::span<std::byte const> entries;  ///< framed one after another (consensus/payload.hpp)
 };
 

@@ -38,10 +38,13 @@ class snapshot_shelf {
         part_bytes_(part_bytes),
         leftovers_(content.leftovers) {
     meta_record const& meta = content.now.meta;
-    if (meta.snapshot != 0) info_ = snapshot_info{meta.at, meta.who, meta.bytes};
+    if (meta.snapshot != 0)
+      info_ = synod::detail::wide_snapshot_info{meta.at, meta.who, meta.bytes};
   }
 
-  std::optional<snapshot_info> const& snapshot() const noexcept { return info_; }
+  std::optional<synod::detail::wide_snapshot_info> const& snapshot() const noexcept {
+    return info_;
+  }
 
   /// Looks at a part before it is staged. An error: it was the last one, and all of them together
   /// are no snapshot.
@@ -67,7 +70,7 @@ class snapshot_shelf {
     staged_.ends.push_back(part.offset + bytes.size());
   }
   /// What is staged becomes the snapshot.
-  void install(snapshot_info const& info, disk_edit& edit) {
+  void install(synod::detail::wide_snapshot_info const& info, disk_edit& edit) {
     edit.set_snapshot(staged_.id, info);
     edit.set_staged(0);
     info_ = info;
@@ -83,7 +86,8 @@ class snapshot_shelf {
   }
 
   /// Makes a snapshot into the parts it will have on disk. True: it is complete.
-  bool pack(snapshot_info const& info, std::span<std::byte const> bytes, std::uint64_t offset) {
+  bool pack(synod::detail::wide_snapshot_info const& info, std::span<std::byte const> bytes,
+            std::uint64_t offset) {
     if (offset == 0) {
       packed_ = {};
       packed_.id = next_id_++;
@@ -180,7 +184,7 @@ class snapshot_shelf {
 
   static constexpr std::size_t most_kept = 4u << 20;
 
-  std::optional<snapshot_info> info_;
+  std::optional<synod::detail::wide_snapshot_info> info_;
   part_list parts_;
   part_list staged_;
   snapshot_stream stream_;         // over what is staged

@@ -73,6 +73,10 @@ class query_holder {
   /// For clients that name a flow. Others go through the `Node`.
   virtual void propose_in(flow_id flow, ticket id, payload entries) noexcept = 0;
   virtual void query_in(flow_id flow, ticket id, std::span<std::byte const> query) noexcept = 0;
+  virtual void query_stale_in(flow_id flow, ticket id, std::span<std::byte const> query,
+                              log_index /*min_index*/) noexcept {
+    query_in(flow, id, query);
+  }
   virtual void cancel_query(ticket id) noexcept = 0;
   virtual void read_barrier(ticket id) noexcept = 0;
 
@@ -162,7 +166,13 @@ class client_table final : private client_codec {
     if (flow.is_paced()) flow = flow_id::of(mix64(from));
     if (in->what.type == forwarded_type::query) {
       requests_.add(id, {from, in->what.number, 1, holder_ != nullptr, 0, 0, flow});
-      flow != flow_id{} ? holder_->query_in(flow, id, in->bytes) : node_.query(id, in->bytes);
+      if (flow == flow_id{}) {
+        node_.query(id, in->bytes);
+      } else if (in->what.leader) {
+        holder_->query_stale_in(flow, id, in->bytes, {in->what.leader->value});
+      } else {
+        holder_->query_in(flow, id, in->bytes);
+      }
     } else if (holder_ != nullptr && in->what.type == forwarded_type::read_index) {
       requests_.add(id, {from, in->what.number, 1});
       holder_->read_barrier(id);

@@ -52,7 +52,7 @@ class join_barrier {
   /// Whether the replica may handle this message. An empty node hears only leaders.
   template <class Message>
   bool accepts([[maybe_unused]] Message const& message) {
-    if constexpr (std::same_as<Message, raft::message>) {
+    if constexpr (raft::is_message<Message>) {
       has_entries_ = has_entries_ || log_.base().index != log_index{} || log_.run_at({1});
       if (has_entries_) return !is_obsolete_candidate(message);
       using type = raft::message_type;
@@ -69,7 +69,7 @@ class join_barrier {
 
  private:
   /// Such a node may count this one as the previous holder of its ID, in an old configuration.
-  bool is_obsolete_candidate(raft::message const& message) const {
+  bool is_obsolete_candidate(auto const& message) const {
     if (SYNOD_MUTANT(older_joiners_elect_obsolete_nodes,
                      message.type != raft::message_type::pre_vote, true))
       return false;

@@ -78,6 +78,11 @@ class service_client final : public remote_client {
     ask(forwarded_type::query, id, {question, 0},
         node_version_ >= history_version ? flow : flow_id{});
   }
+  void query_stale(ticket id, std::span<std::byte const> question, log_index min_index,
+                   flow_id flow) noexcept {
+    if (node_version_ < history_version) return query(id, question);
+    ask(forwarded_type::query, id, {question, 0}, flow, node_id{min_index.value});
+  }
   /// Returns false if the connection has no room.
   bool cancel_query(ticket id) noexcept {
     return link() == nullptr || node_version_ == 0 || send(forwarded_type::cancel_query, id, {});
@@ -92,18 +97,21 @@ class service_client final : public remote_client {
     return answered_at_ + answer_timeout + synod::detail::time_to_transfer(largest_request_);
   }
   peer_link* link() const noexcept { return links_.link_to(current_); }
-  bool send(forwarded_type type, ticket id, payload content, flow_id flow = {}) noexcept {
+  bool send(forwarded_type type, ticket id, payload content, flow_id flow = {},
+            std::optional<node_id> min_index = {}) noexcept {
     forwarded_request what;
     what.type = type;
     what.number = id.value;
     what.entries = content.entries;
     what.offset = flow.value;
+    what.leader = min_index;
     largest_request_ = std::max(largest_request_, content.bytes.size());
     peer_link* const to = link();
     return to != nullptr && send_request(*to, 2, what, content.bytes);
   }
-  void ask(forwarded_type type, ticket id, payload content, flow_id flow = {}) noexcept {
-    if (send(type, id, content, flow)) return;
+  void ask(forwarded_type type, ticket id, payload content, flow_id flow = {},
+           std::optional<node_id> min_index = {}) noexcept {
+    if (send(type, id, content, flow, min_index)) return;
     calls_.on_answer(id, refused(link() != nullptr ? refusal::overloaded : refusal::not_leader));
   }
   /// An older node disconnects a client that sends an entry about limits. As a malformed
@@ -156,8 +164,8 @@ class service_client final : public remote_client {
     if (what.type != forwarded_type::answer) return unexpected;
     if (what.number != health_check.value) {
       if (what.reason == refusal::overloaded) answered_at_ = host_.now();  // busy, not broken
-      calls_.on_answer({what.number},
-                       {what.outcome, what.offset, in->bytes, what.reason, what.leader});
+      calls_.on_answer({what.number}, {what.outcome, what.offset, in->bytes, what.reason,
+                                       what.leader, synod::detail::index_in(what)});
       on_activity_();
     } else if (what.outcome == outcome::response) {
       answered_at_ = host_.now();

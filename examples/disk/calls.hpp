@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: BSL-1.0
+// The calls of both example machines: a store of strings.
+#pragma once
+
+#include <string>
+
+namespace example {
+
+struct put {
+  std::string key;
+  std::string value;
+};
+/// Responds with the new length. Unlike `put`, it shows if it is executed twice.
+struct append {
+  std::string key;
+  std::string text;
+};
+struct erase {
+  std::string key;
+};
+struct get {
+  std::string key;
+};
+
+}  // namespace example

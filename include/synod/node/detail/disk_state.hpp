@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: BSL-1.0
+// What a node does differently for a state machine on disk. Only programs that have such a machine
+// compile the implementation, in disk_host.hpp.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/error.hpp"
+#include "synod/base/ids.hpp"
+#include "synod/base/result.hpp"
+#include "synod/base/time.hpp"
+#include "synod/consensus/log.hpp"
+#include "synod/machine/sessions.hpp"
+#include "synod/node/detail/snapshot_worker.hpp"
+#include "synod/service/any_typed_machine.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+class any_log;
+
+namespace detail {
+
+/// The log's snapshot of such a machine is usually a stub, which has the sessions and leaves the
+/// rest in the database. A full snapshot is taken only for a follower or a backup.
+class disk_state : public std::enable_shared_from_this<disk_state> {
+ public:
+  using sessions = machine::sessions<any_typed_machine>;
+  using worker = adapters::detail::snapshot_worker;
+  using target = adapters::detail::snapshot_target<sessions>;
+
+  virtual ~disk_state() = default;
+
+  /// At startup: replaces `state` by what the database has, and returns its index; 0 if it is new.
+  /// `max_log_bytes` may accumulate behind a snapshot that is being sent.
+  virtual result<log_index> resume(sessions& state, any_log& log, std::uint64_t max_log_bytes) = 0;
+  /// Wraps the driver's worker, which may be null.
+  virtual std::unique_ptr<worker> make_worker(
+      target& replica, std::function<std::unique_ptr<worker>(target&)> const& make_inner) = 0;
+
+  /// After each entry.
+  virtual void applied(log_index index, std::size_t bytes, sessions const& state) noexcept = 0;
+  /// Commits the database, so that a view shows `state`.
+  virtual void checkpoint(log_index index, sessions const& state) noexcept = 0;
+  /// At the end of each turn. After an error the node must stop.
+  virtual error settle(log_index applied, sessions const& state, instant now) noexcept = 0;
+  virtual std::optional<instant> next_deadline() const noexcept = 0;
+  virtual bool needs_worker() noexcept = 0;
+  /// Whether the leader should log any entry: a log takes only one snapshot for each index.
+  virtual bool take_need_for_entry() noexcept = 0;
+
+  /// Whether the log's snapshot is a full one. If not, one will be taken.
+  virtual bool request_full_snapshot() noexcept = 0;
+  /// Of the full snapshot, as it is sent.
+  virtual void on_chunk(snapshot_chunk const& chunk) noexcept = 0;
+  /// Whether commands have outrun a full snapshot that is being written or sent.
+  virtual bool holds_proposals() const noexcept = 0;
+  /// While set, no stub is taken.
+  virtual void pin_snapshot(bool is_pinned) noexcept = 0;
+
+  /// Makes scans in other threads end soon.
+  virtual void cancel_scans() noexcept = 0;
+  /// Destroys the user's machine. No worker or view is left.
+  virtual void close() noexcept = 0;
+};
+
+template <class Sessions>
+concept may_be_on_disk = requires(Sessions const& state) {
+  { state.inner().disk() } -> std::same_as<disk_state*>;
+};
+
+/// Null for a machine in memory.
+template <class Sessions>
+disk_state* disk_of([[maybe_unused]] Sessions const& state) noexcept {
+  if constexpr (may_be_on_disk<Sessions>) return state.inner().disk();
+  return nullptr;
+}
+
+}  // namespace detail
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

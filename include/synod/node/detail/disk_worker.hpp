@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: BSL-1.0
+// Takes the stubs and full snapshots of a machine on disk, and loads received ones, off the loop.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/error.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/base/result.hpp"
+#include "synod/consensus/log.hpp"
+#include "synod/node/detail/disk_host.hpp"
+#include "synod/node/detail/disk_loader.hpp"
+#include "synod/node/detail/snapshot_worker.hpp"
+#include "synod/replica/frozen_snapshot.hpp"
+#include "synod/replica/snapshots.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// Does one of these at a time. The driver's worker streams full snapshots, and sees this object as
+/// a replica that never asks for anything. Without such a worker, everything runs in place.
+class disk_host::disk_worker final : public worker, private target {
+ public:
+  disk_worker(disk_host& host, target& replica,
+              std::function<std::unique_ptr<worker>(target&)> const& make_inner)
+      : host_(host), replica_(replica), inner_(make_inner(*this)) {}
+
+  /// Begins a stub, for the compactor. The driver's worker calls it too, for a full snapshot.
+  bool begin_snapshot() override {
+    if (!is_starting_full_ && is_busy()) return false;
+    if (!replica_.begin_snapshot()) return false;
+    host_.checkpoint(host_.applied_, machine());
+    if (is_starting_full_) {
+      host_.writes_full_at_ = host_.applied_;
+      host_.database.scanned_bytes = 0;
+      return true;
+    }
+    stub_ = snapshot_of(machine());
+    run([this] {
+      if (SYNOD_MUTANT(stub_precedes_the_sync, false, true)) return;
+      host_.database.attempt("sync", [this] { host_.database.machine().sync(); });
+      if (host_.on_sync) host_.on_sync();
+    });
+    if (!inner_) add_stub();
+    return true;
+  }
+
+  void serve() override {
+    if (inner_ && inner_->is_busy()) inner_->serve();
+    if (inner_ && (inner_->is_busy() || inner_->has_job())) return;
+    host_.writes_full_at_.reset();
+    if (host_.database.failure().code != errc::ok) return;
+    if (!stub_.empty()) return add_stub();
+    if (loader_) return continue_load();
+    if (auto const whole = replica_.snapshot_to_restore()) return begin_load(*whole);
+    if (host_.has_full_snapshot()) host_.wants_full_ = false;
+    if (host_.wants_full_) return begin_full();
+    if (replica_.snapshot_due() || replica_.snapshot_needs_retry() || host_.is_full_unneeded())
+      begin_snapshot();
+  }
+
+  /// A backup's pin would otherwise make the compactor ask in every turn.
+  bool is_busy() override {
+    return !stub_.empty() || loader_ || host_.wants_full_ || host_.is_pinned_ ||
+           (inner_ && inner_->is_busy());
+  }
+
+ private:
+  void run(std::function<void()> const& job) { inner_ ? inner_->start_job(job) : job(); }
+
+  void add_stub() {
+    std::vector<std::byte> const bytes = std::exchange(stub_, {});
+    if (host_.database.failure().code == errc::ok) replica_.add_to_snapshot(bytes, bytes.size());
+  }
+
+  void begin_full() {
+    auto const held = host_.log_->wide().snapshot();
+    if (held && held->at.index == host_.applied_) {
+      host_.needs_entry_ = std::exchange(asked_at_, host_.applied_) != host_.applied_;
+      return;
+    }
+    is_starting_full_ = true;
+    if (inner_) {
+      inner_->begin_snapshot();
+    } else if (begin_snapshot()) {
+      host_.database.attempt("scan", [this] {
+        auto view = machine().freeze();
+        stream_snapshot(view, [this](auto bytes, std::uint64_t total) {
+          return replica_.add_to_snapshot(bytes, total);
+        });
+      });
+    }
+    is_starting_full_ = false;
+    if (!inner_ || !inner_->is_busy()) host_.writes_full_at_.reset();
+  }
+
+  void begin_load(wide_snapshot_info const& whole) {
+    // The snapshot must be durable before the records that it replaces are removed.
+    if (SYNOD_MUTANT(load_precedes_the_snapshot, host_.log_->sync().code != errc::ok, false))
+      return;
+    auto opened = disk_loader::open(*host_.log_, whole);
+    if (host_.log_->failure()) return;
+    loaded_ = opened ? machine().restored(opened->state()) : opened.error();
+    if (!*loaded_) return install(whole);
+    loader_ = std::move(opened).value();
+    host_.database.is_loading = true;
+    continue_load();
+  }
+
+  void continue_load() {
+    if (loader_->is_done()) {
+      wide_snapshot_info const whole = std::exchange(loader_, {})->snapshot();
+      host_.database.is_loading = false;
+      if (host_.reached(whole.at.index)) install(whole);
+    } else if (loader_->read(*host_.log_)) {
+      run([this] { loader_->write(host_.database); });
+    } else {
+      loader_.reset();  // a newer snapshot has arrived
+    }
+  }
+
+  void install(wide_snapshot_info const& whole) {
+    (void)replica_.install_machine(*std::exchange(loaded_, {}), whole);
+  }
+
+  // --- for the driver's worker ---
+
+  sessions const& machine() const override { return replica_.machine(); }
+  bool snapshot_due() const override { return false; }
+  bool snapshot_needs_retry() const override { return false; }
+  bool add_to_snapshot(std::span<std::byte const> bytes, std::uint64_t total) override {
+    return replica_.add_to_snapshot(bytes, total);
+  }
+  void give_up_snapshot() override { replica_.give_up_snapshot(); }
+  std::size_t unwritten_snapshot_parts() const override {
+    return replica_.unwritten_snapshot_parts();
+  }
+  std::optional<wide_snapshot_info> snapshot_to_restore() const override { return std::nullopt; }
+  std::optional<std::span<std::byte const>> read_snapshot(
+      snapshot_chunk const& part) const override {
+    return replica_.read_snapshot(part);
+  }
+  result<sessions> install_machine(result<sessions> saved,
+                                   wide_snapshot_info const& info) override {
+    return replica_.install_machine(std::move(saved), info);
+  }
+  void give_up_restore() override { replica_.give_up_restore(); }
+
+  disk_host& host_;
+  target& replica_;
+  std::vector<std::byte> stub_;  // waits for the sync
+  std::optional<disk_loader> loader_;
+  std::optional<result<sessions>> loaded_;
+  log_index asked_at_;
+  bool is_starting_full_ = false;
+  std::unique_ptr<worker> inner_;  // last, so that its jobs end first
+};
+
+inline auto disk_host::make_worker(
+    target& replica, std::function<std::unique_ptr<worker>(target&)> const& make_inner)
+    -> std::unique_ptr<worker> {
+  return std::make_unique<disk_worker>(*this, replica, make_inner);
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

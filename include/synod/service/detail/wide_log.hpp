@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: BSL-1.0
+// Lets the core of a service hold a group of any size, whatever the options of its user say.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <type_traits>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/ids.hpp"
+#include "synod/base/result.hpp"
+#include "synod/consensus/log.hpp"
+#include "synod/consensus/payload.hpp"
+#include "synod/quorum/majority.hpp"
+#include "synod/raft/core.hpp"
+#include "synod/raft/message.hpp"
+#include "synod/service/any_log.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// An `any_log` whose types have the largest capacity.
+class wide_log : public any_log {
+ public:
+  static constexpr std::size_t member_capacity = largest_group_size;
+
+  wide_log() = default;
+  explicit wide_log(any_log log) noexcept : any_log(std::move(log)) {}
+
+  result<log_position> bootstrap(wide_membership const& who) { return wide().bootstrap(who); }
+  result<basic_recovered_log<member_capacity>> recover() { return wide().recover(); }
+  void write(wide_log_batch const& batch, payload entries, write_id id) noexcept {
+    wide().write(batch, entries, id);
+  }
+  std::optional<wide_configuration> configuration_before(log_index i) const noexcept {
+    return wide().configuration_before(i);
+  }
+  void keep_snapshot(wide_snapshot_info const& info, std::span<std::byte const> bytes,
+                     std::uint64_t offset = 0) noexcept {
+    wide().keep_snapshot(info, bytes, offset);
+  }
+  std::optional<wide_snapshot_info> snapshot() const noexcept { return wide().snapshot(); }
+};
+
+template <class Config>
+struct wide_options : Config {
+  static constexpr std::size_t member_capacity = largest_group_size;
+  using storage = wide_log;
+  using messages = raft::basic_own_messages<member_capacity>;
+};
+
+/// A user's message or quorum policy may rely on the default capacity, so such a core keeps it.
+template <class Config>
+concept can_widen = std::same_as<typename Config::messages, raft::own_messages> &&
+                    std::same_as<typename Config::quorum, majority>;
+
+template <class Core>
+struct widened : std::type_identity<Core> {};
+template <can_widen Config>
+struct widened<raft::core<Config>> : std::type_identity<raft::core<wide_options<Config>>> {};
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: BSL-1.0
+// What `check_disk_machine` and `simulate` share for machines on disk.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <cstdlib>
+#include <filesystem>
+#include <functional>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/random.hpp"
+#include "synod/base/text_stream.hpp"
+#include "synod/machine/calls.hpp"
+#include "synod/machine/disk_machine.hpp"
+#include "synod/machine/typed_machine.hpp"
+#include "synod/service/detail/erased_machine.hpp"
+#include "synod/sim/typed_model.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+/// True if nothing was found.
+class [[nodiscard]] disk_report {
+ public:
+  disk_report(bool has_passed, std::string text)
+      : has_passed_(has_passed), text_(std::move(text)) {}
+
+  explicit operator bool() const noexcept { return has_passed_; }
+  /// What was exercised, or the first rule that was broken.
+  std::string const& text() const noexcept { return text_; }
+
+  template <text_stream Stream>
+  friend Stream& operator<<(Stream& out, disk_report const& one) {
+    return out << one.text_.c_str() << "\n", out;
+  }
+
+ private:
+  bool has_passed_;
+  std::string text_;
+};
+
+namespace detail {
+
+/// Below the system's directory for temporary files.
+class scratch_directory {
+ public:
+  scratch_directory() : path_((std::filesystem::temp_directory_path() / "synod-XXXXXX").string()) {
+    if (::mkdtemp(path_.data()) == nullptr) throw std::runtime_error("cannot create " + path_);
+  }
+  scratch_directory(scratch_directory const&) = delete;
+  scratch_directory& operator=(scratch_directory const&) = delete;
+  ~scratch_directory() {
+    std::error_code ignored;
+    std::filesystem::remove_all(path_, ignored);
+  }
+
+  /// Creates it if necessary.
+  std::string subdirectory(std::string const& name) const {
+    std::filesystem::create_directory(path_ + "/" + name);
+    return path_ + "/" + name;
+  }
+
+ private:
+  std::string path_;
+};
+
+using record_list = std::vector<std::pair<std::string, std::string>>;
+
+inline record_list records_of(disk_view& view) {
+  record_list all;
+  view.scan([&](std::string_view key, std::string_view value) {
+    all.emplace_back(key, value);
+    return true;
+  });
+  return all;
+}
+
+template <class Machine, class Call>
+sim_call encoded_call(Call const& call) {
+  static_assert(call_of<Call, Machine>,
+                "the generator must return a call of the machine, or a std::variant of them");
+  sim_call made{std::vector<std::byte>(typed_machine<Machine>::call_size(call)),
+                question_of<Call, Machine>};
+  typed_machine<Machine>::encode_call(call, made.bytes).value();
+  return made;
+}
+template <class Machine, class... Calls>
+sim_call encoded_call(std::variant<Calls...> const& one) {
+  return std::visit([](auto const& call) { return encoded_call<Machine>(call); }, one);
+}
+
+/// A machine under test, without its type.
+struct machine_subject {
+  using response = std::optional<std::vector<std::byte>>;  ///< empty: the query blocks
+
+  std::function<any_typed_machine(std::string const& directory)> open;
+  std::function<sim_call(splitmix64&)> draw;
+  std::function<std::string(sim_call const&, response const&)> text;
+
+  template <class Machine>
+  static machine_subject of(auto open_one, auto commands) {
+    return {
+        [open_one](std::string const& at) mutable { return erase_type<Machine>(open_one(at)); },
+        [commands](splitmix64& random) mutable { return encoded_call<Machine>(commands(random)); },
+        [](sim_call const& call, response const& said) {
+          return text_of_call<Machine>(call.bytes, said);
+        }};
+  }
+};
+
+}  // namespace detail
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"
