@@ -41,6 +41,8 @@ endif()
 if(TARGET synod::asio)
   add_executable(synod-bench-service service.cpp)
   target_link_libraries(synod-bench-service PRIVATE synod-library-node)
+  add_executable(synod-bench-reads EXCLUDE_FROM_ALL reads.cpp)
+  target_link_libraries(synod-bench-reads PRIVATE synod-library-node)
 endif()
 if(TARGET synod::asio) # slow to compile, so only ./dev bench coordination builds it
   add_executable(synod-bench-coordination EXCLUDE_FROM_ALL coordination/main.cpp)

@@ -15,7 +15,7 @@ cmd_bench() {
     bench_protocols
     return
   fi
-  if [[ ${names[0]} =~ ^(cluster|coordination|etcd|overload|sharding)$ ]]; then
+  if [[ ${names[0]} =~ ^(cluster|coordination|etcd|overload|reads|sharding)$ ]]; then
     "bench_${names[0]}" "$@"
     return
   fi
@@ -35,6 +35,17 @@ cmd_bench() {
       --benchmark_out="build/bench/$name.json" --benchmark_out_format=json "$@"
     echo "dev: wrote build/bench/$name.json"
   done
+}
+
+bench_reads() { # the figures of docs/reads.md
+  local link status=0
+  need python
+  build release synod-bench-reads
+  python3 -B benchmarks/overload/link.py 1e9 0.05 24411:24401 24412:24402 24413:24403 &
+  link=$!
+  build/release/benchmarks/synod-bench-reads || status=$?
+  kill "$link"
+  return $status
 }
 
 bench_protocols() { # the tables of docs/protocols-compared.md
