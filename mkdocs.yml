@@ -22,6 +22,8 @@ nav:
       - typed-machines.md
       - service.md
       - calls.md
+      - reads.md
+      - disk-machines.md
       - leases.md
       - recipes.md
       - simulation.md
@@ -59,6 +61,7 @@ nav:
       - tls.md
       - monitoring.md
       - limits.md
+      - group-size.md
       - load.md
       - data-safety.md
       - divergence.md
@@ -135,6 +138,7 @@ nav:
           - decisions/0031-one-node.md
           - decisions/0032-generations-in-the-log.md
           - decisions/0033-waits-are-bounded-in-time.md
+          - decisions/0034-the-database-is-the-snapshot.md
 
 theme:
   name: material
@@ -176,6 +180,7 @@ extra:
     service.md: [service, basic_service, service_options, service_tuning]
     calls.md: [replicated, reply, ordered, client, client_options]
     typed-machines.md: [calls, context, part, cow_map, local_cluster]
+    disk-machines.md: [disk_machine, disk_view, check_disk_machine, disk_report]
     leases.md: [lease, leased, lease_table, with_leases, fallible]
     coordination.md: [coordination::machine, coordination::machine_with, coordination::atomic, call_options, cancellation]
     locks.md: [coordination::mutex, coordination::shared_mutex, coordination::semaphore, coordination::lock_guard, coordination::fence, coordination::election, coordination::counter, coordination::registry]
