@@ -9,6 +9,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/consensus/log.hpp"
 #include "synod/node/detail/state_digest.hpp"
 #include "synod/quorum/membership.hpp"
 

@@ -21,6 +21,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/random.hpp"
 #include "synod/base/text_stream.hpp"
+#include "synod/disk_machine.hpp"
 #include "synod/machine/calls.hpp"
 #include "synod/machine/disk_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
