@@ -610,6 +610,7 @@ set(SYNOD_HEADERS
   synod/replica/detail/follower_round.hpp
   synod/replica/detail/keyed_queries.hpp
   synod/replica/detail/log_window.hpp
+  synod/replica/detail/logged_commands.hpp
   synod/replica/detail/proposal_pacer.hpp
   synod/replica/detail/proposal_queue.hpp
   synod/replica/detail/range_index.hpp

@@ -261,8 +261,7 @@ class sessions {
     auto const body = command.subspan(1);
     if (command.front() == detail::read_lease_verb)
       return answered(history_access::set_read_lease(*this, body));
-    auto const verb = static_cast<session_verb>(command.front());
-    switch (verb) {
+    switch (auto const verb = static_cast<session_verb>(command.front())) {
       case session_verb::open: return on<session_open>(index, body);
       case session_verb::request: return on<session_request>(index, body, out);
       case session_verb::keep_alive: return on<session_keep_alive>(index, body);

@@ -115,7 +115,7 @@ class cluster_member {
     }
     failed = group_.start_replica(protocol, chosen, std::move(initial), now());
     if (failed.code != errc::ok) return failed;
-    if (group_.disk) recover_member_table();
+    if (group_.disk) members_.resume_at(replica_->applied());
     if (!log_.note(protocol_note)) log_.put_note(protocol_note, name_of_protocol<Core>());
     group_.check.is_unchecked = true;
     group_host_.add(group_);
@@ -380,18 +380,6 @@ class cluster_member {
   std::optional<running>& replica_ = group_.slot();
 
  private:
-  /// A database resumes after entries whose table may not have reached its note.
-  void recover_member_table() {
-    for (log_index at = log_.base().index; at < replica_->applied();) {
-      entry_run const run = *log_.run_at(next(at));
-      entry_run const piece = one_piece(
-          log_, {{next(at), run.first.ballot}, std::min(run.last, replica_->applied()), run.kind});
-      at = piece.last;
-      if (piece.kind != entry_kind::payload) continue;
-      for (payload_reader each{*log_.read(piece)}; !each.done();) members_.applied(each.next());
-    }
-  }
-
   /// This node, and where it listens.
   peer_location const& own_location() const noexcept {
     return *find_node(options_.nodes, options_.self);

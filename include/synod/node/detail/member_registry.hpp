@@ -24,6 +24,7 @@
 #include "synod/node/detail/member_table.hpp"
 #include "synod/node/node_notes.hpp"
 #include "synod/raft/message.hpp"
+#include "synod/replica/detail/logged_commands.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -82,6 +83,11 @@ class member_registry {
   void applied(std::span<std::byte const> command) {
     if (!command.empty() && command.front() == member_table_verb)
       merge({reinterpret_cast<char const*>(command.data()) + 1, command.size() - 1});
+  }
+  /// A database resumes after entries whose table may not have reached the note.
+  void resume_at(log_index index) {
+    synod::detail::for_each_logged_command(log_, log_.base().index, index,
+                                           [this](auto command) { applied(command); });
   }
   /// `knows_table`: the peer's program does.
   void connected(peer_identity const& peer, bool knows_table) {

@@ -24,6 +24,7 @@
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
+#include "synod/replica/detail/logged_commands.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -41,19 +42,12 @@ inline std::array<std::byte, framed_bytes(lease_entry_bytes)> framed_lease(durat
 
 /// The duration in the last lease entry after `applied`, or else `in_state`.
 duration last_logged_lease(auto const& log, log_index applied, duration in_state) noexcept {
-  while (std::optional<entry_run> run = log.run_at(next(applied))) {
-    run->first.index = next(applied);
-    entry_run const piece = one_piece(log, *run);
-    applied = piece.last;
-    if (piece.kind != entry_kind::payload) continue;
-    for (payload_reader each{*log.read(piece)}; !each.done();) {
-      std::span<std::byte const> const entry = each.next();
-      if (entry.size() != lease_entry_bytes || entry[0] != lease_entry_verb) continue;
-      in_state = {};
-      for (std::size_t i = 0; i < 8; ++i)
-        in_state.ns |= std::to_integer<std::uint64_t>(entry[1 + i]) << 8 * i;
-    }
-  }
+  for_each_logged_command(log, applied, {max_index}, [&](std::span<std::byte const> entry) {
+    if (entry.size() != lease_entry_bytes || entry[0] != lease_entry_verb) return;
+    in_state = {};
+    for (std::size_t i = 0; i < 8; ++i)
+      in_state.ns |= std::to_integer<std::uint64_t>(entry[1 + i]) << 8 * i;
+  });
   return in_state;
 }
 

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: BSL-1.0
+// Reads the commands in a range of a log.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <optional>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/ids.hpp"
+#include "synod/consensus/log.hpp"
+#include "synod/consensus/log_protocol.hpp"
+#include "synod/consensus/payload.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// Calls `each(bytes)` for those after `after`, up to `last` or the end of the log.
+void for_each_logged_command(auto const& log, log_index after, log_index last, auto const& each) {
+  while (after < last) {
+    std::optional<entry_run> const run = log.run_at(next(after));
+    if (!run) return;
+    entry_run const piece =
+        one_piece(log, {{next(after), run->first.ballot}, std::min(run->last, last), run->kind});
+    after = piece.last;
+    if (piece.kind != entry_kind::payload) continue;
+    for (payload_reader entries{*log.read(piece)}; !entries.done();) each(entries.next());
+  }
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"
