@@ -180,7 +180,7 @@ extra:
     service.md: [service, basic_service, service_options, service_tuning]
     calls.md: [replicated, reply, ordered, client, client_options]
     typed-machines.md: [calls, context, part, cow_map, local_cluster]
-    disk-machines.md: [disk_machine, disk_view, check_disk_machine, disk_report]
+    disk-machines.md: [disk_machine, disk_view, check_disk_machine]
     leases.md: [lease, leased, lease_table, with_leases, fallible]
     coordination.md: [coordination::machine, coordination::machine_with, coordination::atomic, call_options, cancellation]
     locks.md: [coordination::mutex, coordination::shared_mutex, coordination::semaphore, coordination::lock_guard, coordination::fence, coordination::election, coordination::counter, coordination::registry]
