@@ -3,6 +3,8 @@
 // leadership to the node of the highest priority.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -392,3 +394,5 @@ class reconfiguration {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -44,7 +44,7 @@ inline constexpr std::size_t max_hello_bytes = 512;
 
 namespace detail {
 /// A cluster with more than 7 initial members, which all know protocol 9, sends longer ones.
-inline constexpr std::size_t max_received_hello_bytes = max_hello_bytes + 16 * 9;
+inline constexpr std::size_t max_received_hello_bytes = max_hello_bytes + std::size_t{16} * 9;
 }  // namespace detail
 
 enum class frame_kind : std::uint8_t {
