@@ -4,6 +4,7 @@
 # synod::synod
 set(SYNOD_HEADERS
   # the main header of each module
+  synod/admin.hpp
   synod/balance.hpp
   synod/caspaxos.hpp
   synod/disk_machine.hpp
@@ -381,6 +382,7 @@ set(SYNOD_HEADERS
   synod/node/checked_options.hpp
   synod/node/client_calls.hpp
   synod/node/detail/cluster_member.hpp
+  synod/node/detail/admin_calls.hpp
   synod/node/detail/admission.hpp
   synod/node/detail/cluster_node.hpp
   synod/node/detail/node_driver.hpp
@@ -459,6 +461,7 @@ set(SYNOD_HEADERS
   synod/node/detail/state_digest.hpp
   synod/node/detail/state_hasher.hpp
   synod/node/detail/state_tally.hpp
+  synod/node/detail/status_text.hpp
   synod/reflect/encoding_budget.hpp
   synod/replica/log_retention.hpp
   synod/service/detail/divergence_note.hpp
@@ -523,6 +526,7 @@ set(SYNOD_HEADERS
   synod/service/detail/local_nodes.ipp
   synod/service/detail/scheduler.hpp
   synod/service/detail/send_window.hpp
+  synod/service/detail/status_report.hpp
   synod/service/detail/virtual_client.hpp
   synod/service/detail/wide_log.hpp
   synod/service/lease.hpp
@@ -530,6 +534,7 @@ set(SYNOD_HEADERS
   synod/service/operation.hpp
   synod/coordination.hpp
   synod/coordination/atomic.hpp
+  synod/coordination/admin.hpp
   synod/coordination/counter.hpp
   synod/coordination/counter_machine.hpp
   synod/coordination/detail/backend_ref.hpp
@@ -547,12 +552,14 @@ set(SYNOD_HEADERS
   synod/coordination/detail/name_rule.hpp
   synod/coordination/detail/named_lock.hpp
   synod/coordination/detail/named_lock.ipp
+  synod/coordination/detail/queue_administration.ipp
   synod/coordination/detail/queue_client.hpp
   synod/coordination/detail/queue_client.ipp
   synod/coordination/detail/queue_group.hpp
   synod/coordination/detail/queue_group.ipp
   synod/coordination/detail/queue_producers.hpp
   synod/coordination/detail/queue_producers.ipp
+  synod/coordination/detail/queue_report.hpp
   synod/coordination/detail/queue_topic.hpp
   synod/coordination/detail/queue_topic.ipp
   synod/coordination/detail/queue_machine.ipp
@@ -714,6 +721,7 @@ set(SYNOD_HEADERS
   synod/shard/log/shared_storage.hpp
   synod/shard/metrics.hpp
   synod/shard/options.hpp
+  synod/shard/service_status.hpp
   synod/shard/shard_admin.hpp
   synod/shard/sharded.hpp
   synod/shard/store.hpp
@@ -732,6 +740,7 @@ set(SYNOD_HEADERS
   synod/coordination/detail/store_machine.ipp
   synod/coordination/detail/store.ipp
   synod/coordination/detail/election.ipp
+  synod/coordination/detail/fair_share.hpp
   synod/coordination/detail/machine.ipp
   synod/coordination/detail/transaction.ipp
   synod/coordination/detail/watcher.ipp
@@ -833,6 +842,7 @@ set(SYNOD_HEADERS
   synod/service/future.hpp
   synod/service/go_on_alone.hpp
   synod/service/local_cluster.hpp
+  synod/service/member_status.hpp
   synod/service/memory_disk.hpp
   synod/service/metrics.hpp
   synod/service/outstanding_call.hpp
@@ -944,13 +954,16 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/client_connections.hpp
   synod/adapters/asio/client_host.hpp
   synod/adapters/asio/detail/any_handler.hpp
+  synod/adapters/asio/detail/admin_backend.hpp
   synod/adapters/asio/detail/blocked_signals.hpp
   synod/adapters/asio/detail/name_lookup.hpp
   synod/adapters/asio/detail/peer_acceptor.hpp
   synod/adapters/asio/detail/peer_connection.hpp
   synod/adapters/asio/detail/peer_dialer.hpp
+  synod/adapters/asio/detail/plain_admin.hpp
   synod/adapters/asio/detail/running_call.hpp
   synod/adapters/asio/detail/running_host.ipp
+  synod/adapters/asio/detail/sharded_admin.hpp
   synod/adapters/asio/detail/sockets.hpp
   synod/adapters/asio/detail/status_http.hpp
   synod/adapters/asio/detail/tcp_connector.hpp
@@ -963,6 +976,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/loop_scheduler.hpp
   synod/adapters/asio/detail/loop_scheduler.ipp
   synod/adapters/asio/detail/background_worker.hpp
+  synod/adapters/asio/detail/backup_download.hpp
   synod/adapters/asio/detail/sharded_client_host.hpp
   synod/adapters/asio/detail/sharded_host.hpp
   synod/adapters/asio/detail/sharded_node_host.hpp
@@ -1004,6 +1018,7 @@ set(SYNOD_TLS_HEADERS
   synod/tls.hpp
   synod/adapters/openssl/certificates.hpp
   synod/adapters/openssl/detail/certificate_chain.hpp
+  synod/adapters/openssl/detail/certificate_names.hpp
   synod/adapters/openssl/detail/handles.hpp
   synod/adapters/openssl/detail/pem_blocks.hpp
   synod/adapters/openssl/detail/pem_file.hpp

@@ -87,6 +87,7 @@ synod_group(shards shard shard_tcp)
 
 # The parts of the compiled library that a module uses. The others are header-only.
 set(parts_of_backends node local_cluster coordination)
+set(parts_of_admin node sharded coordination)
 set(parts_of_coordination local_cluster coordination)
 set(parts_of_disk node)
 set(parts_of_service local_cluster coordination_handles)
@@ -196,7 +197,7 @@ foreach(module IN LISTS modules)
     message(STATUS "synod: no synod::asio, so no tests of services")
   elseif(module STREQUAL "service_tcp")
     synod_test(NAME service_tcp SOURCES ${sources} LIBS synod::asio)
-  elseif(module MATCHES "^shard")
+  elseif(module MATCHES "^(shard|admin$)")
     if(TARGET synod::asio AND TARGET synod::tls)
       synod_test(NAME ${module} SOURCES ${sources} LIBS synod::tls synod::asio)
     else()
@@ -337,6 +338,9 @@ if(SYNOD_TESTS_MUTANTS)
       commands_outrun_the_snapshot database_overtakes_the_log lease_ignores_drift load_precedes_the_snapshot
       stale_reads_ignore_the_index stub_precedes_the_sync successor_ignores_lease)
   endif()
+  if(TEST admin)
+    synod_mutants(NAME admin MUTANTS every_client_administers exit_keeps_leases quota_blocks_draining)
+  endif()
   if(TEST tls)
     synod_mutants(NAME tls MUTANTS tls_clients_are_nodes tls_reads_files_once)
   endif()
@@ -347,6 +351,9 @@ if(SYNOD_TESTS_MUTANTS)
   endif()
   synod_mutants(NAME coordination MUTANTS
     queue_reuses_offsets leases_outlive_their_era
+    forced_holder_keeps_its_lease greedy_client_blocks_others idle_handle_keeps_renewing outage_ends_the_wait
+    outage_unlists_instances queue_drops_in_flight queue_groups_are_free queue_ignores_delay
+    queue_retries_whole_batches
     anyone_may_unlock atomic_ignores_compares atomic_ignores_tokens counter_forgets_previous
     counter_ignores_version dead_waiter_gets_lock ended_lease_is_accepted failed_unlock_is_forgotten
     fence_admits_old_tokens guard_exits_before_release guard_ignores_loss instance_outlives_lease

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include "apps/daemon/log.hpp"
 #include "synod/machine/session_nodes.hpp"
+#include "synod/node/detail/admin_calls.hpp"
 
 namespace synod_daemon {
 
@@ -10,18 +11,11 @@ namespace {
 
 using synod::adapters::node_list;
 
-// The leader would not make such a change either, but only its log would tell. Newcomers count as
-// there: they do not vote before they are.
+// The leader would not make such a change either, but only its log would tell.
 std::string check_quorum(cluster_view const& now, node_list const& next) {
-  std::size_t voters = 0;
-  node_list away;
-  for (auto const& each : next) {
-    if (each.learner) continue;
-    ++voters;
-    auto const* const known = find_node(now.nodes, each.node);
-    if (known != nullptr && known->at == each.at && !now.reaches(each.node)) away.push_back(each);
-  }
-  if (2 * away.size() < voters) return {};
+  auto const voters = std::ranges::count(next, false, &synod::adapters::peer_location::learner);
+  node_list const away = synod::adapters::detail::missing_for_quorum(now.nodes, next, now.reaches);
+  if (voters != 0 && away.empty()) return {};
   return text_of("there would be no quorum: of the ", voters,
                  " remaining voters, this node cannot reach node ", list_of(away));
 }

@@ -3,6 +3,7 @@
 // service.hpp, client.hpp or local_cluster.hpp.
 #pragma once
 
+#include "synod/coordination/admin.hpp"
 #include "synod/coordination/counter.hpp"
 #include "synod/coordination/election.hpp"
 #include "synod/coordination/fence.hpp"

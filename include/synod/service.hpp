@@ -121,15 +121,13 @@ class service : public basic_service<detail::any_typed_machine>, public replicat
                                                   detail::erase_type<Machine>(std::move(initial)))),
         replicated<Machine>(host()) {}
 
-  /// A machine on disk can be tuned.
+  /// With advanced settings.
   service(service_options const& options, Machine initial, service_tuning const& tuning)
-    requires detail::is_disk_machine<Machine>
       : basic_service(starts<Machine, Core>(options, tuning,
                                             detail::erase_type<Machine>(std::move(initial)))),
         replicated<Machine>(host()) {}
   service(boost::asio::io_context& loop, service_options const& options, Machine initial,
           service_tuning const& tuning)
-    requires detail::is_disk_machine<Machine>
       : basic_service(loop, starts<Machine, Core>(options, tuning,
                                                   detail::erase_type<Machine>(std::move(initial)))),
         replicated<Machine>(host()) {}

@@ -67,8 +67,8 @@ TEST_CASE("mutex: loss is reported and final; only an automatic lease is replace
   automatic.lock({}, store_in(waiter));
   outage(cluster, 10s);
   CHECK(losses == "a");
-  CHECK(waiter.value().status() == call_status::lease_expired);
-  auto const next = automatic.lock().value();
+  cluster.pass(5s);
+  auto const& next = waiter.value().value();
   CHECK(next.token().value > lost.token().value);
   CHECK(!lost.is_held());
   CHECK(lost.unlock().status() == call_status::lease_expired);

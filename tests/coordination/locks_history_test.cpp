@@ -49,6 +49,7 @@ struct exercised {
   int gave_up = 0;
   int unknown_adds = 0;
   int vanished = 0;
+  int forced = 0;
 };
 
 class history {
@@ -63,6 +64,7 @@ class history {
       if (round % 40 == 0) break_nodes();
       for (worker& each : workers_) act(each);
       if (round % 3 == 0) count();
+      if (round % 50 == 25) force_release();
       cluster_.pass(100ms);
       note_queue();
       REQUIRE(std::count_if(workers_.begin(), workers_.end(), [](worker const& each) {
@@ -167,6 +169,14 @@ class history {
     self.guard.reset();
     self.has_read.reset();
   }
+  /// The holder may go on believing in its lock, so nobody else may get it meanwhile.
+  void force_release() {
+    for (worker const& each : workers_) {
+      if (!each.guard) continue;
+      cluster_.submit(lock_calls::force_release{each.guard->token()},
+                      [this](reply<synod::duration> const& wait) { seen_.forced += wait.done(); });
+    }
+  }
   void count() {
     addition& mine = additions_.emplace_back(addition{++events_});
     co::counter{cluster_, "c"}.add(1, {one_in(2) ? 50ms : 5s},
@@ -255,6 +265,7 @@ void check_histories(std::uint64_t seeds) {
   CHECK(seen.gave_up > 0);
   CHECK(seen.unknown_adds > 0);
   CHECK(seen.vanished > 0);
+  CHECK(seen.forced > 0);
 }
 
 TEST_CASE("locks: histories are exclusive, FIFO and linearizable",

@@ -76,12 +76,14 @@ struct random_call {
   }
   std::uint64_t administer() {
     using std::chrono::milliseconds;
-    switch (random.below(8)) {
+    switch (random.below(10)) {
       case 0: return run(calls::delete_topic{topic});
       case 1: return run(calls::delete_group{topic, group});
       case 2: return run(synod::revoke_lease{lease});
       case 3:
       case 4: return run(calls::open_producer{"p"});
+      case 5: return run(calls::purge{topic, coin ? group : ""});
+      case 6: return run(calls::measure_lag{topic});
       default:
         return run(calls::configure_topic{
             topic,
@@ -91,8 +93,8 @@ struct random_call {
   }
   std::uint64_t any() {
     run(synod::grant_lease{synod::seconds(1), lease});
-    switch (random.below(13)) {
-      case 0: return run(calls::settle{{}, messages()});
+    switch (random.below(14)) {
+      case 0: return run(calls::settle{{}, messages(), time});
       case 1: return run(calls::settle{receipts(), messages()});
       case 2:
         return run(calls::produce_in_sequence{"p", inner.machine->producers.last_epoch, request,
@@ -104,6 +106,7 @@ struct random_call {
       case 7: return run(calls::withdraw{lease, request});
       case 8: return resolve();
       case 9: return administer();
+      case 10: return run(calls::release{receipts(), time});
       default:
         return run(calls::receive{lease, request, topic, group, 1 + random.below(3), time, coin});
     }
@@ -115,12 +118,15 @@ std::uint64_t driver::apply(synod::context const& in, step const& next) {
 }
 
 std::string group_fault(synod::detail::queue_topic const& topic,
+                        synod::detail::queue_extras const& extras,
                         synod::detail::queue_group const& group) {
   std::map<std::string, int> active;
   for (auto const& [offset, record] : topic.records) {
     int const is_active = group.backlog.ready.contains(offset) + group.holds.contains(offset);
     int const is_pending = is_active + group.backlog.by_key.contains({record.key, offset});
-    if (is_pending + group.dead.contains(offset) + group.done.contains(offset) != 1)
+    if (is_pending + group.dead.contains(offset) + group.done.contains(offset) +
+            extras.due_at.contains(offset) !=
+        1)
       return "a message is not in exactly one state";
     if (is_pending != 0 && !record.key.empty()) active[record.key] += is_active;
   }
@@ -128,7 +134,8 @@ std::string group_fault(synod::detail::queue_topic const& topic,
     if (each.second != 1) return "a key does not have exactly one active message";
   }
   if (group.backlog.ready.size() + group.holds.size() + group.backlog.by_key.size() -
-          active.size() + group.dead.size() + group.acknowledged + group.dropped + group.missed !=
+          active.size() + group.dead.size() + extras.due_at.size() + group.acknowledged +
+          group.dropped + group.missed !=
       topic.produced)
     return "a message is unaccounted for";
   if (!group.waiters.empty() && !group.backlog.ready.empty()) return "a waiter was not served";
@@ -138,24 +145,42 @@ std::string group_fault(synod::detail::queue_topic const& topic,
   return "";
 }
 
-std::string retention_fault(synod::detail::queue_topic const& topic) {
+std::string retention_fault(synod::detail::queue_topic const& topic,
+                            synod::detail::queue_extras const& extras) {
   std::uint64_t bytes = 0;
+  std::uint64_t indexed = 0;
+  for (auto const& each : extras.returned) {
+    if (!topic.records.contains(each.first)) return "retention remembers a removed message";
+  }
+  for (auto const& each : extras.due_at) {
+    if (each.second.ns < topic.scheduled || !topic.records.contains(each.first))
+      return "a delay is not scheduled";
+  }
   for (auto const& [offset, record] : topic.records) {
     bytes += 80 + record.key.size();
+    indexed += record.key.empty() ? 32 : 96 + record.key.size();
+    bool is_watched = offset >= extras.drop_from || extras.returned.contains(offset);
+    for (auto const& each : topic.groups) is_watched |= each.second.is_in_flight(offset);
+    if (!is_watched) return "retention has lost sight of a message";
     bool is_needed = topic.groups.empty();
     for (auto const& each : topic.groups) is_needed |= !each.second.done.contains(offset);
     if (!is_needed && offset < topic.sweep_from) return "a message will never be removed";
   }
-  return bytes == topic.bytes && topic.records.size() <= 12 ? "" : "the topic's size is wrong";
+  return bytes == topic.bytes && indexed == extras.index_bytes && topic.records.size() <= 12
+             ? ""
+             : "the topic's size is wrong";
 }
 
 std::string fault(driver const& state) {
   queue_machine const& machine = state.inner.machine.state;
   std::map<synod::detail::receive_id, std::uint64_t> expected;
   for (auto const& [name, topic] : machine.topics) {
-    if (auto wrong = retention_fault(topic); !wrong.empty()) return wrong;
+    auto const* const more = machine.extras_of(name);
+    synod::detail::queue_extras const extras =
+        more != nullptr ? *more : synod::detail::queue_extras{};
+    if (auto wrong = retention_fault(topic, extras); !wrong.empty()) return wrong;
     for (auto const& [group_name, group] : topic.groups) {
-      if (auto wrong = group_fault(topic, group); !wrong.empty()) return wrong;
+      if (auto wrong = group_fault(topic, extras, group); !wrong.empty()) return wrong;
       for (auto const& each : group.waiters) expected[each.second] = 0;
       for (auto const& each : group.holds) {
         if (!each.second.is_delay()) ++expected[each.second.by];

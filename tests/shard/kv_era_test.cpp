@@ -213,7 +213,7 @@ TEST_CASE_METHOD(dispenser_rig,
   auto const rejection_of_old_peer = [&] {
     kill(1);
     sharding::node_identity identity{*hosts[1].disk, hosts[1].options};
-    REQUIRE(!identity.open({}, {1}, 1));
+    REQUIRE(!identity.open({}, sharding::machine_program{1}, 1));
     sharding::mesh_hello old = identity.hello({1});
     old.peer.from.node = {3};
     old.history.reset();

@@ -32,7 +32,7 @@ TEST_CASE("mesh: a node with other settings is rejected with the reason") {
   rejects("other limits", [](net_rig::host& h) { h.options.transactions.max_operations = 1; });
   rejects("another list of initial nodes",
           [](net_rig::host& h) { h.options.peers += "/weight=2"; });
-  rejects("another machine", [](net_rig::host& h) { h.machine = {2}; });
+  rejects("another machine", [](net_rig::host& h) { h.machine = machine_program{2}; });
 }
 
 TEST_CASE("mesh: nodes that were added without `joins` stop", "[stray_shards_keep_serving]") {

@@ -38,7 +38,7 @@ class net_rig {
 
   struct host {
     sharded_options options;
-    machine_program machine{1};
+    local_program machine{machine_program{1}};
     state_factory make_state = shard_factory<flag_board>();
     std::unique_ptr<memory_storage> disk;
     shard_process* process = nullptr;

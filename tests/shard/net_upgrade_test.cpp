@@ -208,7 +208,7 @@ TEST_CASE_METHOD(upgrade_rig, "machine upgrade: an incompatible program changes 
   old_client.call(ann, v1::deposit{ann, 10}).value();
   machine_program without_hooks = program_of<v2::bank>();
   without_hooks.transactional.clear();
-  for (machine_program const& wrong : {program_of<flag_board>(), without_hooks}) {
+  for (machine_program const& wrong : {machine_program{program_of<flag_board>()}, without_hooks}) {
     hosts[1].machine = wrong;
     start({1});
     CHECK(has_failed(1, "data: this program has another machine than the cluster"));
@@ -218,6 +218,24 @@ TEST_CASE_METHOD(upgrade_rig, "machine upgrade: an incompatible program changes 
   roll<v1::bank>({1});
   CHECK(balance(ann) == 10);
   check_replicas();
+}
+
+// As when one of synod's own state machines has grown since cf587d5, which stored only a signature.
+TEST_CASE_METHOD(upgrade_rig, "machine upgrade: from the released form of the same source") {
+  bootstrap<v1::bank>();
+  old_client.call(ann, v1::deposit{ann, 10}).value();
+  for (std::size_t const id : {1U, 2U, 3U}) {
+    check_new_calls(call_status::not_understood);
+    kill(id);
+    hosts[id].disk->put_record("machine", {});
+    REQUIRE(hosts[id].disk->sync().code == errc::ok);
+    install<v2::bank>(id);
+    hosts[id].machine.released = program_of<v1::bank>();
+    start({id});
+    check_replicas();
+  }
+  check_new_calls(call_status::done);
+  CHECK(balance(ann) == 10);
 }
 
 TEST_CASE_METHOD(upgrade_rig, "machine upgrade: a directory and a client of cf587d5") {

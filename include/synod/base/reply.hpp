@@ -75,7 +75,8 @@ constexpr char const* name_of(call_status status) noexcept {
   switch (status) {
     case call_status::done: return "done";
     case call_status::timed_out: return "not done: timed out";
-    case call_status::not_running: return "not done: this node or client has stopped";
+    case call_status::not_running:
+      return "not done: this node or client has stopped, or was inherited through fork";
     case call_status::too_large: return "not done: the command is too long";
     case call_status::overloaded: return "not done: too many calls are pending";
     case call_status::not_understood:
@@ -169,7 +170,7 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::not_supported:
       return "not done: this backend or state machine does not support the operation";
     case call_status::permission_denied:
-      return "not done: wrong user or password, or the user lacks a permission";
+      return "not done: wrong user or password, or the user or certificate lacks a permission";
     case call_status::unknown_limit: return "not done: no such limit; list_limits has the names";
     case call_status::limit_out_of_range:
       return "not done: the value is outside the limit's range; list_limits has the ranges";

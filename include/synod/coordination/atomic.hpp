@@ -4,7 +4,9 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <cstddef>
 #include <cstdint>
+#include <variant>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -14,17 +16,20 @@
 #include "synod/coordination/store_calls.hpp"
 #include "synod/machine/context.hpp"
 #include "synod/machine/fallible.hpp"
+#include "synod/reflect/encode.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
 /// Takes effect completely or not at all. Rejections: `stale_token`, `stale_receipt`, `conflict` if
 /// a compare fails, and those of the store and the queue.
 struct atomic {
+  static constexpr std::size_t synod_released_members = 5;
   std::vector<fencing_token> holding{};
   std::vector<store_calls::compare> compares{};
   std::vector<receipt> acknowledge{};
   std::vector<store_calls::operation> writes{};
   std::vector<outgoing> produce{};
+  duration delay{};  ///< before the new messages can be received
 };
 struct atomic_result {
   std::int64_t revision = 0;             ///< of the store afterwards
@@ -39,7 +44,7 @@ fallible<atomic_result> apply_atomic(Machine& parts, context const& in, atomic c
     if (SYNOD_MUTANT(atomic_ignores_tokens, !parts.locks->is_current(token), false))
       return call_status::stale_token;
   }
-  queue_calls::settle const messages{command.acknowledge, command.produce};
+  queue_calls::settle const messages{command.acknowledge, command.produce, command.delay};
   if (auto const valid = parts.queues->validate(in, messages); !valid) return valid.status();
   store_calls::txn const change{command.compares, command.writes};
   auto const holds = parts.store->validate(in, change);
@@ -47,6 +52,18 @@ fallible<atomic_result> apply_atomic(Machine& parts, context const& in, atomic c
   if (SYNOD_MUTANT(atomic_ignores_compares, !*holds, false)) return call_status::conflict;
   return atomic_result{parts.store.apply(in, change)->revision, *parts.queues.apply(in, messages)};
 }
+
+namespace detail {
+/// Whether the command adds no more than it acknowledges.
+bool frees_space(auto const& parts, atomic const& command) {
+  std::uint64_t added = 0;
+  for (store_calls::operation const& each : command.writes) {
+    if (!std::holds_alternative<store_calls::erase>(each)) added += synod::encoded_size(each);
+  }
+  return parts.queues->allowed_when_full(queue_calls::settle{command.acknowledge, command.produce},
+                                         added);
+}
+}  // namespace detail
 
 }  // namespace synod::inline SYNOD_ABI::coordination
 

@@ -2,6 +2,7 @@
 // The commands and queries of `lock_machine`.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -19,6 +20,30 @@ struct leader_info {
   std::string value;
 
   friend bool operator==(leader_info const&, leader_info const&) = default;
+};
+
+/// As the client reports it. Empty for one of a `local_cluster`, or of an older release.
+struct lock_owner {
+  std::string host{};
+  std::string process{};            ///< "name[pid]"
+  std::uint64_t since_unix_ms = 0;  ///< of the request or, once granted, of the grant
+};
+
+/// `delayed`: the holder has lost the lock, which is not available yet.
+enum class claim_state : std::uint8_t { waiting, holding, delayed };
+constexpr claim_state last_value(claim_state) { return claim_state::delayed; }
+constexpr char const* name_of(claim_state state) noexcept {
+  if (state == claim_state::waiting) return "waiting";
+  return state == claim_state::holding ? "holding" : "delayed";
+}
+
+/// A holder of a lock, or a waiter.
+struct claim_info {
+  fencing_token token{};
+  claim_state state = claim_state::waiting;
+  std::uint32_t permits = 0;  ///< `lock_calls::all_permits` for an exclusive claim
+  lock_owner owner{};
+  std::string value{};
 };
 
 namespace lock_calls {
@@ -42,6 +67,8 @@ struct withdraw {
 struct acquire {
   using wait_query = await_grant;
   using withdraw_command = withdraw;
+  static constexpr bool allowed_when_full = true;
+  static constexpr std::size_t synod_released_members = 8;
   lease_id lease{};
   std::uint64_t request = 0;
   std::string name{};
@@ -50,6 +77,7 @@ struct acquire {
   std::optional<duration> max_wait{};    ///< zero: `busy` instead of waiting
   duration lock_delay{};                 ///< see `lock_options`
   std::string value{};
+  lock_owner owner{};
 };
 /// `stale_token` unless this lease holds the lock with this token.
 struct release {
@@ -59,6 +87,7 @@ struct release {
 };
 /// Replaces a holder's value. Rejected like `release`.
 struct proclaim {
+  static constexpr bool allowed_when_full = true;
   lease_id lease{};
   fencing_token token{};
   std::string value{};
@@ -72,6 +101,19 @@ struct get_holder {
 /// `stale_token` unless the token belongs to a current holder.
 struct check_token {
   fencing_token token{};
+};
+/// Pages of claims, by name and then in the order of their queue.
+struct list_claims {
+  std::string prefix{};
+  std::optional<fencing_token> cursor{};
+};
+/// Makes a holder's token stale, and stops the renewals of its lease, so that it notices. The lock
+/// is `delayed` until that lease has ended. Returns for how long. Rejection: `stale_token`.
+struct force_release {
+  static constexpr bool is_administrative = true;
+  static constexpr bool allowed_when_full = true;
+  fencing_token token{};
+  bool hands_over_now = false;  ///< even if the holder still believes that it has the lock
 };
 
 }  // namespace lock_calls

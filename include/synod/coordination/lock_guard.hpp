@@ -48,6 +48,8 @@ class [[nodiscard]] lock_guard {
   bool is_held() const {
     return claim_ && SYNOD_MUTANT(guard_ignores_loss, claim_->is_held(), true);
   }
+  /// How long the lock lasts at least if no renewal succeeds; zero once `is_held` is false.
+  duration remaining() const { return is_held() ? claim_->owner.remaining() : duration{}; }
   /// `callback` runs once if the lock may be lost before `unlock`: usually in the client's thread,
   /// or immediately if it is lost already. It must not block.
   [[nodiscard]] subscription on_lost(std::function<void()> callback) const {

@@ -2,6 +2,7 @@
 // Named mutexes, shared mutexes and semaphores, as a state machine.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/coordination/detail/fair_share.hpp"
 #include "synod/coordination/detail/name_rule.hpp"
 #include "synod/coordination/lock_calls.hpp"
 #include "synod/machine/blocking.hpp"
@@ -17,14 +19,13 @@
 #include "synod/machine/era.hpp"
 #include "synod/machine/lease_table.hpp"
 #include "synod/machine/limit_visitor.hpp"
+#include "synod/machine/page.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
 namespace detail {
 
-/// `delayed`: the holder's lease has ended, but its permits stay taken for its `lock_delay`.
-enum class lock_phase : std::uint8_t { waiting, holding, delayed };
-constexpr lock_phase last_value(lock_phase) { return lock_phase::delayed; }
+using lock_phase = claim_state;
 
 struct lock_claim {
   lease_id lease{};
@@ -34,6 +35,11 @@ struct lock_claim {
   std::string value{};
   lock_phase phase = lock_phase::waiting;
   std::optional<instant> deadline{};  ///< of the wait or the delay
+};
+
+struct claim_note {
+  lock_owner owner{};
+  instant requested_at{};
 };
 
 struct lock_usage {
@@ -48,11 +54,15 @@ struct lock_usage {
 /// joins the queue, so tokens are granted in ascending order. A command does a fixed number of map
 /// operations for each claim that it adds, grants or removes. Needs a `lease_table`.
 struct lock_machine {
-  using calls = synod::calls<lock_calls::acquire, lock_calls::await_grant, lock_calls::withdraw,
-                             lock_calls::release, lock_calls::proclaim, lock_calls::get_holder,
-                             lock_calls::check_token>;
+  using calls =
+      synod::calls<lock_calls::acquire, lock_calls::await_grant, lock_calls::withdraw,
+                   lock_calls::release, lock_calls::proclaim, lock_calls::get_holder,
+                   lock_calls::check_token, lock_calls::list_claims, lock_calls::force_release>;
   using claim_key = std::pair<std::string, std::uint64_t>;  ///< name and token
   static constexpr bool snapshot_by_copy = true;
+  static constexpr std::uint32_t version = 1;
+  static constexpr std::size_t synod_released_members = 9;
+  static constexpr std::size_t synod_released_calls = 7;
 
   std::uint64_t max_waiters = 100'000;  ///< holders and waiters of all locks
   std::uint64_t max_name_bytes = 1024;
@@ -64,6 +74,7 @@ struct lock_machine {
   cow_map<claim_key, detail::lock_claim> claims{};
   cow_map<std::pair<std::uint64_t, std::uint64_t>, claim_key> by_request{};   ///< lease, request
   cow_map<std::pair<std::uint64_t, std::uint64_t>, claim_key> by_deadline{};  ///< time, token
+  cow_map<std::uint64_t, detail::claim_note> notes{};                         ///< by token
 
   /// Whether the token belongs to a current holder, exclusive or shared.
   SYNOD_LAZY bool is_current(fencing_token const& token) const;
@@ -73,11 +84,30 @@ struct lock_machine {
   SYNOD_LAZY void apply(context const& in, lock_calls::withdraw const& call);
   SYNOD_LAZY fallible<> apply(context const& in, lock_calls::release const& call);
   SYNOD_LAZY fallible<> apply(context const& in, lock_calls::proclaim const& call);
+  SYNOD_LAZY fallible<duration> apply(context const& in, lock_calls::force_release const& call);
 
   SYNOD_LAZY blocking<fallible<std::uint64_t>> query(lock_calls::await_grant const& call) const;
   SYNOD_LAZY blocking<fallible<std::optional<leader_info>>> query(
       lock_calls::get_holder const& call) const;
   SYNOD_LAZY fallible<> query(lock_calls::check_token const& call) const;
+  SYNOD_LAZY page<claim_info, fencing_token> query(lock_calls::list_claims const& call) const;
+
+  void synod_report(auto& to) const {
+    auto& table =
+        to.table("Locks", {"name", "state", "token", "host", "process", "since"}, claims.size());
+    std::uint64_t waiting = 0, holding = 0;
+    for (auto const& [key, claim] : claims) {
+      waiting += claim.phase == phase::waiting ? 1U : 0U;
+      holding += claim.phase == phase::holding ? 1U : 0U;
+      if (table.is_full()) continue;
+      lock_owner const owner = owner_of(key.second);
+      table.add(key.first, name_of(claim.phase), key.second, owner.host, owner.process,
+                to.time_text(owner.since_unix_ms));
+    }
+    to.add("locks", "Locks and elections that are in use.", locks.size());
+    to.add("lock_holders", "Holders of locks.", holding);
+    to.add("lock_waiters", "Requests that wait for a lock.", waiting);
+  }
 
   SYNOD_LAZY void lease_ended(context const& in, lease_id ended);
   SYNOD_LAZY std::optional<instant> next_deadline() const;
@@ -88,6 +118,7 @@ struct lock_machine {
 
  private:
   using phase = detail::lock_phase;
+  static constexpr std::size_t max_owner_bytes = 256;  // of each text
   static constexpr wake_key waiters{"synod.lock.waiters"};
   static constexpr wake_key observers{"synod.lock.observers"};
 
@@ -100,12 +131,14 @@ struct lock_machine {
   SYNOD_LAZY bool must_wait(lock_calls::acquire const& call) const;
   SYNOD_LAZY std::optional<leader_info> oldest_holder(std::string const& name) const;
 
-  SYNOD_LAZY claim_key enqueue(lock_calls::acquire const& call);
+  SYNOD_LAZY lock_owner owner_of(std::uint64_t token) const;
+
+  SYNOD_LAZY claim_key enqueue(context const& in, lock_calls::acquire const& call);
   SYNOD_LAZY void set_deadline(claim_key const& key, std::optional<instant> due);
   SYNOD_LAZY void grant(context const& in, claim_key const& key);
   /// Stops at a waiter whose lease or wait has ended: this entry removes it, and then continues.
   SYNOD_LAZY void grant_waiters(context const& in, std::string const& name);
-  SYNOD_LAZY void delay(context const& in, claim_key const& key);
+  SYNOD_LAZY void delay(context const& in, claim_key const& key, instant from);
   /// `key` must not refer into the maps.
   SYNOD_LAZY void remove(context const& in, claim_key const& key);
 };

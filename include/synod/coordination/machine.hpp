@@ -30,6 +30,7 @@ struct machine {
   part<registry_machine> services{};
 
   SYNOD_LAZY fallible<atomic_result> apply(context const& in, atomic const& command);
+  SYNOD_LAZY bool allowed_when_full(atomic const& command) const;
 };
 
 /// The same with a machine of your own, which may use the leases. A cluster that runs `machine` can
@@ -49,6 +50,9 @@ struct machine_with {
 
   fallible<atomic_result> apply(context const& in, atomic const& command) {
     return coordination::apply_atomic(*this, in, command);
+  }
+  bool allowed_when_full(atomic const& command) const {
+    return detail::frees_space(*this, command);
   }
 };
 

@@ -23,7 +23,7 @@ class mutex {
   mutex(detail::lock_connection const& cluster, std::string name, lock_options const& options = {})
       : lock_(cluster.backend, std::move(name), options) {}
 
-  /// Waits its turn. Ends as `lease_expired` if the lease is lost meanwhile.
+  /// Waits its turn. Ends as `lease_expired` if a lease that you supplied is lost meanwhile.
   template <class Token = use_blocking>
   auto lock(call_options const& options = {}, Token&& token = {}) const {
     return lock_.run({}, options, std::forward<Token>(token));

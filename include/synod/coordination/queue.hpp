@@ -3,10 +3,12 @@
 #pragma once
 
 #include <atomic>
+#include <concepts>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -20,7 +22,7 @@ class queue;
 
 struct queue_options {
   /// Of the lease that all consumers of this handle share. It is obtained by the first receive,
-  /// replaced if it is lost, and revoked with the last handle.
+  /// replaced if it is lost, and revoked when it is idle or the last handle is destroyed.
   clamped_duration ttl = seconds(10);
   /// Use this lease instead. Once it is lost, receives end as `lease_expired`.
   std::optional<synod::lease> lease{};
@@ -28,6 +30,8 @@ struct queue_options {
 
 struct consumer_options {
   clamped_duration visibility_timeout{};  ///< 0: the topic's
+  /// How long `process` keeps a message for a handler that has not returned.
+  clamped_duration max_processing_time = hours(1);
 };
 
 /// An argument that accepts a message, a receipt, or a vector of either.
@@ -78,6 +82,13 @@ class consumer {
     return client_->run<void>(queue_calls::nack{std::move(failed.all), delay}, options,
                               std::forward<Token>(token));
   }
+  /// Returns the messages like `nack`, but this delivery does not count.
+  template <class Token = use_blocking>
+  auto release(receipt_list unused, clamped_duration delay = {}, call_options const& options = {},
+               Token&& token = {}) const {
+    return client_->run<void>(queue_calls::release{std::move(unused.all), delay}, options,
+                              std::forward<Token>(token));
+  }
   /// Gives up on the messages without further deliveries.
   template <class Token = use_blocking>
   auto dead_letter(receipt_list failed, call_options const& options = {},
@@ -101,11 +112,59 @@ class consumer {
         std::forward<Token>(token));
   }
 
+  /// Waits for a message, calls `handler(message)` in this thread, and acknowledges it. The message
+  /// is kept while the handler runs and the lease lasts, whatever the visibility timeout is. The
+  /// handler may return false, or throw, to nack it, or return a `std::vector<outgoing>` to settle
+  /// it. `options` apply to the wait.
+  template <class Handler>
+  reply<void> process(Handler&& handler, call_options const& options = {},
+                      use_blocking const& token = {}) const {
+    return process_batch(
+        1, [&](std::vector<message> const& one) { return handler(one.front()); }, options, token);
+  }
+  /// Likewise for up to `limit` messages: `handler(std::vector<message>)`.
+  template <class Handler>
+  reply<void> process_batch(std::uint64_t limit, Handler&& handler,
+                            call_options const& options = {},
+                            use_blocking const& token = {}) const {
+    queue_calls::receive call = request(limit, true);
+    call.visibility_timeout = max_processing_time_;
+    auto const batch = client_->run<std::vector<message>>(call, options, use_blocking{token});
+    if (!batch) return batch.status();
+    open_delivery delivery{*client_, receipt_list{*batch}.all};
+    using outcome = decltype(handler(*batch));
+    if constexpr (std::is_void_v<outcome>) {
+      handler(*batch);
+    } else if constexpr (std::same_as<outcome, bool>) {
+      if (!handler(*batch)) return client_->finish(queue_calls::nack{delivery.take()}, token);
+    } else {
+      call_status const status =
+          client_->finish(queue_calls::settle{delivery.receipts, handler(*batch)}, token);
+      if (status == call_status::done) delivery.take();
+      return status;
+    }
+    return client_->finish(queue_calls::acknowledge{delivery.take()}, token);
+  }
+
  private:
   friend queue;
 
-  consumer(std::shared_ptr<synod::detail::queue_client> shared, queue_calls::receive from)
-      : client_(std::move(shared)), from_(std::move(from)) {}
+  /// Nacks what is left when it is destroyed.
+  struct open_delivery {
+    synod::detail::queue_client& client;
+    std::vector<receipt> receipts;
+
+    std::vector<receipt> take() { return std::exchange(receipts, {}); }
+    ~open_delivery() {
+      if (!receipts.empty()) client.persist(queue_calls::nack{take()}, [](reply<void>) {});
+    }
+  };
+
+  consumer(std::shared_ptr<synod::detail::queue_client> shared, queue_calls::receive from,
+           duration max_processing_time)
+      : client_(std::move(shared)),
+        from_(std::move(from)),
+        max_processing_time_(max_processing_time) {}
 
   queue_calls::receive request(std::uint64_t limit, bool wait) const {
     return {{}, 0, from_.topic, from_.group, limit, from_.visibility_timeout, wait};
@@ -113,6 +172,7 @@ class consumer {
 
   std::shared_ptr<synod::detail::queue_client> client_;
   queue_calls::receive from_;
+  duration max_processing_time_;
 };
 
 /// Numbers messages from 0, so that repeating one is harmless: after an `unknown` outcome, or in
@@ -183,6 +243,14 @@ class queue {
         queue_calls::settle{{}, {std::move(one)}}, options, std::forward<Token>(token),
         [](std::vector<std::uint64_t> const& offsets) { return offsets.front(); });
   }
+  /// The message can be received once `delay` has passed, and holds up no other until then.
+  template <class Token = use_blocking>
+  auto produce_after(clamped_duration delay, outgoing one, call_options const& options = {},
+                     Token&& token = {}) const {
+    return client_->run<std::uint64_t>(
+        queue_calls::settle{{}, {std::move(one)}, delay}, options, std::forward<Token>(token),
+        [](std::vector<std::uint64_t> const& offsets) { return offsets.front(); });
+  }
   /// All or nothing, in order, to any topics. Yields the offsets.
   template <class Token = use_blocking>
   auto produce_batch(std::vector<outgoing> batch, call_options const& options = {},
@@ -203,7 +271,9 @@ class queue {
   /// Sends nothing: the first receive creates the topic and the group if they are missing.
   coordination::consumer consumer(std::string topic, std::string group,
                                   consumer_options const& options = {}) const {
-    return {client_, {{}, 0, std::move(topic), std::move(group), 1, options.visibility_timeout}};
+    return {client_,
+            {{}, 0, std::move(topic), std::move(group), 1, options.visibility_timeout},
+            options.max_processing_time};
   }
 
   /// One page, of offsets above `after`. An empty page is the end.

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -43,16 +45,17 @@ struct message {
 struct topic_settings {
   /// Limits on the stored messages, including dead letters.
   std::uint64_t max_messages = 1'000'000;
-  std::uint64_t max_bytes = std::uint64_t{256} << 20;  ///< keys, bodies and 80 bytes per message
+  /// Keys, bodies and 80 bytes per message, and the index of each group after the first.
+  std::uint64_t max_bytes = std::uint64_t{256} << 20;
   /// An unacknowledged message is delivered again after this time.
   std::chrono::milliseconds visibility_timeout{30'000};
   /// A message becomes a dead letter after this many failed deliveries. 0: never.
   std::uint64_t max_deliveries = 10;
-  /// A full topic drops its oldest messages instead of rejecting new ones.
+  /// A full topic drops its oldest messages that are not in flight, instead of rejecting new ones.
   bool drop_oldest = false;
   /// Acknowledged messages are kept until they are this old, for groups that are created later.
   std::chrono::milliseconds min_age{0};
-  /// Messages are dropped at this age even if unacknowledged. 0: never.
+  /// Messages are dropped at this age, or when their delivery then fails. 0: never.
   std::chrono::milliseconds max_age{0};
 };
 
@@ -64,9 +67,12 @@ struct group_statistics {
   std::uint64_t delayed = 0;
   std::uint64_t dead_letters = 0;
   std::uint64_t acknowledged = 0;  ///< including discarded dead letters
-  std::uint64_t dropped = 0;       ///< by `drop_oldest` or `max_age`
+  std::uint64_t dropped = 0;       ///< by `drop_oldest`, `max_age` or a purge
   std::uint64_t missed = 0;        ///< consumed and removed before this group was created
   std::uint64_t waiters = 0;       ///< blocked receives
+
+  /// The messages that the group has yet to finish, without its dead letters.
+  std::uint64_t backlog() const noexcept { return ready + blocked + in_flight + delayed; }
 };
 
 struct topic_statistics {
@@ -85,8 +91,10 @@ using coordination::receipt;
 
 /// Acknowledges and then produces, all or nothing. Creates missing topics. Returns the new offsets.
 struct settle {
+  static constexpr std::size_t synod_released_members = 2;
   std::vector<receipt> acknowledge{};
   std::vector<outgoing> produce{};
+  duration delay{};  ///< before the new messages can be received
 };
 /// All or nothing, like the next two.
 struct acknowledge {
@@ -107,6 +115,17 @@ struct extend {
   duration timeout{};
 };
 
+/// Ends deliveries as if they had not happened. Their keys stay blocked during the delay.
+struct release {
+  static constexpr bool allowed_when_full = true;
+  std::vector<receipt> receipts{};
+  duration delay{};
+};
+
+/// Whether the lease waits for a message or holds one.
+struct is_receiving {
+  lease_id holder{};
+};
 /// The messages that a `receive` holds. Empty if it neither waits nor holds any.
 struct assigned {
   lease_id lease{};
@@ -159,6 +178,7 @@ struct list_dead_letters {
 };
 /// Returns dead letters to their group with a delivery count of 0, or discards them.
 struct resolve_dead_letters {
+  static constexpr bool is_administrative = true;
   static constexpr bool allowed_when_full = true;
   std::string topic{};
   std::string group{};
@@ -177,11 +197,13 @@ struct create_group {
   std::string group{};
 };
 struct delete_group {
+  static constexpr bool is_administrative = true;
   static constexpr bool allowed_when_full = true;
   std::string topic{};
   std::string group{};
 };
 struct delete_topic {
+  static constexpr bool is_administrative = true;
   static constexpr bool allowed_when_full = true;
   std::string topic{};
 };
@@ -190,6 +212,33 @@ struct describe_topic {
 };
 struct list_topics {
   std::string after{};  ///< the last name of the previous page
+};
+
+/// Pages of stored messages, without receipts. With a group, only those that it has not finished.
+struct peek {
+  std::string topic{};
+  std::string group{};
+  std::optional<std::uint64_t> cursor{};  ///< the first offset
+};
+/// Returns, by group, the age of its oldest message that is ready, in flight or waiting for a
+/// retry. A command, because queries do not know the time.
+struct measure_lag {
+  static constexpr bool allowed_when_full = true;
+  std::string topic{};
+};
+/// Drops messages that are not in flight, for one group or for all. A large topic takes several
+/// commands, and those leave later messages alone.
+struct purge {
+  static constexpr bool is_administrative = true;
+  static constexpr bool allowed_when_full = true;
+  std::string topic{};
+  std::string group{};
+  std::uint64_t first = 0;
+  std::uint64_t last = UINT64_MAX;
+};
+struct purge_result {
+  std::uint64_t dropped = 0;
+  std::optional<purge> rest{};
 };
 
 }  // namespace queue_calls

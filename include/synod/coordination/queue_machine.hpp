@@ -18,14 +18,17 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/coordination/detail/fair_share.hpp"
 #include "synod/coordination/detail/queue_offsets.hpp"
 #include "synod/coordination/detail/queue_producers.hpp"
+#include "synod/coordination/detail/queue_report.hpp"
 #include "synod/coordination/detail/queue_topic.hpp"
 #include "synod/coordination/queue_calls.hpp"
 #include "synod/machine/blocking.hpp"
 #include "synod/machine/era.hpp"
 #include "synod/machine/lease_table.hpp"
 #include "synod/machine/limit_visitor.hpp"
+#include "synod/machine/page.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -37,8 +40,13 @@ struct queue_machine {
       queue_calls::open_producer, queue_calls::produce_in_sequence, queue_calls::delete_producer,
       queue_calls::list_dead_letters, queue_calls::resolve_dead_letters,
       queue_calls::configure_topic, queue_calls::create_group, queue_calls::delete_group,
-      queue_calls::delete_topic, queue_calls::describe_topic, queue_calls::list_topics>;
+      queue_calls::delete_topic, queue_calls::describe_topic, queue_calls::list_topics,
+      queue_calls::release, queue_calls::is_receiving, queue_calls::peek, queue_calls::measure_lag,
+      queue_calls::purge>;
   static constexpr bool snapshot_by_copy = true;
+  static constexpr std::uint32_t version = 1;
+  static constexpr std::size_t synod_released_members = 14;
+  static constexpr std::size_t synod_released_calls = 18;
 
   std::uint64_t max_names = 10'000;  ///< topics
   std::uint64_t max_groups = 64;     ///< per topic
@@ -56,8 +64,8 @@ struct queue_machine {
   cow_map<std::pair<std::uint64_t, std::string>, bool> deadlines{};  ///< nanoseconds, then topic
   synod::detail::queue_receives receives{};
   synod::detail::queue_producers producers{};
-  static constexpr std::size_t synod_negotiated_members = 14;  ///< the rest waits for protocol 9
   synod::detail::queue_offset_gaps<> offset_gaps{};
+  cow_map<std::string, synod::detail::queue_extras> extras{};  ///< by topic
 
   // --- producing ---
 
@@ -70,6 +78,9 @@ struct queue_machine {
   SYNOD_LAZY fallible<std::vector<std::uint64_t>> apply(
       context const& in, queue_calls::produce_in_sequence const& call);
   SYNOD_LAZY fallible<> apply(queue_calls::delete_producer const& call);
+  /// Whether the command, with `more_bytes` for other parts, adds no more than it acknowledges.
+  SYNOD_LAZY bool allowed_when_full(queue_calls::settle const& call,
+                                    std::uint64_t more_bytes = 0) const;
 
   // --- consuming ---
 
@@ -80,6 +91,8 @@ struct queue_machine {
   SYNOD_LAZY fallible<> apply(context const& in, queue_calls::acknowledge const& call);
   SYNOD_LAZY fallible<> apply(context const& in, queue_calls::nack const& call);
   SYNOD_LAZY fallible<> apply(context const& in, queue_calls::extend const& call);
+  SYNOD_LAZY fallible<> apply(context const& in, queue_calls::release const& call);
+  SYNOD_LAZY bool query(queue_calls::is_receiving const& call) const;
 
   // --- dead letters ---
 
@@ -94,6 +107,20 @@ struct queue_machine {
   SYNOD_LAZY fallible<> apply(context const& in, queue_calls::delete_topic const& call);
   SYNOD_LAZY fallible<topic_statistics> query(queue_calls::describe_topic const& call) const;
   SYNOD_LAZY std::vector<std::string> query(queue_calls::list_topics const& call) const;
+  bool allowed_when_full(queue_calls::configure_topic const& call) const {
+    return topics.contains(call.topic);
+  }
+
+  // --- administration ---
+
+  SYNOD_LAZY fallible<page<message, std::uint64_t>> query(queue_calls::peek const& call) const;
+  SYNOD_LAZY fallible<std::map<std::string, duration>> apply(context const& in,
+                                                             queue_calls::measure_lag const& call);
+  SYNOD_LAZY fallible<queue_calls::purge_result> apply(context const& in,
+                                                       queue_calls::purge const& call);
+  void synod_report(auto& to) const { synod::detail::report_queues(*this, to); }
+  /// Null until a command has changed the topic under version 1.
+  SYNOD_LAZY synod::detail::queue_extras const* extras_of(std::string const& topic) const;
 
   // --- time ---
 
@@ -111,10 +138,14 @@ struct queue_machine {
   struct usage {
     std::uint64_t messages = 0;
     std::uint64_t bytes = 0;
+    std::uint64_t index_bytes = 0;
   };
 
   static constexpr std::uint64_t expiry_budget = 4096;          // messages per entry
   static constexpr std::uint64_t largest_response = 1'000'000;  // a service sends up to 1 MiB
+
+  /// How far the indexes of new groups may take a topic, as a multiple of its `max_bytes`.
+  static constexpr std::uint64_t max_overshoot = 4;
 
   SYNOD_LAZY static std::uint64_t first_of(
       cow_map<std::pair<std::uint64_t, std::string>, bool> const& all);
@@ -137,10 +168,15 @@ struct queue_machine {
   static void count(usage& sum, auto const& one) {
     ++sum.messages;
     sum.bytes += synod::detail::queued_bytes(one);
+    sum.index_bytes += synod::detail::index_bytes(one);
   }
 
   SYNOD_LAZY topic_state& open_topic(std::string const& name);
-  SYNOD_LAZY std::vector<std::uint64_t> append(context const& in, std::span<outgoing const> all);
+  /// Of an existing topic. Valid until the next call for another topic.
+  SYNOD_LAZY synod::detail::queue_scope scope_of(context const& in, std::string const& topic,
+                                                 bool needs_extras = false);
+  SYNOD_LAZY std::vector<std::uint64_t> append(context const& in, std::span<outgoing const> all,
+                                               duration delay = {});
   template <class Action>
   fallible<> for_each_receipt(context const& in, std::vector<receipt> const& all, Action action) {
     if (auto const valid = check_receipts(all); !valid) return valid;
@@ -148,8 +184,9 @@ struct queue_machine {
     for (receipt const& one : all) {
       auto const& from = *receive_of(one);
       changed.insert(from.topic);
+      auto const with = scope_of(in, from.topic);
       topic_state& topic = topics[from.topic];
-      action(topic, topic.groups[from.group], one.offset);
+      action(with, topic, topic.groups[from.group], one.offset);
     }
     for (std::string const& name : changed) dispatch(in, name);
     return {};
@@ -165,6 +202,7 @@ struct queue_machine {
 }  // namespace synod::inline SYNOD_ABI::coordination
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/queue_administration.ipp"
 #include "synod/coordination/detail/queue_machine.ipp"
 #endif
 

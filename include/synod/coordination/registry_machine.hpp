@@ -2,6 +2,8 @@
 // The live instances of named services, as a state machine.
 #pragma once
 
+#include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -13,12 +15,14 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/coordination/detail/fair_share.hpp"
 #include "synod/coordination/detail/name_rule.hpp"
 #include "synod/machine/blocking.hpp"
 #include "synod/machine/cow_map.hpp"
 #include "synod/machine/era.hpp"
 #include "synod/machine/lease_table.hpp"
 #include "synod/machine/limit_visitor.hpp"
+#include "synod/machine/page.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -40,6 +44,7 @@ namespace registry_calls {
 /// Of several registrations of one address the newest is listed, so a restarted process need not
 /// wait for its old lease. `already_exists` if the lease has a registration with this `request`.
 struct add {
+  static constexpr bool allowed_when_full = true;
   lease_id lease{};
   std::uint64_t request = 0;
   std::string service{};
@@ -56,6 +61,10 @@ struct list {
   std::string service{};
   std::optional<std::uint64_t> known_version{};
 };
+/// Pages of the names that have instances.
+struct list_services {
+  std::optional<std::string> cursor{};
+};
 
 }  // namespace registry_calls
 
@@ -68,9 +77,12 @@ struct service_summary {
 
 /// Needs a `lease_table`.
 struct registry_machine {
-  using calls = synod::calls<registry_calls::add, registry_calls::remove, registry_calls::list>;
+  using calls = synod::calls<registry_calls::add, registry_calls::remove, registry_calls::list,
+                             registry_calls::list_services>;
   using entry_key = std::pair<std::string, std::uint64_t>;  ///< service, and version when added
   static constexpr bool snapshot_by_copy = true;
+  static constexpr std::uint32_t version = 1;
+  static constexpr std::size_t synod_released_calls = 3;
 
   std::uint64_t max_names = 100'000;    ///< registrations of all services
   std::uint64_t max_name_bytes = 1024;  ///< of a service, address or zone
@@ -86,6 +98,18 @@ struct registry_machine {
   SYNOD_LAZY fallible<> apply(context const& in, registry_calls::add const& call);
   SYNOD_LAZY void apply(context const& in, registry_calls::remove const& call);
   SYNOD_LAZY blocking<fallible<instance_list>> query(registry_calls::list const& call) const;
+  /// A template, so that `query({name})` remains a `list`.
+  template <std::same_as<registry_calls::list_services> Call>
+  page<std::string, std::string> query(Call const& call) const {
+    auto const all = page_of(services, call.cursor);
+    page<std::string, std::string> names{{}, all.next};
+    for (auto const& each : all.items) names.items.push_back(each.first);
+    return names;
+  }
+  void synod_report(auto& to) const {
+    to.add("registry_services", "Services that have instances.", services.size());
+    to.add("registry_instances", "Registrations of all services.", entries.size());
+  }
   SYNOD_LAZY void lease_ended(context const& in, lease_id ended);
   /// Checks the arguments against the limits, regardless of the state.
   SYNOD_LAZY fallible<> validate(registry_calls::add const& call) const;

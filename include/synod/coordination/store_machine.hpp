@@ -120,6 +120,14 @@ struct store_machine {
   SYNOD_LAZY blocking<fallible<store_calls::watch_page>> query(
       store_calls::watch const& request) const;
 
+  void synod_report(auto& to) const {
+    store_status const now = query(store_calls::status{});
+    to.add("store_keys", "Keys in the store.", now.keys);
+    to.add("store_history_events", "Changes that the store keeps for watches and old reads.",
+           now.history_events);
+    to.add("store_revision", "The store's revision.", static_cast<std::uint64_t>(now.revision));
+  }
+
   /// Serves `data` as the state at `revision`, with all earlier history compacted.
   SYNOD_LAZY void finish_import(context const& in, std::int64_t revision);
 

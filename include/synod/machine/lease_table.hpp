@@ -47,6 +47,7 @@ struct describe_lease {
 };
 /// Pages of IDs with their `lease_info`.
 struct list_leases {
+  static constexpr bool is_administrative = true;
   std::optional<lease_id> cursor{};
 };
 /// The time until the lease expires. A command, because queries do not know the time.
@@ -78,6 +79,9 @@ struct lease_table {
   std::vector<lease_id> ended{};  ///< waiting for their hooks; empty between entries
 
   SYNOD_LAZY bool contains(lease_id id) const;
+  /// Of a lease in the table. Returns its deadline, which is then final.
+  SYNOD_LAZY instant stop_renewals(lease_id id);
+  void synod_report(auto& to) const { to.add("leases", "Live leases.", live.size()); }
 
   SYNOD_LAZY fallible<lease_id> apply(context const& in, grant_lease const& request);
   SYNOD_LAZY fallible<duration> apply(context const& in, renew_lease const& request);

@@ -99,8 +99,11 @@ enum class session_status : std::uint8_t {
   // From a node that kept this attempt out of the log. An earlier attempt may have been executed.
   over_quota,
   disk_full,
+  permission_denied,
 };
-constexpr session_status last_value(session_status) noexcept { return session_status::disk_full; }
+constexpr session_status last_value(session_status) noexcept {
+  return session_status::permission_denied;
+}
 constexpr char const* name_of(session_status status) noexcept {
   switch (status) {
     case session_status::ok: return "ok";
@@ -113,6 +116,7 @@ constexpr char const* name_of(session_status status) noexcept {
     case session_status::reply_too_large: return "reply_too_large";
     case session_status::over_quota: return "over_quota";
     case session_status::disk_full: return "disk_full";
+    case session_status::permission_denied: return "permission_denied";
   }
   return "?";
 }

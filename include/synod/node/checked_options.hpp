@@ -46,7 +46,13 @@ inline void check_calls(std::string const& cluster, duration call_timeout, std::
 inline bool joins(service_options const& o) noexcept { return o.joins || o.replaces != 0; }
 
 /// Gives the nodes. Throws `service_error`.
+void check_administrators(auto const& o) {
+  if (!o.administrators.empty() && !o.tls)
+    refuse("administrators", "clients are identified by their certificates, so this needs `tls`");
+}
+
 inline std::vector<peer_location> check(service_options const& o) {
+  check_administrators(o);
   std::vector<peer_location> nodes;
   if (auto const wrong = parse_peers(o.peers, nodes, max_service_nodes)) refuse("peers", *wrong);
   bool is_named = false;

@@ -17,7 +17,7 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// What a program may choose beside `service_options`, if its machine works on bytes.
+/// What a program may choose beside `service_options`.
 struct service_tuning {
   /// Bytes that stand around a call in a message at most: its session, and the time.
   static constexpr std::size_t overhead = outstanding_calls::proposal_overhead + 64;

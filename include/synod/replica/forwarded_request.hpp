@@ -39,6 +39,7 @@ enum class forwarded_type : std::uint8_t {
   /// bytes: `detail::commit_bytes`, or none if refused; number: of the `read_index` request, or 0.
   commit_index,
   cancel_query,  ///< from a client; number: of a query that it no longer waits for
+  hand_over,     ///< to the leader; number: its successor, or 0 for any
 };
 /// Whether this message type is handled by the embedding program. The replica itself ignores it.
 constexpr bool is_between_hosts(forwarded_type type) noexcept {

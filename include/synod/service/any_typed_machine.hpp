@@ -2,21 +2,48 @@
 // A typed machine without its type, so that one node is compiled for all machines of a program.
 #pragma once
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/state_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
+#include "synod/service/detail/status_report.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
 class disk_state;
+
+/// The machine or part that executes `Call`.
+template <class Call>
+auto const& state_for(auto const& machine) noexcept {
+  auto const& receiver = detail::receiver_of<Call>(machine);
+  if constexpr (is_part<std::remove_cvref_t<decltype(receiver)>>) {
+    return receiver.state;
+  } else {
+    return receiver;
+  }
+}
+/// Asks the optional hook `bool allowed_when_full(Call const&) const`. False for any other call.
+template <class Call, class Machine>
+bool is_allowed_by_state([[maybe_unused]] Machine const& machine,
+                         [[maybe_unused]] std::span<std::byte const> command) {
+  if constexpr (!std::same_as<Call, retired>) {
+    using state = decltype(detail::state_for<Call>(machine));
+    if constexpr (requires(state one, Call const& call) { bool{one.allowed_when_full(call)}; }) {
+      auto const call = typed_machine<Machine>::template decode_call<Call>(command);
+      return call && detail::state_for<Call>(machine).allowed_when_full(*call);
+    }
+  }
+  return false;
+}
 
 /// Holds a `typed_machine`, and does what that does. Of an empty one nothing may be asked.
 class any_typed_machine {
@@ -67,6 +94,11 @@ class any_typed_machine {
   /// Null unless the machine is a `disk_machine`.
   disk_state* disk() const noexcept { return held_->disk(); }
   std::optional<std::uint64_t> state_bytes() const noexcept { return held_->state_bytes(); }
+  /// Whether the state allows this command at the quota, although its type does not.
+  bool allows_when_full(std::span<std::byte const> command) const {
+    return held_->allows_when_full(command);
+  }
+  void report(status_report& to) const { held_->report(to); }
   result<any_typed_machine> restored(std::span<std::byte const> bytes) const {
     return held_->restored(bytes);
   }
@@ -98,6 +130,8 @@ class any_typed_machine {
     virtual std::unique_ptr<base> frozen() const { return std::unique_ptr<base>{copy()}; }
     virtual disk_state* disk() const noexcept { return nullptr; }
     virtual std::optional<std::uint64_t> state_bytes() const noexcept { return std::nullopt; }
+    virtual bool allows_when_full(std::span<std::byte const>) const { return false; }
+    virtual void report(status_report&) const {}
     virtual std::size_t apply(context const&, std::span<std::byte const>,
                               std::span<std::byte>) noexcept = 0;
     virtual std::size_t query(std::span<std::byte const>, std::span<std::byte>) const noexcept = 0;
@@ -148,6 +182,18 @@ struct any_typed_machine::holder : base {
   }
   void visit_limits(limit_visitor const& visit) override { value.visit_limits(visit); }
   std::size_t store_all_members(bool is_on) override { return value.store_all_members(is_on); }
+  bool allows_when_full(std::span<std::byte const> command) const override {
+    return [&]<class... Calls>(calls<Calls...>) {
+      return (detail::is_allowed_by_state<Calls>(value.value(), command) || ...);
+    }(all_calls<Machine>{});
+  }
+  void report(status_report& to) const override {
+    auto const ask = [&]([[maybe_unused]] auto const& state) {
+      if constexpr (requires { state.synod_report(to); }) state.synod_report(to);
+    };
+    for_each_part(value.value(), [&](auto const& one) { ask(one.state); });
+    ask(value.value());
+  }
   error halted() const noexcept override { return value.halted(); }
   std::uint64_t fingerprint() const noexcept override { return value.fingerprint(); }
   void save(std::vector<std::byte>& out) const override { value.save(out); }

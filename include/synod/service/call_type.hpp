@@ -44,6 +44,7 @@ struct call_type {
   call_number number = 0;  ///< its first two bytes
   bool allowed_when_full = false;
   delivery command_delivery = delivery::exactly_once;
+  bool is_administrative = false;
 
   delivery how() const noexcept { return is_question ? delivery::question : command_delivery; }
 };
@@ -67,13 +68,19 @@ consteval bool is_allowed_when_full() {
 template <class Call>
 inline constexpr bool is_renewal =
     requires { requires std::bool_constant<Call::is_renewal>::value; };
-/// For an encoded command. `types` has its machine's `call_type`s.
-bool is_allowed_when_full(auto const& types, std::span<std::byte const> command) {
-  auto const number = decode_prefix<call_number>(command);
+template <class Call>
+inline constexpr bool is_administrative =
+    requires { requires std::bool_constant<Call::is_administrative>::value; };
+/// For an encoded call. `types` has its machine's `call_type`s.
+bool has_flag(auto const& types, std::span<std::byte const> call, bool call_type::* flag) {
+  auto const number = decode_prefix<call_number>(call);
   for (call_type const& type : types) {
-    if (number && type.allowed_when_full && type.number == number->first) return true;
+    if (number && type.*flag && type.number == number->first) return true;
   }
   return false;
+}
+bool is_allowed_when_full(auto const& types, std::span<std::byte const> command) {
+  return detail::has_flag(types, command, &call_type::allowed_when_full);
 }
 template <class Call, class... Lists>
 consteval call_number number_in(calls<Lists...>) {
@@ -118,7 +125,8 @@ constexpr call_type type_of() noexcept {
             &typed::tell,
             number_in<Call>(typename routing<Machine>::lists{}),
             is_allowed_when_full<Call>(),
-            is_renewal<Call> ? delivery::renewal : delivery::exactly_once};
+            is_renewal<Call> ? delivery::renewal : delivery::exactly_once,
+            is_administrative<Call>};
   }
 }
 

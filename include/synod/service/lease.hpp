@@ -16,8 +16,12 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// Thread-safe. Copies share the lease. Destroying the last one revokes it without waiting; call
-/// `revoke` before the client stops to spare others the wait for the TTL.
+namespace detail {
+struct lease_access;
+}
+
+/// Thread-safe. Copies share the lease. Destroying the last one revokes it without waiting, and so
+/// does stopping the client.
 class lease {
  public:
   explicit lease(std::shared_ptr<detail::lease_keeper> const& running);
@@ -40,19 +44,32 @@ class lease {
   auto revoke(call_options const& options = {}, Token&& token = {}) const {
     return detail::run_operation<void>(
         keeper_->backend->clock(), options, std::forward<Token>(token),
-        [keeper = keeper_](call_options const& chosen, detail::completion<void> then) {
-          keeper->end();
-          keeper->backend->revoke(keeper->id, chosen, std::move(then));
+        [keeper = keeper_](call_options const& chosen, detail::completion<void> const& then) {
+          keeper->revoke(chosen, then);
         });
   }
   /// Like `revoke`, but does not wait.
   void abandon() const;
 
  private:
+  friend detail::lease_access;
+
   std::shared_ptr<detail::lease_keeper> keeper_;
 };
 
 namespace detail {
+
+struct lease_access {
+  static bool has_copies(lease const& one) noexcept { return one.keeper_.use_count() > 1; }
+  static lease_keeper& keeper_of(lease const& one) noexcept { return *one.keeper_; }
+};
+
+/// Whether a call that failed in this way may succeed after an outage or an overload.
+constexpr bool is_transient(call_status status) noexcept {
+  return status == call_status::timed_out || status == call_status::overloaded ||
+         status == call_status::unknown || status == call_status::too_many_clients ||
+         status == call_status::too_many_sessions;
+}
 
 SYNOD_LAZY std::shared_ptr<lease_backend const> leases_on(channel<lease_table> table);
 

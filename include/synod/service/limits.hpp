@@ -49,6 +49,8 @@ reply<std::vector<Limit>> read_limit_list(std::span<std::byte const> bytes) {
 inline call_status read_limit_change(std::span<std::byte const> bytes) noexcept {
   auto const said = machine::read_response(bytes);
   if (!said) return call_status::unknown;
+  if (said->status == machine::session_status::permission_denied)
+    return call_status::permission_denied;
   if (said->status == machine::session_status::stale) return call_status::limit_out_of_range;
   return said->status == machine::session_status::ok ? call_status::done
                                                      : call_status::not_understood;
@@ -88,18 +90,6 @@ class limit_calls {
         machine::session_verb::set_limit, std::as_bytes(std::span{name}), value);
     return response ? read_limit_change(*response) : response.status();
   }
-
- private:
-  static std::size_t size(void const* entry) noexcept {
-    return static_cast<bytes const*>(entry)->size();
-  }
-  static void write(void const* entry, std::span<std::byte> to) noexcept {
-    std::copy_n(static_cast<bytes const*>(entry)->begin(), size(entry), to.begin());
-  }
-  static void tell(call_listener const& to, std::span<std::byte const> answer) {
-    bytes body(answer.begin(), answer.end());
-    to.tell(call_status::done, &body);
-  }
   template <delivery How>
   reply<bytes> send(auto const&... fields) const {
     static constexpr call_type type{
@@ -116,6 +106,17 @@ class limit_calls {
     return response;
   }
 
+ private:
+  static std::size_t size(void const* entry) noexcept {
+    return static_cast<bytes const*>(entry)->size();
+  }
+  static void write(void const* entry, std::span<std::byte> to) noexcept {
+    std::copy_n(static_cast<bytes const*>(entry)->begin(), size(entry), to.begin());
+  }
+  static void tell(call_listener const& to, std::span<std::byte const> answer) {
+    bytes body(answer.begin(), answer.end());
+    to.tell(call_status::done, &body);
+  }
   replicated<Machine> const& cluster_;
   std::source_location by_;
 };

@@ -10,6 +10,7 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
@@ -83,7 +84,7 @@ struct service_options {
   std::string clients = {};
   /// Where tools may ask over HTTP how this node is: "10.0.0.1:9379". `/metrics` is for Prometheus,
   /// `/readyz` says whether the node knows a leader and has caught up, `/livez` whether it runs.
-  /// Empty: nowhere.
+  /// `/` is a page for people. Empty: nowhere.
   std::string status = {};
   /// `synod::tls` (synod/tls.hpp): nodes and clients show certificates, and nobody else is heard.
   /// The same on all nodes. Empty: whoever reaches `peers` and `clients` may speak there.
@@ -133,6 +134,9 @@ struct service_options {
   /// alone. Its successor waits as long before it serves. Every node's clock must run within 5% of
   /// the true rate (docs/reads.md). 0: off; otherwise 10 ms to 10 s.
   clamped_duration read_lease = duration{};
+  /// With `tls`: the common names or DNS names of the client certificates that may make
+  /// administrative calls (docs/synodctl.md). Empty: every client may.
+  std::vector<std::string> administrators = {};
 };
 
 struct client_options {

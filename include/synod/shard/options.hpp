@@ -7,6 +7,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/service/service_options.hpp"
@@ -69,6 +70,7 @@ struct sharded_options {
   std::uint32_t state_check_percent = 2;
   /// For all snapshots to one peer together. 0: no limit.
   std::uint64_t snapshot_bytes_per_second = 0;
+  std::vector<std::string> administrators = {};
 };
 
 }  // namespace synod::inline SYNOD_ABI

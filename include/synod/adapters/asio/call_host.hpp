@@ -97,6 +97,7 @@ class call_host : public synod::detail::call_target,
 
   void submit(synod::detail::untyped_call const& call,
               synod::detail::call_listener listener) override {
+    if (scheduler_->is_inherited()) return listener.tell(call_status::not_running);
     synod::detail::call_type const& type = type_in(types_, call);
     outstanding_call what{type.how(), {}, call.order, 0, type.size(call.call), listener, &type};
     what.min_index = call.min_index;
@@ -112,7 +113,9 @@ class call_host : public synod::detail::call_target,
     router_.release(what);
     listener.tell(call_status::not_running);
   }
-  void cancel(synod::detail::cancel_scope& scope) override { router_.cancel(scope); }
+  void cancel(synod::detail::cancel_scope& scope) override {
+    if (!scheduler_->is_inherited()) router_.cancel(scope);
+  }
   std::uint64_t new_order() noexcept override { return ++orders_; }
   log_index last_index() const noexcept override { return {last_index_}; }
   synod::detail::scheduler* timers() noexcept override { return scheduler_.get(); }
@@ -147,6 +150,8 @@ class call_host : public synod::detail::call_target,
   /// Gets ready to stop, and then calls `ready`, perhaps at once. What is under way goes on.
   virtual void prepare_to_stop(std::function<void()> const& ready) { ready(); }
 
+  /// Before a `stop` that cannot wait: sends the revocations once.
+  void revoke_leases_now();
   /// Ends everything and tells everybody, before it returns.
   void stop();
 
@@ -192,6 +197,7 @@ class call_host : public synod::detail::call_target,
   static constexpr char const* has_stopped = "nodes: the service has stopped";
   static constexpr char const* knows_no_roles =
       "nodes: not all nodes are known to support learners and priorities; upgrade them first";
+  static constexpr char const* is_denied = "nodes: this client is not among the administrators";
   void tell_settled(char const* why_not) {
     for (auto const& each : std::exchange(when_settled_, {})) each->set_value(why_not);
   }

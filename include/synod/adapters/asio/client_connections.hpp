@@ -8,12 +8,14 @@
 #include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "synod/adapters/asio/call_host.hpp"
 #include "synod/adapters/asio/detail/node_runner.hpp"
@@ -55,6 +57,10 @@ class client_connections : public std::enable_shared_from_this<client_connection
 
   /// As of `asio_transport::listen`.
   std::optional<std::string> listen(peer_address const& at) { return table_.network().listen(at); }
+  void set_administrators(std::vector<std::string> names) {
+    table_.set_administrators(std::move(names));
+  }
+  std::uint16_t port() { return tcp().port(); }
   void begin() { table_.network().start_accepting(); }
   void stop() { table_.stop(); }
   detail::client_table<call_host> const& table() const noexcept { return table_; }

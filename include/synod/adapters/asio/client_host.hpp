@@ -7,6 +7,7 @@
 #include <boost/asio/io_context.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -41,7 +42,8 @@ namespace synod::inline SYNOD_ABI::adapters {
 class client_host final : public call_host {
  public:
   client_host(boost::asio::io_context& loop, std::span<synod::detail::call_type const> types,
-              client_calls const& told, client_options const& chosen)
+              client_calls const& told, client_options const& chosen,
+              std::function<void()> on_sharded = {})
       : call_host(loop, types,
                   {.timeout = chosen.call_timeout,
                    .max_calls = chosen.max_calls,
@@ -51,7 +53,8 @@ class client_host final : public call_host {
         runner_(std::make_shared<detail::node_runner>(loop)),
         client_(runner_->node(), calls_,
                 {detail::check(chosen), chosen.cluster, told, tls_.get(),
-                 [this](std::string_view event) { say(event); }, [this] { turn(); }}) {}
+                 [this](std::string_view event) { say(event); }, [this] { turn(); },
+                 std::move(on_sharded)}) {}
 
   void start() { client_.start(); }
 

@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/wire/byte_buffer.hpp"
@@ -32,6 +33,8 @@ class encrypted_stream {
   virtual void send(std::span<std::byte const> said) = 0;
   /// Tells the other side that nothing more comes.
   virtual void end() = 0;
+  /// The common names and DNS names in the other side's certificate, once it is verified.
+  virtual std::vector<std::string> peer_names() const { return {}; }
 
   byte_buffer to_send;  ///< for the socket, which takes it from the front
 };

@@ -50,10 +50,13 @@ class running_host {
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work;
     std::mutex stopping;
     std::thread thread;
+    std::shared_ptr<call_host> abandoned;
   };
 
   static void ignore_broken_pipes() noexcept;
   void start_thread();
+  /// In a forked child. Closing anything would disturb the parent, so nothing is destroyed.
+  void abandon() noexcept;
 
   std::unique_ptr<own_loop> own_;  // outlives the host
   std::shared_ptr<call_host> host_;

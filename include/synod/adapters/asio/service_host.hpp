@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -16,10 +17,12 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "synod/adapters/asio/client_connections.hpp"
 #include "synod/adapters/asio/detail/any_handler.hpp"
+#include "synod/adapters/asio/detail/backup_download.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/replica_host.hpp"
@@ -32,7 +35,10 @@
 #include "synod/machine/sessions.hpp"
 #include "synod/node/checked_options.hpp"
 #include "synod/node/client_calls.hpp"
+#include "synod/node/detail/admin_calls.hpp"
 #include "synod/node/detail/replica_group.hpp"
+#include "synod/node/detail/status_text.hpp"
+#include "synod/service/any_typed_machine.hpp"
 #include "synod/service/memory_disk.hpp"
 #include "synod/service/metrics.hpp"
 #include "synod/service/service_options.hpp"
@@ -55,6 +61,7 @@ class service_host final : public service_node<Machine>,
                               {options.call_timeout, options.max_calls, tuning.max_call_bytes,
                                tuning.max_waiting_bytes, tuning.sessions},
                               options.events),
+        types_(types),
         options_(options),
         tuning_(tuning),
         tls_(detail::open(options.tls, true, [this](std::string_view event) { warn(event); })),
@@ -100,6 +107,7 @@ class service_host final : public service_node<Machine>,
   bool is_connected(node_id node) const override { return node_.is_connected(node); }
   std::string program() const override { return tuning_.program; }
   std::string about(node_id node) const override { return node_.about(node); }
+  std::uint16_t client_port() const override { return clients_ ? clients_->port() : 0; }
   bool campaigns() const noexcept override { return node_.campaigns(); }
   void hand_over(node_id to) noexcept override { node_.hand_over(to); }
   bool hands_over() const noexcept override { return node_.hands_over(); }
@@ -177,21 +185,80 @@ class service_host final : public service_node<Machine>,
     auto const at = detail::read_address("clients", options_.clients);
     if (auto const wrong = clients_->listen(at))
       detail::refuse("clients", *wrong, failure_kind::address);
+    clients_->set_administrators(options_.administrators);
     clients_->begin();
   }
 
   void show_status() {
     auto const metrics = [this] {
-      return to_text(current_metrics()) + (tuning_.more_metrics ? tuning_.more_metrics() : "");
+      return to_text(current_metrics()) + detail::metrics_of(machine_report({})) +
+             (tuning_.more_metrics ? tuning_.more_metrics() : "");
     };
     status_ = std::make_shared<status_pages>(
         loop_, status_pages::host{.metrics = metrics,
                                   .unready = [this] { return group_.unready(); },
+                                  .page = [this] { return status_page(); },
                                   .warn = [this](std::string_view event) { warn(event); }});
     auto const at = detail::read_address("status", options_.status);
     if (auto const wrong = status_->listen(at))
       detail::refuse("status", *wrong, failure_kind::address);
     status_->begin();
+  }
+
+  // --- operators ---
+
+  detail::status_report machine_report(detail::status_report all) const {
+    if constexpr (std::same_as<Machine, synod::detail::any_typed_machine>)
+      state().inner().report(all);
+    return all;
+  }
+  detail::node_status status() const {
+    service_metrics const now = current_metrics();
+    auto const reaches = [this](node_id other) {
+      return other.value == options_.id || is_connected(other);
+    };
+    auto const logged = state().nodes();
+    return {options_.id,
+            now.who_leads.leader.value_or(node_id{}).value,
+            now.who_leads.ballot.value,
+            now.applied.value,
+            now.limits.state_bytes,
+            now.limits.quota_bytes,
+            group_.unready(),
+            detail::members_of(nodes(), now, reaches),
+            text_of_peers(nodes()),
+            {reinterpret_cast<char const*>(logged.data()), logged.size()}};
+  }
+  std::string status_page() const {
+    detail::node_status const now = status();
+    detail::status_report all;
+    auto& members = all.table("Members", {"ID", "address", "role", "state"}, now.members.size());
+    for (member_status const& each : now.members) {
+      members.add(each.id, each.address, each.id == now.leader ? "leader" : name_of(each.role),
+                  each.is_connected ? "up" : "down");
+    }
+    return detail::page_of(machine_report(std::move(all)), options_.cluster, now.id, now.unready);
+  }
+  bool is_administrative(std::span<std::byte const> call) const override {
+    if (auto const own = detail::read_admin_message<detail::admin_request>(call))
+      return !std::holds_alternative<detail::read_node_status>(*own);
+    return synod::detail::has_flag(types_, call, &synod::detail::call_type::is_administrative);
+  }
+  std::optional<std::vector<std::byte>> administer(std::span<std::byte const> query) override {
+    if (!detail::has_admin_prefix(query)) return std::nullopt;
+    auto const request = detail::read_admin_message<detail::admin_request>(query);
+    if (!request) return detail::admin_rejection(call_status::not_understood);
+    if (auto const* const part = std::get_if<detail::read_backup_part>(&*request))
+      return download_.serve(*part);
+    detail::node_status const now = status();
+    if (auto const* const move = std::get_if<detail::move_leader>(&*request)) {
+      forwarded_request what;
+      what.type = forwarded_type::hand_over;
+      what.number = move->to;
+      now.leader == now.id ? hand_over({move->to})
+                           : (void)node_.send_to_peer({now.leader}, what, history_version);
+    }
+    return detail::with_admin_prefix(now);
   }
 
   // --- the loop ---
@@ -223,6 +290,7 @@ class service_host final : public service_node<Machine>,
     if (clients_) clients_->on_answer(id, what);
   }
 
+  std::span<synod::detail::call_type const> types_;
   service_options options_;
   service_tuning tuning_;
   std::shared_ptr<encryption> tls_;
@@ -231,6 +299,7 @@ class service_host final : public service_node<Machine>,
   group group_;
   typename group::member_type& node_ = group_.member();
   std::function<void()> ready_to_stop_;
+  detail::backup_download<service_node<Machine>> download_{*this};
 };
 
 template <class Machine, class Core>

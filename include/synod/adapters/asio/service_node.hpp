@@ -57,6 +57,9 @@ class service_node : public call_host {
   /// This node's `service_tuning::program`.
   virtual std::string program() const { return service_tuning{}.program; }
 
+  /// The port of `service_options::clients`, as bound; 0 without one.
+  virtual std::uint16_t client_port() const { return 0; }
+
   /// Whether this node asks to lead.
   virtual bool campaigns() const noexcept = 0;
   /// Where this node leads, that one is to lead; 0: any. `hands_over` until it does, or cannot.

@@ -31,8 +31,8 @@
 
 namespace synod::inline SYNOD_ABI::adapters {
 
-/// `/metrics`, `/livez` and `/readyz`, one request a connection. The host says what stands there,
-/// in the thread of the loop, until `stop`.
+/// `/`, `/metrics`, `/livez` and `/readyz`, one request a connection. The host says what stands
+/// there, in the thread of the loop, until `stop`.
 class status_pages : public std::enable_shared_from_this<status_pages> {
  public:
   struct host {

@@ -18,9 +18,11 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/openssl/certificates.hpp"
+#include "synod/adapters/openssl/detail/certificate_names.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/wire/peer_hello.hpp"
@@ -58,6 +60,10 @@ class tls_stream final : public encrypted_stream {
       SSL_set_options(ssl_.get(), SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
       SSL_set_min_proto_version(ssl_.get(), TLS1_2_VERSION);
     }
+  }
+
+  std::vector<std::string> peer_names() const override {
+    return detail::names_in(is_open_ ? SSL_get_peer_certificate(ssl_.get()) : nullptr);
   }
 
   std::optional<std::string> receive(std::span<std::byte const> bytes, byte_buffer& said) override {

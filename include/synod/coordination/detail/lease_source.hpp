@@ -2,6 +2,7 @@
 // The lease under which a handle makes its claims.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -29,14 +30,19 @@ class leasing_backend {
 };
 
 /// Supplies the user's lease, or else one that it obtains on first use and again after a loss.
-/// Existing claims keep the lease under which they were made. Thread-safe.
+/// Existing claims keep the lease under which they were made. Its own lease is revoked once it has
+/// been idle for a while, since renewals are writes. Thread-safe.
 class lease_source : public std::enable_shared_from_this<lease_source> {
  public:
+  /// For claims that keep no copy of the lease: yields whether the cluster has any under it.
+  using usage_check = std::function<void(lease_id, completion<bool>)>;
+
   lease_source(std::shared_ptr<leasing_backend const> backend, duration ttl,
-               std::optional<lease> given)
+               std::optional<lease> given, usage_check is_in_use = {})
       : backend_(std::move(backend)),
         ttl_(ttl),
         is_automatic_(!given),
+        is_in_use_(std::move(is_in_use)),
         current_(std::move(given)) {}
 
   bool is_automatic() const noexcept { return is_automatic_; }
@@ -55,17 +61,25 @@ class lease_source : public std::enable_shared_from_this<lease_source> {
                   use(self->adopt(*granted), options);
                 });
   }
+  /// Empty if `with_lease` would have to obtain one.
+  SYNOD_LAZY std::optional<lease> usable();
 
  private:
-  SYNOD_LAZY std::optional<lease> usable() const;
   /// Of concurrent grants, the first is kept.
   SYNOD_LAZY lease adopt(lease const& granted);
+  SYNOD_LAZY void check_later(lease_id id);
+  SYNOD_LAZY void check_usage(lease_id id);
+  /// With the mutex held.
+  SYNOD_LAZY bool is_idle(lease_id id) const;
+  SYNOD_LAZY void release_if_idle(lease_id id);
 
   std::shared_ptr<leasing_backend const> backend_;
   duration ttl_;
   bool is_automatic_;
-  mutable std::mutex mutex_;
+  usage_check is_in_use_;
+  std::mutex mutex_;
   std::optional<lease> current_;
+  bool was_used_ = false;  // since the last check
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail

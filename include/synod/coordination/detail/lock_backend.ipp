@@ -16,17 +16,16 @@ class replicated_locks final : public election_backend {
 
   void acquire(lease const& owner, lock_calls::acquire const& call, call_options const& options,
                completion<std::uint64_t> then) const override {
-    if (call.max_wait == duration{}) {
-      return claim_or_undo<lock_calls::withdraw>(
-          to_, owner, call, options,
-          [done = std::move(then)](reply<std::optional<std::uint64_t>> const& token) {
-            token.status() == call_status::done ? done(**token) : done(token.status());
-          });
-    }
-    enroll(to_, owner, call, options, [done = std::move(then)](reply<std::uint64_t> const& token) {
-      // The machine may notice the end of `max_wait` before the client does.
-      token.status() == call_status::not_found ? done(call_status::timed_out) : done(token);
-    });
+    auto [host, process, now] = to_.clock().identity();
+    if (now == 0) return send(to_, owner, call, options, std::move(then));
+    lock_calls::acquire named = call;
+    named.owner = {std::move(host), std::move(process), now};
+    send(to_, owner, named, options,
+         [to = to_, owner, call, options,
+          done = std::move(then)](reply<std::uint64_t> const& token) {
+           bool const is_older_cluster = token.status() == call_status::not_understood;
+           is_older_cluster ? send(to, owner, call, options, done) : done(token);
+         });
   }
   void release(lock_calls::release const& call, call_options const& options,
                completion<void> then) const override {
@@ -42,6 +41,22 @@ class replicated_locks final : public election_backend {
   }
 
  private:
+  static void send(channel<lock_machine> const& to, lease const& owner,
+                   lock_calls::acquire const& call, call_options const& options,
+                   completion<std::uint64_t> then) {
+    if (call.max_wait == duration{}) {
+      return claim_or_undo<lock_calls::withdraw>(
+          to, owner, call, options,
+          [done = std::move(then)](reply<std::optional<std::uint64_t>> const& token) {
+            token.status() == call_status::done ? done(**token) : done(token.status());
+          });
+    }
+    enroll(to, owner, call, options, [done = std::move(then)](reply<std::uint64_t> const& token) {
+      // The machine may notice the end of `max_wait` before the client does.
+      token.status() == call_status::not_found ? done(call_status::timed_out) : done(token);
+    });
+  }
+
   channel<lock_machine> to_;
 };
 

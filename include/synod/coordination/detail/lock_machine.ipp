@@ -25,8 +25,9 @@ SYNOD_LAZY_INLINE fallible<std::optional<std::uint64_t>> lock_machine::apply(
   }
   bool const waits = must_wait(call);
   if (waits && call.max_wait == duration{}) return call_status::busy;
-  if (claims.size() >= max_waiters) return call_status::too_many_waiters;
-  claim_key const key = enqueue(call);
+  if (!detail::lease_has_room(in, claims.size(), max_waiters, by_request, call.lease))
+    return call_status::too_many_waiters;
+  claim_key const key = enqueue(in, call);
   if (!waits) {
     grant(in, key);
   } else if (SYNOD_MUTANT(lock_wait_is_unlimited, call.max_wait.has_value(), false)) {
@@ -54,6 +55,40 @@ SYNOD_LAZY_INLINE fallible<> lock_machine::apply(context const& in,
   claims[{call.token.name, call.token.value}].value = call.value;
   in.wake(observers, call.token.name);
   return {};
+}
+
+SYNOD_LAZY_INLINE fallible<duration> lock_machine::apply(context const& in,
+                                                         lock_calls::force_release const& call) {
+  claim_key const key{call.token.name, call.token.value};
+  if (!claims.contains(key) || claim_at(key).phase == phase::waiting)
+    return call_status::stale_token;
+  if (claim_at(key).phase == phase::holding) {
+    auto const* const leases = synod::detail::current_leases;
+    bool const notifies = SYNOD_MUTANT(forced_holder_keeps_its_lease, leases != nullptr, false);
+    delay(in, key, notifies ? leases->stop_renewals(leases->table, claim_at(key).lease) : in.now);
+  }
+  if (!call.hands_over_now) return *claim_at(key).deadline - in.now;
+  remove(in, key);
+  return duration{};
+}
+
+SYNOD_LAZY_INLINE page<claim_info, fencing_token> lock_machine::query(
+    lock_calls::list_claims const& call) const {
+  page<claim_info, fencing_token> found;
+  page_budget budget;
+  fencing_token const first = call.cursor.value_or(fencing_token{call.prefix, 0});
+  for (auto at = claims.lower_bound({first.name, first.value});
+       !found.next && at != claims.end() && at->first.first.starts_with(call.prefix); ++at) {
+    auto const& [key, claim] = *at;
+    claim_info one{
+        {key.first, key.second}, claim.phase, claim.permits, owner_of(key.second), claim.value};
+    if (budget.take(synod::encoded_size(one))) {
+      found.items.push_back(std::move(one));
+    } else {
+      found.next = one.token;
+    }
+  }
+  return found;
 }
 
 SYNOD_LAZY_INLINE blocking<fallible<std::uint64_t>> lock_machine::query(
@@ -85,7 +120,8 @@ SYNOD_LAZY_INLINE void lock_machine::lease_ended(context const& in, lease_id end
     claim_key const key = next->second;
     detail::lock_claim const& claim = claim_at(key);
     bool const has_delay = claim.phase == phase::holding && claim.lock_delay != duration{};
-    SYNOD_MUTANT(lock_delay_is_ignored, has_delay, false) ? delay(in, key) : remove(in, key);
+    SYNOD_MUTANT(lock_delay_is_ignored, has_delay, false) ? delay(in, key, in.now)
+                                                          : remove(in, key);
   }
 }
 
@@ -148,12 +184,22 @@ SYNOD_LAZY_INLINE std::optional<leader_info> lock_machine::oldest_holder(
   return leader_info{{name, first->first.second}, first->second.value};
 }
 
-SYNOD_LAZY_INLINE auto lock_machine::enqueue(lock_calls::acquire const& call) -> claim_key {
+SYNOD_LAZY_INLINE lock_owner lock_machine::owner_of(std::uint64_t token) const {
+  auto const found = notes.find(token);
+  return found != notes.end() ? found->second.owner : lock_owner{};
+}
+
+SYNOD_LAZY_INLINE auto lock_machine::enqueue(context const& in, lock_calls::acquire const& call)
+    -> claim_key {
   if (SYNOD_MUTANT(lock_tokens_restart, false, claims.empty())) last_token = 0;
   claim_key key{call.name, ++last_token};
   locks.insert({call.name, {call.capacity, call.capacity}});
   claims[key] = {call.lease, call.request, call.permits, call.lock_delay, call.value};
   by_request[{call.lease.value, call.request}] = key;
+  if (auto const& [host, process, since] = call.owner; since != 0) {
+    notes[key.second] = {
+        {host.substr(0, max_owner_bytes), process.substr(0, max_owner_bytes), since}, in.now};
+  }
   return key;
 }
 
@@ -171,6 +217,10 @@ SYNOD_LAZY_INLINE void lock_machine::grant(context const& in, claim_key const& k
   claim.phase = phase::holding;
   lock.available -= claim.permits;
   lock.last_granted = key.second;
+  if (auto const found = notes.find(key.second); found != notes.end()) {
+    detail::claim_note& note = notes.value_at(found);
+    note.owner.since_unix_ms += (in.now - note.requested_at).ns / 1'000'000;
+  }
   if (SYNOD_MUTANT(new_holder_sleeps_on, true, false)) in.wake(waiters, key.second);
   in.wake(observers, key.first);
 }
@@ -186,11 +236,11 @@ SYNOD_LAZY_INLINE void lock_machine::grant_waiters(context const& in, std::strin
   }
 }
 
-SYNOD_LAZY_INLINE void lock_machine::delay(context const& in, claim_key const& key) {
+SYNOD_LAZY_INLINE void lock_machine::delay(context const& in, claim_key const& key, instant from) {
   detail::lock_claim& claim = claims[key];
   claim.phase = phase::delayed;
   by_request.erase({claim.lease.value, claim.request});
-  set_deadline(key, in.now + claim.lock_delay);
+  set_deadline(key, from + claim.lock_delay);
   in.wake(observers, key.first);
 }
 
@@ -206,6 +256,7 @@ SYNOD_LAZY_INLINE void lock_machine::remove(context const& in, claim_key const& 
     in.wake(observers, name);
   }
   claims.erase(key);
+  notes.erase(token);
   grant_waiters(in, name);
   if (claim_after(name, 0) == nullptr) locks.erase(name);
 }

@@ -10,4 +10,8 @@ SYNOD_LAZY_INLINE fallible<atomic_result> machine::apply(context const& in, atom
   return coordination::apply_atomic(*this, in, command);
 }
 
+SYNOD_LAZY_INLINE bool machine::allowed_when_full(atomic const& command) const {
+  return detail::frees_space(*this, command);
+}
+
 }  // namespace synod::inline SYNOD_ABI::coordination

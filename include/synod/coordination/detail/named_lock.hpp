@@ -35,6 +35,11 @@ class named_lock {
   }
 
  private:
+  SYNOD_LAZY void attempt(lock_calls::acquire const& call, call_options const& options,
+                          completion<lock_guard> const& then) const;
+  /// Waits through outages, under a new lease if necessary.
+  SYNOD_LAZY void wait(lock_calls::acquire const& call, call_options const& options,
+                       completion<lock_guard> const& then) const;
   SYNOD_LAZY static void acquire_under(std::shared_ptr<lock_backend const> const& backend,
                                        lease const& owner, lock_calls::acquire call,
                                        call_options const& options,

@@ -19,6 +19,34 @@ SYNOD_LAZY_INLINE void named_lock::acquire(lock_calls::acquire call, call_option
                                            completion<lock_guard> const& then) const {
   call.name = name_;
   call.lock_delay = lock_delay_;
+  bool const waits = SYNOD_MUTANT(outage_ends_the_wait, !call.max_wait, false);
+  if (!waits || !leases_->is_automatic()) return attempt(call, options, then);
+  call_options chosen = options;
+  if (!chosen.timeout) chosen.timeout = backend_->timeout;
+  wait(call, chosen, then);
+}
+
+SYNOD_LAZY_INLINE void named_lock::wait(lock_calls::acquire const& call,
+                                        call_options const& options,
+                                        completion<lock_guard> const& then) const {
+  instant const deadline = backend_->clock().now() + options.timeout.value_or(no_timeout);
+  attempt(call, options, [self = *this, call, options, deadline, then](reply<lock_guard> got) {
+    bool const may_repeat = got.status() == call_status::lease_expired ||
+                            (!options.timeout && is_transient(got.status()));
+    if (!may_repeat) return then(std::move(got));
+    scheduler& clock = self.backend_->clock();
+    clock.start_timer(clock.now() + milliseconds(50), [=, rest = options](bool is_due) mutable {
+      if (!is_due) return then(call_status::not_running);
+      if (rest.timeout) rest.timeout = deadline - self.backend_->clock().now();
+      if (rest.timeout && *rest.timeout == duration{}) return then(call_status::timed_out);
+      self.wait(call, rest, then);
+    });
+  });
+}
+
+SYNOD_LAZY_INLINE void named_lock::attempt(lock_calls::acquire const& call,
+                                           call_options const& options,
+                                           completion<lock_guard> const& then) const {
   leases_->with_lease(
       options,
       [backend = backend_, call, then](lease const& owner, call_options const& rest) {

@@ -2,9 +2,9 @@
 // What the handles of one `queue` share: a channel, and a lease that is obtained on demand.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <type_traits>
 #include <utility>
@@ -12,6 +12,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
+#include "synod/coordination/detail/lease_source.hpp"
 #include "synod/coordination/queue_machine.hpp"
 #include "synod/service/detail/enrollment.hpp"
 
@@ -24,9 +25,27 @@ class queue_client : public std::enable_shared_from_this<queue_client> {
   template <class Machine>
   queue_client(replicated<Machine> const& machine, duration ttl, std::optional<lease> given)
       : to_(machine),
-        leases_(given ? nullptr : detail::leases_on(machine)),
-        ttl_(ttl),
-        lease_(std::move(given)) {}
+        leases_(make_source(to_, detail::leases_on(machine), ttl, std::move(given))) {}
+
+  /// Blocks until the command has an outcome, even through an outage.
+  template <class Call>
+  call_status finish(Call const& call, use_blocking const& token) {
+    return detail::run_blocking<void>(
+               to_.clock(), [&](completion<void> const& then) { persist(call, then); },
+               token.caller)
+        .status();
+  }
+  /// Sends the command until it has an outcome. Keeps the lease alive meanwhile.
+  template <class Call>
+  void persist(Call const& call, completion<void> const& then) {
+    to_.send(call, {no_timeout}, [self = shared_from_this(), call, then](auto const& response) {
+      if (!is_transient(response.status())) return then(response.status());
+      scheduler& clock = self->to_.clock();
+      clock.start_timer(clock.now() + milliseconds(50), [self, call, then](bool is_due) {
+        is_due ? self->persist(call, then) : then(call_status::not_running);
+      });
+    });
+  }
 
   /// One call as an operation that yields `convert(response)`. It keeps the lease alive, so that
   /// the revocation cannot overtake an acknowledgement.
@@ -73,19 +92,20 @@ class queue_client : public std::enable_shared_from_this<queue_client> {
     }
   }
 
+  using lease_source = coordination::detail::lease_source;
+
+  SYNOD_LAZY static std::shared_ptr<lease_source> make_source(
+      channel<coordination::queue_machine> const& to, std::shared_ptr<lease_backend const> table,
+      duration ttl, std::optional<lease> given);
   SYNOD_LAZY void attempt(receiving_ptr const& op);
   SYNOD_LAZY void attempt_later(receiving_ptr const& op);
-  SYNOD_LAZY void on_granted(receiving_ptr const& op, reply<lease> const& granted);
   SYNOD_LAZY void on_received(receiving_ptr const& op, reply<batch> got);
   /// A command whose session was lost times out before the deadline.
   SYNOD_LAZY void on_failure(receiving_ptr const& op, call_status why);
 
   channel<coordination::queue_machine> const to_;
-  std::shared_ptr<lease_backend const> const leases_;  // null if the user supplied the lease
-  duration const ttl_;
-  std::mutex mutex_;
-  std::optional<lease> lease_;
-  bool is_granting_ = false;
+  std::shared_ptr<lease_source> const leases_;
+  std::atomic<bool> is_granting_{false};
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

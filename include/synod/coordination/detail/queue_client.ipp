@@ -8,26 +8,38 @@
 
 namespace synod::inline SYNOD_ABI::detail {
 
+SYNOD_LAZY_INLINE auto queue_client::make_source(channel<coordination::queue_machine> const& to,
+                                                 std::shared_ptr<lease_backend const> table,
+                                                 duration ttl, std::optional<lease> given)
+    -> std::shared_ptr<lease_source> {
+  return std::make_shared<lease_source>(
+      std::make_shared<coordination::detail::leasing_backend>(std::move(table)), ttl,
+      std::move(given), [to](lease_id id, completion<bool> then) {
+        to.send(coordination::queue_calls::is_receiving{id}, {}, std::move(then));
+      });
+}
+
 SYNOD_LAZY_INLINE void queue_client::attempt(receiving_ptr const& op) {
   instant const now = to_.clock().now();
   if (op->cancel && op->cancel->is_cancelled()) return op->then(call_status::cancelled);
   if (op->deadline <= now) return op->then(call_status::timed_out);
   call_options const rest{op->deadline - now, op->cancel};
   auto const self = shared_from_this();
-  std::unique_lock lock(mutex_);
-  if (lease_ && (!leases_ || lease_->is_held())) {
-    lease const owner = *lease_;
-    lock.unlock();
-    detail::enroll(to_, owner, op->call, rest,
-                   [self, op](reply<batch> got) { self->on_received(op, std::move(got)); });
-  } else if (!std::exchange(is_granting_, true)) {
-    lock.unlock();
-    start_lease(leases_, ttl_, rest,
-                [self, op](reply<lease> const& got) { self->on_granted(op, got); });
-  } else {
-    lock.unlock();
-    attempt_later(op);
+  if (auto const owner = leases_->usable()) {
+    return detail::enroll(to_, *owner, op->call, rest,
+                          [self, op](reply<batch> got) { self->on_received(op, std::move(got)); });
   }
+  if (is_granting_.exchange(true)) return attempt_later(op);
+  leases_->with_lease(
+      rest,
+      [self, op](lease const&, call_options const&) {
+        self->is_granting_ = false;
+        self->attempt(op);
+      },
+      [self, op](call_status why) {
+        self->is_granting_ = false;
+        self->on_failure(op, why);
+      });
 }
 
 SYNOD_LAZY_INLINE void queue_client::attempt_later(receiving_ptr const& op) {
@@ -37,19 +49,7 @@ SYNOD_LAZY_INLINE void queue_client::attempt_later(receiving_ptr const& op) {
                           });
 }
 
-SYNOD_LAZY_INLINE void queue_client::on_granted(receiving_ptr const& op,
-                                                reply<lease> const& granted) {
-  std::optional<lease> lost;  // destroyed outside the lock
-  {
-    std::lock_guard const lock(mutex_);
-    is_granting_ = false;
-    if (granted) lost = std::exchange(lease_, *granted);
-  }
-  granted ? attempt(op) : on_failure(op, granted.status());
-}
-
 SYNOD_LAZY_INLINE void queue_client::on_received(receiving_ptr const& op, reply<batch> got) {
-  if (got.status() == call_status::lease_expired && leases_) return attempt_later(op);
   if (!got) return on_failure(op, got.status());
   if (!got->empty() || !op->call.wait) return op->then(std::move(got));
   // The messages expired before they were fetched, or the group was deleted.
@@ -59,7 +59,9 @@ SYNOD_LAZY_INLINE void queue_client::on_received(receiving_ptr const& op, reply<
 
 SYNOD_LAZY_INLINE void queue_client::on_failure(receiving_ptr const& op, call_status why) {
   bool const is_early = why == call_status::timed_out && to_.clock().now() < op->deadline;
-  is_early ? attempt_later(op) : op->then(why);
+  bool const is_endless = op->deadline - to_.clock().now() > duration{no_timeout.ns / 2};
+  bool const needs_lease = why == call_status::lease_expired && leases_->is_automatic();
+  is_early || needs_lease || (is_endless && is_transient(why)) ? attempt_later(op) : op->then(why);
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -74,6 +74,11 @@ struct queue_group {
 
   SYNOD_LAZY queue_hold const* held_by(receive_id id, std::uint64_t offset) const;
   SYNOD_LAZY void hold(std::uint64_t offset, queue_hold const& how);
+  SYNOD_LAZY bool is_in_flight(std::uint64_t offset) const;
+  SYNOD_LAZY std::uint64_t deliveries_of(std::uint64_t offset) const;
+  /// Makes an active message ready, now or after the delay.
+  SYNOD_LAZY void requeue(std::uint64_t offset, std::uint64_t deliveries, instant now,
+                          duration delay);
   SYNOD_LAZY void move_deadline(std::uint64_t offset, instant to);
   SYNOD_LAZY queue_hold end_hold(queue_receives& receives, std::uint64_t offset);
   /// Forgets a message in any state but done.

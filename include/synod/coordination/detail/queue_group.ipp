@@ -48,6 +48,23 @@ SYNOD_LAZY_INLINE void queue_group::hold(std::uint64_t offset, queue_hold const&
   if (how.is_delay()) ++delayed;
 }
 
+SYNOD_LAZY_INLINE bool queue_group::is_in_flight(std::uint64_t offset) const {
+  auto const found = holds.find(offset);
+  return found != holds.end() && !found->second.is_delay();
+}
+
+SYNOD_LAZY_INLINE std::uint64_t queue_group::deliveries_of(std::uint64_t offset) const {
+  if (auto const held = holds.find(offset); held != holds.end()) return held->second.deliveries;
+  auto const found = backlog.ready.find(offset);
+  return found != backlog.ready.end() ? found->second : 0;
+}
+
+SYNOD_LAZY_INLINE void queue_group::requeue(std::uint64_t offset, std::uint64_t deliveries,
+                                            instant now, duration delay) {
+  if (delay != duration{}) return hold(offset, {{}, deliveries, now + delay});
+  backlog.ready.insert({offset, deliveries});
+}
+
 SYNOD_LAZY_INLINE void queue_group::move_deadline(std::uint64_t offset, instant to) {
   deadlines.erase({std::exchange(holds[offset].deadline, to).ns, offset});
   deadlines.insert({{to.ns, offset}, true});

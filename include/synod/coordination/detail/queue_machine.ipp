@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The definitions of coordination/queue_machine.hpp.
+// The definitions of coordination/queue_machine.hpp for producers and consumers.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -20,7 +20,7 @@ SYNOD_LAZY_INLINE fallible<std::vector<std::uint64_t>> queue_machine::apply(
       SYNOD_MUTANT(queue_settles_in_part, validate(in, call), check_messages(in, call.produce));
   if (!valid) return valid.status();
   (void)apply(in, queue_calls::acknowledge{call.acknowledge});
-  return append(in, call.produce);
+  return append(in, call.produce, call.delay);
 }
 
 SYNOD_LAZY_INLINE fallible<queue_calls::producer_position> queue_machine::apply(
@@ -74,7 +74,7 @@ SYNOD_LAZY_INLINE fallible<std::optional<std::vector<message>>> queue_machine::a
     group.waiters[receives.last_ticket] = id;
     return std::nullopt;
   }
-  topic.assign(receives, group, id, result_bytes(), in.now);
+  topic.assign(scope_of(in, call.topic), group, id, result_bytes());
   dispatch(in, call.topic);
   return messages_of(id, receives.open[id]);
 }
@@ -96,124 +96,56 @@ SYNOD_LAZY_INLINE void queue_machine::apply(context const& in, queue_calls::with
 
 SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
                                                   queue_calls::acknowledge const& call) {
-  return for_each_receipt(in, call.receipts, [&](auto& topic, auto& group, std::uint64_t offset) {
-    topic.acknowledge(receives, group, offset, in.now);
-  });
+  return for_each_receipt(in, call.receipts,
+                          [](auto const& with, auto& topic, auto& group, auto offset) {
+                            topic.acknowledge(with, group, offset);
+                          });
 }
 
 SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
                                                   queue_calls::nack const& call) {
-  return for_each_receipt(in, call.receipts, [&](auto& topic, auto& group, std::uint64_t offset) {
-    topic.retry(receives, group, offset, in.now, call.delay, call.dead_letter);
-  });
+  return for_each_receipt(in, call.receipts,
+                          [&](auto const& with, auto& topic, auto& group, auto offset) {
+                            topic.retry(with, group, offset, call.delay, call.dead_letter);
+                          });
 }
 
 SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
                                                   queue_calls::extend const& call) {
   if (call.timeout == duration{}) return call_status::invalid_argument;
-  return for_each_receipt(in, call.receipts, [&](auto&, auto& group, std::uint64_t offset) {
+  return for_each_receipt(in, call.receipts, [&](auto const&, auto&, auto& group, auto offset) {
     group.move_deadline(offset, in.now + call.timeout);
   });
 }
 
-SYNOD_LAZY_INLINE fallible<std::vector<message>> queue_machine::query(
-    queue_calls::list_dead_letters const& call) const {
-  group_state const* const group = find_group(call.topic, call.group);
-  if (group == nullptr) return call_status::not_found;
-  topic_state const& topic = *find_topic(call.topic);
-  std::vector<message> letters;
-  synod::detail::queue_page page{max_operations, result_bytes()};
-  for (auto at = group->dead.upper_bound(call.after); at != group->dead.end(); ++at) {
-    auto const& record = topic.record(at->first);
-    if (!page.admit(synod::detail::queued_bytes(record))) break;
-    letters.push_back({at->first, record.key, record.body, at->second, group->dropped});
+SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
+                                                  queue_calls::release const& call) {
+  return for_each_receipt(in, call.receipts,
+                          [&](auto const& with, auto&, auto& group, auto offset) {
+                            topic_state::release(with, group, offset, call.delay);
+                          });
+}
+
+SYNOD_LAZY_INLINE bool queue_machine::query(queue_calls::is_receiving const& call) const {
+  auto const first = receives.open.lower_bound({call.holder.value, 0});
+  return first != receives.open.end() && first->first.first == call.holder.value;
+}
+
+// An unknown receipt passes: the command is then rejected, or this node has yet to see the receive.
+SYNOD_LAZY_INLINE bool queue_machine::allowed_when_full(queue_calls::settle const& call,
+                                                        std::uint64_t more_bytes) const {
+  usage added{.bytes = more_bytes};
+  usage finished;
+  for (outgoing const& one : call.produce) count(added, one);
+  for (receipt const& one : call.acknowledge) {
+    auto const* const from = receive_of(one);
+    if (from == nullptr) return true;
+    auto const& records = find_topic(from->topic)->records;
+    auto const found = records.find(one.offset);
+    if (found == records.end()) return true;
+    count(finished, found->second);
   }
-  return letters;
-}
-
-SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
-                                                  queue_calls::resolve_dead_letters const& call) {
-  if (call.offsets.size() > max_operations) return call_status::too_many_operations;
-  if (find_group(call.topic, call.group) == nullptr) return call_status::not_found;
-  topic_state& topic = topics[call.topic];
-  group_state& group = topic.groups[call.group];
-  for (std::uint64_t const offset : call.offsets) {
-    if (!group.dead.contains(offset)) return call_status::not_found;
-  }
-  for (auto const offset : std::set<std::uint64_t>(call.offsets.begin(), call.offsets.end())) {
-    if (call.discard) {
-      topic.acknowledge(receives, group, offset, in.now);
-    } else {
-      group.dead.erase(offset);
-      group.backlog.add(topic.record(offset).key, offset);
-    }
-  }
-  dispatch(in, call.topic);
-  return {};
-}
-
-SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
-                                                  queue_calls::configure_topic const& call) {
-  if (auto const valid = check_topic(call.topic, call.settings); !valid) return valid;
-  topic_state& topic = open_topic(call.topic);
-  // Otherwise the next produce would have to drop any number of messages.
-  if (call.settings.drop_oldest && topic.exceeds(call.settings)) return call_status::queue_full;
-  topic.settings = call.settings;
-  dispatch(in, call.topic);
-  return {};
-}
-
-SYNOD_LAZY_INLINE fallible<> queue_machine::apply(queue_calls::create_group const& call) {
-  if (find_group(call.topic, call.group) != nullptr) return {};
-  topic_state const* const topic = find_topic(call.topic);
-  if (auto const valid = check_name(call.group); !valid) return valid;
-  if (auto const valid = check_topic(call.topic, settings_of(topic)); !valid) return valid;
-  if ((topic != nullptr ? topic->groups.size() : 0) >= max_groups)
-    return call_status::too_many_names;
-  open_topic(call.topic).add_group(call.group, offset_gaps.skipped_in(call.topic));
-  return {};
-}
-
-SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
-                                                  queue_calls::delete_group const& call) {
-  if (find_group(call.topic, call.group) == nullptr) return call_status::not_found;
-  topic_state& topic = topics[call.topic];
-  topic.groups[call.group].end_receives(in, receives);
-  topic.groups.erase(call.group);
-  topic.sweep_from = 0;
-  std::uint64_t budget = expiry_budget;
-  topic.expire(receives, in.now, budget);
-  dispatch(in, call.topic);
-  return {};
-}
-
-SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
-                                                  queue_calls::delete_topic const& call) {
-  if (!topics.contains(call.topic)) return call_status::not_found;
-  topic_state& topic = topics[call.topic];
-  for (auto& each : topic.groups) each.second.end_receives(in, receives);
-  deadlines.erase({topic.scheduled, call.topic});
-  if (SYNOD_MUTANT(queue_reuses_offsets, synod::detail::has_history_rules, false))
-    offset_gaps.erase(call.topic, topic.produced);
-  topics.erase(call.topic);
-  return {};
-}
-
-SYNOD_LAZY_INLINE fallible<topic_statistics> queue_machine::query(
-    queue_calls::describe_topic const& call) const {
-  topic_state const* const topic = find_topic(call.topic);
-  if (topic == nullptr) return call_status::not_found;
-  return topic->statistics(offset_gaps.skipped_in(call.topic));
-}
-
-SYNOD_LAZY_INLINE std::vector<std::string> queue_machine::query(
-    queue_calls::list_topics const& call) const {
-  std::vector<std::string> names;
-  synod::detail::queue_page page{max_operations, result_bytes()};
-  for (auto at = topics.upper_bound(call.after);
-       at != topics.end() && page.admit(at->first.size() + sizeof(std::uint32_t)); ++at)
-    names.push_back(at->first);
-  return names;
+  return added.bytes <= finished.bytes;
 }
 
 SYNOD_LAZY_INLINE void queue_machine::lease_ended(context const& in, lease_id ended) {
@@ -241,7 +173,8 @@ SYNOD_LAZY_INLINE void queue_machine::expire(context const& in) {
     producers.erase(producers.deadlines.begin()->first.second);
   while (is_due(deadlines)) {
     std::string const name = deadlines.begin()->first.second;
-    topics[name].expire(receives, in.now, budget);
+    auto const with = scope_of(in, name);
+    topics[name].expire(with, budget);
     dispatch(in, name);
   }
 }
@@ -263,6 +196,24 @@ SYNOD_LAZY_INLINE auto queue_machine::open_topic(std::string const& name) -> top
     offset_gaps.create(name, topic.produced);
   }
   return topic;
+}
+
+SYNOD_LAZY_INLINE synod::detail::queue_extras const* queue_machine::extras_of(
+    std::string const& topic) const {
+  auto const found = extras.find(topic);
+  return found != extras.end() ? &found->second : nullptr;
+}
+
+SYNOD_LAZY_INLINE synod::detail::queue_scope queue_machine::scope_of(context const& in,
+                                                                     std::string const& topic,
+                                                                     bool needs_extras) {
+  if (auto const found = extras.find(topic); found != extras.end())
+    return {receives, &extras.value_at(found), in.now};
+  if (in.version == 0 && !needs_extras) return {receives, nullptr, in.now};
+  synod::detail::queue_extras& added = extras[topic];
+  for (auto const& each : find_topic(topic)->records)
+    added.index_bytes += synod::detail::index_bytes(each.second);
+  return {receives, &added, in.now};
 }
 
 SYNOD_LAZY_INLINE auto queue_machine::find_topic(std::string const& name) const
@@ -307,7 +258,15 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::check_receive(context const& in,
   if (!in.has_lease(call.lease)) return call_status::lease_expired;
   if (call.limit == 0) return call_status::invalid_argument;
   if (receives.open.contains({call.lease.value, call.request})) return call_status::already_exists;
-  if (receives.open.size() + receives.held >= max_waiters) return call_status::too_many_waiters;
+  auto const has_less_than = [&](std::uint64_t share) {
+    group_state const* const group = find_group(call.topic, call.group);
+    return (group != nullptr ? group->waiters.size() + group->holds.size() : 0) < share ||
+           synod::detail::lease_has_less(
+               receives.open, call.lease, share, [](auto const& one) { return 1 + one.held; });
+  };
+  if (!synod::detail::has_room(in, receives.open.size() + receives.held, max_waiters,
+                               has_less_than))
+    return call_status::too_many_waiters;
   if (!call.create && find_group(call.topic, call.group) == nullptr) return call_status::not_found;
   return {};
 }
@@ -344,9 +303,13 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::check_messages(
     topic_settings const& limits = settings_of(topic);
     if (auto const valid = check_topic(name, limits); !valid) return valid;
     if (topic == nullptr && ++names > max_names) return call_status::too_many_names;
+    std::uint64_t const groups = topic != nullptr ? topic->charged_groups(extras_of(name)) : 0;
+    needed.bytes += groups * needed.index_bytes;
     if (topic != nullptr && !limits.drop_oldest) {
-      needed.messages += topic->records.size() - freed[name].messages;
-      needed.bytes += topic->bytes - freed[name].bytes;
+      usage const& gone = freed[name];
+      needed.messages += topic->records.size() - gone.messages;
+      needed.bytes +=
+          topic->charged_bytes(extras_of(name)) - gone.bytes - groups * gone.index_bytes;
     }
     if (needed.messages > limits.max_messages || needed.bytes > limits.max_bytes)
       return call_status::queue_full;
@@ -368,12 +331,14 @@ SYNOD_LAZY_INLINE auto queue_machine::freed_by(context const& in,
 }
 
 SYNOD_LAZY_INLINE std::vector<std::uint64_t> queue_machine::append(context const& in,
-                                                                   std::span<outgoing const> all) {
+                                                                   std::span<outgoing const> all,
+                                                                   duration delay) {
   std::vector<std::uint64_t> offsets;
   offsets.reserve(all.size());
   std::set<std::string> changed;
   for (outgoing const& one : all) {
-    offsets.push_back(open_topic(one.topic).append(receives, one, in.now));
+    topic_state& topic = open_topic(one.topic);
+    offsets.push_back(topic.append(scope_of(in, one.topic, delay != duration{}), one, delay));
     changed.insert(one.topic);
   }
   for (std::string const& name : changed) dispatch(in, name);
@@ -399,33 +364,32 @@ SYNOD_LAZY_INLINE std::vector<message> queue_machine::messages_of(
 SYNOD_LAZY_INLINE std::string queue_machine::end_receive(context const& in, receive_id id,
                                                          bool has_failed) {
   synod::detail::queue_receive const ended = receives.open[id];
+  auto const with = scope_of(in, ended.topic);
   topic_state& topic = topics[ended.topic];
   group_state& group = topic.groups[ended.group];
   if (ended.offsets.empty()) receives.open.erase(group.wake(in, ended.ticket));
   for (std::uint64_t const offset : ended.offsets) {
     if (group.held_by(id, offset) == nullptr) continue;
-    if (has_failed) {
-      topic.retry(receives, group, offset, in.now);
-    } else {
-      group.backlog.ready.insert({offset, group.end_hold(receives, offset).deliveries - 1});
-    }
+    has_failed ? topic.retry(with, group, offset) : topic_state::release(with, group, offset);
   }
   return ended.topic;
 }
 
 SYNOD_LAZY_INLINE void queue_machine::dispatch(context const& in, std::string const& name) {
+  auto const with = scope_of(in, name);
   topic_state& topic = topics[name];
+  topic.drop_overdue(with);
   for (auto& [group_name, group] : topic.groups) {
     while (!group.waiters.empty() && !group.backlog.ready.empty()) {
       receive_id const id = group.wake(in, group.next_waiter());
       if (in.has_lease({id.first})) {
-        topic.assign(receives, group, id, result_bytes(), in.now);
+        topic.assign(with, group, id, result_bytes());
       } else {  // it ended in this entry, and its hook has yet to run
         receives.open.erase(id);
       }
     }
   }
-  std::uint64_t const due = topic.next_deadline();
+  std::uint64_t const due = topic.next_deadline(with.extras);
   if (due == topic.scheduled) return;
   deadlines.erase({std::exchange(topic.scheduled, due), name});
   if (due != topic_state::none) deadlines.insert({{due, name}, true});

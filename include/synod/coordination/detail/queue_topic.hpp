@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
@@ -21,6 +22,11 @@ namespace synod::inline SYNOD_ABI::detail {
 /// What a message counts against byte limits. At least its encoded size in a response.
 std::uint64_t queued_bytes(auto const& one) {
   return std::uint64_t{80} + one.key.size() + one.body.size();
+}
+
+/// What each group of a topic needs to index a message.
+std::uint64_t index_bytes(auto const& one) {
+  return std::uint64_t{32} + (one.key.empty() ? 0 : 64 + one.key.size());
 }
 
 /// Admits at least one item, and further ones up to a count and a size.
@@ -39,6 +45,25 @@ struct queue_record {
   instant produced_at{};
 };
 
+/// What version 1 of `queue_machine` adds to a topic, whose own layout is fixed.
+struct queue_extras {
+  std::uint64_t index_bytes = 0;  // of all records, for one group
+  std::uint64_t drop_from = 0;  // retention has spared the earlier records, as they were in flight
+  cow_map<std::uint64_t, bool> returned{};   // those of them whose delivery has ended since
+  cow_map<std::uint64_t, instant> due_at{};  // records in no backlog yet
+  cow_map<std::pair<std::uint64_t, std::uint64_t>, bool> schedule{};  // nanoseconds, then offset
+
+  /// Returns whether the record was scheduled.
+  SYNOD_LAZY bool unschedule(std::uint64_t offset);
+};
+
+/// What a change to a topic needs from its machine.
+struct queue_scope {
+  queue_receives& receives;
+  queue_extras* extras;  // null: the rules of version 0 apply
+  instant now;
+};
+
 struct queue_topic {
   static constexpr std::uint64_t none = UINT64_MAX;
 
@@ -53,35 +78,56 @@ struct queue_topic {
   std::uint64_t scheduled = none;   // the machine's entry for `next_deadline`
 
   SYNOD_LAZY queue_record const& record(std::uint64_t offset) const;
-  SYNOD_LAZY bool exceeds(coordination::topic_settings const& limits) const;
+  /// The groups whose indexes count against `max_bytes`.
+  SYNOD_LAZY std::uint64_t charged_groups(queue_extras const* extras) const;
+  SYNOD_LAZY std::uint64_t charged_bytes(queue_extras const* extras) const;
   /// Whether this group's acknowledgement would remove the record.
   SYNOD_LAZY bool is_freed_by(queue_group const& group, std::uint64_t offset, instant now) const;
 
   SYNOD_LAZY void add_group(std::string const& name, std::uint64_t skipped);
-  SYNOD_LAZY std::uint64_t append(queue_receives& receives, coordination::outgoing const& one,
-                                  instant now);
+  SYNOD_LAZY void erase_group(context const& in, queue_scope const& with, std::string const& name);
+  SYNOD_LAZY std::uint64_t append(queue_scope const& with, coordination::outgoing const& one,
+                                  duration delay);
   /// Gives ready messages to a receive that holds none.
-  SYNOD_LAZY void assign(queue_receives& receives, queue_group& group, receive_id id,
-                         std::uint64_t max_bytes, instant now) const;
-  SYNOD_LAZY void acknowledge(queue_receives& receives, queue_group& group, std::uint64_t offset,
-                              instant now);
+  SYNOD_LAZY void assign(queue_scope const& with, queue_group& group, receive_id id,
+                         std::uint64_t max_bytes) const;
+  SYNOD_LAZY void acknowledge(queue_scope const& with, queue_group& group, std::uint64_t offset);
   /// Ends a delivery that failed, or a delay.
-  SYNOD_LAZY void retry(queue_receives& receives, queue_group& group, std::uint64_t offset,
-                        instant now, duration delay = {}, bool dead_letter = false) const;
+  SYNOD_LAZY void retry(queue_scope const& with, queue_group& group, std::uint64_t offset,
+                        duration delay = {}, bool dead_letter = false) const;
+  /// Ends a delivery without counting it.
+  SYNOD_LAZY static void release(queue_scope const& with, queue_group& group, std::uint64_t offset,
+                                 duration delay = {});
+  /// For one group, or for all if it is null. Returns false if the record is spared.
+  SYNOD_LAZY bool purge(queue_scope const& with, queue_group* group, std::uint64_t offset);
 
-  SYNOD_LAZY std::uint64_t next_deadline() const;
+  SYNOD_LAZY std::uint64_t next_deadline(queue_extras const* extras) const;
   /// Handles at most `budget` messages, and subtracts them from it.
-  SYNOD_LAZY void expire(queue_receives& receives, instant now, std::uint64_t& budget);
+  SYNOD_LAZY void expire(queue_scope const& with, std::uint64_t& budget);
+  /// Drops the messages that passed `max_age` during a delivery which has now ended.
+  SYNOD_LAZY void drop_overdue(queue_scope const& with);
 
-  SYNOD_LAZY coordination::topic_statistics statistics(std::uint64_t skipped) const;
+  SYNOD_LAZY coordination::topic_statistics statistics(queue_extras const* extras,
+                                                       std::uint64_t skipped) const;
 
  private:
+  SYNOD_LAZY std::uint64_t batch_limit(std::uint64_t wanted, std::uint64_t failures) const;
   SYNOD_LAZY bool is_done(std::uint64_t offset, queue_group const* except = nullptr) const;
-  SYNOD_LAZY void erase(std::uint64_t offset);
-  SYNOD_LAZY void drop_first(queue_receives& receives);
+  SYNOD_LAZY bool is_in_flight(std::uint64_t offset) const;
+  SYNOD_LAZY static void note_return(queue_scope const& with, std::uint64_t offset);
+  SYNOD_LAZY void publish(std::string const& key, std::uint64_t offset);
+  SYNOD_LAZY void finish(queue_scope const& with, queue_group& group, std::uint64_t offset);
+  SYNOD_LAZY void erase(queue_scope const& with, std::uint64_t offset);
+  SYNOD_LAZY void drop(queue_scope const& with, std::uint64_t offset);
+  /// Drops the `oldest` record, or spares it.
+  SYNOD_LAZY void drop_oldest(queue_scope const& with);
+  SYNOD_LAZY void make_room(queue_scope const& with, std::uint64_t bytes_before);
 
-  SYNOD_LAZY std::uint64_t next_drop() const;
+  /// The next record for retention to look at, or `none`.
+  SYNOD_LAZY std::uint64_t oldest(queue_extras const* extras) const;
+  SYNOD_LAZY std::uint64_t next_drop(queue_extras const* extras) const;
   SYNOD_LAZY std::uint64_t next_sweep() const;
+  SYNOD_LAZY static std::uint64_t next_publication(queue_extras const* extras);
   SYNOD_LAZY static std::uint64_t next_retry(queue_group const& group);
 };
 

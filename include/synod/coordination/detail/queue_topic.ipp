@@ -14,12 +14,25 @@ SYNOD_LAZY_INLINE bool queue_page::admit(std::uint64_t size) {
   return items == 1 || (items <= max_items && bytes <= max_bytes);
 }
 
+SYNOD_LAZY_INLINE bool queue_extras::unschedule(std::uint64_t offset) {
+  auto const found = due_at.find(offset);
+  if (found == due_at.end()) return false;
+  schedule.erase({found->second.ns, offset});
+  due_at.erase(found);
+  return true;
+}
+
 SYNOD_LAZY_INLINE queue_record const& queue_topic::record(std::uint64_t offset) const {
   return records.find(offset)->second;
 }
 
-SYNOD_LAZY_INLINE bool queue_topic::exceeds(coordination::topic_settings const& limits) const {
-  return records.size() > limits.max_messages || bytes > limits.max_bytes;
+SYNOD_LAZY_INLINE std::uint64_t queue_topic::charged_groups(queue_extras const* extras) const {
+  bool const is_charged = extras != nullptr && !groups.empty();
+  return SYNOD_MUTANT(queue_groups_are_free, is_charged, false) ? groups.size() - 1 : 0;
+}
+
+SYNOD_LAZY_INLINE std::uint64_t queue_topic::charged_bytes(queue_extras const* extras) const {
+  return bytes + (extras != nullptr ? extras->index_bytes * charged_groups(extras) : 0);
 }
 
 SYNOD_LAZY_INLINE bool queue_topic::is_freed_by(queue_group const& group, std::uint64_t offset,
@@ -32,89 +45,137 @@ SYNOD_LAZY_INLINE void queue_topic::add_group(std::string const& name, std::uint
   groups[name] = {unread, dropped, produced - skipped - records.size() - dropped};
 }
 
-SYNOD_LAZY_INLINE std::uint64_t queue_topic::append(queue_receives& receives,
+SYNOD_LAZY_INLINE void queue_topic::erase_group(context const& in, queue_scope const& with,
+                                                std::string const& name) {
+  for (auto const& each : groups[name].holds) note_return(with, each.first);
+  groups[name].end_receives(in, with.receives);
+  groups.erase(name);
+  sweep_from = 0;
+}
+
+SYNOD_LAZY_INLINE std::uint64_t queue_topic::append(queue_scope const& with,
                                                     coordination::outgoing const& one,
-                                                    instant now) {
-  records.insert({++produced, {one.key, one.body, now}});
+                                                    duration delay) {
+  std::uint64_t const before = charged_bytes(with.extras);
+  records.insert({++produced, {one.key, one.body, with.now}});
   bytes += queued_bytes(one);
-  unread.add(one.key, produced);
-  for (auto& each : groups) each.second.backlog.add(one.key, produced);
-  while (settings.drop_oldest && exceeds(settings)) drop_first(receives);
+  if (with.extras != nullptr) with.extras->index_bytes += index_bytes(one);
+  if (with.extras != nullptr && SYNOD_MUTANT(queue_ignores_delay, delay != duration{}, false)) {
+    with.extras->due_at.insert({produced, with.now + delay});
+    with.extras->schedule.insert({{(with.now + delay).ns, produced}, true});
+  } else {
+    publish(one.key, produced);
+  }
+  if (settings.drop_oldest) make_room(with, before);
   return produced;
 }
 
-SYNOD_LAZY_INLINE void queue_topic::assign(queue_receives& receives, queue_group& group,
-                                           receive_id id, std::uint64_t max_bytes,
-                                           instant now) const {
-  queue_receive& to = receives.open[id];
-  instant const deadline = to.visibility_timeout == duration{} ? now + settings.visibility_timeout
-                                                               : now + to.visibility_timeout;
+SYNOD_LAZY_INLINE void queue_topic::assign(queue_scope const& with, queue_group& group,
+                                           receive_id id, std::uint64_t max_bytes) const {
+  queue_receive& to = with.receives.open[id];
+  instant const deadline = to.visibility_timeout == duration{}
+                               ? with.now + settings.visibility_timeout
+                               : with.now + to.visibility_timeout;
   queue_page page{to.limit, max_bytes};
   auto& ready = group.backlog.ready;
-  for (auto at = ready.begin(); at != ready.end() && page.admit(queued_bytes(record(at->first)));
-       at = ready.erase(at)) {
+  for (auto at = ready.begin(); at != ready.end(); at = ready.erase(at)) {
+    if (SYNOD_MUTANT(queue_retries_whole_batches, with.extras != nullptr, false))
+      page.max_items = std::min(page.max_items, batch_limit(to.limit, at->second));
+    if (!page.admit(queued_bytes(record(at->first)))) break;
     group.hold(at->first, {id, at->second + 1, deadline});
     to.offsets.push_back(at->first);
   }
   to.held = to.offsets.size();
-  receives.held += to.held;
+  with.receives.held += to.held;
 }
 
-SYNOD_LAZY_INLINE void queue_topic::acknowledge(queue_receives& receives, queue_group& group,
-                                                std::uint64_t offset, instant now) {
-  group.remove(receives, record(offset).key, offset);
+SYNOD_LAZY_INLINE void queue_topic::acknowledge(queue_scope const& with, queue_group& group,
+                                                std::uint64_t offset) {
   ++group.acknowledged;
-  if (is_freed_by(group, offset, now)) return erase(offset);
-  group.done.insert({offset, true});
-  if (is_done(offset)) sweep_from = std::min(sweep_from, offset);
+  finish(with, group, offset);
 }
 
-SYNOD_LAZY_INLINE void queue_topic::retry(queue_receives& receives, queue_group& group,
-                                          std::uint64_t offset, instant now, duration delay,
+SYNOD_LAZY_INLINE void queue_topic::retry(queue_scope const& with, queue_group& group,
+                                          std::uint64_t offset, duration delay,
                                           bool dead_letter) const {
-  std::uint64_t const deliveries = group.end_hold(receives, offset).deliveries;
+  note_return(with, offset);
+  std::uint64_t const deliveries = group.end_hold(with.receives, offset).deliveries;
   std::uint64_t const limit = settings.max_deliveries;
   if (dead_letter || (limit != 0 && SYNOD_MUTANT(queue_delivers_once_too_often, deliveries >= limit,
                                                  deliveries > limit))) {
     group.backlog.remove(record(offset).key, offset);
     group.dead.insert({offset, deliveries});
-  } else if (delay != duration{}) {
-    group.hold(offset, {{}, deliveries, now + delay});
   } else {
-    group.backlog.ready.insert({offset, deliveries});
+    group.requeue(offset, deliveries, with.now, delay);
   }
 }
 
-SYNOD_LAZY_INLINE std::uint64_t queue_topic::next_deadline() const {
-  std::uint64_t first = std::min(next_drop(), next_sweep());
+SYNOD_LAZY_INLINE void queue_topic::release(queue_scope const& with, queue_group& group,
+                                            std::uint64_t offset, duration delay) {
+  note_return(with, offset);
+  group.requeue(offset, group.end_hold(with.receives, offset).deliveries - 1, with.now, delay);
+}
+
+SYNOD_LAZY_INLINE bool queue_topic::purge(queue_scope const& with, queue_group* group,
+                                          std::uint64_t offset) {
+  if (group == nullptr) {
+    if (is_in_flight(offset)) return false;
+    drop(with, offset);
+    return true;
+  }
+  if (group->is_in_flight(offset) || group->done.contains(offset) ||
+      (with.extras != nullptr && with.extras->due_at.contains(offset)))
+    return false;
+  ++group->dropped;
+  finish(with, *group, offset);
+  return true;
+}
+
+SYNOD_LAZY_INLINE std::uint64_t queue_topic::next_deadline(queue_extras const* extras) const {
+  std::uint64_t first = std::min({next_drop(extras), next_sweep(), next_publication(extras)});
   for (auto const& each : groups) first = std::min(first, next_retry(each.second));
   return first;
 }
 
-SYNOD_LAZY_INLINE void queue_topic::expire(queue_receives& receives, instant now,
-                                           std::uint64_t& budget) {
-  auto const is_due = [&](std::uint64_t at) { return budget != 0 && at != none && at <= now.ns; };
-  for (; is_due(next_drop()); --budget) drop_first(receives);
+SYNOD_LAZY_INLINE void queue_topic::expire(queue_scope const& with, std::uint64_t& budget) {
+  auto const is_due = [&](std::uint64_t at) {
+    return budget != 0 && at != none && at <= with.now.ns;
+  };
+  for (; is_due(next_drop(with.extras)); --budget) drop_oldest(with);
+  for (; is_due(next_publication(with.extras)); --budget) {
+    std::uint64_t const offset = with.extras->schedule.begin()->first.second;
+    with.extras->unschedule(offset);
+    publish(record(offset).key, offset);
+  }
   for (auto& [name, group] : groups) {
     for (; is_due(next_retry(group)); --budget)
-      retry(receives, group, group.deadlines.begin()->first.second, now);
+      retry(with, group, group.deadlines.begin()->first.second);
   }
   for (; is_due(next_sweep()); --budget) {
     std::uint64_t const offset = records.lower_bound(sweep_from)->first;
-    if (is_done(offset)) erase(offset);
+    if (is_done(offset)) erase(with, offset);
     sweep_from = offset == produced ? none : offset + 1;
   }
 }
 
+SYNOD_LAZY_INLINE void queue_topic::drop_overdue(queue_scope const& with) {
+  while (with.extras != nullptr && !with.extras->returned.empty() &&
+         next_drop(with.extras) <= with.now.ns)
+    drop_oldest(with);
+}
+
 SYNOD_LAZY_INLINE coordination::topic_statistics queue_topic::statistics(
-    std::uint64_t skipped) const {
-  coordination::topic_statistics all{settings, produced - skipped, records.size(), bytes, dropped};
+    queue_extras const* extras, std::uint64_t skipped) const {
+  coordination::topic_statistics all{settings, produced - skipped, records.size(),
+                                     charged_bytes(extras), dropped};
+  std::uint64_t const not_due = extras != nullptr ? extras->due_at.size() : 0;
   for (auto const& [name, group] : groups) {
-    std::uint64_t const active = group.backlog.ready.size() + group.holds.size();
+    std::uint64_t const unblocked =
+        group.backlog.ready.size() + group.holds.size() + group.dead.size() + group.done.size();
     all.groups[name] = {.ready = group.backlog.ready.size(),
-                        .blocked = records.size() - active - group.dead.size() - group.done.size(),
+                        .blocked = records.size() - not_due - unblocked,
                         .in_flight = group.holds.size() - group.delayed,
-                        .delayed = group.delayed,
+                        .delayed = group.delayed + not_due,
                         .dead_letters = group.dead.size(),
                         .acknowledged = group.acknowledged,
                         .dropped = group.dropped,
@@ -124,6 +185,14 @@ SYNOD_LAZY_INLINE coordination::topic_statistics queue_topic::statistics(
   return all;
 }
 
+// Halving isolates the message that fails a batch, and the last attempt is certain to be alone.
+SYNOD_LAZY_INLINE std::uint64_t queue_topic::batch_limit(std::uint64_t wanted,
+                                                         std::uint64_t failures) const {
+  if (failures == 0) return wanted;
+  bool const is_last = settings.max_deliveries != 0 && failures + 1 >= settings.max_deliveries;
+  return is_last || failures >= 64 ? 1 : wanted >> failures;
+}
+
 SYNOD_LAZY_INLINE bool queue_topic::is_done(std::uint64_t offset, queue_group const* except) const {
   for (auto const& [name, group] : groups) {
     if (&group != except && !group.done.contains(offset)) return false;
@@ -131,28 +200,87 @@ SYNOD_LAZY_INLINE bool queue_topic::is_done(std::uint64_t offset, queue_group co
   return !groups.empty();
 }
 
-SYNOD_LAZY_INLINE void queue_topic::erase(std::uint64_t offset) {
+SYNOD_LAZY_INLINE bool queue_topic::is_in_flight(std::uint64_t offset) const {
+  return std::any_of(groups.begin(), groups.end(),
+                     [&](auto const& each) { return each.second.is_in_flight(offset); });
+}
+
+SYNOD_LAZY_INLINE void queue_topic::note_return(queue_scope const& with, std::uint64_t offset) {
+  if (with.extras != nullptr && offset < with.extras->drop_from)
+    with.extras->returned.insert({offset, true});
+}
+
+SYNOD_LAZY_INLINE void queue_topic::publish(std::string const& key, std::uint64_t offset) {
+  unread.add(key, offset);
+  for (auto& each : groups) each.second.backlog.add(key, offset);
+}
+
+SYNOD_LAZY_INLINE void queue_topic::finish(queue_scope const& with, queue_group& group,
+                                           std::uint64_t offset) {
+  group.remove(with.receives, record(offset).key, offset);
+  if (is_freed_by(group, offset, with.now)) return erase(with, offset);
+  note_return(with, offset);
+  group.done.insert({offset, true});
+  if (is_done(offset)) sweep_from = std::min(sweep_from, offset);
+}
+
+SYNOD_LAZY_INLINE void queue_topic::erase(queue_scope const& with, std::uint64_t offset) {
   auto const found = records.find(offset);
   for (auto& each : groups) each.second.done.erase(offset);
-  unread.remove(found->second.key, offset);
+  if (with.extras == nullptr || !with.extras->unschedule(offset))
+    unread.remove(found->second.key, offset);
+  if (with.extras != nullptr) {
+    with.extras->returned.erase(offset);
+    with.extras->index_bytes -= index_bytes(found->second);
+  }
   bytes -= queued_bytes(found->second);
   records.erase(found);
 }
 
-SYNOD_LAZY_INLINE void queue_topic::drop_first(queue_receives& receives) {
-  std::uint64_t const offset = records.begin()->first;
+SYNOD_LAZY_INLINE void queue_topic::drop(queue_scope const& with, std::uint64_t offset) {
+  bool const is_published = with.extras == nullptr || !with.extras->due_at.contains(offset);
   if (!is_done(offset)) ++dropped;
   for (auto& [name, group] : groups) {
     if (group.done.contains(offset)) continue;
-    group.remove(receives, record(offset).key, offset);
+    if (is_published) group.remove(with.receives, record(offset).key, offset);
     group.dropped += SYNOD_MUTANT(queue_drops_silently, 1U, 0U);
   }
-  erase(offset);
+  erase(with, offset);
 }
 
-SYNOD_LAZY_INLINE std::uint64_t queue_topic::next_drop() const {
-  if (settings.max_age.count() == 0 || records.empty()) return none;
-  return (records.begin()->second.produced_at + settings.max_age).ns;
+SYNOD_LAZY_INLINE void queue_topic::drop_oldest(queue_scope const& with) {
+  std::uint64_t const offset = oldest(with.extras);
+  if (with.extras != nullptr) {
+    with.extras->returned.erase(offset);
+    with.extras->drop_from = std::max(with.extras->drop_from, offset + 1);
+    if (SYNOD_MUTANT(queue_drops_in_flight, is_in_flight(offset), false)) return;
+  }
+  drop(with, offset);
+}
+
+// A new group can put a topic far above `max_bytes`. It then shrinks by a few records per append.
+SYNOD_LAZY_INLINE void queue_topic::make_room(queue_scope const& with, std::uint64_t bytes_before) {
+  for (int further = 16; oldest(with.extras) != none; drop_oldest(with)) {
+    std::uint64_t const charged = charged_bytes(with.extras);
+    if (records.size() > settings.max_messages) continue;
+    if (charged <= settings.max_bytes || (charged <= bytes_before && further-- == 0)) return;
+  }
+}
+
+SYNOD_LAZY_INLINE std::uint64_t queue_topic::oldest(queue_extras const* extras) const {
+  if (extras != nullptr && !extras->returned.empty()) return extras->returned.begin()->first;
+  auto const next = records.lower_bound(extras != nullptr ? extras->drop_from : 0);
+  return next != records.end() ? next->first : none;
+}
+
+SYNOD_LAZY_INLINE std::uint64_t queue_topic::next_drop(queue_extras const* extras) const {
+  std::uint64_t const offset = settings.max_age.count() != 0 ? oldest(extras) : none;
+  return offset == none ? none : (record(offset).produced_at + settings.max_age).ns;
+}
+
+SYNOD_LAZY_INLINE std::uint64_t queue_topic::next_publication(queue_extras const* extras) {
+  return extras == nullptr || extras->schedule.empty() ? none
+                                                       : extras->schedule.begin()->first.first;
 }
 
 SYNOD_LAZY_INLINE std::uint64_t queue_topic::next_sweep() const {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -16,7 +17,8 @@
 namespace synod::inline SYNOD_ABI::coordination::detail {
 
 /// Registers again after an automatic lease is lost. Otherwise an outage of one TTL would empty the
-/// registry for good. Thread-safe.
+/// registry for good. The earlier registration stays until then, if the cluster still has it.
+/// Thread-safe.
 class registrar : public std::enable_shared_from_this<registrar> {
  public:
   registrar(std::shared_ptr<registry_backend const> backend, std::shared_ptr<lease_source> leases,
@@ -33,9 +35,11 @@ class registrar : public std::enable_shared_from_this<registrar> {
   SYNOD_LAZY std::shared_ptr<held_claim> stop() const;
 
  private:
+  static constexpr duration short_pause = milliseconds(50);
+
   SYNOD_LAZY void keep(lease const& owner, registry_calls::add const& call);
   SYNOD_LAZY bool replace_claim(std::shared_ptr<held_claim> next);
-  SYNOD_LAZY void add_later();
+  SYNOD_LAZY void add_later(duration pause);
 
   std::shared_ptr<registry_backend const> backend_;
   std::shared_ptr<lease_source> leases_;
@@ -45,6 +49,7 @@ class registrar : public std::enable_shared_from_this<registrar> {
   mutable std::mutex mutex_;
   std::shared_ptr<held_claim> claim_;
   subscription on_loss_;
+  std::optional<registry_calls::add> previous_;  // in the client's thread
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail

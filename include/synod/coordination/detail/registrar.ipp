@@ -35,10 +35,14 @@ SYNOD_LAZY_INLINE std::shared_ptr<held_claim> registrar::stop() const {
 SYNOD_LAZY_INLINE void registrar::keep(lease const& owner, registry_calls::add const& call) {
   auto const added = std::make_shared<held_claim>(
       backend_->clock(), owner, std::bind_front(&registry_backend::remove, backend_, call));
+  if (auto const replaced = std::exchange(previous_, call))
+    backend_->remove(*replaced, {}, [](reply<void>) {});
   if (!replace_claim(added)) return added->release({}, [](reply<void>) {});
   if (SYNOD_MUTANT(lost_instance_stays_away, !leases_->is_automatic(), true)) return;
+  lease_access::keeper_of(owner).revokes_when_late =
+      SYNOD_MUTANT(outage_unlists_instances, false, true);
   on_loss_ = added->lost.subscribe([weak = weak_from_this()] {
-    if (auto const self = weak.lock()) self->add_later();
+    if (auto const self = weak.lock()) self->add_later(short_pause);
   });
 }
 
@@ -49,12 +53,12 @@ SYNOD_LAZY_INLINE bool registrar::replace_claim(std::shared_ptr<held_claim> next
   return true;
 }
 
-SYNOD_LAZY_INLINE void registrar::add_later() {
+SYNOD_LAZY_INLINE void registrar::add_later(duration pause) {
   scheduler& timers = backend_->clock();
-  timers.start_timer(timers.now() + milliseconds(500), [self = shared_from_this()](bool is_due) {
+  timers.start_timer(timers.now() + pause, [self = shared_from_this()](bool is_due) {
     if (!is_due || self->stop_.is_cancelled()) return;
     self->add({.cancel = self->stop_}, [self](reply<void> added) {
-      if (!added) self->add_later();
+      if (!added) self->add_later(is_transient(added.status()) ? short_pause : milliseconds(500));
     });
   });
 }

@@ -12,7 +12,8 @@ SYNOD_LAZY_INLINE fallible<> registry_machine::apply(context const& in,
                                                      registry_calls::add const& call) {
   if (auto const valid = validate(call); !valid) return valid;
   if (by_request.contains({call.lease.value, call.request})) return call_status::already_exists;
-  if (entries.size() >= max_names) return call_status::too_many_names;
+  if (!detail::lease_has_room(in, entries.size(), max_names, by_request, call.lease))
+    return call_status::too_many_names;
   std::uint64_t const bytes = summary_of(call.service).bytes + size_of(call.details);
   if (bytes > max_result_bytes) return call_status::result_too_large;
   record_change(in, call.service, bytes);

@@ -10,6 +10,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/coordination/detail/service_names.hpp"
+#include "synod/service/lease.hpp"
 #include "synod/service/operation.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
@@ -35,12 +36,6 @@ class state_observer : public std::enable_shared_from_this<state_observer<State>
         notify_(std::make_shared<listener>(std::move(notify))) {}
 
  private:
-  static bool is_transient(call_status status) {
-    return status == call_status::timed_out || status == call_status::overloaded ||
-           status == call_status::unknown || status == call_status::too_many_clients ||
-           status == call_status::too_many_sessions;
-  }
-
   void poll() {
     if (stop_.is_cancelled()) return;
     read_(known_ ? &*known_ : nullptr, {no_timeout, stop_},

@@ -5,6 +5,7 @@
 #include "synod/coordination/detail/counter_machine.ipp"
 #include "synod/coordination/detail/lock_machine.ipp"
 #include "synod/coordination/detail/machine.ipp"
+#include "synod/coordination/detail/queue_administration.ipp"
 #include "synod/coordination/detail/queue_group.ipp"
 #include "synod/coordination/detail/queue_machine.ipp"
 #include "synod/coordination/detail/queue_producers.ipp"

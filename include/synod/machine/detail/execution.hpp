@@ -73,9 +73,12 @@ class lease_scope {
   template <class Machine>
   explicit lease_scope(Machine const& machine) {
     with_lease_table(machine, [this]<class Table>(Table const& table) {
-      lookup_ = {&table, [](void const* all, lease_id id) {
-                   return static_cast<Table const*>(all)->contains(id);
-                 }};
+      lookup_ = {
+          &table,
+          [](void const* all, lease_id id) { return static_cast<Table const*>(all)->contains(id); },
+          [](void const* all, lease_id id) {
+            return const_cast<Table*>(static_cast<Table const*>(all))->stop_renewals(id);
+          }};
       current_leases = &lookup_;
     });
   }

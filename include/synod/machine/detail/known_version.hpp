@@ -43,11 +43,7 @@ std::vector<struct_layout> layouts_of(calls<Calls...>) {
 
 template <class Machine, class List>
 machine_version version_known(List list) {
-  struct_layout state = layout_of<Machine>.copy();
-  // Later members keep their initial values until the peer protocol says that all nodes have them.
-  if constexpr (requires { Machine::synod_negotiated_members; })
-    state.members.resize(Machine::synod_negotiated_members);
-  return {declared_version<Machine>, std::move(state), layouts_of(list)};
+  return {declared_version<Machine>, layout_of<Machine>.copy(), layouts_of(list)};
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -10,6 +10,12 @@ namespace synod::inline SYNOD_ABI {
 
 SYNOD_LAZY_INLINE bool lease_table::contains(lease_id id) const { return live.contains(id); }
 
+SYNOD_LAZY_INLINE instant lease_table::stop_renewals(lease_id id) {
+  instant const deadline = live.find(id)->second.deadline;
+  by_deadline[{deadline.ns, id.value}] = false;
+  return deadline;
+}
+
 SYNOD_LAZY_INLINE fallible<lease_id> lease_table::apply(context const& in,
                                                         grant_lease const& request) {
   if (request.ttl == duration{} || request.ttl > max_ttl) return call_status::invalid_ttl;

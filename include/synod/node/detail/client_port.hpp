@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/node/detail/peer_links.hpp"
 #include "synod/node/report_once.hpp"
 
@@ -24,6 +25,10 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 using client_id = std::uint64_t;
 inline constexpr client_id first_client_id = std::uint64_t{1} << 32;
 
+/// In the hello of a plain client that will also try the sharded protocol, so that a sharded node
+/// rejects it without a warning.
+inline constexpr char const* any_protocol = "any";
+
 /// One of the wire protocols for clients.
 class client_codec {
  public:
@@ -31,6 +36,7 @@ class client_codec {
   virtual result<std::optional<peer_refusal>> check_hello(peer_link&,
                                                           std::span<std::byte const>) = 0;
   virtual peer_refusal refusal_at_limit(std::string const& why) const = 0;
+  /// For the log. Empty: not worth a line.
   virtual std::string text_of(peer_refusal const& why) const { return to_text(why); }
   /// Answers the hello of an admitted client.
   virtual void welcome(peer_link&) = 0;
@@ -54,6 +60,9 @@ class client_port final : private link_protocol {
         codec_(codec),
         warn_(std::move(warn)),
         links_(host, options, *this) {}
+
+  /// Empty: every client is one.
+  void set_administrators(std::vector<std::string> names) { administrators_ = std::move(names); }
 
   peer_links& links() noexcept { return links_; }
   peer_link* link_to(client_id client) const noexcept { return links_.link_to({client}); }
@@ -83,7 +92,7 @@ class client_port final : private link_protocol {
     auto const wrong = codec_.check_hello(link, body);
     if (!wrong) return wrong.error();
     if (*wrong) {
-      report(link, codec_.text_of(**wrong));
+      if (std::string const why = codec_.text_of(**wrong); !why.empty()) report(link, why);
       peer_links::reject(link, **wrong);
     } else if (link.has_reserved_descriptor) {
       peer_links::reject(link, codec_.refusal_at_limit(no_descriptors));
@@ -94,6 +103,7 @@ class client_port final : private link_protocol {
       report("new clients", why);
       peer_links::reject(link, codec_.refusal_at_limit(why));
     } else {
+      link.is_restricted = SYNOD_MUTANT(every_client_administers, !is_administrator(link), false);
       links_.establish({next_id_++}, link);
       link.open();
       codec_.welcome(link);
@@ -109,6 +119,11 @@ class client_port final : private link_protocol {
   }
   void on_local_problem(std::string const& why, bool) override { report("new clients", why); }
 
+  bool is_administrator(peer_link const& link) const {
+    if (administrators_.empty()) return true;
+    std::vector<std::string> const names = link.names();
+    return std::ranges::find_first_of(names, administrators_) != names.end();
+  }
   void report(std::string const& who, std::string const& why) {
     if (reports_.is_due(who, why, host_.now())) warn_(who, why);
   }
@@ -123,6 +138,7 @@ class client_port final : private link_protocol {
   std::size_t max_clients_;
   client_codec& codec_;
   warning_sink warn_;
+  std::vector<std::string> administrators_;
   report_once reports_;
   client_id next_id_ = first_client_id;
   std::uint64_t rejections_ = 0;

@@ -10,6 +10,7 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/node/detail/group_space.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/service/outstanding_calls.hpp"
@@ -65,7 +66,11 @@ class command_admission final : synod::detail::command_gate {
     if constexpr (requires { sessions().inner().allowed_when_full(command); }) {
       return sessions().inner().allowed_when_full(command);
     } else {
-      return synod::detail::is_allowed_when_full(types_, command);
+      if (synod::detail::is_allowed_when_full(types_, command)) return true;
+      if constexpr (requires { sessions().inner().allows_when_full(command); })
+        return SYNOD_MUTANT(quota_blocks_draining, sessions().inner().allows_when_full(command),
+                            false);
+      return false;
     }
   }
   /// A client without a session has nothing to send with its `session_open`.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// Keeps the commands that add data out of a proposal, and responds to them.
+// Keeps commands out of a proposal, and responds to them: those that add data at a limit, and those
+// that a client may not send.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -9,6 +10,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/reply.hpp"
@@ -35,34 +37,24 @@ std::optional<machine::session_request> growing_request(std::span<std::byte cons
 }
 
 void reject_entry(std::uint32_t offset, machine::session_request const& request,
-                  machine::session_status why, auto const& respond) {
-  std::array<std::byte, encoded_size(machine::session_response{})> bytes{};
-  (void)encode(machine::session_response{why, request.session, request.sequence, {}}, bytes);
+                  machine::session_status why, auto const& respond,
+                  std::span<std::byte const> inner = {}) {
+  machine::session_response const response{why, request.session, request.sequence, inner};
+  std::vector<std::byte> bytes(encoded_size(response));
+  (void)encode(response, bytes);
   respond(answer{outcome::response, offset, bytes, refusal::stopped, {}});
 }
 
-/// Returns the entries that may be proposed, and calls `respond(answer)` for the others. The result
-/// is a prefix, which ordered calls rely on. `decide(bytes admitted so far)` returns `done`,
-/// `over_quota` or `disk_full`. A legacy client cannot read a rejection: it is refused, and retries
-/// until it times out.
-payload filter_proposal(payload entries, auto const& sessions, auto const& is_allowed,
-                        auto const& decide, auto const& respond, bool is_legacy = false) {
+/// Returns the entries before the first that `rejects(offset, entry, bytes admitted so far)`, which
+/// responds to those itself. The result is a prefix, which ordered calls rely on.
+payload admitted_prefix(payload entries, auto const& rejects, auto const& respond) {
   std::uint32_t admitted = 0;
   std::size_t bytes = 0;
   std::uint32_t offset = 0;
   for (payload_reader each{entries}; !each.done(); ++offset) {
     auto const entry = each.next();
-    auto const request = detail::growing_request(entry, sessions, is_allowed);
-    call_status const status = request ? decide(bytes) : call_status::done;
-    if (request && status != call_status::done) {
-      if (is_legacy) {
-        respond(refused(refusal::full));
-        return {};
-      }
-      auto const why = status == call_status::over_quota ? machine::session_status::over_quota
-                                                         : machine::session_status::disk_full;
-      detail::reject_entry(offset, *request, why, respond);
-    } else if (admitted == offset) {
+    if (rejects(offset, entry, bytes)) continue;
+    if (admitted == offset) {
       ++admitted;
       bytes += framed_bytes(entry.size());
     } else {
@@ -70,6 +62,55 @@ payload filter_proposal(payload entries, auto const& sessions, auto const& is_al
     }
   }
   return {entries.bytes.first(bytes), admitted};
+}
+
+/// Returns the entries that may be proposed, and calls `respond(answer)` for the others.
+/// `decide(bytes admitted so far)` returns `done`, `over_quota` or `disk_full`. A legacy client
+/// cannot read a rejection: it is refused, and retries until it times out.
+payload filter_proposal(payload entries, auto const& sessions, auto const& is_allowed,
+                        auto const& decide, auto const& respond, bool is_legacy = false) {
+  bool is_refused = false;
+  auto const rejects = [&](std::uint32_t offset, std::span<std::byte const> entry,
+                           std::size_t bytes) {
+    if (is_refused) return true;
+    auto const request = detail::growing_request(entry, sessions, is_allowed);
+    call_status const status = request ? decide(bytes) : call_status::done;
+    if (!request || status == call_status::done) return false;
+    is_refused = is_legacy;
+    auto const why = status == call_status::over_quota ? machine::session_status::over_quota
+                                                       : machine::session_status::disk_full;
+    is_legacy ? respond(refused(refusal::full))
+              : detail::reject_entry(offset, *request, why, respond);
+    return true;
+  };
+  payload const admitted = detail::admitted_prefix(entries, rejects, respond);
+  return is_refused ? payload{} : admitted;
+}
+
+/// `permission_denied` as a typed machine's response.
+inline constexpr std::array denied_response{std::byte{0}, std::byte{2},
+                                            static_cast<std::byte>(call_status::permission_denied)};
+inline answer denied_query() noexcept {
+  return {outcome::response, 0, denied_response, refusal::stopped, {}};
+}
+
+/// Like `filter_proposal`, for a client that is no administrator. It may not change nodes or
+/// limits, nor send a command that `is_administrative`.
+payload filter_restricted(payload entries, auto const& is_administrative, auto const& respond) {
+  using machine::session_verb;
+  auto const rejects = [&](std::uint32_t offset, std::span<std::byte const> entry, std::size_t) {
+    if (has_verb(entry, session_verb::nodes) || has_verb(entry, session_verb::amend_nodes) ||
+        has_verb(entry, session_verb::set_limit)) {
+      detail::reject_entry(offset, {}, machine::session_status::permission_denied, respond);
+      return true;
+    }
+    if (!has_verb(entry, session_verb::request)) return false;
+    auto const request = decode<machine::session_request>(entry.subspan(1));
+    if (!request || !is_administrative(request->command)) return false;
+    detail::reject_entry(offset, *request, machine::session_status::ok, respond, denied_response);
+    return true;
+  };
+  return detail::admitted_prefix(entries, rejects, respond);
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -88,6 +88,8 @@ class enrollment : public std::enable_shared_from_this<enrollment<Interface, Cal
     on_loss_.reset();
     on_cancel_.reset();
     if (outcome.status() == call_status::lease_expired) owner_->abandon();
+    if (to_.clock().is_inherited() || to_.clock().stopping.is_cancelled())
+      outcome = call_status::not_running;
     bool const is_lost = !owner_->is_held() && outcome.status() != call_status::not_running;
     owner_.reset();
     then_(is_lost ? reply<response>{call_status::lease_expired} : std::move(outcome));

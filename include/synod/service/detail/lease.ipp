@@ -54,6 +54,8 @@ SYNOD_LAZY_INLINE std::shared_ptr<lease_backend const> leases_on(channel<lease_t
 SYNOD_LAZY_INLINE void start_lease(std::shared_ptr<lease_backend const> const& backend,
                                    duration ttl, call_options const& options,
                                    completion<lease> const& then, int retries) {
+  if (backend->clock().is_inherited() || backend->clock().stopping.is_cancelled())
+    return then(call_status::not_running);
   instant const sent = backend->clock().now();
   backend->grant(ttl, options, [=](reply<lease_id> const& granted) {
     if (granted.unknown()) {  // a lease whose ID nobody knows holds nothing

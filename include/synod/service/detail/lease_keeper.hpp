@@ -44,12 +44,16 @@ class lease_keeper : public std::enable_shared_from_this<lease_keeper> {
   SYNOD_LAZY bool end();
   /// Ends the lease and revokes it in the background.
   SYNOD_LAZY void abandon();
+  /// Ends the lease. A clean stop of the client waits for the outcome.
+  SYNOD_LAZY void revoke(call_options const& options, completion<void> const& then);
 
   std::shared_ptr<lease_backend const> const backend;
   lease_id const id;
   duration const ttl;
   cancellation const lost{};
   std::atomic<std::uint64_t> requests{0};
+  /// Unset, a lease that may have expired is left to do so, in case the cluster still has it.
+  std::atomic<bool> revokes_when_late{true};
 
  private:
   duration fraction(std::uint64_t n) const noexcept { return {ttl.ns / n}; }
@@ -65,6 +69,7 @@ class lease_keeper : public std::enable_shared_from_this<lease_keeper> {
   scheduler::timer renewal_;
   scheduler::timer expiry_;
   bool has_ended_ = false;
+  subscription on_stopping_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -12,11 +12,15 @@ SYNOD_LAZY_INLINE void lease_keeper::start(instant sent) {
   valid_until_ = safe_end(sent);
   schedule(renewal_, sent + fraction(3), &lease_keeper::renew);
   expire_if_due();
+  on_stopping_ = backend->clock().stopping.subscribe([weak = weak_from_this()] {
+    if (auto const self = SYNOD_MUTANT(exit_keeps_leases, weak.lock(), nullptr)) self->abandon();
+  });
 }
 
 SYNOD_LAZY_INLINE duration lease_keeper::remaining() const {
   std::lock_guard const lock(mutex_);
-  return has_ended_ ? duration{} : valid_until_ - backend->clock().now();
+  return has_ended_ || backend->clock().is_inherited() ? duration{}
+                                                       : valid_until_ - backend->clock().now();
 }
 
 SYNOD_LAZY_INLINE bool lease_keeper::end() {
@@ -31,7 +35,14 @@ SYNOD_LAZY_INLINE bool lease_keeper::end() {
 }
 
 SYNOD_LAZY_INLINE void lease_keeper::abandon() {
-  if (end()) backend->revoke(id, {ttl}, [](reply<void>) {});
+  if (end()) revoke({ttl}, [](reply<void>) {});
+}
+
+SYNOD_LAZY_INLINE void lease_keeper::revoke(call_options const& options,
+                                            completion<void> const& then) {
+  auto const delay = backend->clock().delay_stop();
+  end();
+  backend->revoke(id, options, [delay, then](reply<void> const& outcome) { then(outcome); });
 }
 
 SYNOD_LAZY_INLINE instant lease_keeper::safe_end(instant sent) const noexcept {
@@ -48,7 +59,7 @@ SYNOD_LAZY_INLINE void lease_keeper::schedule(scheduler::timer& which, instant d
 }
 
 SYNOD_LAZY_INLINE void lease_keeper::expire_if_due() {
-  if (remaining() == duration{}) return abandon();
+  if (remaining() == duration{}) return revokes_when_late ? abandon() : (void)end();
   schedule(expiry_, valid_until_, &lease_keeper::expire_if_due);
 }
 

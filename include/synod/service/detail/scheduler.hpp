@@ -4,17 +4,31 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/time.hpp"
+#include "synod/service/cancellation.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
+
+/// How many forks lie between the first process that started a client's thread and this one.
+SYNOD_SHARED inline std::atomic<std::uint64_t> fork_depth{0};
+
+struct process_identity {
+  std::string host{};
+  std::string process{};
+  std::uint64_t unix_ms = 0;
+};
 
 /// Thread-safe. Callbacks run in the thread that delivers the client's replies.
 class scheduler {
@@ -28,12 +42,33 @@ class scheduler {
   virtual bool can_block() const = 0;
   /// A scheduler without a thread runs until `is_done`. Others return immediately.
   virtual void run_until([[maybe_unused]] bool const& is_done) {}
+  /// Who and when this is; empty in virtual time.
+  virtual process_identity identity() const { return {}; }
+
+  /// Call it before starting a thread for this scheduler, which a forked child will lack.
+  void bind_to_process() noexcept { home_depth_ = fork_depth; }
+  /// True in a forked child: the client counts as stopped, and its locks may be taken for good.
+  bool is_inherited() const noexcept {
+    return home_depth_ < fork_depth.load(std::memory_order_relaxed);
+  }
+
+  /// Signalled when the client begins a clean stop. Leases are revoked then.
+  cancellation const stopping{};
+  /// A clean stop waits until the result is destroyed.
+  std::shared_ptr<void const> delay_stop() const noexcept { return stop_delays_; }
+  bool is_stop_delayed() const noexcept { return stop_delays_.use_count() > 1; }
+  /// In the client's thread. Calls `then` once nothing delays the stop, or after two seconds.
+  void begin_stop(std::function<void()> const& then) {
+    stopping.cancel();
+    await_delays(now() + seconds(2), then);
+  }
 
   /// If the client has stopped, `then(false)` runs before this returns.
   timer start_timer(instant due, timer_callback then) {
-    std::unique_lock lock(mutex_);
-    if (is_stopped_) {
-      lock.unlock();
+    std::unique_lock lock(mutex_, std::defer_lock);
+    if (!is_inherited()) lock.lock();
+    if (!lock || is_stopped_) {
+      lock = {};
       then(false);
       return {};
     }
@@ -43,6 +78,7 @@ class scheduler {
   }
   /// Discards the callback unless it has already started.
   void cancel_timer(timer which) {
+    if (is_inherited()) return;
     std::unique_lock lock(mutex_);
     auto const discarded = timers_.extract(which);
     lock.unlock();
@@ -78,6 +114,14 @@ class scheduler {
   }
 
  private:
+  void await_delays(instant until, std::function<void()> const& then) {
+    if (!is_stop_delayed() || now() >= until) return then();
+    start_timer(now() + milliseconds(1),
+                [this, until, then](bool is_due) { is_due ? await_delays(until, then) : then(); });
+  }
+
+  std::shared_ptr<void const> stop_delays_ = std::make_shared<char>();
+  std::uint64_t home_depth_ = UINT64_MAX;
   mutable std::mutex mutex_;
   std::map<timer, timer_callback> timers_;
   std::uint64_t started_ = 0;

@@ -56,7 +56,9 @@ class admin_request {
       : calls_(&calls), options_(std::move(options)), started_(calls.clock().now()) {}
 
   void change(command const& request, completion<void> const& then) const {
-    if (!std::holds_alternative<set_address>(request)) return propose(request, then);
+    if (!std::holds_alternative<set_address>(request) &&
+        !std::holds_alternative<prefer_leader>(request))
+      return propose(request, then);
     // Older replicas would not apply it.
     ask(read_health{}, [self = *this, request, then](call_status found, byte_view bytes) {
       if (found != call_status::done) return then(found);

@@ -57,6 +57,7 @@ inline node_addresses check_options(sharded_options const& o) {
   using adapters::detail::read_address;
   using adapters::detail::refuse;
   check_ranges(o);
+  adapters::detail::check_administrators(o);
   std::string why;
   auto const nodes = parse_nodes(o.peers, why);
   if (!nodes) refuse("peers", why);

@@ -30,6 +30,8 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 /// A query that every group responds to as to `session_verb::list_limits`. Releases before
 /// `history_version` reject it, whereas they disconnect a client that proposes that entry.
 inline constexpr std::array limits_query{std::byte{0xff}};
+/// The node of any group's leader responds with true, its ID and its `machine_versions`.
+inline constexpr std::array leader_query{std::byte{0xfe}};
 
 /// The members mean what they do in machine/state_machine.hpp.
 class group_state {
@@ -55,6 +57,8 @@ class group_state {
   virtual std::size_t call_kind(byte_view command) const noexcept { return kind_of_bytes(command); }
   virtual bool allowed_when_full(byte_view /*command*/) const { return true; }
 
+  /// Of a command or query to a data shard. It does not depend on the state.
+  virtual bool is_administrative(byte_view /*request*/) const { return false; }
   /// Only for an initial state.
   virtual void configure(transaction_limits const&, bool /*for_restore*/) {}
   /// Likewise. See `shard_versions::set_original`.

@@ -39,15 +39,18 @@ class machine_agreement {
 
   /// `created_with` is the signature in the directory; empty on a node that has not joined yet.
   /// Returns why this program must not use the directory. Writes nothing.
-  std::optional<std::string> open(machine_program own, std::optional<std::uint64_t> created_with) {
-    own_ = std::move(own);
+  std::optional<std::string> open(local_program const& own,
+                                  std::optional<std::uint64_t> created_with) {
+    own_ = own;
+    released_ = own.released;
     if (!created_with) return std::nullopt;
     auto stored = decode<machine_history>(storage_.record(record));
-    if (!stored && *created_with != own_.signature) {
+    machine_program const& original = *created_with == own_.signature ? own_ : released_;
+    if (!stored && *created_with != original.signature) {
       return "data: another machine type or version than the directory was created with. To "
              "upgrade the state machine, first run this version of synod with the previous one";
     }
-    set_history(stored ? *std::move(stored) : machine_history{own_, own_});
+    set_history(stored ? *std::move(stored) : machine_history{original, original});
     char const* const fault = fault_of(own_, history_->required);
     if (fault == nullptr) return std::nullopt;
     return std::string{"data: this program has "} + fault;
@@ -67,8 +70,9 @@ class machine_agreement {
     bool const agrees =
         !client.calls.empty() &&
         !adapters::first_difference(client.calls, adapters::calls_in(own_.versions));
-    if (agrees || client.shard.settings.machine == own_.signature)
-      ours.shard.settings.machine = client.shard.settings.machine;
+    std::uint64_t const theirs = client.shard.settings.machine;
+    if (agrees || theirs == own_.signature || theirs == released_.signature)
+      ours.shard.settings.machine = theirs;
     return ours;
   }
 
@@ -101,7 +105,8 @@ class machine_agreement {
     if (theirs) peers_.emplace(peer, theirs->own);
     bool const has_history = theirs && theirs->history;
     if (!history_) {
-      set_history(has_history ? *theirs->history : machine_history{own_, own_});
+      machine_program const& original = theirs ? own_ : released_;
+      set_history(has_history ? *theirs->history : machine_history{original, original});
       save();
     } else if (has_history) {
       require(theirs->history->required);
@@ -212,6 +217,7 @@ class machine_agreement {
   group_storage& storage_;
   node_id self_;
   machine_program own_;
+  machine_program released_;
   std::optional<machine_history> history_;  // empty until the node has joined
   std::shared_ptr<machine_versions const> original_;
   std::map<node_id, machine_program> peers_;  // as last connected

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -52,6 +53,15 @@ struct machine_program {
       return own != nullptr && !own->is_retired && std::ranges::count(transactional, number) == 0;
     });
   }
+};
+
+/// This process's program. It is neither stored nor sent.
+struct local_program : machine_program {
+  local_program(machine_program own = {}) : machine_program(own), released(std::move(own)) {}
+
+  /// What cf587d5 made of the same source: without the calls, members and versions that synod's own
+  /// state machines have gained since. To this program, that is an earlier state machine.
+  machine_program released;
 };
 
 /// What a node asks the shards that it leads to log.

@@ -84,6 +84,17 @@ class map_editor {
     if (std::exchange(address, moved.address) != moved.address) ++map_.version;
     return call_status::done;
   }
+  call_status apply(metadata::prefer_leader const& request) {
+    if (request.group >= map_.shards()) return call_status::not_found;
+    auto const row = map_.row(request.group);
+    auto const found =
+        std::find(row.begin(), row.end(), map_.replica_on(request.group, request.node));
+    if (found == row.end()) return call_status::not_found;
+    if (found != row.begin()) ++map_.version;
+    std::iter_swap(row.begin(), found);
+    return call_status::done;
+  }
+
   call_status apply(metadata::start_moves const& request) {
     if (request.version != map_.version) return call_status::conflict;
     if (map_.moves.size() + request.moves.size() > max_map_moves)

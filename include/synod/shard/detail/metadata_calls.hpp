@@ -55,9 +55,14 @@ struct claim_id {
   node_id node;
   std::uint64_t disk = 0;
 };
+/// From `history_version` on. It holds until the nodes change.
+struct prefer_leader {
+  group_id group = 0;
+  node_id node;
+};
 /// Stored in the log: add alternatives at the end. Repeating a command changes nothing.
 using command = std::variant<initialize, add_node, drain_node, replace_node, start_moves,
-                             finish_move, set_address, claim_id>;
+                             finish_move, set_address, claim_id, prefer_leader>;
 
 struct await_map {
   bool until_balanced = false;

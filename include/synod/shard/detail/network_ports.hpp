@@ -44,6 +44,8 @@ class network_host {
     query(group, id, request, flow);
   }
   virtual bool serves_reads(group_id) const { return false; }
+  /// See `group_state`.
+  virtual bool is_administrative(byte_view) { return false; }
   virtual void on_space(node_id from, space_notice const&) = 0;
   virtual void on_map(shard_map const&) = 0;
   /// `node_network::is_upgraded` has become true, or the `version_goal` has changed.

@@ -14,6 +14,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/service/detail/status_report.hpp"
 #include "synod/shard/detail/cluster_health.hpp"
 #include "synod/shard/detail/node_network.hpp"
 #include "synod/shard/detail/shard_host.hpp"
@@ -73,8 +74,33 @@ class node_health {
     out.add("moves_blocked", static_cast<std::uint64_t>(
                                  std::count_if(map_.moves.begin(), map_.moves.end(), is_blocked)));
   }
+  void add_tables(status_report& to) const {
+    auto& nodes = to.table("Members", {"ID", "address", "zone", "state"}, map_.nodes.size());
+    for (map_node const& each : map_.nodes) {
+      nodes.add(each.id.value, each.address, each.zone,
+                std::string{seen_.is_down(each.id) ? "down" : "up"} +
+                    (each.is_draining ? ", draining" : ""));
+    }
+    auto& shards = to.table("Shards", {"shard", "nodes", "state"}, map_.shards());
+    for (bool const shows_trouble : {true, false}) {  // in case not all fit
+      for (group_id shard = 0; shard < map_.shards() && !shards.is_full(); ++shard) {
+        std::string const trouble = trouble_of(shard);
+        if (trouble.empty() == shows_trouble) continue;
+        std::string replicas;
+        for (node_id const each : map_.nodes_of(shard))
+          replicas += (replicas.empty() ? "" : ", ") + std::to_string(each.value);
+        char const* const usual = host_.leads(shard) ? "led by this node" : "available";
+        shards.add(shard, replicas, shows_trouble ? trouble : usual);
+      }
+    }
+  }
 
  private:
+  std::string trouble_of(group_id shard) const {
+    if (!seen_.is_available(shard)) return "no majority";
+    replica_move const* const moving = map_.move_of(shard);
+    return moving != nullptr ? "moving to node " + std::to_string(node_of(moving->to).value) : "";
+  }
   /// By force, on the one replica that was not lost.
   bool is_recovered(group_id shard) const {
     std::vector<node_id> survivors = map_.nodes_of(shard);

@@ -64,9 +64,10 @@ class node_identity {
 
   /// Loads or creates the records, and makes this boot durable.
   std::optional<service_error> open(std::vector<map_node> const& peers,
-                                    machine_program const& machine, std::uint64_t process) {
-    cluster_settings const wanted{machine.signature, options_.shards, options_.replicas,
-                                  hash_of(mesh_bytes(limits_))};
+                                    local_program const& machine, std::uint64_t process) {
+    // A node that joins takes the signature of the cluster, which may still run cf587d5.
+    cluster_settings const wanted{(options_.joins ? machine.released : machine).signature,
+                                  options_.shards, options_.replicas, hash_of(mesh_bytes(limits_))};
     bool const is_new = storage_.record("identity").empty();
     if (auto failed = is_new ? create(wanted, peers) : load(wanted)) return failed;
     std::optional<std::uint64_t> created_with;

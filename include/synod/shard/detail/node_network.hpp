@@ -27,7 +27,7 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 class node_network final : private mesh_events, private router_links, private server_links {
  public:
   node_network(adapters::detail::cluster_node& node, scheduler& clock, group_storage& storage,
-               sharded_options options, machine_program machine, network_host& host,
+               sharded_options options, local_program machine, network_host& host,
                link_security tls = {})
       : node_(node),
         storage_(storage),
@@ -53,7 +53,8 @@ class node_network final : private mesh_events, private router_links, private se
     node_addresses const at = check_options(options_);
     if (auto const why = mesh_.listen(at.listen))
       refuse(at.listen_option, *why, failure_kind::address);
-    if (auto const why = at.clients ? clients_.listen(*at.clients) : std::nullopt)
+    if (auto const why =
+            at.clients ? clients_.listen(*at.clients, options_.administrators) : std::nullopt)
       refuse("clients", *why, failure_kind::address);
     if (auto failed = identity_.open(at.peers, machine_, node_.driver().random_bits()))
       return failed;
@@ -413,7 +414,7 @@ class node_network final : private mesh_events, private router_links, private se
   adapters::detail::cluster_node& node_;
   group_storage& storage_;
   sharded_options options_;
-  machine_program machine_;
+  local_program machine_;
   network_host& host_;
   event_log log_;
   node_identity identity_;

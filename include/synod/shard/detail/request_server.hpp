@@ -8,6 +8,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/sessions.hpp"
+#include "synod/node/detail/proposal_filter.hpp"
 #include "synod/shard/detail/mesh_frames.hpp"
 #include "synod/shard/detail/network_ports.hpp"
 
@@ -64,7 +65,7 @@ class request_server {
   duration_histogram const& latency() const noexcept { return requests_.latency(); }
 
   /// False if the request is malformed.
-  bool on_request(origin_id from, call_record const& in) {
+  bool on_request(origin_id from, call_record const& in, bool is_restricted = false) {
     if (!is_valid_request(in) || (in.node != self_.value && from <= last_node_origin)) return false;
     bool const is_query = in.verb == call_verb::query;
     if (in.verb == call_verb::cancel) {
@@ -78,7 +79,7 @@ class request_server {
       if (is_query && !requests_.queries(from, in.group, in.number).empty()) return false;
       requests_.add(id,
                     {from, in.number, in.count, is_query, in.group, in.node, flow_of(in, from)});
-      dispatch(from, id, in);
+      is_restricted ? dispatch_permitted(from, id, in) : dispatch(from, id, in);
     }
     return true;
   }
@@ -112,6 +113,22 @@ class request_server {
   }
 
  private:
+  void dispatch_permitted(origin_id from, ticket id, call_record in) {
+    if (in.verb == call_verb::query) {
+      if (in.group != metadata_group && host_.is_administrative(in.bytes))
+        return on_answer(id, adapters::detail::denied_query());
+      return dispatch(from, id, in);
+    }
+    payload const permitted = adapters::detail::filter_restricted(
+        {in.bytes, in.count},
+        [&](byte_view command) {
+          return in.group == metadata_group || host_.is_administrative(command);
+        },
+        [&](answer const& what) { on_answer(id, what); });
+    in.bytes = permitted.bytes;
+    in.count = permitted.entries;
+    if (in.count != 0) dispatch(from, id, in);
+  }
   void dispatch(origin_id from, ticket id, call_record in) {
     flow_id const flow = flow_of(in, from);
     if (in.node != self_.value) {

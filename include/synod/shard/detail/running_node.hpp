@@ -63,6 +63,14 @@ class running_node final : public shard_node, network_host, host_port {
     network_.add_call_metrics(load);
     return out.take() + load_text(load);
   }
+  status_report status() const override {
+    status_report all;
+    if (network_.map() != nullptr) node_health{network_, host_}.add_tables(all);
+    for (group_id const group : host_.groups()) {
+      if (group != metadata_group && host_.leads(group)) host_.state(group).user()->report(all);
+    }
+    return all;
+  }
   std::string unready() const override {
     if (failure_) return failure_->what();
     if (std::string why = network_.unready(); !why.empty()) return why;
@@ -130,6 +138,8 @@ class running_node final : public shard_node, network_host, host_port {
     if (group == metadata_group && host_.leads(group) &&
         std::ranges::equal(request, metadata::query_bytes(metadata::read_health{})))
       return respond(id, to_bytes(true, node_health{network_, host_}.cluster()));
+    if (host_.leads(group) && std::ranges::equal(request, leader_query))
+      return respond(id, to_bytes(true, self(), env_.machine.versions));
     if (auto const response = images_.serve(group, request)) return respond(id, *response);
     host_.query(group, id, request, false, flow);
   }
@@ -140,6 +150,10 @@ class running_node final : public shard_node, network_host, host_port {
   }
   bool serves_reads(group_id group) const override { return host_.serves_reads(group); }
   void cancel_query(group_id group, ticket id) override { host_.cancel_query(group, id); }
+  bool is_administrative(byte_view request) override {
+    if (!any_state_) any_state_ = env_.make_state(0, options_.shards);
+    return any_state_->is_administrative(request);
+  }
   void on_space(node_id from, space_notice const& theirs) override {
     host_.on_space(from, {theirs.quota, theirs.headroom});
   }
@@ -192,6 +206,7 @@ class running_node final : public shard_node, network_host, host_port {
   sharded_options options_;  // with the cluster's `max_sessions`, once there is a map
   std::uint32_t own_max_sessions_ = options_.max_sessions;
   std::set<std::string> warned_;
+  std::unique_ptr<group_state> any_state_;  // this node may host no replica
   std::optional<service_error> failure_;
   node_network network_;
   shard_host host_;

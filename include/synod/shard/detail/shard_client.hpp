@@ -28,7 +28,7 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 class shard_client final : public adapters::detail::remote_client, private router_links {
  public:
   shard_client(adapters::detail::cluster_node& node, scheduler& clock, client_options options,
-               machine_program const& machine, adapters::encryption* tls = nullptr)
+               local_program const& machine, adapters::encryption* tls = nullptr)
       : remote_client(node, mesh_link_options(client_silence, tls, node.driver().random_bits()),
                       "no connection with ",
                       [this](std::string_view event) { log_.report(std::string{event}); }),
@@ -40,7 +40,7 @@ class shard_client final : public adapters::detail::remote_client, private route
     hello_.peer.from.cluster = options_.cluster;
     hello_.peer.from.agrees_by = mesh_protocol;
     hello_.peer.to = any_sharded_node;
-    hello_.shard.settings.machine = machine.signature;
+    hello_.shard.settings.machine = machine.released.signature;  // newer nodes go by `calls`
     hello_.calls = adapters::calls_in(machine.versions);
   }
 

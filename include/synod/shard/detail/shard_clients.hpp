@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/client_port.hpp"
@@ -32,12 +33,14 @@ class shard_clients final : private adapters::detail::client_codec {
         max_clients_(max_clients),
         tls_(tls) {}
 
-  std::optional<std::string> listen(adapters::peer_address const& at) {
+  std::optional<std::string> listen(adapters::peer_address const& at,
+                                    std::vector<std::string> administrators) {
     port_.emplace(node_, mesh_link_options(client_silence, tls_, 0), max_clients_,
                   static_cast<client_codec&>(*this),
                   [this](std::string const& who, std::string const& why) {
                     log_.report("no connection with " + who + ": " + why);
                   });
+    port_->set_administrators(std::move(administrators));
     auto failed = port_->links().network().listen(at);
     if (!failed) port_->links().network().start_accepting();
     return failed;
@@ -78,6 +81,7 @@ class shard_clients final : private adapters::detail::client_codec {
     auto const hello = read_mesh_hello(body);
     if (!hello) return hello.error();
     answer_ = identity_.hello_for_client(*hello);
+    is_probe_ = hello->peer.from.agrees_by == adapters::detail::any_protocol;
     return check(*hello);
   }
   verdict check(mesh_hello const& hello) const {
@@ -91,7 +95,7 @@ class shard_clients final : private adapters::detail::client_codec {
     return mesh_refusal(why, adapters::hello_refusal::stops);
   }
   std::string text_of(adapters::peer_refusal const& why) const override {
-    return refusal_text(why);
+    return is_probe_ ? "" : refusal_text(why);
   }
   void welcome(peer_link& raw) override {
     auto const link = std::make_shared<mesh_link>(node_, raw, port_->links());
@@ -103,7 +107,8 @@ class shard_clients final : private adapters::detail::client_codec {
                                   byte_view body) override {
     if (kind == adapters::frame_kind::forwarded) {
       return read_calls(body, [&](call_record const& each) {
-        return raw.stage != mesh_link::link_stage::open || server_.on_request(from, each);
+        return raw.stage != mesh_link::link_stage::open ||
+               server_.on_request(from, each, raw.is_restricted);
       });
     }
     auto const notice = decode<mesh_notice>(body);
@@ -120,7 +125,8 @@ class shard_clients final : private adapters::detail::client_codec {
   event_log& log_;
   std::uint32_t max_clients_;
   adapters::encryption* tls_;
-  mesh_hello answer_;  // to the hello that is being checked
+  mesh_hello answer_;      // to the hello that is being checked
+  bool is_probe_ = false;  // likewise
   node_directory directory_;
   bool has_new_addresses_ = false;
   std::optional<adapters::detail::client_port> port_;

@@ -58,7 +58,7 @@ struct shard_config {
   std::uint32_t shards = 0;
   transaction_limits limits{};
   hook_runner run_hook = nullptr;
-  std::span<call_type const> calls{};  ///< only their numbers and `allowed_when_full`
+  std::span<call_type const> calls{};  ///< only their numbers and flags
   shard_versions versions{};
   std::uint8_t awaits_restore = 0;  ///< listed as a limit, so that the log records it
 };

@@ -11,6 +11,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/cluster_node.hpp"
+#include "synod/service/detail/status_report.hpp"
 #include "synod/shard/detail/group_storage.hpp"
 #include "synod/shard/detail/machine_program.hpp"
 #include "synod/shard/detail/network_ports.hpp"
@@ -29,7 +30,7 @@ struct node_environment {
   adapters::detail::cluster_node& node;
   scheduler& clock;
   group_storage& storage;
-  machine_program machine;
+  local_program machine;
   state_factory make_state;
   /// Called once if a started node stops by itself. It must not destroy the node.
   std::function<void(service_error const&)> on_failure = {};
@@ -54,6 +55,8 @@ class shard_node {
   virtual std::optional<service_error> const& failure() const = 0;
   /// Those of the groups, as Prometheus text.
   virtual std::string metrics() const = 0;
+  /// The nodes and shards, and the state machines of the shards that this node leads.
+  virtual status_report status() const = 0;
   /// Why `/readyz` fails; empty if it succeeds.
   virtual std::string unready() const = 0;
 };

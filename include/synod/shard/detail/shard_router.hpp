@@ -51,6 +51,7 @@ class shard_router final : public shard_calls,
   std::uint64_t overload_rejections() const noexcept { return overload_rejections_; }
 
   void post(call_options const& options, std::function<void(call_status)> then) override {
+    if (clock_.is_inherited()) return then(call_status::not_running);
     auto const task = std::make_shared<std::list<posted_task>>();
     task->push_back({options, std::move(then), {}, {}});
     if (!router_.post([this, task] { posted_.splice(posted_.end(), *task); }))

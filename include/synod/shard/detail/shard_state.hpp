@@ -127,8 +127,10 @@ class shard_state : public group_state {
   bool allowed_when_full(byte_view command) const override {
     auto const request = decode<data_request>(command);
     if (!request) return true;
-    if (auto const* const plain = std::get_if<plain_call>(&*request))
-      return is_allowed_when_full(config().calls, plain->call);
+    if (auto const* const plain = std::get_if<plain_call>(&*request)) {
+      return is_allowed_when_full(config().calls, plain->call) ||
+             machine_.user().allows_when_full(plain->call);
+    }
     auto const* const step = std::get_if<transaction_step>(&*request);
     if (step == nullptr) return !std::holds_alternative<write_image>(*request);
     return std::all_of(step->operations.begin(), step->operations.end(), [&](auto const& one) {
@@ -136,6 +138,25 @@ class shard_state : public group_state {
       return is_command ? is_allowed_when_full(config().calls, one.call)
                         : one.what != action::capture;
     });
+  }
+  bool is_administrative(byte_view bytes) const override {
+    auto const is_marked = [this](byte_view call) {
+      return has_flag(config().calls, call, &call_type::is_administrative);
+    };
+    auto const is_restricted = [&]<class Request>([[maybe_unused]] Request const& one) {
+      if constexpr (requires { one.operations; }) {
+        return std::ranges::any_of(one.operations, [&](shard_operation const& each) {
+          return each.what == action::capture || each.what == action::load || is_marked(each.call);
+        });
+      } else if constexpr (requires { one.call; }) {
+        return is_marked(one.call);
+      } else {
+        return is_listed<Request,
+                         calls<read_image, write_image, drop_image, stage_image, pinned_image>>;
+      }
+    };
+    auto const request = decode<data_request>(bytes);
+    return request && std::visit(is_restricted, *request);
   }
   void configure(transaction_limits const& limits, bool for_restore) override {
     machine_.configure(limits, for_restore);

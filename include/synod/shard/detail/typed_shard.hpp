@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -28,7 +29,8 @@ class hook_dispatch<Machine, calls<Calls...>> {
   static constexpr std::array<bool, sizeof...(Calls)> has_hooks{transactional<Calls, Machine>...};
   static constexpr std::array<call_type, sizeof...(Calls)> admission{
       call_type{.number = number_in<Calls>(typename routing<Machine>::lists{}),
-                .allowed_when_full = is_allowed_when_full<Calls>()}...};
+                .allowed_when_full = is_allowed_when_full<Calls>(),
+                .is_administrative = is_administrative<Calls>}...};
 
   static std::size_t run(any_typed_machine& held, hook_phase phase, context const& in,
                          transaction id, byte_view command, std::span<std::byte> out) noexcept {
@@ -115,17 +117,62 @@ state_factory shard_factory(Machine initial = {}, transaction_limits const& limi
   };
 }
 
-template <class Machine>
-machine_program program_of() {
-  using dispatch = hook_dispatch<Machine>;
-  machine_program program{.versions = typed_machine<Machine>::known_versions()};
-  for (std::size_t i = 0; i < dispatch::has_hooks.size(); ++i) {
-    if (dispatch::has_hooks[i]) program.transactional.push_back(dispatch::admission[i].number);
-  }
+/// `hooks`: whether each call is transactional.
+inline std::uint64_t signature_of(machine_versions const& versions, auto const& hooks) {
   fingerprint_fold fold;
-  fold.add(program.versions);
-  fold.add(dispatch::has_hooks);
-  program.signature = fold.value();
+  fold.add(versions);
+  fold.add(hooks);
+  return fold.value();
+}
+
+// Only synod's own machines and calls declare these two numbers.
+template <class T>
+consteval std::size_t released_members() {
+  if constexpr (requires { T::synod_released_members; }) return T::synod_released_members;
+  return all_members;
+}
+template <class Machine>
+consteval std::size_t released_calls() {
+  if constexpr (requires { Machine::synod_released_calls; }) return Machine::synod_released_calls;
+  return numbers_per_list;
+}
+template <class Machine, class... Calls>
+void reduce_to_released(machine_version& known, calls<Calls...>) {
+  auto const cut = [](auto& list, std::size_t size) { list.resize(std::min(list.size(), size)); };
+  [[maybe_unused]] std::size_t place = 0;
+  (cut(known.calls[place++].members, released_members<Calls>()), ...);
+  cut(known.calls, released_calls<Machine>());
+  cut(known.state.members, released_members<Machine>());
+  if (released_calls<Machine>() != numbers_per_list) known.rules = 0;
+}
+/// `Owners` are the machine and its parts, and `Lists` their calls.
+template <class Machine, class... Owners, class... Lists>
+void set_released(machine_program& program, calls<Owners...>, calls<Lists...>) {
+  using dispatch = hook_dispatch<Machine>;
+  std::size_t list = 0;
+  (reduce_to_released<Owners>(program.versions[list++], Lists{}), ...);
+  std::array<bool, (std::min(count_of<Lists>, released_calls<Owners>()) + ...)> hooks{};
+  auto from = dispatch::has_hooks.begin();
+  auto to = hooks.begin();
+  ((to = std::copy_n(from, std::min(count_of<Lists>, released_calls<Owners>()), to),
+    from += count_of<Lists>),
+   ...);
+  program.signature = signature_of(program.versions, hooks);
+}
+
+template <class Machine>
+local_program program_of() {
+  using dispatch = hook_dispatch<Machine>;
+  machine_program own{.versions = typed_machine<Machine>::known_versions()};
+  for (std::size_t i = 0; i < dispatch::has_hooks.size(); ++i) {
+    if (dispatch::has_hooks[i]) own.transactional.push_back(dispatch::admission[i].number);
+  }
+  own.signature = signature_of(own.versions, dispatch::has_hooks);
+  local_program program{own};
+  if constexpr (is_composed<Machine>) {
+    using owners = typename joined_lists<calls<Machine>, typename routing<Machine>::parts>::type;
+    set_released<Machine>(program.released, owners{}, typename routing<Machine>::lists{});
+  }
   return program;
 }
 

@@ -26,7 +26,7 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 
 struct shard_hosts_setup {
   sharded_options options;  ///< without `id`, `peers` and `clients`
-  machine_program machine;
+  local_program machine;
   state_factory make_state;
   std::size_t nodes = 3;
   std::size_t zones = 0;

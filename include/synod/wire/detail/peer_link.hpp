@@ -57,6 +57,7 @@ class peer_link {
   std::shared_ptr<void> attachment;  ///< the protocol's own state; released when the link ends
   bool is_to_blame = false;          ///< at `on_end`: it ended by what the other side said
   bool has_reserved_descriptor = false;  ///< one that is kept for the log and the peers
+  bool is_restricted = false;            ///< a client that is not among the administrators
 
   /// Queues a control frame, whose values and tail are copied. False where it finds no room:
   /// `share` is the part of the queue that it may fill, in halves.
@@ -125,6 +126,8 @@ class peer_link {
   /// Enters the stage `closed`. No event follows.
   virtual void close() = 0;
   virtual bool is_refused_by_tls() const noexcept { return false; }
+  /// Those in the other side's certificate.
+  virtual std::vector<std::string> names() const { return {}; }
   virtual std::shared_ptr<peer_link> shared() = 0;
 
  protected:

@@ -16,7 +16,7 @@ SYNOD_INLINE void call_host::change_nodes(std::string const& list, std::source_l
     throw service_error("nodes: " + *wrong);
   if (list.size() > machine::max_node_list_bytes)
     throw service_error("nodes: more than 1024 bytes");
-  if (router_.is_closed()) throw service_error(has_stopped);
+  if (scheduler_->is_inherited() || router_.is_closed()) throw service_error(has_stopped);
   auto const taken = std::make_shared<std::promise<char const*>>();
   auto answer = taken->get_future();
   detail::post_to(loop_, [weak = weak_from_this(), nodes, taken] {
@@ -71,10 +71,18 @@ SYNOD_INLINE void call_host::turn() noexcept {
     if (is_stopped_) return;
   }
   if (!when_settled_.empty() && calls_.is_settled()) {
-    tell_settled(calls_.first_status() == machine::session_status::ok ? nullptr : knows_no_roles);
+    auto const status = calls_.first_status();
+    if (status == machine::session_status::permission_denied) tell_settled(is_denied);
+    tell_settled(status == machine::session_status::ok ? nullptr : knows_no_roles);
   }
   tell_later();
   arm(earlier(next_deadline(), calls_.next_deadline()));
+}
+
+SYNOD_INLINE void call_host::revoke_leases_now() {
+  if (is_stopped_ || is_in_caller_) return;
+  scheduler_->stopping.cancel();
+  if (scheduler_->is_stop_delayed()) turn();
 }
 
 SYNOD_INLINE void call_host::stop() {

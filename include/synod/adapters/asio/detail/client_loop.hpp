@@ -24,6 +24,8 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 class client_loop {
  public:
   client_loop() {
+    loop_scheduler::watch_forks();
+    clock_->bind_to_process();
     blocked_signals const inherited;
     thread_ = std::thread([this] {
       auto const work = boost::asio::make_work_guard(context_);
@@ -44,15 +46,21 @@ class client_loop {
     clock_->start_timer(clock_->now(), std::move(task));
   }
 
-  /// Stops the timers, runs `last` in the loop, and joins the thread. Later calls do nothing.
+  /// Revokes leases, stops the timers, runs `last` in the loop, and joins the thread. Later calls
+  /// do nothing.
   void stop(std::function<void()> const& last = {}) {
     SYNOD_EXPECTS(clock_->can_block(), "a client must not be destroyed by one of its callbacks");
     std::lock_guard const lock(stopping_);
     if (!thread_.joinable()) return;
+    if (clock_->is_inherited()) return thread_.detach();
     post_to(context_, [this, &last] {
-      clock_->stop();
-      if (last) last();
-      context_.stop();
+      clock_->begin_stop([this, &last] {
+        post_to(context_, [this, &last] {  // not from within a timer
+          clock_->stop();
+          if (last) last();
+          context_.stop();
+        });
+      });
     });
     thread_.join();
   }

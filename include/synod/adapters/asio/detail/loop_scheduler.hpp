@@ -24,6 +24,9 @@ class loop_scheduler final : public synod::detail::scheduler,
 
   instant now() const override { return from_chrono(std::chrono::steady_clock::now()); }
   bool can_block() const override { return !loop_.get_executor().running_in_this_thread(); }
+  synod::detail::process_identity identity() const override;
+  /// Makes the children of this process count their forks.
+  static void watch_forks();
   /// In the loop's thread.
   void stop();
 
@@ -34,6 +37,7 @@ class loop_scheduler final : public synod::detail::scheduler,
 
   boost::asio::io_context& loop_;
   boost::asio::steady_timer alarm_;
+  synod::detail::process_identity identity_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

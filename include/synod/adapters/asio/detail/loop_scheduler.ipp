@@ -4,12 +4,39 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <pthread.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdlib>
+#include <string>
+
 #include "synod/adapters/asio/detail/loop_scheduler.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
 SYNOD_INLINE loop_scheduler::loop_scheduler(boost::asio::io_context& loop)
-    : loop_(loop), alarm_(loop) {}
+    : loop_(loop), alarm_(loop) {
+  std::array<char, 256> host{};
+  if (::gethostname(host.data(), host.size() - 1) == 0) identity_.host = host.data();
+#if defined(__GLIBC__) && defined(_GNU_SOURCE)
+  identity_.process = program_invocation_short_name;
+#elif defined(__APPLE__) || defined(__FreeBSD__)
+  identity_.process = ::getprogname();
+#endif
+}
+
+SYNOD_INLINE synod::detail::process_identity loop_scheduler::identity() const {
+  auto const since_epoch = std::chrono::system_clock::now().time_since_epoch();
+  return {identity_.host, identity_.process + "[" + std::to_string(::getpid()) + "]",
+          static_cast<std::uint64_t>(since_epoch / std::chrono::milliseconds(1))};
+}
+
+SYNOD_INLINE void loop_scheduler::watch_forks() {
+  [[maybe_unused]] static int const once =
+      ::pthread_atfork(nullptr, nullptr, [] { ++synod::detail::fork_depth; });
+}
 
 SYNOD_INLINE void loop_scheduler::stop() {
   alarm_.cancel();

@@ -60,6 +60,10 @@ class peer_connection final : public peer_link,
   /// At `on_end`: because TLS would not go on with it.
   bool is_refused_by_tls() const noexcept override { return !refused_.empty(); }
 
+  std::vector<std::string> names() const override {
+    return tls_ ? tls_->peer_names() : std::vector<std::string>{};
+  }
+
   /// Begins to read, and to count the time until both sides know each other.
   void begin() {
     watch(options_.hello_timeout);

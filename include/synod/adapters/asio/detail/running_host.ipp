@@ -12,6 +12,8 @@ SYNOD_INLINE running_host::own_loop::~own_loop() = default;
 SYNOD_INLINE running_host::~running_host() { stop(); }
 
 SYNOD_INLINE void running_host::start_thread() {
+  detail::loop_scheduler::watch_forks();
+  host_->timers()->bind_to_process();
   own_->thread = std::thread([loop = &own_->loop] {
     ignore_broken_pipes();
     loop->run();
@@ -19,18 +21,28 @@ SYNOD_INLINE void running_host::start_thread() {
 }
 
 SYNOD_INLINE void running_host::stop(std::source_location by) {
-  if (!own_) return host_->stop();
+  if (host_->timers()->is_inherited()) return abandon();
+  if (!own_) {
+    host_->revoke_leases_now();
+    return host_->stop();
+  }
   SYNOD_EXPECTS_OF(by, !own_->loop.get_executor().running_in_this_thread(),
                    "service: destroying it from its own callback would deadlock");
   std::lock_guard const lock(own_->stopping);
   if (!own_->thread.joinable()) return;
   detail::post_to(own_->loop, [this] {
-    host_->prepare_to_stop([this] {
-      host_->stop();
-      own_->loop.stop();
+    host_->timers()->begin_stop([this] {
+      host_->prepare_to_stop([this] {
+        host_->stop();
+        own_->loop.stop();
+      });
     });
   });
   own_->thread.join();
+}
+
+SYNOD_INLINE void running_host::abandon() noexcept {
+  if (own_) own_.release()->abandoned = host_;
 }
 
 // Whoever reads the standard error may end before a service does.

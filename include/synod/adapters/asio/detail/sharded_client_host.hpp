@@ -15,7 +15,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 class sharded_client_host final : public sharded_host {
  public:
   sharded_client_host(boost::asio::io_context& loop, client_options const& options,
-                      sharding::machine_program const& machine)
+                      sharding::local_program const& machine)
       : sharded_host(loop, options.events),
         tls_(detail::open(options.tls, false, event_sink())),
         runner_(std::make_shared<node_runner>(loop)),
@@ -41,7 +41,7 @@ class sharded_client_host final : public sharded_host {
 template <class Host>
 std::shared_ptr<call_host> start_sharded_client(boost::asio::io_context& loop,
                                                 client_options const& options,
-                                                sharding::machine_program const& machine) {
+                                                sharding::local_program const& machine) {
   return std::make_shared<Host>(loop, options, machine);
 }
 

@@ -60,10 +60,10 @@ class sharded_client_host;
 /// Both throw `service_error`. They are templates so that one translation unit can compile them.
 template <class Host>
 std::shared_ptr<call_host> start_sharded_node(boost::asio::io_context&, sharded_options const&,
-                                              sharding::machine_program const& machine,
+                                              sharding::local_program const& machine,
                                               sharding::state_factory const&);
 template <class Host>
 std::shared_ptr<call_host> start_sharded_client(boost::asio::io_context&, client_options const&,
-                                                sharding::machine_program const& machine);
+                                                sharding::local_program const& machine);
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -27,6 +27,7 @@
 #include "synod/adapters/asio/status_pages.hpp"
 #include "synod/adapters/files/shared_log.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/status_text.hpp"
 #include "synod/shard/detail/node_network.hpp"
 #include "synod/shard/detail/running_node.hpp"
 #include "synod/shard/log/memory_storage.hpp"
@@ -45,7 +46,7 @@ class sharded_node_host final : public sharded_node_base {
     options_.events = event_sink();
   }
 
-  void start(sharding::machine_program const& machine, sharding::state_factory const& make_state) {
+  void start(sharding::local_program const& machine, sharding::state_factory const& make_state) {
     sharding::node_addresses const at = sharding::check_options(options_);
     // A wrong `id` usually shows here, before the directory records it.
     if (auto const why = peer_acceptor{loop_}.listen(at.listen))
@@ -134,6 +135,11 @@ class sharded_node_host final : public sharded_node_base {
     status_ = std::make_shared<status_pages>(
         loop_, status_pages::host{.metrics = [this] { return current_text(); },
                                   .unready = [this] { return unready(); },
+                                  .page =
+                                      [this] {
+                                        return detail::page_of(node_->status(), options_.cluster,
+                                                               options_.id, unready());
+                                      },
                                   .warn = event_sink()});
     if (auto const why = status_->listen(read_address("status", options_.status)))
       refuse("status", *why, failure_kind::address);
@@ -180,7 +186,7 @@ class sharded_node_host final : public sharded_node_base {
     out.add("client_rejections_total", all.client_rejections);
     if (all.certificate_expires_at != 0)
       out.add("certificate_expiry_timestamp_seconds", all.certificate_expires_at);
-    return out.take() + node_->metrics();
+    return out.take() + node_->metrics() + metrics_of(node_->status());
   }
 
   /// Metrics are computed on demand, because their cost grows with the number of shards.
@@ -247,7 +253,7 @@ class sharded_node_host final : public sharded_node_base {
 template <class Host>
 std::shared_ptr<call_host> start_sharded_node(boost::asio::io_context& loop,
                                               sharded_options const& options,
-                                              sharding::machine_program const& machine,
+                                              sharding::local_program const& machine,
                                               sharding::state_factory const& make_state) {
   auto host = std::make_shared<Host>(loop, options);
   host->start(machine, make_state);

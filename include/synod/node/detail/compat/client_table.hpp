@@ -27,6 +27,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/random.hpp"
@@ -36,6 +37,7 @@
 #include "synod/node/client_calls.hpp"
 #include "synod/node/detail/client_port.hpp"
 #include "synod/node/detail/frame_lanes.hpp"
+#include "synod/node/detail/proposal_filter.hpp"
 #include "synod/node/detail/request_table.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/replica/description.hpp"
@@ -79,6 +81,12 @@ class query_holder {
   }
   virtual void cancel_query(ticket id) noexcept = 0;
   virtual void read_barrier(ticket id) noexcept = 0;
+  /// Whether only administrators may send this command or query.
+  virtual bool is_administrative(std::span<std::byte const>) const { return false; }
+  /// Returns the response if the query is for the node and not for its state machine.
+  virtual std::optional<std::vector<std::byte>> administer(std::span<std::byte const>) {
+    return std::nullopt;
+  }
 
  protected:
   ~query_holder() = default;
@@ -100,6 +108,10 @@ class client_table final : private client_codec {
         port_(host, options, max_clients, *this, std::move(warn)) {}
 
   peer_network& network() noexcept { return port_.links().network(); }
+  /// Needs a `holder`.
+  void set_administrators(std::vector<std::string> names) {
+    port_.set_administrators(std::move(names));
+  }
   std::size_t size() const noexcept { return port_.size(); }
   std::uint64_t rejections() const noexcept { return port_.rejections(); }
   duration_histogram const& latency() const noexcept { return requests_.latency(); }
@@ -166,7 +178,12 @@ class client_table final : private client_codec {
     if (flow.is_paced()) flow = flow_id::of(mix64(from));
     if (in->what.type == forwarded_type::query) {
       requests_.add(id, {from, in->what.number, 1, holder_ != nullptr, 0, 0, flow});
-      if (flow == flow_id{}) {
+      if (link.is_restricted && holder_->is_administrative(in->bytes)) {
+        on_answer(id, denied_query());
+      } else if (auto const own =
+                     holder_ != nullptr ? holder_->administer(in->bytes) : std::nullopt) {
+        on_answer(id, {outcome::response, 0, *own, refusal::stopped, {}});
+      } else if (flow == flow_id{}) {
         node_.query(id, in->bytes);
       } else if (in->what.leader) {
         holder_->query_stale_in(flow, id, in->bytes, {in->what.leader->value});
@@ -186,10 +203,19 @@ class client_table final : private client_codec {
         return error{errc::bad_input, "request: not permitted for clients", 0};
       }
       requests_.add(id, {from, in->what.number, entries->entries, false, 0, 0, flow});
-      flow != flow_id{} ? holder_->propose_in(flow, id, *entries) : node_.propose(id, *entries);
+      propose(flow, id, link.is_restricted ? permitted(id, *entries) : *entries);
     }
     node_.turn();
     return std::nullopt;
+  }
+  payload permitted(ticket id, payload entries) {
+    return filter_restricted(
+        entries, [this](auto command) { return holder_->is_administrative(command); },
+        [this, id](answer const& what) { on_answer(id, what); });
+  }
+  void propose(flow_id flow, ticket id, payload entries) {
+    if (entries.entries == 0) return;
+    flow != flow_id{} ? holder_->propose_in(flow, id, entries) : node_.propose(id, entries);
   }
   void on_disconnect(client_id gone) override {
     for (ticket const held : requests_.queries(gone)) {

@@ -47,6 +47,9 @@ struct member_peers {
     } else if (what.type == forwarded_type::space) {
       member.group_host_.space.receive(from, space_exchange::read(what));
       member.owner_.happened();
+    } else if (what.type == forwarded_type::hand_over) {
+      member.hand_over({what.number});
+      member.wake();
     } else if (is_between_hosts(what.type)) {
       member.received_for_host(from, what, bytes);
     } else {

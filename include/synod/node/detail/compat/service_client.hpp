@@ -34,6 +34,8 @@ class service_client final : public remote_client {
     encryption* tls = nullptr;
     std::function<void(std::string_view)> events;
     std::function<void()> on_activity;  ///< `serve` is due
+    /// If set, it is called when a server turns out to be a sharded node.
+    std::function<void()> on_sharded{};
   };
 
   /// The references outlive the client.
@@ -41,7 +43,9 @@ class service_client final : public remote_client {
       : remote_client(host, client_limits(chosen.tls, host.driver().random_bits()),
                       "no response from ", std::move(chosen.events)),
         calls_(calls),
-        on_activity_(std::move(chosen.on_activity)) {
+        on_activity_(std::move(chosen.on_activity)),
+        on_sharded_(std::move(chosen.on_sharded)) {
+    if (on_sharded_) hello_.from.agrees_by = any_protocol;
     for (peer_address const& at : chosen.servers) server_at(at);
     current_ = {1 + host.driver().random_bits() % servers()};
     hello_.from.cluster = chosen.cluster;
@@ -173,6 +177,10 @@ class service_client final : public remote_client {
     return std::nullopt;
   }
   rejection explain(peer_refusal const& why) const override {
+    if (on_sharded_ && why.why == hello_refusal::another_agreement) {
+      on_sharded_();
+      return {};
+    }
     if (!is_client_limit(why)) return {"it refuses: " + to_text(why)};
     return {"it refuses: " + printable(why.found), call_status::too_many_clients};
   }
@@ -187,6 +195,7 @@ class service_client final : public remote_client {
 
   outstanding_calls& calls_;
   std::function<void()> on_activity_;
+  std::function<void()> on_sharded_;
   peer_hello hello_;
   std::vector<std::byte> behind_hello_;
   node_id current_;

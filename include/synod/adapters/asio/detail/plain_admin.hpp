@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: BSL-1.0
+// `admin` for a plain service.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <source_location>
+#include <span>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "synod/adapters/asio/client_host.hpp"
+#include "synod/adapters/asio/detail/admin_backend.hpp"
+#include "synod/adapters/asio/running_host.hpp"
+#include "synod/adapters/detail/backup_file.hpp"
+#include "synod/adapters/random_bits.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/node/detail/admin_calls.hpp"
+#include "synod/service/byte_calls.hpp"
+#include "synod/service/detail/channel.hpp"
+#include "synod/service/detail/erased_machine.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+class plain_admin final : public admin_backend,
+                          private running_host,
+                          public replicated<byte_machine> {
+ public:
+  /// `is_sharded` is signalled if a server is of the other kind, and ends all calls.
+  plain_admin(client_options const& options, cancellation const& is_sharded)
+      : running_host([&](boost::asio::io_context& loop) {
+          auto made = std::make_shared<client_host>(loop, synod::detail::call_table<byte_machine>(),
+                                                    client_calls{}, options,
+                                                    [is_sharded] { is_sharded.cancel(); });
+          made->start();
+          return made;
+        }),
+        replicated(host()),
+        timeout_(options.call_timeout),
+        is_sharded_(is_sharded) {}
+
+  reply<service_status> status() override {
+    auto const now = ask<node_status>(read_node_status{});
+    if (!now) return now.status();
+    bool const is_settled = std::ranges::none_of(now->members, [](member_status const& each) {
+      return each.role == member_role::joining || each.role == member_role::leaving;
+    });
+    return service_status{now->members,     is_settled,      now->unready, {},
+                          now->id,          now->leader,     now->term,    now->applied,
+                          now->state_bytes, now->quota_bytes};
+  }
+
+  reply<void> change_nodes(std::string_view entry, std::uint64_t leaving) override {
+    node_list added;
+    if (!entry.empty() && parse_peers(entry, added, 1)) return call_status::invalid_argument;
+    call_status outcome = call_status::timed_out;
+    call_status const last =
+        poll(timeout_, call_status::timed_out, [&]() -> std::optional<call_status> {
+          auto const now = ask<node_status>(read_node_status{});
+          if (!now) return now.status();
+          std::string next;
+          call_status const valid = plan(*now, added, {leaving}, next);
+          if (valid != call_status::done || next.empty()) return valid;
+          if (outcome == call_status::done) return std::nullopt;  // this node has yet to apply it
+          call_status const sent = amend_list(next, now->logged_list);
+          if (sent == call_status::done || sent == call_status::unknown) outcome = sent;
+          if (outcome == sent || sent == call_status::conflict) return std::nullopt;
+          return sent;
+        });
+    if (outcome == call_status::timed_out) return last;
+    bool const is_gone = last == call_status::not_found && added.empty();
+    return last == call_status::done || is_gone ? call_status::done : outcome;
+  }
+
+  reply<void> transfer_leadership(std::uint64_t to, std::optional<std::uint32_t> shard) override {
+    if (shard) return call_status::not_supported;
+    auto const before = ask<node_status>(read_node_status{});
+    if (!before) return before.status();
+    auto const can_lead = [&](member_status const& each) {
+      return each.role == member_role::voter &&
+             (to != 0 ? each.id == to : each.id != before->leader);
+    };
+    if (std::ranges::none_of(before->members, can_lead)) return call_status::not_found;
+    auto const has_moved = [&](node_status const& now) {
+      return to != 0 ? now.leader == to : now.leader != 0 && now.leader != before->leader;
+    };
+    std::uint64_t asked = 0;
+    return poll(timeout_, call_status::unknown, [&]() -> std::optional<call_status> {
+      auto const now = ask<node_status>(read_node_status{});
+      if (!now) return std::nullopt;
+      if (has_moved(*now)) return call_status::done;
+      // The leader takes no commands during an attempt, so the attempts are far apart.
+      if (now->leader == 0 || asked++ % 60 != 0) return std::nullopt;
+      auto const sent = ask<node_status>(move_leader{to});
+      return sent ? std::nullopt : std::optional{sent.status()};
+    });
+  }
+
+  reply<std::vector<limit_info>> limits() override { return synod::list_limits(*this); }
+  reply<void> set_limit(std::string_view name, std::uint64_t value) override {
+    return synod::set_limit(*this, name, value);
+  }
+
+  std::uint64_t backup(std::string const& path) override {
+    for (int attempt = 0; attempt < 4; ++attempt) {
+      backup_output file{path};
+      if (download(path, file)) return file.publish([] {}).bytes;
+    }
+    throw_backup_error(path, "the connection to the node keeps breaking");
+  }
+
+ private:
+  template <class Response>
+  reply<Response> ask(admin_request const& request) const {
+    auto const bytes = synod::detail::channel<byte_machine>{*this}.run(
+        byte_question{with_admin_prefix(request)}, {.cancel = is_sharded_}, use_blocking{});
+    if (!bytes) return bytes.status();
+    if (auto response = read_admin_message<Response>(*bytes)) return *std::move(response);
+    call_status const why = synod::detail::status_in(*bytes);
+    return why >= call_status::lease_expired ? why : call_status::not_understood;
+  }
+
+  /// `next` stays empty if the list already is as wanted.
+  static call_status plan(node_status const& now, node_list const& added, node_id leaving,
+                          std::string& next) {
+    node_list listed;
+    if (parse_peers(now.nodes, listed, max_service_nodes)) return call_status::answer_unreadable;
+    bool const is_listed = find_node(listed, leaving) != nullptr;
+    std::optional<peer_location> comes;
+    if (!added.empty()) comes = added.front();
+    if (peer_location const* const known = comes ? find_node(listed, comes->node) : nullptr) {
+      if (text_of_peers(node_list{*known}) != text_of_peers(added) || comes->node == leaving)
+        return call_status::already_exists;
+      comes.reset();
+      if (!is_listed) return call_status::done;
+    }
+    if (leaving != node_id{} && !is_listed) {
+      bool const is_leaving =
+          std::ranges::count(now.members, leaving.value, &member_status::id) != 0;
+      return is_leaving && !comes ? call_status::done : call_status::not_found;
+    }
+    node_list wanted = listed;
+    if (amend(wanted, comes, leaving, max_service_nodes + 1))
+      return comes ? call_status::invalid_argument : call_status::too_few_nodes;
+    auto const reaches = [&](node_id node) {
+      auto const found = std::ranges::find(now.members, node.value, &member_status::id);
+      return found != now.members.end() && found->is_connected;
+    };
+    if (!missing_for_quorum(listed, wanted, reaches).empty()) return call_status::too_few_nodes;
+    next = text_of_peers(wanted);
+    return call_status::done;
+  }
+  /// `conflict` if the list is no longer `expected`.
+  call_status amend_list(std::string const& list, std::string const& expected) const {
+    auto const bytes =
+        synod::detail::limit_calls<byte_machine>{*this, std::source_location::current()}
+            .send<delivery::entry_at_most_once>(machine::session_verb::amend_nodes,
+                                                std::as_bytes(std::span{list}), true,
+                                                std::as_bytes(std::span{expected}));
+    call_status const status = bytes ? synod::detail::read_limit_change(*bytes) : bytes.status();
+    return status == call_status::limit_out_of_range ? call_status::conflict : status;
+  }
+
+  /// False if the client has moved to another node meanwhile.
+  bool download(std::string const& path, backup_output& file) const {
+    for (read_backup_part next{random_bits(), 0};;) {
+      auto const part = ask<backup_part>(next);
+      if (part.status() == call_status::not_found) return false;
+      if (part.status() == call_status::busy)
+        throw_backup_error(path, "another backup is in progress");
+      if (!part) throw_backup_error(path, part.what());
+      if (!part->failure.empty()) throw_backup_error(path, "on the node: " + part->failure);
+      if (part->total_bytes == 0) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(20));
+        continue;
+      }
+      if (next.offset == 0) file.require_space(part->total_bytes);
+      file.append(part->bytes);
+      next.offset += part->bytes.size();
+      if (next.offset >= part->total_bytes || part->bytes.empty()) return true;
+    }
+  }
+
+  duration timeout_;
+  cancellation is_sharded_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

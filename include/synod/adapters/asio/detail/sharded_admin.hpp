@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: BSL-1.0
+// `admin` for a sharded service.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <optional>
+#include <source_location>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "synod/adapters/asio/detail/admin_backend.hpp"
+#include "synod/adapters/asio/running_host.hpp"
+#include "synod/adapters/files/sharded_backup.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/sharded_client.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+class sharded_admin final : public admin_backend, private running_host, private shard_admin {
+ public:
+  explicit sharded_admin(client_options const& options)
+      : running_host([&](boost::asio::io_context& loop) {
+          // A client without calls agrees with every state machine.
+          return start_sharded_client<sharded_client_host>(
+              loop, options, sharding::machine_program{.versions = {machine_version{}}});
+        }),
+        shard_admin(router()),
+        runner_(router()) {}
+  sharded_admin(sharded_admin const&) = delete;
+  sharded_admin& operator=(sharded_admin const&) = delete;
+  ~sharded_admin() override { stop(); }
+
+  reply<service_status> status() override {
+    auto const now = shard_admin::status();
+    if (!now) return now.status();
+    service_status all{{}, now->is_balanced, now->obstacle, *now};
+    for (shard_node_status const& each : now->nodes) {
+      member_role role =
+          each.replicas == 0 && !now->is_balanced ? member_role::joining : member_role::voter;
+      if (each.is_draining) role = member_role::leaving;
+      all.members.push_back({each.id, each.address, role, each.is_connected});
+    }
+    return all;
+  }
+  reply<void> change_nodes(std::string_view entry, std::uint64_t leaving) override {
+    if (entry.empty()) return drain_node(leaving);
+    return leaving == 0 ? add_node(entry) : replace_node(leaving, entry);
+  }
+  reply<void> transfer_leadership(std::uint64_t to, std::optional<std::uint32_t> shard) override {
+    if (!shard || to == 0) return call_status::not_supported;
+    auto const recorded = sharding::wait_for_step<void>(runner_, {}, [&](auto const& then) {
+      sharding::metadata::admin_request{router(), {}}.change(
+          sharding::metadata::prefer_leader{*shard, {to}}, then);
+    });
+    if (!recorded) return recorded;
+    return poll(
+        router().default_timeout(), call_status::unknown, [&]() -> std::optional<call_status> {
+          auto const now = ask_leader(*shard);
+          return now && now->node.value == to ? std::optional{call_status::done} : std::nullopt;
+        });
+  }
+  reply<std::vector<limit_info>> limits() override {
+    return sharding::shard_limits<>{runner_, {}, std::source_location::current()}.list();
+  }
+  reply<void> set_limit(std::string_view name, std::uint64_t value) override {
+    return sharding::shard_limits<>{runner_, {}, std::source_location::current()}.set(name, value);
+  }
+  std::uint64_t backup(std::string const& path) override {
+    auto known = sharding::backup_step(path, "connecting", ask_leader(sharding::metadata_group));
+    sharding::image_transfer from{runner_, {}, std::source_location::current()};
+    return sharding::save_shards(from, std::move(known.versions), path, {}).bytes;
+  }
+
+ private:
+  /// The response to `leader_query`.
+  struct leader_report {
+    bool has_value = false;
+    node_id node;
+    sharding::machine_versions versions;
+  };
+
+  sharding::shard_calls& router() const { return static_cast<sharded_host&>(host()).router(); }
+  reply<leader_report> ask_leader(sharding::group_id group) const {
+    return sharding::wait_for_step<leader_report>(runner_, {}, [&](auto const& then) {
+      router().send(group, delivery::question, sharding::leader_query, {},
+                    [then](call_status status, sharding::byte_view bytes) {
+                      if (status != call_status::done) return then(status);
+                      auto report = synod::decode<leader_report>(bytes);
+                      report ? then(*std::move(report)) : then(call_status::not_understood);
+                    });
+    });
+  }
+
+  sharding::transaction_runner runner_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

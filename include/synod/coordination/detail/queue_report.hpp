@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: BSL-1.0
+// The metrics and the status table of a `queue_machine`.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/coordination/queue_calls.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// `to` is a `status_report`. Only the groups with the most unfinished messages get labels and
+/// rows. A topic without groups counts as one with an unnamed group.
+void report_queues(auto const& machine, auto& to) {
+  struct row {
+    std::string const* topic;
+    std::string group;
+    coordination::group_statistics counts;
+
+    std::uint64_t size() const noexcept { return counts.backlog() + counts.dead_letters; }
+  };
+  std::vector<row> rows;
+  std::uint64_t groups = 0, messages = 0, bytes = 0, backlog = 0, dead_letters = 0;
+  auto const keep_largest = [&] {
+    std::stable_sort(rows.begin(), rows.end(),
+                     [](row const& a, row const& b) { return a.size() > b.size(); });
+    if (rows.size() > to.max_rows) rows.resize(to.max_rows);
+  };
+  for (auto const& [name, topic] : machine.topics) {
+    coordination::topic_statistics all = topic.statistics(machine.extras_of(name), 0);
+    messages += all.messages;
+    bytes += all.bytes;
+    if (all.groups.empty()) all.groups[""].ready = all.messages;
+    groups += all.groups.size();
+    for (auto const& [group, counts] : all.groups) {
+      backlog += counts.backlog();
+      dead_letters += counts.dead_letters;
+      rows.push_back({&name, group, counts});
+    }
+    if (rows.size() > 4 * to.max_rows) keep_largest();
+  }
+  keep_largest();
+  to.add("queue_topics", "Topics.", machine.topics.size());
+  to.add("queue_messages", "Stored messages of all topics.", messages);
+  to.add("queue_bytes", "Bytes that count against max_bytes, in all topics.", bytes);
+  to.add("queue_backlog", "Unfinished messages of all groups.", backlog);
+  to.add("queue_in_flight", "Messages that consumers hold.", machine.receives.held);
+  to.add("queue_dead_letters", "Dead letters of all groups.", dead_letters);
+  auto& table = to.table(
+      "Queues", {"topic", "group", "backlog", "in flight", "delayed", "dead letters", "waiters"},
+      groups);
+  for (auto const& [topic, group, counts] : rows) {
+    to.label({{"topic", *topic}, {"group", group}});
+    to.add("queue_group_backlog", "Unfinished messages of a group.", counts.backlog());
+    to.add("queue_group_in_flight", "Messages that a group's consumers hold.", counts.in_flight);
+    to.add("queue_group_dead_letters", "Dead letters of a group.", counts.dead_letters);
+    to.add("queue_group_acknowledged_total", "Messages that a group has acknowledged.",
+           counts.acknowledged);
+    to.add("queue_group_dropped_total", "Messages that a group has lost to retention or a purge.",
+           counts.dropped);
+    table.add(*topic, group, counts.backlog(), counts.in_flight, counts.delayed,
+              counts.dead_letters, counts.waiters);
+  }
+  to.label({});
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

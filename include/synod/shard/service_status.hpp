@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: BSL-1.0
+// The state of a plain or sharded service, as `admin` reports it.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/service/member_status.hpp"
+#include "synod/shard/cluster_status.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+struct service_status {
+  std::vector<member_status> members{};
+  bool is_settled = false;  ///< no node is joining or leaving, and no replica has to move
+  /// Why the node that responded cannot serve, or what holds up a move. Empty if nothing does.
+  std::string problem{};
+  std::optional<cluster_status> sharded{};  ///< if set, the remaining members are 0
+
+  std::uint64_t node = 0;    ///< that responded
+  std::uint64_t leader = 0;  ///< 0: it knows none
+  std::uint64_t term = 0;
+  std::uint64_t applied_index = 0;
+  std::uint64_t state_bytes = 0;
+  std::uint64_t quota_bytes = 0;  ///< 0: none
+};
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"
