@@ -55,7 +55,7 @@ if(CLI11_FOUND AND TARGET synod::asio)
   target_link_libraries(synod-sharded-demo PRIVATE synod-library-sharded synod-tool-parts)
 endif()
 
-# What synod-server and synod-etcd share: apps/daemon/.
+# What the servers share: apps/daemon/.
 if(CLI11_FOUND AND TARGET synod::asio AND TARGET synod::tls)
   add_library(synod-daemon-libraries INTERFACE)
   target_link_libraries(synod-daemon-libraries INTERFACE
@@ -64,6 +64,14 @@ if(CLI11_FOUND AND TARGET synod::asio AND TARGET synod::tls)
   file(GLOB daemon CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/daemon/*.cpp")
   add_library(synod-daemon STATIC EXCLUDE_FROM_ALL ${daemon})
   target_link_libraries(synod-daemon PUBLIC synod-daemon-libraries)
+endif()
+
+if(TARGET synod-daemon)
+  add_executable(synod-coordinator coordinator/main.cpp)
+  target_link_libraries(synod-coordinator PRIVATE synod-daemon synod-library-node synod-library-coordination)
+  file(GLOB control CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/synodctl/*.cpp")
+  add_executable(synodctl ${control})
+  target_link_libraries(synodctl PRIVATE synod-tool-parts synod::tls synod-library-sharded synod-library-coordination)
 endif()
 
 # The server: apps/server/, where its parts are there.
@@ -110,7 +118,7 @@ endif()
 
 # The component `programs`. OPTIONAL, so that the library can be installed without a build.
 add_custom_target(synod-programs)
-foreach(program synod-server synod-etcd synod-proxy synod-ring synod-quorum synod-log)
+foreach(program synod-server synod-etcd synod-coordinator synodctl synod-proxy synod-ring synod-quorum synod-log)
   if(NOT TARGET ${program})
     continue()
   endif()
@@ -126,6 +134,7 @@ foreach(program synod-server synod-etcd synod-proxy synod-ring synod-quorum syno
   endif()
 endforeach()
 if(SYNOD_INSTALL)
-  install(FILES ../examples/server/deploy/synod-server.service ../examples/synod-quorum/nine.txt
+  install(FILES ../examples/server/deploy/synod-server.service coordinator/synod-coordinator.service
+    ../examples/synod-quorum/nine.txt
     DESTINATION "${CMAKE_INSTALL_DATADIR}/synod" COMPONENT programs)
 endif()

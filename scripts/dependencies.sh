@@ -35,6 +35,8 @@ openssl-tool  | openssl               | openssl
 git           | git                   | git
 redis         | redis-tools           | redis-cli
 redis-server  | redis-server          | redis-server
+chromium      | chromium              | chromium
+procps        | procps                | ps
 curl          | curl                  | curl
 systemd       | systemd               | systemd-analyze
 strace        | strace                | strace

@@ -21,7 +21,8 @@ BASELINE = "4904d4de0d9a7f30f86d7fab33fa0a9b6e510f0d"
 WORK = Path("build/lint")
 FILES_PER_UNIT = 50
 # Programs that link the compiled library. Without the library's code, clang-tidy has far less to visit.
-SEPARATE = ("apps/demo/sharded/", "apps/etcd/", "benchmarks/coordination/", "benchmarks/overload/",
+SEPARATE = ("apps/coordinator/", "apps/demo/sharded/", "apps/etcd/", "apps/synodctl/",
+            "benchmarks/coordination/", "benchmarks/overload/",
             "benchmarks/sharding/", "benchmarks/snapshot.cpp", "examples/grpc/", "tests/backends/",
             "tests/sim/shard/search.cpp")
 PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "synod/clang-tidy")

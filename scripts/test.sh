@@ -26,7 +26,7 @@ test_files() { # file... [Catch2 option...]: compiles each test file alone, and 
 }
 
 need_for_tests() { # preset
-  if [[ $1 == dev-all ]]; then need python openssl-tool redis redis-server backends synod-etcd etcd etcdctl; fi
+  if [[ $1 == dev-all ]]; then need python chromium procps openssl-tool redis redis-server backends synod-etcd etcd etcdctl; fi
   need tests
 }
 

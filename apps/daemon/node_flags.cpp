@@ -92,7 +92,8 @@ void describe_locations(CLI::App& line, node_options& o) {
                    {{"majority", synod::bootstrap_policy::majority},
                     {"all", synod::bootstrap_policy::all},
                     {"never", synod::bootstrap_policy::never}});
-  add_text(line, "--status", "HTTP address for /metrics (Prometheus), /livez, /readyz", "HOST:PORT",
+  add_text(line, "--status",
+           "HTTP address for a status page, /metrics (Prometheus), /livez, /readyz", "HOST:PORT",
            reads_address(o.status));
   line.add_option("--data", o.data, "data directory; an empty one is bootstrapped")
       ->required()
@@ -208,6 +209,21 @@ void node_flags::choice(std::string const& name, std::string& value,
                         std::vector<std::string> const& words, std::string const& help) {
   value = words.front();
   parser_->add_option(name, value, help)->check(CLI::IsMember(words))->capture_default_str();
+}
+
+void node_flags::texts(std::string const& name, std::vector<std::string>& values,
+                       std::string const& type, std::string const& help) {
+  auto const check = [](std::string const& one) -> std::string {
+    return one.empty() ? "it is empty" : "";
+  };
+  parser_->add_option(name, values, help)->type_name(type)->allow_extra_args(false)->check(check);
+}
+
+void node_flags::allow_single_node() {
+  for (char const* const name : {"--id", "--listen", "--peers", "--data"}) {
+    CLI::Option* const option = parser_->get_option(name)->required(false);
+    if (option->get_name() != "--peers") parser_->get_option("--peers")->needs(option);
+  }
 }
 
 bool node_flags::is_given(std::string const& name) const { return parser_->count(name) != 0; }

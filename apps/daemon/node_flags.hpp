@@ -30,6 +30,12 @@ class node_flags {
   void choice(std::string const& name, std::string& value, std::vector<std::string> const& words,
               std::string const& help);
 
+  /// May be given several times.
+  void texts(std::string const& name, std::vector<std::string>& values, std::string const& type,
+             std::string const& help);
+  /// Without --peers, the program is one node on loopback with the defaults of the options.
+  void allow_single_node();
+
   /// Returns an exit code after printing the help, the version or an error. `check` runs last, and
   /// returns an error or an empty string.
   std::optional<exit_code> parse(int count, char const* const* words,

@@ -24,6 +24,9 @@ backup_commands::backup_commands(CLI::App& command_line)
   restore_.add_option("--cluster", cluster_, "the new cluster's name")->capture_default_str();
   restore_.add_flag("--service", is_service_, "DIRECTORY is for a service, not for synod-server");
   restore_.add_flag("--etcd", is_etcd_, "DIRECTORY is for synod-etcd")->excludes("--service");
+  restore_.add_flag("--coordinator", is_coordinator_, "DIRECTORY is for synod-coordinator")
+      ->excludes("--service")
+      ->excludes("--etcd");
   tool::add_era_flags(restore_, era_);
 }
 
@@ -71,7 +74,7 @@ void backup_commands::restore() const {
        .peers = node_,
        .data = is_service_ ? directory_ : directory_ + "/log",
        .cluster = cluster_ + std::string{is_etcd_ ? synod_etcd::cluster_suffix : ""}},
-      is_service_ ? synod::service_tuning{}.program : server, era_);
+      is_service_ || is_coordinator_ ? synod::service_tuning{}.program : server, era_);
   std::cout << "restored up to index " << info.index.value
             << " as a new cluster. Start it with peers " << ::text::escaped(node_)
             << " and protocol " << info.protocol << ", then let other nodes join.\n"

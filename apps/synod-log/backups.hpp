@@ -29,6 +29,7 @@ class backup_commands {
   synod::era_options era_;
   bool is_service_ = false;
   bool is_etcd_ = false;
+  bool is_coordinator_ = false;
 };
 
 }  // namespace synod_log

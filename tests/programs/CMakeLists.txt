@@ -8,7 +8,7 @@ endif()
 
 file(GLOB modules CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_test.py")
 foreach(module IN LISTS modules)
-  if(NOT module MATCHES "/((all|server|etcd|proxy|ring|quorum|log|demo)_[^/]+)_test.py$")
+  if(NOT module MATCHES "/((all|server|coordinator|etcd|proxy|ring|quorum|log|demo)_[^/]+)_test.py$")
     message(FATAL_ERROR "${module}: the name must begin with that of a program")
   endif()
   set(name programs.${CMAKE_MATCH_1})

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: BSL-1.0
+// synod-coordinator: one node of a service that runs `coordination::machine`.
+#include <cstddef>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+#include "apps/daemon/node_flags.hpp"
+#include "apps/daemon/node_process.hpp"
+#include "apps/daemon/process.hpp"
+#include "synod/coordination/machine.hpp"
+#include "synod/service.hpp"
+
+namespace synod_coordinator {
+
+namespace {
+
+using synod_daemon::exit_code;
+
+struct coordinator_options : synod_daemon::node_options {
+  std::vector<std::string> administrators;
+};
+
+std::optional<exit_code> parse_options(int count, char const* const* words,
+                                       coordinator_options& into) {
+  into.id = 1;
+  into.listen = {"127.0.0.1", 8379};
+  into.peers = {{synod::node_id{1}, {"127.0.0.1", 0}}};
+  into.data = "synod-coordinator.data";
+  into.quota_mib = 2048;
+  into.request_timeout_ms = 10'000;
+  into.change_nodes_advice = "use synodctl members";
+  synod_daemon::node_flags flags{
+      "synod-coordinator",
+      "A node of a replicated service for locks, elections, queues, a store and a registry.\n"
+      "Without --peers it is one node for trying things out: clients on 127.0.0.1:8379, status on\n"
+      "127.0.0.1:9379, data in ./synod-coordinator.data.",
+      "the TLS files", into};
+  flags.allow_single_node();
+  flags.number("--quota-mib", into.quota_mib, 0, 1U << 20,
+               "reject writes that add data once the state has this size; 0: no limit");
+  flags.texts("--administrator", into.administrators, "NAME",
+              "common name or DNS name of a client certificate that may administer; repeatable. "
+              "Default: every client may");
+  return flags.parse(count, words, [&]() -> std::string {
+    if (!flags.is_given("--peers") && !flags.is_given("--listen") && !into.status)
+      into.status = {"127.0.0.1", 9379};
+    bool const lacks_tls = !into.administrators.empty() && into.certificate.empty();
+    return lacks_tls ? "--administrator: needs the --tls options" : "";
+  });
+}
+
+class exit_on_end final : public synod::adapters::loop_caller {
+ public:
+  explicit exit_on_end(synod_daemon::node_process& process) : process_(process) {}
+
+ private:
+  void on_reply(synod::ticket, synod::call_status, std::span<std::byte const>) noexcept override {}
+  void on_turn() noexcept override {}
+  void on_end(synod::service_error const* failed) noexcept override { process_.end(failed); }
+
+  synod_daemon::node_process& process_;
+};
+
+void serve(coordinator_options const& options, synod_daemon::node_process& process) {
+  synod::service_options chosen = process.service_options();
+  chosen.clients = to_text(options.listen);
+  chosen.max_clients = process.max_clients();
+  chosen.administrators = options.administrators;
+  exit_on_end ending{process};
+  synod::service<synod::coordination::machine> running{
+      process.loop(), chosen, {}, process.tuning()};
+  running.node().attach(ending);
+  process.on_reload([&] {
+    process.out().info(process.tls() ? "SIGHUP: reloading" : "SIGHUP: no TLS files to reload");
+  });
+  synod::adapters::peer_address const bound{options.listen.host, running.node().client_port()};
+  process.run(to_text(bound), [&] { running.node().prepare_to_stop([&] { running.stop(); }); });
+}
+
+}  // namespace
+
+}  // namespace synod_coordinator
+
+int main(int count, char** words) {
+  if (!synod_daemon::prepare_process()) return synod_daemon::exit_internal;
+  synod_daemon::block_reload_signal(true);
+  synod_coordinator::coordinator_options options;
+  if (auto const code = synod_coordinator::parse_options(count, words, options)) return *code;
+  return run_node(options, [&](synod_daemon::node_process& process) {
+    synod_coordinator::serve(options, process);
+  });
+}

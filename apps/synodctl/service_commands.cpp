@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: BSL-1.0
+// The commands for any service: status, members, shards, leader, limits and backup.
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <thread>
+#include "apps/synodctl/session.hpp"
+#include "apps/tool/command_line.hpp"
+#include "synod/admin.hpp"
+
+namespace synodctl {
+
+namespace {
+
+using synod::call_status;
+
+struct service_arguments {
+  std::uint64_t node = 0;
+  std::string entry;
+  bool returns_early = false;
+  std::optional<std::uint32_t> shard;
+  std::string name;
+  std::uint64_t value = 0;
+};
+
+synod::service_status status_of(session const& in) {
+  return need(synod::admin{in.client_options()}.status(), "status");
+}
+
+void show_status(session& in) {
+  synod::service_status const now = status_of(in);
+  auto const down = std::ranges::count(now.members, false, &synod::member_status::is_connected);
+  std::vector<std::pair<std::string, table::cell>> fields{
+      {"kind", now.sharded ? "sharded" : "plain"},
+      {"members", std::uint64_t{now.members.size()}},
+      {"members_down", static_cast<std::uint64_t>(down)},
+      {"membership", now.is_settled ? "settled" : "changing"}};
+  std::uint64_t lost = 0;
+  if (now.sharded) {
+    for (auto const& each : now.sharded->shards) lost += each.has_majority ? 0 : 1;
+    fields.insert(fields.end(), {{"shards", std::uint64_t{now.sharded->shards.size()}},
+                                 {"shards_without_majority", lost},
+                                 {"moves_active", std::uint64_t{now.sharded->moves_active}},
+                                 {"moves_pending", std::uint64_t{now.sharded->moves_pending}}});
+  } else {
+    fields.insert(fields.end(), {{"node", now.node},
+                                 {"leader", now.leader},
+                                 {"term", now.term},
+                                 {"applied_index", now.applied_index},
+                                 {"state_bytes", now.state_bytes},
+                                 {"quota_bytes", now.quota_bytes}});
+  }
+  fields.emplace_back("problem", now.problem);
+  in.record(fields);
+  if (now.sharded ? lost != 0 : !now.problem.empty()) in.exit_code = 1;
+}
+
+void show_members(session const& in) {
+  synod::service_status const now = status_of(in);
+  std::vector<table::column> columns{{"id"}, {"address"}, {"role"}, {"state"}};
+  if (now.sharded) columns.insert(columns.end(), {{"zone"}, {"replicas"}});
+  table::writer out = in.rows(columns);
+  for (std::size_t i = 0; i < now.members.size(); ++i) {
+    synod::member_status const& one = now.members[i];
+    std::vector<table::cell> row{one.id, one.address,
+                                 one.id == now.leader ? "leader" : name_of(one.role),
+                                 one.is_connected ? "up" : "down"};
+    if (now.sharded) {
+      row.emplace_back(now.sharded->nodes[i].zone);
+      row.emplace_back(std::uint64_t{now.sharded->nodes[i].replicas});
+    }
+    out.row(row);
+  }
+  out.end();
+}
+
+void show_shards(session const& in) {
+  synod::service_status const now = status_of(in);
+  if (!now.sharded) throw failure{"shards: this service is not sharded"};
+  table::writer out = in.rows({{"shard"}, {"nodes"}, {"state"}});
+  std::uint64_t shard = 0;
+  for (synod::shard_placement const& one : now.sharded->shards) {
+    std::string nodes;
+    for (std::uint64_t const id : one.nodes)
+      nodes += (nodes.empty() ? "" : ",") + std::to_string(id);
+    std::string state =
+        one.moving_to != 0 ? "moving to " + std::to_string(one.moving_to) : "available";
+    out.row({shard++, nodes, one.has_majority ? state : "no majority"});
+  }
+  out.end();
+}
+
+std::string progress_of(synod::service_status const& now) {
+  std::string line;
+  auto const add = [&](std::string const& part) { line += (line.empty() ? "" : "; ") + part; };
+  if (now.sharded) {
+    add(std::to_string(now.sharded->moves_active + now.sharded->moves_pending) +
+        " replicas left to move");
+  }
+  for (synod::member_status const& one : now.members) {
+    if (one.role != synod::member_role::joining && one.role != synod::member_role::leaving)
+      continue;
+    bool const is_awaited = one.role == synod::member_role::joining && !one.is_connected;
+    add("node " + std::to_string(one.id) + " is " + name_of(one.role) +
+        (is_awaited ? " but not connected: start it as a joining node" : ""));
+  }
+  if (!now.problem.empty()) add(now.problem);
+  return line;
+}
+
+void change_members(session const& in, service_arguments const& given) {
+  synod::admin cluster{in.client_options()};
+  auto const change = [&] {
+    if (given.node == 0) return cluster.add_node(given.entry);
+    in.confirm("Remove node " + std::to_string(given.node) + " from the cluster for good?");
+    return given.entry.empty() ? cluster.drain_node(given.node)
+                               : cluster.replace_node(given.node, given.entry);
+  };
+  call_status const status = change().status();
+  if (status == call_status::invalid_argument)
+    throw failure{named("node", given.entry) +
+                  ": expected ID=HOST:PORT with an unused address, in a cluster that has room"};
+  if (status == call_status::not_found)
+    throw failure{"node " + std::to_string(given.node) + " is not a member"};
+  if (status == call_status::too_few_nodes) throw failure{"too few running nodes would remain"};
+  if (status != call_status::done) fail("members", status);
+  for (std::string shown; !given.returns_early;
+       std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
+    auto const now = cluster.status();
+    if (!now)
+      throw failure{
+          "the change is recorded, but no server reports its progress; list more in --servers",
+          exit_unknown};
+    if (now->is_settled) break;
+    if (std::string line = progress_of(*now); line != shown) session::note(shown = std::move(line));
+  }
+  in.record({{"membership", given.returns_early ? "changing" : "settled"}});
+}
+
+void transfer(session const& in, service_arguments const& given) {
+  synod::admin cluster{in.client_options()};
+  call_status const status = cluster.transfer_leadership(given.node, given.shard).status();
+  if (status == call_status::not_supported)
+    throw failure{"leader: a sharded service needs a node and --shard, and a plain one no --shard",
+                  2};
+  if (status == call_status::not_found) throw failure{"leader: no such voter or shard"};
+  if (status == call_status::unknown)
+    throw failure{"leader: the node has not taken over in time", exit_unknown};
+  if (status != call_status::done) fail("leader", status);
+  in.record({{"leader", given.node != 0 ? given.node : need(cluster.status(), "status").leader}});
+}
+
+void show_limits(session const& in) {
+  auto const all = need(synod::admin{in.client_options()}.limits(), "limits");
+  table::writer out = in.rows({{"name"}, {"value"}, {"minimum"}, {"maximum"}});
+  for (synod::limit_info const& one : all) out.row({one.name, one.value, one.minimum, one.maximum});
+  out.end();
+}
+
+void add_member_commands(CLI::App& members, session& in,
+                         std::shared_ptr<service_arguments> const& given) {
+  in.on(&members, [&in] { show_members(in); });
+  in.on(members.add_subcommand("list", "list the nodes (the default)"),
+        [&in] { show_members(in); });
+  auto const add = [&](char const* name, char const* help, bool removes, bool adds) {
+    CLI::App* const command = members.add_subcommand(name, help);
+    if (removes)
+      command->add_option("ID", given->node, "the node that leaves")
+          ->required()
+          ->check(CLI::PositiveNumber);
+    if (adds) {
+      command->add_option("ENTRY", given->entry, "the new node: ID=HOST:PORT")
+          ->required()
+          ->check([](std::string const& entry) -> std::string {
+            return entry.empty() ? "it is empty" : "";
+          });
+    }
+    command->add_flag("--no-wait", given->returns_early, "return once the change is recorded");
+    in.on(command, [&in, given] { change_members(in, *given); });
+  };
+  add("add", "add a node, and show the progress", false, true);
+  add("drain", "remove a node once the others have taken over its work", true, false);
+  add("replace", "add a node in the place of another", true, true);
+}
+
+}  // namespace
+
+void add_service_commands(CLI::App& line, session& in) {
+  auto const given = std::make_shared<service_arguments>();
+  in.on(line.add_subcommand("status", "summarize the service; exits with 1 if it cannot serve"),
+        [&in] { show_status(in); });
+  add_member_commands(*line.add_subcommand("members", "list, add, drain or replace nodes"), in,
+                      given);
+  in.on(line.add_subcommand("shards", "list the shards, with the preferred leader first"),
+        [&in] { show_shards(in); });
+
+  CLI::App* const leader = line.add_subcommand("leader", "transfer the leadership");
+  leader->add_option("ID", given->node, "the next leader; default: any other voter");
+  leader->add_option("--shard", given->shard, "the shard, in a sharded service");
+  in.on(leader, [&in, given] { transfer(in, *given); });
+
+  CLI::App* const limits = line.add_subcommand("limits", "list or set the replicated limits");
+  in.on(limits, [&in] { show_limits(in); });
+  in.on(limits->add_subcommand("list", "list them (the default)"), [&in] { show_limits(in); });
+  CLI::App* const set = limits->add_subcommand("set", "change one on all nodes");
+  set->add_option("NAME", given->name)->required();
+  set->add_option("VALUE", given->value)->required();
+  in.on(set, [&in, given] {
+    need(synod::admin{in.client_options()}.set_limit(given->name, given->value),
+         named("limit", given->name));
+    in.record({{"name", given->name}, {"value", given->value}});
+  });
+
+  CLI::App* const backup =
+      line.add_subcommand("backup", "write a verified backup to a new file on this host");
+  backup->add_option("FILE", given->name)->required()->check(tool::file_name_error);
+  in.on(backup, [&in, given] {
+    in.record(
+        {{"file", given->name}, {"bytes", synod::admin{in.client_options()}.backup(given->name)}});
+  });
+}
+
+}  // namespace synodctl

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/synodctl/session.hpp"
+#include <unistd.h>
+#include <charconv>
+#include <cstdint>
+#include <iostream>
+#include <map>
+#include <string_view>
+#include "apps/text/escape.hpp"
+#include "apps/tool/command_line.hpp"
+#include "synod/tls.hpp"
+
+namespace synodctl {
+
+void fail(std::string const& what, synod::call_status why) {
+  throw failure{what + ": " + name_of(why), why == synod::call_status::unknown ? exit_unknown : 1};
+}
+
+std::string named(std::string const& kind, std::string const& name) {
+  return kind + " " + text::excerpt(name);
+}
+
+CLI::Option* add_duration(CLI::App& command, std::string const& name, synod::duration& value,
+                          std::string const& help) {
+  auto const read = [&value, name](std::string const& given) {
+    std::map<std::string_view, std::uint64_t> const units{
+        {"ms", 1}, {"", 1000}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}};
+    std::uint32_t count = 0;
+    char const* const end = given.data() + given.size();
+    auto const [rest, wrong] = std::from_chars(given.data(), end, count);
+    auto const unit = units.find({rest, end});
+    constexpr std::uint64_t year_ms = std::uint64_t{366} * 24 * 3'600'000;
+    if (wrong != std::errc{} || unit == units.end() || count * unit->second > year_ms)
+      throw CLI::ValidationError(name,
+                                 "expected a whole number with ms, s, m or h, of at most a year");
+    value = synod::milliseconds(count * unit->second);
+  };
+  return command.add_option_function<std::string>(name, read, help)->type_name("TIME");
+}
+
+session::session(CLI::App& line) {
+  line.add_option("-s,--servers", servers_, "client addresses of one or more nodes")
+      ->envname("SYNOD_SERVERS")
+      ->type_name("HOST:PORT,...")
+      ->capture_default_str();
+  line.add_option("--cluster", cluster_name_, "cluster name")
+      ->envname("SYNOD_CLUSTER")
+      ->type_name("NAME")
+      ->capture_default_str();
+  auto const add_file = [&](char const* name, char const* variable, std::string& value,
+                            char const* help) {
+    line.add_option(name, value, help)
+        ->envname(variable)
+        ->type_name("FILE")
+        ->check(tool::file_name_error);
+  };
+  add_file("--tls-certificate", "SYNOD_TLS_CERTIFICATE", certificate_,
+           "this client's certificate chain");
+  add_file("--tls-key", "SYNOD_TLS_KEY", key_, "private key of the certificate");
+  add_file("--tls-authorities", "SYNOD_TLS_AUTHORITIES", authorities_,
+           "CA certificates for verifying the nodes");
+  add_duration(line, "--timeout", timeout_, "for each request to the cluster (default 10s)");
+  line.add_flag("--json", json_, "print JSON instead of tables");
+  line.add_flag("-y,--yes", yes_, "do not ask before a destructive operation");
+}
+
+void session::on(CLI::App* command, std::function<void()> action) {
+  command->callback([this, chosen = std::move(action)] {
+    if (!action_) action_ = chosen;  // a subcommand's callback precedes its parent's
+  });
+}
+
+int session::run() {
+  try {
+    action_();
+    if (!std::cout.flush()) throw failure{"cannot write the output"};
+    return exit_code;
+  } catch (failure const& wrong) {
+    note(wrong.text);
+    return wrong.exit_code;
+  } catch (synod::service_error const& wrong) {
+    note(wrong.what());
+    return wrong.kind == synod::failure_kind::option ? 2 : 1;
+  }
+}
+
+synod::client_options session::client_options() const {
+  synod::client_options options{.servers = servers_,
+                                .cluster = cluster_name_,
+                                .call_timeout = timeout_,
+                                .events = [](std::string_view event) { note(std::string{event}); }};
+  if (certificate_.empty() != key_.empty() || key_.empty() != authorities_.empty())
+    throw failure{
+        "--tls-certificate, --tls-key and --tls-authorities: all three are needed, or none", 2};
+  if (!certificate_.empty()) options.tls = synod::tls{certificate_, key_, authorities_};
+  return options;
+}
+
+synod::client<co::machine>& session::cluster() {
+  return cluster_ ? *cluster_ : cluster_.emplace(client_options());
+}
+
+table::writer session::rows(std::vector<table::column> columns) const {
+  return {std::cout, json_ ? table::format::json : table::format::text, std::move(columns)};
+}
+
+void session::record(std::vector<std::pair<std::string, table::cell>> const& fields) const {
+  char const* separator = "{";
+  for (auto const& [name, value] : fields) {
+    auto const* const words = std::get_if<std::string>(&value);
+    std::string const plain =
+        words != nullptr ? *words : std::to_string(std::get<std::uint64_t>(value));
+    if (json_) {
+      std::cout << std::exchange(separator, ", ") << table::json_string(name) << ": "
+                << (words != nullptr ? table::json_string(plain) : plain);
+    } else if (!plain.empty()) {
+      std::cout << name << ": " << text::escaped(plain) << '\n';
+    }
+  }
+  if (json_) std::cout << "}\n";
+}
+
+void session::note(std::string const& line) {
+  std::cerr << "synodctl: " + text::escaped(line) + "\n";
+}
+
+void session::confirm(std::string const& question) const {
+  if (yes_ || ::isatty(STDIN_FILENO) == 0) return;
+  std::cerr << text::escaped(question) << " [y/N] " << std::flush;
+  std::string answer;
+  std::getline(std::cin, answer);
+  if (answer != "y" && answer != "Y" && answer != "yes") throw failure{"nothing was changed"};
+}
+
+}  // namespace synodctl

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: BSL-1.0
+// What all commands of synodctl share: the global options, the connection and the output.
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+#include "apps/table/table.hpp"
+#include "synod/client.hpp"
+#include "synod/coordination.hpp"
+
+namespace synodctl {
+
+namespace co = synod::coordination;
+
+/// Ends the program with a message.
+struct failure {
+  std::string text;
+  int exit_code = 1;
+};
+inline constexpr int exit_unknown = 3;
+
+/// Throws `failure`, with `what` in front of the reason.
+[[noreturn]] void fail(std::string const& what, synod::call_status why);
+/// The value of a reply, or `fail`.
+template <class T>
+T need(synod::reply<T> outcome, std::string const& what) {
+  if (outcome.status() != synod::call_status::done) fail(what, outcome.status());
+  return std::move(outcome).value();
+}
+
+/// Visits the items until `visit` returns false. A page that fails throws `failure`.
+template <class Item>
+void for_all(synod::paged_view<Item> const& all, std::string const& what, auto const& visit) {
+  struct enough {};
+  try {
+    need(all.for_each([&](Item const& one) {
+      if (!visit(one)) throw enough{};
+    }),
+         what);
+  } catch (enough const&) {  // NOLINT(bugprone-empty-catch): it only ends the loop
+  }
+}
+
+class session {
+ public:
+  /// Adds the global options.
+  explicit session(CLI::App& line);
+
+  /// Makes `action` the one to run if `command` is chosen.
+  void on(CLI::App* command, std::function<void()> action);
+  /// After parsing. Returns the exit code.
+  int run();
+
+  /// Throws `failure` if the TLS options are incomplete.
+  synod::client_options client_options() const;
+  /// Connects on first use.
+  synod::client<co::machine>& cluster();
+  synod::duration timeout() const { return timeout_; }
+
+  bool prints_json() const noexcept { return json_; }
+  table::writer rows(std::vector<table::column> columns) const;
+  /// One JSON object on one line, or a line for each field.
+  void record(std::vector<std::pair<std::string, table::cell>> const& fields) const;
+  /// A line for people, on the standard error.
+  static void note(std::string const& line);
+  /// Asks if the standard input is a terminal, unless --yes was given. Throws `failure` on a no.
+  void confirm(std::string const& question) const;
+
+  std::vector<std::string> locked_command;  ///< what `lock` runs
+  int exit_code = 0;
+
+ private:
+  std::string servers_ = "127.0.0.1:8379";
+  std::string cluster_name_ = "synod";
+  std::string certificate_;
+  std::string key_;
+  std::string authorities_;
+  synod::duration timeout_ = synod::seconds(10);
+  bool json_ = false;
+  bool yes_ = false;
+  std::function<void()> action_;
+  std::optional<synod::client<co::machine>> cluster_;
+};
+
+/// An option such as "500ms", "10s", "5m" or "2h". A bare number is seconds.
+CLI::Option* add_duration(CLI::App& command, std::string const& name, synod::duration& value,
+                          std::string const& help);
+/// A name from the command line, for a message.
+std::string named(std::string const& kind, std::string const& name);
+
+void add_service_commands(CLI::App& line, session& in);
+void add_lock_commands(CLI::App& line, session& in);
+void add_run_command(CLI::App& line, session& in);
+void add_queue_commands(CLI::App& line, session& in);
+void add_store_commands(CLI::App& line, session& in);
+
+}  // namespace synodctl

@@ -1,0 +1,157 @@
+# SPDX-License-Identifier: BSL-1.0
+"""synodctl against synod-coordinator."""
+
+import json
+import os
+import pty
+import shutil
+import signal
+import socket
+import subprocess
+
+from coordinator_support import BIN, CoordinatorTest
+from server_support import PATIENCE, eventually
+
+ODD = '<img src=x onerror="document.title=1">\x1b[2J\n\u00e9'
+
+
+class Data(CoordinatorTest):
+    def setUp(self):
+        super().setUp()
+        self.node = self.start()
+
+    def test_store(self):
+        revision = self.json("store", "put", "a/1", ODD)["revision"]
+        self.ctl("store", "put", "a/2", input="from\0input")
+        self.ctl("store", "put", "--", "b", "")
+        self.assertEqual([row["value"] for row in self.json("store", "get", "--prefix", "a/")], [ODD, "from\0input"])
+        self.assertEqual(self.ctl("store", "get", "--raw", "a/1").stdout, ODD)
+        self.assertEqual(self.ctl("store", "get", "--raw", "b").stdout, "")
+        self.assertNotIn("\x1b", self.ctl("store", "get", "a/1").stdout)
+        self.assertEqual(self.json("store", "delete", "a/1"), {"deleted": 1})
+        self.ctl("store", "get", "a/1", code=1)
+        watch = self.spawn(BIN / "synodctl", "store", "watch", "a/1", "--json", "--revision", revision, stdout=subprocess.PIPE)
+        self.assertEqual([json.loads(watch.stdout.readline())["event"] for _ in range(2)], ["put", "delete"])
+        self.assertIn("too long", self.ctl("store", "put", "c", input="x" * 2_000_000, code=1).stderr)
+
+    def test_queues(self):
+        for body in ("one", "two"):
+            self.ctl("queues", "produce", "mail", body)
+        self.ctl("queues", "produce", "mail", "later", "--delay", "1h", "--key", "k")
+        self.assertEqual([(row["topic"], row["depth"]) for row in self.json("queues")], [("mail", 3)])
+        self.assertEqual([row["body"] for row in self.json("queues", "peek", "mail", "--from", 2, "--limit", 1)], ["two"])
+        self.ctl("queues", "purge", "mail", "--group", "", code=2)
+        self.ctl("queues", "replay", "mail", "nobody", code=1)
+        self.assertEqual(self.json("queues", "purge", "mail"), {"dropped": 3})
+
+    def test_a_terminal_is_asked_first(self):
+        self.ctl("queues", "produce", "mail", "one")
+        for answer, code, depth in ((b"\n", 1, 1), (b"y\n", 0, 0)):
+            keyboard, terminal = pty.openpty()
+            os.write(keyboard, answer)
+            self.assertIn("[y/N]", self.ctl("queues", "purge", "mail", stdin=terminal, code=code).stderr)
+            os.close(keyboard)
+            os.close(terminal)
+            self.assertEqual(self.json("queues")[0]["depth"], depth)
+
+    def test_backup_and_restore(self):
+        self.ctl("store", "put", "k", "v")
+        self.ctl("backup", "saved")
+        self.node.terminate()
+        self.assertEqual(self.node.wait(PATIENCE), 0)
+        subprocess.run([BIN / "synod-log", "restore", "--coordinator", "saved", "2", f"2={self.peers[2]}"],
+                       cwd=self.folder, check=True, capture_output=True)
+        self.start(id=2, peers=(2,))
+        self.assertEqual(self.ctl("--servers", self.clients[2], "store", "get", "--raw", "k").stdout, "v")
+
+    def test_metrics_and_page(self):
+        self.hold(ODD)
+        self.ctl("queues", "produce", ODD, "secret")
+        metrics = self.get("/metrics")
+        self.assertIn("# HELP synod_lock_holders ", metrics)
+        self.assertIn("\nsynod_lock_holders 1\n", metrics)
+        self.assertIn(r'{topic="<img src=x onerror=\"document.title=1\">\\x1b[2J\\x0a', metrics)
+        self.assertNotIn("secret", self.get("/"))
+        if not shutil.which("chromium"):
+            self.skipTest("needs chromium")
+        page = subprocess.run(
+            ["chromium", "--headless", "--no-sandbox", "--disable-background-networking", "--no-proxy-server",
+             "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", f"--user-data-dir={self.folder}/browser",
+             "--dump-dom", f"http://{self.status[1]}/"], capture_output=True, text=True, timeout=120, check=True).stdout
+        self.assertIn("<title>synod, node 1</title>", page)
+        self.assertIn("<td>leader</td>", page)
+        self.assertEqual(page.count('<td>&lt;img src=x onerror="document.title=1"&gt;\\x1b[2J\\x0a\u00e9</td>'), 2)
+        self.assertNotIn("<img", page)
+
+
+class Locks(CoordinatorTest):
+    # Its output ends only when the shell and its child have both exited.
+    STUBBORN = ("sh", "-c", "trap '' TERM; echo started; sleep 600 & wait")
+
+    def setUp(self):
+        super().setUp()
+        self.node = self.start()
+
+    def test_exit_codes(self):
+        self.assertRegex(self.ctl("lock", "m", "--", "sh", "-c", "echo $SYNOD_LOCK_TOKEN; exit 7", code=7).stdout, r"^\d+\n$")
+        self.ctl("lock", "m", "--", "./missing", code=127)
+        self.assertEqual(self.ctl("lock", "m", "--", "echo", "--json", "", "a,b", "[c]", "status").stdout, "--json  a,b [c] status\n")
+        holder = self.hold("m")
+        for wait in ("0", "200ms"):
+            self.ctl("lock", "m", "--wait", wait, "--", "true", code=75)
+        holder.terminate()
+        self.assertEqual(holder.wait(PATIENCE), 128 + signal.SIGTERM)
+        self.assertEqual(self.json("locks"), [])
+        self.assertIn("\nsynod_leases 0\n", self.get("/metrics"))
+
+    def test_a_forced_release_stops_the_command_before_the_next_starts(self):
+        holder = self.hold("m", *self.STUBBORN, ttl="3s")
+        waiter = self.hold("m", "echo", "next")
+        first, second = self.json("locks")
+        self.assertEqual((first["state"], first["host"], first["process"]), ("holding", socket.gethostname(), f"synodctl[{holder.pid}]"))
+        self.assertEqual(second["state"], "waiting")
+        self.ctl("locks", "release", "m", "--token", second["token"], code=1)
+        self.assertEqual(self.json("locks", "release", "m"), {"released": 1})
+        self.assertEqual(holder.poll(), 76)
+        self.assertEqual(holder.communicate(timeout=PATIENCE)[0], "started\n")
+        self.assertEqual(waiter.communicate(timeout=PATIENCE)[0], "next\n")
+
+    def test_the_command_does_not_outlive_its_supervision(self):
+        for name, disturb in (("killed", lambda holder: holder.kill()),
+                              ("suspended", lambda holder: holder.send_signal(signal.SIGSTOP)),
+                              ("cut off", lambda _: self.node.kill())):
+            with self.subTest(name):
+                holder = self.hold(name, "sh", "-c", "trap '' TERM; sleep 600 & echo $!; wait", ttl="2s")
+                child = holder.stdout.readline().strip()
+                disturb(holder)
+                eventually(lambda pid=child: subprocess.run(
+                    ["ps", "-o", "stat=", "-p", pid], capture_output=True, text=True, check=False).stdout.strip()[:1] in ("", "Z"))
+                holder.kill()
+                if name != "cut off":
+                    eventually(lambda: self.json("locks") == [])
+
+
+class Cluster(CoordinatorTest):
+    def test_members_leader_and_limits(self):
+        nodes = {id: self.start(id=id, peers=(1, 2, 3)) for id in (1, 2, 3)}
+        self.ctl("store", "put", "k", "v")
+        self.assertEqual(self.json("leader", 3), {"leader": 3})
+        replacing = self.spawn(BIN / "synodctl", "members", "replace", 3, f"4={self.peers[4]}",
+                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        self.assertIn("node 4 is joining", replacing.stderr.readline())
+        self.start("--join", id=4, peers=(1, 4))
+        self.assertEqual(replacing.wait(PATIENCE), 0)
+        self.assertEqual(nodes[3].wait(PATIENCE), 6)
+        self.assertEqual([row["id"] for row in self.json("members")], [1, 2, 4])
+        self.ctl("limits", "set", "locks.max_waiters", 5)
+        self.assertIn({"name": "locks.max_waiters", "value": 5}, [{"name": row["name"], "value": row["value"]} for row in self.json("limits")])
+        self.assertEqual(self.json("status")["membership"], "settled")
+
+    def test_bad_command_lines(self):
+        for words in (("--timeout", "soon", "status"), ("--servers", "nowhere", "status"), ("store",), ("lock", "m"),
+                      ("--tls-key", "k", "status"), ("limits", "set", "a", "-1"), ("status", "locks")):
+            with self.subTest(words):
+                self.ctl(*words, code=2)
+        self.assertIn("timed out", self.ctl("--timeout", "200ms", "status", code=1).stderr)
+        for options in (("--peers", f"1={self.peers[1]}"), ("--administrator", "me")):
+            self.assertEqual(self.spawn(BIN / "synod-coordinator", *options, stderr=subprocess.DEVNULL).wait(PATIENCE), 2)
