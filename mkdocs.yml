@@ -35,6 +35,7 @@ nav:
       - locks.md
       - store.md
       - queues.md
+      - synodctl.md
       - backends.md
   - Sharding:
       - sharding.md
@@ -139,6 +140,7 @@ nav:
           - decisions/0032-generations-in-the-log.md
           - decisions/0033-waits-are-bounded-in-time.md
           - decisions/0034-the-database-is-the-snapshot.md
+          - decisions/0035-operators-need-no-types.md
 
 theme:
   name: material
@@ -185,6 +187,7 @@ extra:
     coordination.md: [coordination::machine, coordination::machine_with, coordination::atomic, call_options, cancellation]
     locks.md: [coordination::mutex, coordination::shared_mutex, coordination::semaphore, coordination::lock_guard, coordination::fence, coordination::election, coordination::counter, coordination::registry]
     store.md: [coordination::store, coordination::transaction, coordination::watcher, coordination::store_machine, coordination::sharded_store]
+    synodctl.md: [admin, service_status, coordination::admin, coordination::claim_info]
     queues.md: [coordination::queue, coordination::producer, coordination::consumer, coordination::topic_settings, coordination::queue_machine]
     backends.md: [etcd_client, etcd_options, redis_client, redis_options]
     sharding.md: [sharded, sharded_service, sharded_client, sharded_cluster, sharded_options]

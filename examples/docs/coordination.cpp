@@ -38,5 +38,12 @@ int main(int count, char** arguments) {
       .produce = {{"shipping", order.key, order.body}},
   });
   // end atomic
+
+  // begin admin
+  co::admin const operations{cluster};
+  for (co::claim_info const& claim : operations.claims("billing")) {
+    if (claim.state == co::claim_state::holding) operations.force_release(claim.token).value();
+  }
+  // end admin
   return billed && co::store{cluster}.get("invoice/42")->has_value() ? 0 : 1;
 }

@@ -24,6 +24,11 @@ int main() {
   worker.acknowledge(job).value();
   // end start
 
+  // begin process
+  jobs.produce_after(30s, {.topic = "mail", .body = "reminder"}).value();
+  worker.process([](coordination::message const& due) { std::cout << due.body << '\n'; }).value();
+  // end process
+
   std::vector<std::string> const rows{"invoice", "reminder"};
   // begin producer
   auto const importer = jobs.producer("importer").value();
