@@ -4,7 +4,6 @@
 # synod::synod
 set(SYNOD_HEADERS
   # the main header of each module
-  synod/admin.hpp
   synod/balance.hpp
   synod/caspaxos.hpp
   synod/disk_machine.hpp
@@ -940,6 +939,7 @@ set(SYNOD_ROCKSDB_HEADERS
 
 # synod::asio: what needs Boost.Asio
 set(SYNOD_ASIO_HEADERS
+  synod/admin.hpp
   synod/client.hpp
   synod/service.hpp
   synod/adapters/asio/asio_transport.hpp

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // synodctl: inspects and operates running services.
 #include <algorithm>
+#include <csignal>
 #include <exception>
 #include <string>
 #include <string_view>
@@ -47,7 +48,12 @@ int main(int count, char** words) try {
   } catch (CLI::ParseError const& wrong) {
     return tool::refuse(line, wrong);
   }
-  return in.run();
+  int const code = in.run();
+  if (code == 128 + SIGINT && synodctl::was_interrupted()) {  // so that a shell's loop ends too
+    std::signal(SIGINT, SIG_DFL);
+    std::raise(SIGINT);
+  }
+  return code;
 } catch (std::exception const& wrong) {
   synodctl::session::note(wrong.what());
   return 1;

@@ -12,8 +12,21 @@
 
 namespace synodctl {
 
-void fail(std::string const& what, synod::call_status why) {
-  throw failure{what + ": " + name_of(why), why == synod::call_status::unknown ? exit_unknown : 1};
+void fail(std::string const& what, synod::call_status why, int exit_code) {
+  using enum synod::call_status;
+  std::map<synod::call_status, char const*> const in_our_terms{
+      {invalid_argument, "a name is empty, or a value is out of range"},
+      {invalid_ttl, "--ttl is zero, or above the limit leases.max_ttl_ms"},
+      {name_too_long, "a name is too long; see max_name_bytes in `synodctl limits`"},
+      {unknown_limit, "no such limit; `synodctl limits` lists them"},
+      {limit_out_of_range, "the value is out of range; `synodctl limits` shows the ranges"},
+      {over_quota,
+       "the state has reached its quota; delete data, or raise the quota of every node"},
+      {permission_denied, "permission denied: this certificate is not among the administrators"}};
+  auto const own = in_our_terms.find(why);
+  if (why == invalid_argument || why == invalid_ttl || why == name_too_long) exit_code = 2;
+  throw failure{what + ": " + (own != in_our_terms.end() ? own->second : name_of(why)),
+                why == unknown ? exit_unknown : exit_code};
 }
 
 std::string named(std::string const& kind, std::string const& name) {
@@ -71,15 +84,23 @@ void session::on(CLI::App* command, std::function<void()> action) {
 }
 
 int session::run() {
+  int const code = run_action();
+  cluster_.reset();  // revokes its leases
+  return code;
+}
+
+int session::run_action() {
   try {
     action_();
-    if (!std::cout.flush()) throw failure{"cannot write the output"};
+    if (!(std::cout << rows_.str()).flush()) throw failure{"cannot write the output"};
     return exit_code;
   } catch (failure const& wrong) {
     note(wrong.text);
     return wrong.exit_code;
   } catch (synod::service_error const& wrong) {
-    note(wrong.what());
+    std::string text = wrong.what();
+    if (text.starts_with("call_timeout")) text.replace(0, text.find(':'), "--timeout");
+    note(text);
     return wrong.kind == synod::failure_kind::option ? 2 : 1;
   }
 }
@@ -101,7 +122,7 @@ synod::client<co::machine>& session::cluster() {
 }
 
 table::writer session::rows(std::vector<table::column> columns) const {
-  return {std::cout, json_ ? table::format::json : table::format::text, std::move(columns)};
+  return {rows_, json_ ? table::format::json : table::format::text, std::move(columns)};
 }
 
 void session::record(std::vector<std::pair<std::string, table::cell>> const& fields) const {

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <functional>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,7 +26,7 @@ struct failure {
 inline constexpr int exit_unknown = 3;
 
 /// Throws `failure`, with `what` in front of the reason.
-[[noreturn]] void fail(std::string const& what, synod::call_status why);
+[[noreturn]] void fail(std::string const& what, synod::call_status why, int exit_code = 1);
 /// The value of a reply, or `fail`.
 template <class T>
 T need(synod::reply<T> outcome, std::string const& what) {
@@ -63,6 +64,7 @@ class session {
   synod::duration timeout() const { return timeout_; }
 
   bool prints_json() const noexcept { return json_; }
+  /// They are printed only if the command succeeds.
   table::writer rows(std::vector<table::column> columns) const;
   /// One JSON object on one line, or a line for each field.
   void record(std::vector<std::pair<std::string, table::cell>> const& fields) const;
@@ -75,6 +77,8 @@ class session {
   int exit_code = 0;
 
  private:
+  int run_action();
+
   std::string servers_ = "127.0.0.1:8379";
   std::string cluster_name_ = "synod";
   std::string certificate_;
@@ -84,6 +88,7 @@ class session {
   bool json_ = false;
   bool yes_ = false;
   std::function<void()> action_;
+  mutable std::ostringstream rows_;
   std::optional<synod::client<co::machine>> cluster_;
 };
 
@@ -96,6 +101,8 @@ std::string named(std::string const& kind, std::string const& name);
 void add_service_commands(CLI::App& line, session& in);
 void add_lock_commands(CLI::App& line, session& in);
 void add_run_command(CLI::App& line, session& in);
+/// Whether `lock` has caught SIGINT.
+bool was_interrupted();
 void add_queue_commands(CLI::App& line, session& in);
 void add_store_commands(CLI::App& line, session& in);
 

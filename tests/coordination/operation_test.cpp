@@ -164,6 +164,8 @@ TEST_CASE_METHOD(rig, "idle handles give up their leases, but not while they hol
     CHECK(state().leases->live.size() == 3);
     CHECK(cluster.call(co::atomic{.acknowledge = {job.receipt}}));
   }
+  auto const unlocked = co::mutex{cluster, "n"}.lock().value();
+  REQUIRE(unlocked.unlock());
   cluster.pass(12s);
   CHECK(state().leases->live.empty());
   CHECK(lock.lock());
@@ -172,7 +174,7 @@ TEST_CASE_METHOD(rig, "idle handles give up their leases, but not while they hol
 
 TEST_CASE_METHOD(rig, "process keeps a message while its handler runs") {
   REQUIRE(jobs.configure("t", {.visibility_timeout = 1s}));
-  REQUIRE(jobs.produce_after(5s, {"t", "", "job"}));
+  REQUIRE(cluster.call(co::atomic{.produce = {{"t", "", "job"}}, .delay = 5s}));
   auto const worker = jobs.consumer("t", "g", {.max_processing_time = 60s});
   auto const group = [&] { return jobs.statistics("t")->groups.at("g"); };
   CHECK(worker.process([](co::message const&) {}, {.timeout = 2s}).status() ==
@@ -182,6 +184,9 @@ TEST_CASE_METHOD(rig, "process keeps a message while its handler runs") {
   CHECK(worker.process([](co::message const& job) { return job.deliveries != 2; }));
   CHECK(worker.process([&](co::message const&) { cluster.pass(61s); }).status() ==
         call_status::stale_receipt);
+  REQUIRE(jobs.configure("full", {.max_bytes = 1}));
+  CHECK(worker.process([](co::message const&) { return std::vector<co::outgoing>{{"full"}}; })
+            .status() == call_status::queue_full);
   CHECK(worker.process([&](co::message const& job) {
     cluster.pass(50s);
     CHECK(group().in_flight == 1);

@@ -4,6 +4,7 @@
 import json
 import os
 import pty
+import select
 import shutil
 import signal
 import socket
@@ -29,7 +30,7 @@ class Data(CoordinatorTest):
         self.assertEqual(self.ctl("store", "get", "--raw", "b").stdout, "")
         self.assertNotIn("\x1b", self.ctl("store", "get", "a/1").stdout)
         self.assertEqual(self.json("store", "delete", "a/1"), {"deleted": 1})
-        self.ctl("store", "get", "a/1", code=1)
+        self.assertEqual(self.ctl("--json", "store", "get", "a/1", code=1).stdout, "")
         watch = self.spawn(BIN / "synodctl", "store", "watch", "a/1", "--json", "--revision", revision, stdout=subprocess.PIPE)
         self.assertEqual([json.loads(watch.stdout.readline())["event"] for _ in range(2)], ["put", "delete"])
         self.assertIn("too long", self.ctl("store", "put", "c", input="x" * 2_000_000, code=1).stderr)
@@ -95,6 +96,8 @@ class Locks(CoordinatorTest):
     def test_exit_codes(self):
         self.assertRegex(self.ctl("lock", "m", "--", "sh", "-c", "echo $SYNOD_LOCK_TOKEN; exit 7", code=7).stdout, r"^\d+\n$")
         self.ctl("lock", "m", "--", "./missing", code=127)
+        self.ctl("lock", "", "--", "true", code=2)
+        self.ctl("lock", "m", "--ttl", "0", "--", "true", code=2)
         self.assertEqual(self.ctl("lock", "m", "--", "echo", "--json", "", "a,b", "[c]", "status").stdout, "--json  a,b [c] status\n")
         holder = self.hold("m")
         for wait in ("0", "200ms"):
@@ -116,12 +119,36 @@ class Locks(CoordinatorTest):
         self.assertEqual(holder.communicate(timeout=PATIENCE)[0], "started\n")
         self.assertEqual(waiter.communicate(timeout=PATIENCE)[0], "next\n")
 
+    def test_job_control_on_a_terminal(self):
+        shell, keyboard = pty.fork()
+        if shell == 0:
+            os.execvpe("bash", ["bash", "--norc", "-i"], {**self.environment, "PATH": f"{BIN}:{os.environ['PATH']}"})
+        self.addCleanup(os.waitpid, shell, 0)
+        self.addCleanup(os.close, keyboard)
+
+        def enter(keys, expected):
+            os.write(keyboard, keys)
+            seen = b""
+            while expected not in seen:
+                self.assertTrue(select.select([keyboard], [], [], PATIENCE)[0], seen)
+                seen += os.read(keyboard, 4096)
+            return seen
+
+        enter(b"synodctl lock m --ttl 1m -- sh -c 'echo run$((1+1)); read x; echo got $x'\n", b"run2")
+        enter(b"\x1a", b"Stopped")
+        enter(b"fg\n", b"read x")
+        enter(b"text\n", b"got text")
+        enter(b"for i in 1 2; do synodctl lock m -- sh -c 'echo run$((1+2)); exec sleep 600'; done\n", b"run3")
+        enter(b"\x03", b"^C")
+        self.assertNotIn(b"run3", enter(b"echo end$((1+3))\n", b"end4"))
+        self.assertEqual(self.json("locks"), [])
+
     def test_the_command_does_not_outlive_its_supervision(self):
         for name, disturb in (("killed", lambda holder: holder.kill()),
                               ("suspended", lambda holder: holder.send_signal(signal.SIGSTOP)),
                               ("cut off", lambda _: self.node.kill())):
             with self.subTest(name):
-                holder = self.hold(name, "sh", "-c", "trap '' TERM; sleep 600 & echo $!; wait", ttl="2s")
+                holder = self.hold(name, "sh", "-c", "trap '' TERM; setsid sleep 600 & echo $!; wait", ttl="2s")
                 child = holder.stdout.readline().strip()
                 disturb(holder)
                 eventually(lambda pid=child: subprocess.run(

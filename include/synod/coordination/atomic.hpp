@@ -4,12 +4,14 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <variant>
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/any_duration.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/coordination/fencing_token.hpp"
 #include "synod/coordination/queue_calls.hpp"
@@ -17,6 +19,7 @@
 #include "synod/machine/context.hpp"
 #include "synod/machine/fallible.hpp"
 #include "synod/reflect/encode.hpp"
+#include "synod/reflect/time_types.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -29,7 +32,7 @@ struct atomic {
   std::vector<receipt> acknowledge{};
   std::vector<store_calls::operation> writes{};
   std::vector<outgoing> produce{};
-  duration delay{};  ///< before the new messages can be received
+  std::chrono::milliseconds delay{0};  ///< before the new messages can be received
 };
 struct atomic_result {
   std::int64_t revision = 0;             ///< of the store afterwards
@@ -44,7 +47,8 @@ fallible<atomic_result> apply_atomic(Machine& parts, context const& in, atomic c
     if (SYNOD_MUTANT(atomic_ignores_tokens, !parts.locks->is_current(token), false))
       return call_status::stale_token;
   }
-  queue_calls::settle const messages{command.acknowledge, command.produce, command.delay};
+  queue_calls::settle const messages{command.acknowledge, command.produce,
+                                     clamped_duration{command.delay}};
   if (auto const valid = parts.queues->validate(in, messages); !valid) return valid.status();
   store_calls::txn const change{command.compares, command.writes};
   auto const holds = parts.store->validate(in, change);

@@ -47,7 +47,7 @@ class wake_sink {
 struct lease_lookup {
   void const* table;
   bool (*contains)(void const* table, lease_id);
-  instant (*stop_renewals)(void const* table, lease_id);  // only for commands
+  instant (*stop_renewals)(void const* table, lease_id) = nullptr;  // only for commands
 };
 
 // Set only while a machine executes. They are not members of `context`, because machines may store

@@ -99,11 +99,8 @@ enum class session_status : std::uint8_t {
   // From a node that kept this attempt out of the log. An earlier attempt may have been executed.
   over_quota,
   disk_full,
-  permission_denied,
 };
-constexpr session_status last_value(session_status) noexcept {
-  return session_status::permission_denied;
-}
+constexpr session_status last_value(session_status) noexcept { return session_status::disk_full; }
 constexpr char const* name_of(session_status status) noexcept {
   switch (status) {
     case session_status::ok: return "ok";
@@ -116,10 +113,15 @@ constexpr char const* name_of(session_status status) noexcept {
     case session_status::reply_too_large: return "reply_too_large";
     case session_status::over_quota: return "over_quota";
     case session_status::disk_full: return "disk_full";
-    case session_status::permission_denied: return "permission_denied";
   }
   return "?";
 }
+
+namespace detail {
+/// A node's response to a change of nodes or limits by a client that is no administrator. The
+/// machine never gives it to those, and clients of every version read it as a failure.
+inline constexpr session_status denied_entry = session_status::no_session;
+}  // namespace detail
 
 /// What is answered to every command. Of the same request always the same bytes, but for a
 /// `response` with `reply_too_large`.

@@ -61,6 +61,11 @@ namespace detail {
 
 struct lease_access {
   static bool has_copies(lease const& one) noexcept { return one.keeper_.use_count() > 1; }
+  /// A copy that does not keep the lease from being revoked.
+  static lease observer_of(lease one) {
+    one.keeper_ = one.keeper_->shared_from_this();
+    return one;
+  }
   static lease_keeper& keeper_of(lease const& one) noexcept { return *one.keeper_; }
 };
 

@@ -49,8 +49,7 @@ reply<std::vector<Limit>> read_limit_list(std::span<std::byte const> bytes) {
 inline call_status read_limit_change(std::span<std::byte const> bytes) noexcept {
   auto const said = machine::read_response(bytes);
   if (!said) return call_status::unknown;
-  if (said->status == machine::session_status::permission_denied)
-    return call_status::permission_denied;
+  if (said->status == machine::detail::denied_entry) return call_status::permission_denied;
   if (said->status == machine::session_status::stale) return call_status::limit_out_of_range;
   return said->status == machine::session_status::ok ? call_status::done
                                                      : call_status::not_understood;

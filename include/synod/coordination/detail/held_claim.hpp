@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <utility>
 
 #include "synod/base/abi.hpp"
@@ -43,7 +44,7 @@ class held_claim : public std::enable_shared_from_this<held_claim> {
   /// the client may be on a user's loop that no longer runs.
   SYNOD_LAZY void release_and_wait();
 
-  lease const owner;
+  lease const owner;          ///< kept alive only until the claim is given back
   cancellation const lost{};  ///< signalled if the lease ends before `release`
 
  private:
@@ -55,6 +56,7 @@ class held_claim : public std::enable_shared_from_this<held_claim> {
   SYNOD_LAZY void attempt_release(call_options const& options, completion<void> const& then);
   SYNOD_LAZY void retry_release();
 
+  std::optional<lease> keeps_owner_;
   scheduler& clock_;
   mutable idle_scheduler without_client_;
   releaser give_back_;

@@ -9,7 +9,8 @@
 namespace synod::inline SYNOD_ABI::coordination::detail {
 
 SYNOD_LAZY_INLINE held_claim::held_claim(scheduler& clock, lease holder, releaser give_back)
-    : owner(std::move(holder)),
+    : owner(lease_access::observer_of(holder)),
+      keeps_owner_(std::move(holder)),
       clock_(clock),
       give_back_(std::move(give_back)),
       forwards_loss_(owner.on_lost([signal = lost] { signal.cancel(); })) {}
@@ -60,6 +61,7 @@ SYNOD_LAZY_INLINE void held_claim::attempt_release(call_options const& options,
     if (response.status() == call_status::lease_expired) self->owner.abandon();
     bool const is_settled = response.done() || response.status() >= call_status::lease_expired;
     if (SYNOD_MUTANT(failed_unlock_is_forgotten, !is_settled, false)) self->retry_release();
+    if (is_settled) self->keeps_owner_.reset();
     then(response);
   });
 }

@@ -101,7 +101,7 @@ payload filter_restricted(payload entries, auto const& is_administrative, auto c
   auto const rejects = [&](std::uint32_t offset, std::span<std::byte const> entry, std::size_t) {
     if (has_verb(entry, session_verb::nodes) || has_verb(entry, session_verb::amend_nodes) ||
         has_verb(entry, session_verb::set_limit)) {
-      detail::reject_entry(offset, {}, machine::session_status::permission_denied, respond);
+      detail::reject_entry(offset, {}, machine::detail::denied_entry, respond);
       return true;
     }
     if (!has_verb(entry, session_verb::request)) return false;

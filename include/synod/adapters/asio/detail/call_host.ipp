@@ -72,7 +72,7 @@ SYNOD_INLINE void call_host::turn() noexcept {
   }
   if (!when_settled_.empty() && calls_.is_settled()) {
     auto const status = calls_.first_status();
-    if (status == machine::session_status::permission_denied) tell_settled(is_denied);
+    if (status == machine::detail::denied_entry) tell_settled(is_denied);
     tell_settled(status == machine::session_status::ok ? nullptr : knows_no_roles);
   }
   tell_later();
