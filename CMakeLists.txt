@@ -58,7 +58,10 @@ option(SYNOD_WITH_COMPILED "Build the compiled library by default, and install i
 option(SYNOD_INSTALL "Install headers, CMake package and pkg-config file" ${PROJECT_IS_TOP_LEVEL})
 
 include(cmake/synod-headers.cmake)
-foreach(part SYNOD SYNOD_RANGES SYNOD_ROCKSDB SYNOD_ASIO SYNOD_TLS SYNOD_ETCD SYNOD_REDIS)
+list(APPEND SYNOD_CONSUL_HEADERS ${SYNOD_HTTP_HEADERS})
+list(APPEND SYNOD_KUBERNETES_HEADERS ${SYNOD_HTTP_HEADERS})
+foreach(part SYNOD SYNOD_RANGES SYNOD_ROCKSDB SYNOD_ASIO SYNOD_TLS SYNOD_ETCD SYNOD_REDIS
+    SYNOD_ZOOKEEPER SYNOD_CONSUL SYNOD_KUBERNETES)
   list(TRANSFORM ${part}_HEADERS PREPEND include/)
 endforeach()
 
@@ -73,7 +76,7 @@ foreach(component IN ITEMS ranges rocksdb asio tls)
   endif()
 endforeach()
 # These are searched for only on request: gRPC's package is slow to load, and fatal if it is incomplete.
-foreach(component IN ITEMS etcd redis)
+foreach(component IN ITEMS etcd redis zookeeper consul kubernetes)
   string(TOUPPER ${component} name)
   set(SYNOD_WITH_${name} OFF CACHE STRING "Enable synod::${component}: ON, OFF or AUTO (if found)")
   if(SYNOD_WITH_${name})
@@ -154,6 +157,9 @@ function(synod_client_component component library)
 endfunction()
 synod_client_component(etcd synod-found::grpc)
 synod_client_component(redis synod-found::hiredis)
+synod_client_component(zookeeper synod-found::zookeeper)
+synod_client_component(consul synod-found::http)
+synod_client_component(kubernetes synod-found::http)
 
 if(SYNOD_WITH_ASIO AND CMAKE_SYSTEM_NAME MATCHES "Linux|Darwin")
   include(cmake/synod-library.cmake)

@@ -24,6 +24,9 @@ class SynodConan(ConanFile):
         "with_tls": [True, False],
         "with_etcd": [True, False],
         "with_redis": [True, False],
+        "with_zookeeper": [True, False],
+        "with_consul": [True, False],
+        "with_kubernetes": [True, False],
     }
     default_options = {
         "header_only": True,
@@ -33,6 +36,9 @@ class SynodConan(ConanFile):
         "with_tls": False,
         "with_etcd": False,
         "with_redis": False,
+        "with_zookeeper": False,
+        "with_consul": False,
+        "with_kubernetes": False,
     }
     exports_sources = "include/*", "LICENSE", "CMakeLists.txt", "cmake/*"
     no_copy_source = True
@@ -68,6 +74,11 @@ class SynodConan(ConanFile):
             self._needs("grpc/[>=1.51 <2]")
         if self.options.with_redis:
             self._needs("hiredis/[>=0.14 <2]")
+        if self.options.with_zookeeper:
+            self._needs("zookeeper-client-c/[>=3.8 <4]")
+        if self.options.with_consul or self.options.with_kubernetes:
+            self._needs("libcurl/[>=7.80 <9]")
+            self._needs("nlohmann_json/[>=3.11 <4]")
 
     def validate(self):
         check_min_cppstd(self, 20)
@@ -143,3 +154,8 @@ class SynodConan(ConanFile):
             component("etcd", ["grpc::grpc++"], threads)
         if self.options.with_redis:
             component("redis", ["hiredis::hiredis"], threads)
+        if self.options.with_zookeeper:
+            component("zookeeper", ["zookeeper-client-c::zookeeper-client-c"], threads)
+        for name in ("consul", "kubernetes"):
+            if self.options.get_safe(f"with_{name}"):
+                component(name, ["libcurl::libcurl", "nlohmann_json::nlohmann_json"], threads)

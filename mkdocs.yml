@@ -36,7 +36,14 @@ nav:
       - store.md
       - queues.md
       - synodctl.md
+  - Other systems:
       - backends.md
+      - backend-etcd.md
+      - backend-redis.md
+      - backend-zookeeper.md
+      - backend-consul.md
+      - backend-kubernetes.md
+      - custom-backends.md
   - Sharding:
       - sharding.md
       - sharded-transactions.md
@@ -141,6 +148,7 @@ nav:
           - decisions/0033-waits-are-bounded-in-time.md
           - decisions/0034-the-database-is-the-snapshot.md
           - decisions/0035-operators-need-no-types.md
+          - decisions/0036-leases-of-other-systems.md
 
 theme:
   name: material
@@ -189,7 +197,12 @@ extra:
     store.md: [coordination::store, coordination::transaction, coordination::watcher, coordination::store_machine, coordination::sharded_store]
     synodctl.md: [admin, service_status, coordination::admin, coordination::claim_info]
     queues.md: [coordination::queue, coordination::producer, coordination::consumer, coordination::topic_settings, coordination::queue_machine]
-    backends.md: [etcd_client, etcd_options, redis_client, redis_options]
+    backend-etcd.md: [etcd_client, etcd_options]
+    backend-redis.md: [redis_client, redis_options, redis_sentinel, backend_tls]
+    backend-zookeeper.md: [zookeeper_client, zookeeper_options]
+    backend-consul.md: [consul_client, consul_options]
+    backend-kubernetes.md: [kubernetes_client, kubernetes_options]
+    custom-backends.md: [backends::connection, backends::test_server, coordination::instance_feed]
     sharding.md: [sharded, sharded_service, sharded_client, sharded_cluster, sharded_options]
     sharded-transactions.md: [sharded, transaction, keyed_call, transaction_limits]
     sharding-operations.md: [shard_admin, cluster_status]

@@ -1,12 +1,12 @@
 # Finds what synod stands on. Included by CMakeLists.txt and by the installed package alike, so that
 # both resolve the same way, and who includes it decides what a missing part means.
 #
-# In:  SYNOD_FIND_COMPONENTS      those of ranges, rocksdb, asio, tls, etcd, redis whose parts are to be found too
+# In:  SYNOD_FIND_COMPONENTS      the components whose parts are to be found too
 # Out: SYNOD_MISSING              a list of the parts not found; empty when all are there
 #      SYNOD_MISSING_<component>  the same, of one component
 
 set(SYNOD_MISSING "")
-foreach(component ranges rocksdb asio tls etcd redis)
+foreach(component ranges rocksdb asio tls etcd redis zookeeper consul kubernetes)
   set(SYNOD_MISSING_${component} "")
 endforeach()
 
@@ -55,7 +55,7 @@ if("ranges" IN_LIST SYNOD_FIND_COMPONENTS AND NOT TARGET range-v3::range-v3)
 endif()
 
 # Threads, for RocksDB and Boost.Asio.
-if(SYNOD_FIND_COMPONENTS MATCHES "rocksdb|asio|tls|etcd|redis" AND NOT TARGET Threads::Threads)
+if(SYNOD_FIND_COMPONENTS MATCHES "rocksdb|asio|tls|etcd|redis|zookeeper|consul|kubernetes" AND NOT TARGET Threads::Threads)
   find_package(Threads QUIET)
   if(NOT TARGET Threads::Threads)
     set(SYNOD_MISSING_rocksdb "threads")
@@ -81,7 +81,7 @@ if("rocksdb" IN_LIST SYNOD_FIND_COMPONENTS AND NOT TARGET synod-found::rocksdb)
 endif()
 
 # Boost.Asio, for the components that use the network. Boost's headers may be there without it.
-if(SYNOD_FIND_COMPONENTS MATCHES "asio|tls|etcd|redis" AND TARGET Boost::headers)
+if(SYNOD_FIND_COMPONENTS MATCHES "asio|tls|etcd|redis|zookeeper|consul|kubernetes" AND TARGET Boost::headers)
   get_target_property(SYNOD_BOOST_DIRS Boost::headers INTERFACE_INCLUDE_DIRECTORIES)
   find_path(SYNOD_ASIO_INCLUDE_DIR boost/asio/ip/tcp.hpp HINTS ${SYNOD_BOOST_DIRS})
   mark_as_advanced(SYNOD_ASIO_INCLUDE_DIR)
@@ -99,8 +99,9 @@ if("tls" IN_LIST SYNOD_FIND_COMPONENTS AND NOT TARGET OpenSSL::SSL)
   endif()
 endif()
 
-list(APPEND SYNOD_MISSING_etcd ${SYNOD_MISSING_asio})
-list(APPEND SYNOD_MISSING_redis ${SYNOD_MISSING_asio})
+foreach(component etcd redis zookeeper consul kubernetes)
+  list(APPEND SYNOD_MISSING_${component} ${SYNOD_MISSING_asio})
+endforeach()
 
 # grpc++, only for synod::etcd. Debian's CMake package for it is a fatal error without the code
 # generators, which synod does not need; pkg-config works then.
@@ -142,5 +143,42 @@ if("redis" IN_LIST SYNOD_FIND_COMPONENTS AND NOT TARGET synod-found::hiredis)
     target_link_libraries(synod-found::hiredis INTERFACE "${SYNOD_HIREDIS_LIBRARY}")
   else()
     list(APPEND SYNOD_MISSING_redis "hiredis (0.14 or newer)")
+  endif()
+endif()
+
+# ZooKeeper's multithreaded C client, only for synod::zookeeper.
+if("zookeeper" IN_LIST SYNOD_FIND_COMPONENTS AND NOT TARGET synod-found::zookeeper)
+  find_path(SYNOD_ZOOKEEPER_INCLUDE_DIR zookeeper/zookeeper.h)
+  find_library(SYNOD_ZOOKEEPER_LIBRARY NAMES zookeeper_mt zookeeper)
+  mark_as_advanced(SYNOD_ZOOKEEPER_INCLUDE_DIR SYNOD_ZOOKEEPER_LIBRARY)
+  if(SYNOD_ZOOKEEPER_INCLUDE_DIR AND SYNOD_ZOOKEEPER_LIBRARY)
+    add_library(synod-found::zookeeper INTERFACE IMPORTED)
+    target_include_directories(synod-found::zookeeper INTERFACE "${SYNOD_ZOOKEEPER_INCLUDE_DIR}")
+    target_link_libraries(synod-found::zookeeper INTERFACE "${SYNOD_ZOOKEEPER_LIBRARY}")
+  else()
+    list(APPEND SYNOD_MISSING_zookeeper "ZooKeeper's C client (3.8 or newer)")
+  endif()
+endif()
+
+# libcurl and nlohmann/json, only for synod::consul and synod::kubernetes.
+if(SYNOD_FIND_COMPONENTS MATCHES "consul|kubernetes" AND NOT TARGET synod-found::http)
+  if(NOT TARGET CURL::libcurl)
+    find_package(CURL 7.80 QUIET)
+  endif()
+  if(NOT TARGET nlohmann_json::nlohmann_json)
+    find_package(nlohmann_json 3.11 CONFIG QUIET)
+  endif()
+  set(synod_missing_http "")
+  if(NOT TARGET CURL::libcurl)
+    list(APPEND synod_missing_http "libcurl (7.80 or newer)")
+  endif()
+  if(NOT TARGET nlohmann_json::nlohmann_json)
+    list(APPEND synod_missing_http "nlohmann/json (3.11 or newer)")
+  endif()
+  list(APPEND SYNOD_MISSING_consul ${synod_missing_http})
+  list(APPEND SYNOD_MISSING_kubernetes ${synod_missing_http})
+  if(NOT synod_missing_http)
+    add_library(synod-found::http INTERFACE IMPORTED)
+    target_link_libraries(synod-found::http INTERFACE CURL::libcurl nlohmann_json::nlohmann_json)
   endif()
 endif()

@@ -587,6 +587,7 @@ set(SYNOD_HEADERS
   synod/coordination/election.hpp
   synod/coordination/fence.hpp
   synod/coordination/fencing_token.hpp
+  synod/coordination/instance_feed.hpp
   synod/coordination/live_balancer.hpp
   synod/coordination/live_ring.hpp
   synod/coordination/lock_calls.hpp
@@ -741,6 +742,7 @@ set(SYNOD_HEADERS
   synod/coordination/detail/election.ipp
   synod/coordination/detail/fair_share.hpp
   synod/coordination/detail/machine.ipp
+  synod/coordination/detail/stored_instance.hpp
   synod/coordination/detail/transaction.ipp
   synod/coordination/detail/watcher.ipp
   synod/ring/detail/published.hpp
@@ -967,6 +969,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/sockets.hpp
   synod/adapters/asio/detail/status_http.hpp
   synod/adapters/asio/detail/tcp_connector.hpp
+  synod/adapters/asio/detail/watch_forks.hpp
   synod/adapters/asio/detail/node_runner.hpp
   synod/adapters/asio/detail/tcp_network.hpp
   synod/adapters/asio/detail/background_hasher.hpp
@@ -1006,11 +1009,32 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/service_node.hpp
   synod/adapters/asio/snapshot_saver.hpp
   synod/adapters/asio/status_pages.hpp
+  synod/adapters/backend_tls.hpp
+  synod/adapters/conformance/backend_report.hpp
+  synod/adapters/conformance/detail/handle_checks.hpp
+  synod/adapters/conformance/detail/harness.hpp
+  synod/adapters/conformance/detail/lock_checks.hpp
+  synod/adapters/conformance/detail/tcp_relay.hpp
+  synod/adapters/remote/detail/backends.hpp
+  synod/adapters/remote/detail/call_scope.hpp
+  synod/adapters/remote/detail/claim_table.hpp
+  synod/adapters/remote/detail/client.hpp
+  synod/adapters/remote/detail/contenders.hpp
+  synod/adapters/remote/detail/counter_record.hpp
+  synod/adapters/remote/detail/counters.hpp
+  synod/adapters/remote/detail/engine.hpp
+  synod/adapters/remote/detail/error_log.hpp
+  synod/adapters/remote/detail/system.hpp
+  synod/adapters/remote/detail/task.hpp
+  synod/adapters/remote/detail/text.hpp
+  synod/adapters/remote/detail/turn.hpp
   synod/service/asio.hpp
   synod/service_implementation.hpp
   synod/detail/library/client.ipp
   synod/detail/library/node.ipp
   synod/detail/library/sharded.ipp
+  synod/backend.hpp
+  synod/check_backend.hpp
 )
 
 # synod::tls: what needs OpenSSL
@@ -1023,6 +1047,7 @@ set(SYNOD_TLS_HEADERS
   synod/adapters/openssl/detail/pem_blocks.hpp
   synod/adapters/openssl/detail/pem_file.hpp
   synod/adapters/openssl/tls_stream.hpp
+  synod/redis_tls.hpp
 )
 
 # synod::etcd: what needs grpc++
@@ -1054,8 +1079,46 @@ set(SYNOD_REDIS_HEADERS
   synod/adapters/redis/detail/claims.hpp
   synod/adapters/redis/detail/connection.hpp
   synod/adapters/redis/detail/script.hpp
+  synod/adapters/redis/detail/sentinels.hpp
   synod/adapters/redis/detail/session.hpp
   synod/adapters/redis/detail/statuses.hpp
   synod/adapters/redis/redis_options.hpp
   synod/redis.hpp
+)
+
+# synod::zookeeper: what needs ZooKeeper's C client
+set(SYNOD_ZOOKEEPER_HEADERS
+  synod/adapters/zookeeper/zookeeper_options.hpp
+  synod/adapters/zookeeper/detail/session.hpp
+  synod/adapters/zookeeper/detail/ensemble.hpp
+  synod/adapters/zookeeper/detail/reader.hpp
+  synod/adapters/zookeeper/detail/claims.hpp
+  synod/adapters/zookeeper/detail/server.hpp
+  synod/zookeeper.hpp
+)
+
+# What synod::consul and synod::kubernetes share: it needs libcurl and nlohmann/json
+set(SYNOD_HTTP_HEADERS
+  synod/adapters/http/detail/json.hpp
+  synod/adapters/http/detail/transfers.hpp
+  synod/adapters/http/detail/api.hpp
+)
+
+set(SYNOD_CONSUL_HEADERS
+  synod/consul.hpp
+  synod/adapters/consul/consul_options.hpp
+  synod/adapters/consul/detail/catalog.hpp
+  synod/adapters/consul/detail/lock.hpp
+  synod/adapters/consul/detail/server.hpp
+  synod/adapters/consul/detail/store.hpp
+)
+
+set(SYNOD_KUBERNETES_HEADERS
+  synod/kubernetes.hpp
+  synod/adapters/kubernetes/kubernetes_options.hpp
+  synod/adapters/kubernetes/detail/objects.hpp
+  synod/adapters/kubernetes/detail/lease_objects.hpp
+  synod/adapters/kubernetes/detail/lock.hpp
+  synod/adapters/kubernetes/detail/endpoint_slices.hpp
+  synod/adapters/kubernetes/detail/server.hpp
 )

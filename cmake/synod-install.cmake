@@ -11,7 +11,7 @@ install(TARGETS synod EXPORT synod
   INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
 install(EXPORT synod NAMESPACE synod:: FILE synod-targets.cmake DESTINATION "${synod_config_dir}")
 
-foreach(part ranges rocksdb asio tls etcd-client redis-client)
+foreach(part ranges rocksdb asio tls etcd-client redis-client zookeeper-client consul-client kubernetes-client)
   if(TARGET synod-${part})
     get_target_property(component synod-${part} EXPORT_NAME)
     install(TARGETS synod-${part} EXPORT synod-${component}

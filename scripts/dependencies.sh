@@ -28,6 +28,9 @@ protoc        | protobuf-compiler     | protoc                              | pr
 grpc          | libgrpc++-dev         | /usr/include/grpcpp/grpcpp.h        | SYNOD_GRPC_HEADER
 grpc-plugin   | protobuf-compiler-grpc | grpc_cpp_plugin                    | SYNOD_GRPC_PLUGIN
 hiredis       | libhiredis-dev        | /usr/include/hiredis/hiredis.h      | synod-found::hiredis
+zookeeper     | libzookeeper-mt-dev   | /usr/include/zookeeper/zookeeper.h  | synod-found::zookeeper
+libcurl       | libcurl4-openssl-dev  | /usr/include/*/curl/curl.h          | CURL::libcurl
+json          | nlohmann-json3-dev    | /usr/include/nlohmann/json.hpp      | nlohmann_json::nlohmann_json
 benchmark     | libbenchmark-dev      | /usr/include/benchmark/benchmark.h  | benchmark::benchmark
 libmemcached  | libmemcached-dev      | /usr/include/libmemcached/memcached.h
 libraft       | libraft-dev           | /usr/include/raft.h
@@ -68,7 +71,7 @@ expand_groups() {
       library) expand_groups cmake ninja compiler boost xxhash ;;
       server) expand_groups library openssl cli11 crypt lua ;;
       synod-etcd) expand_groups library openssl cli11 nghttp2 protobuf protoc ;;
-      backends) expand_groups library openssl grpc grpc-plugin protobuf protoc hiredis ;;
+      backends) expand_groups library openssl grpc grpc-plugin protobuf protoc hiredis zookeeper libcurl json ;;
       tests) expand_groups server rocksdb sqlite range-v3 catch2 ;;
       conan | mypy | ruff | redis-py) printf '%s ' python venv "$part" ;;
       system) # except the cross compilers, which are large

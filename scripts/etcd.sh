@@ -33,14 +33,9 @@ prepare_etcd_clients() {
 }
 
 prepare_etcd_kubernetes() {
-  local prefix=${XDG_CACHE_HOME:-$HOME/.cache}/synod/kubernetes
   need iproute2 openssl-tool
   present jq || apt_install jq
-  PATH=$PATH:$prefix/bin
-  if present kube-apiserver && present kubectl; then return; fi
-  present micromamba || { echo "dev: put kube-apiserver and kubectl on PATH, or micromamba to install them" >&2; exit 1; }
-  echo "dev: installing Kubernetes (600 MB) from conda-forge into $prefix"
-  micromamba create -qy -p "$prefix" --override-channels -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34
+  need_kubernetes
 }
 
 prepare_etcd_patroni() {

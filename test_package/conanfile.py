@@ -16,7 +16,7 @@ class SynodTestConan(ConanFile):
 
     def _components(self):
         options = self.dependencies["synod"].options
-        names = ("ranges", "rocksdb", "asio", "tls", "etcd", "redis")
+        names = ("ranges", "rocksdb", "asio", "tls", "etcd", "redis", "zookeeper", "consul", "kubernetes")
         return [name for name in names if options.get_safe(f"with_{name}")]
 
     def generate(self):

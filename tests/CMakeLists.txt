@@ -96,10 +96,12 @@ set(parts_of_shard sharded coordination_handles)
 set(parts_of_shard_tcp sharded coordination_handles)
 set(parts_of_tls node)
 # Files that share a further translation unit of their program, so that a change recompiles less.
+set(units_of_backends REMOTE)
 set(units_of_shard STORE LOG LOAD)
 set(units_of_shard_tcp STORE)
 set(files_of_STORE "/(kv_|released_handshakes|stored_formats)") # only these include coordination
 set(files_of_LOG "/log_")
+set(files_of_REMOTE "/remote_")
 set(files_of_LOAD "/load_")
 
 # These take longest, and mostly wait: every other case runs in a second process.
@@ -209,7 +211,15 @@ foreach(module IN LISTS modules)
     find_program(SYNOD_PATH_OF_REDIS redis-server)
     if(TARGET synod::etcd AND TARGET synod::redis AND TARGET synod::tls AND TARGET synod::asio
         AND SYNOD_PATH_OF_ETCD AND SYNOD_PATH_OF_ETCDCTL AND SYNOD_PATH_OF_REDIS)
-      synod_test(NAME backends SOURCES ${sources} LIBS synod::etcd synod::redis synod::tls synod::asio)
+      set(remote synod::zookeeper synod::consul synod::kubernetes)
+      if(TARGET synod::zookeeper AND TARGET synod::consul AND TARGET synod::kubernetes)
+        include(backends/servers/targets.cmake)
+      else()
+        message(STATUS "synod: leaving out the tests of ZooKeeper, Consul and Kubernetes; they need those components")
+        list(FILTER sources EXCLUDE REGEX "${files_of_REMOTE}")
+        set(remote "")
+      endif()
+      synod_test(NAME backends SOURCES ${sources} LIBS synod::etcd synod::redis synod::tls synod::asio ${remote})
       set_property(TARGET synod-test-backends APPEND PROPERTY UNIT_EXAMPLES
         "#include \"tests/backends/engine.cpp\"" "#include \"tests/backends/synod_engine.cpp\"")
       set_property(TEST backends backends.odd APPEND PROPERTY LABELS extra)

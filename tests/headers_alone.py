@@ -18,7 +18,7 @@ import tempfile
 include = pathlib.Path(__file__).resolve().parents[1] / "include"
 compiler = [sys.argv[1] if len(sys.argv) > 1 else "clang++-19", "-std=c++20", "-xc++", f"-I{include}", "-fsyntax-only"]
 warnings = "-Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror".split()
-as_one = ("boost/asio/", "boost/hana/", "boost/multiprecision/", "google/", "grpcpp/", "openssl/",
+as_one = ("boost/asio/", "boost/hana/", "boost/multiprecision/", "google/", "grpcpp/", "nlohmann/", "openssl/",
           "range/", "rocksdb/")
 
 

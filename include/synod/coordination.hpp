@@ -7,6 +7,7 @@
 #include "synod/coordination/counter.hpp"
 #include "synod/coordination/election.hpp"
 #include "synod/coordination/fence.hpp"
+#include "synod/coordination/instance_feed.hpp"
 #include "synod/coordination/live_balancer.hpp"
 #include "synod/coordination/live_ring.hpp"
 #include "synod/coordination/machine.hpp"

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "synod/adapters/asio/detail/blocked_signals.hpp"
+#include "synod/adapters/asio/detail/watch_forks.hpp"
 #include "synod/adapters/etcd/leases.hpp"
 #include "synod/adapters/etcd/options.hpp"
 #include "synod/adapters/etcd/store.hpp"
@@ -45,25 +46,28 @@ class etcd_client {
     store_ = std::make_shared<adapters::detail::etcd::remote_store>(connection_);
     leases_ = std::make_shared<adapters::detail::etcd::remote_leases>(connection_);
     auto const claims = std::make_shared<coordination::detail::granted_claims>(
-        store_, [to = connection_](lease_id id) { return to->history().is_stale(id); });
+        std::make_shared<adapters::detail::etcd::remote_store>(connection_, true),
+        [to = connection_](lease_id id) { return to->history().is_stale(id); });
     connection_->supervise(claims);
     locks_ = std::make_shared<coordination::detail::store_locks>(store_, leases_, claims);
     counters_ = std::make_shared<coordination::detail::store_counters>(store_, max_calls);
     registry_ = std::make_shared<coordination::detail::store_registry>(store_, leases_, claims);
+    adapters::detail::watch_forks();
+    connection_->loop().bind_to_process();
     thread_ = std::thread([shared = connection_] { shared->run(); });
   }
   etcd_client(etcd_client const&) = delete;
   etcd_client& operator=(etcd_client const&) = delete;
   ~etcd_client() {
     stop();
-    if (thread_.joinable()) thread_.detach();  // destroyed by one of its callbacks
+    if (thread_.joinable()) thread_.detach();  // destroyed by one of its callbacks, or after fork
   }
 
-  /// Gives pending writes up to `failover_timeout`, then ends all calls as `not_running` or
-  /// `unknown`. Waits for that, unless it is called from a callback.
+  /// Revokes leases, gives pending writes up to `failover_timeout`, then ends all calls as
+  /// `not_running` or `unknown`. Waits for that, unless it is called from a callback.
   void stop() {
     connection_->request_stop();
-    if (!connection_->loop().can_block()) return;
+    if (!connection_->loop().can_block() || connection_->loop().is_inherited()) return;
     std::lock_guard const lock(joining_);
     if (thread_.joinable()) thread_.join();
   }

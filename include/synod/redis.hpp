@@ -32,7 +32,7 @@ class redis_client {
   redis_client& operator=(redis_client const&) = delete;
   ~redis_client() { stop(); }
 
-  /// Ends all calls. Locks that are still held expire with their TTL. Not from a callback.
+  /// Releases locks, for at most 2 s, and ends all calls. Not from a callback.
   void stop() { engine_->stop(); }
 
   /// Yields a `reply<lease>` that is renewed in the background, for mutexes on this client.
@@ -61,12 +61,16 @@ class redis_client {
 
  private:
   static adapters::peer_address validated(redis_options const& options) {
-    auto const address = adapters::parse_peer_address(options.endpoint);
-    // The text is not repeated: a URL may contain a password.
-    if (!address || address->port == 0) throw service_error("endpoint: expected one HOST:PORT");
     if (options.call_timeout.ns == 0) throw service_error("call_timeout: must be positive");
     if (options.response_timeout.ns == 0) throw service_error("response_timeout: must be positive");
     if (options.max_calls == 0) throw service_error("max_calls: must be positive");
+    if (options.sentinel && !options.endpoint.empty())
+      throw service_error("endpoint: cannot be combined with sentinel");
+    if (options.sentinel) return {};
+    auto const address = adapters::parse_peer_address(options.endpoint);
+    // The text is not repeated: a URL may contain a password.
+    if (!address || address->port == 0 || address->host.find('@') != std::string::npos)
+      throw service_error("endpoint: expected one HOST:PORT");
     return *address;
   }
 

@@ -2,7 +2,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(synod_probe LANGUAGES CXX)
 
-set(SYNOD_FIND_COMPONENTS ranges rocksdb asio tls redis)
+set(SYNOD_FIND_COMPONENTS ranges rocksdb asio tls redis zookeeper consul)
 include(../../cmake/synod-dependencies.cmake)
 include(../../cmake/synod-programs.cmake)
 find_package(Catch2 CONFIG QUIET)

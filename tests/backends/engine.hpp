@@ -14,6 +14,7 @@
 #include "synod/coordination/mutex.hpp"
 #include "synod/coordination/registry.hpp"
 #include "synod/coordination/store.hpp"
+#include "tests/backends/pending.hpp"
 #include "tests/backends/servers.hpp"
 #include "tests/support/eventually.hpp"
 
@@ -59,25 +60,5 @@ engine start_synod();
 /// "synod", "etcd" or "redis".
 engine start_engine(std::string const& name);
 engine_client connect_to_etcd(std::string const& endpoints);
-
-/// The result of an operation that runs in the background.
-template <class T>
-class pending {
- public:
-  std::function<void(reply<T>)> callback() const {
-    return [promise = promise_](reply<T> outcome) { promise->set_value(std::move(outcome)); };
-  }
-  bool is_waiting(std::chrono::milliseconds after = std::chrono::milliseconds(150)) const {
-    return future_.wait_for(after) == std::future_status::timeout;
-  }
-  reply<T> get() {
-    if (is_waiting(hang_guard())) throw std::runtime_error("the operation hangs");
-    return future_.get();
-  }
-
- private:
-  std::shared_ptr<std::promise<reply<T>>> promise_ = std::make_shared<std::promise<reply<T>>>();
-  std::future<reply<T>> future_ = promise_->get_future();
-};
 
 }  // namespace synod::test

@@ -30,10 +30,6 @@ struct on_etcd {
   }
 };
 
-bool has_printed(child_process const& tool, std::string const& text) {
-  return tool.output().find(text) != std::string::npos;
-}
-
 }  // namespace
 
 TEST_CASE("recipes: a mutex and etcdctl lock share one queue", "[recipes]") {
@@ -46,9 +42,9 @@ TEST_CASE("recipes: a mutex and etcdctl lock share one queue", "[recipes]") {
   pending<co::lock_guard> third;
   lock.lock({}, third.callback());
   CHECK(third.is_waiting());
-  CHECK(!has_printed(tool, queue[1].key));
+  CHECK(!tool.has_printed(queue[1].key));
   CHECK(held.unlock().done());
-  CHECK(eventually([&] { return has_printed(tool, queue[1].key); }));
+  CHECK(eventually([&] { return tool.has_printed(queue[1].key); }));
   CHECK(third.is_waiting());
   tool.interrupt();
   CHECK(third.get().done());
@@ -58,7 +54,7 @@ TEST_CASE("recipes: an election and etcdctl elect see each other's leaders", "[r
   on_etcd const at;
   co::election const primary{*at.client.elections, "primary"};
   child_process const first{at.servers.etcdctl_command({"elect", "primary", "first-tool"})};
-  REQUIRE(eventually([&] { return has_printed(first, "first-tool"); }));
+  REQUIRE(eventually([&] { return first.has_printed("first-tool"); }));
   CHECK(primary.leader()->value == "first-tool");
   CHECK(primary.campaign("early", {.timeout = 100ms}).status() == call_status::timed_out);
   first.interrupt();
@@ -66,12 +62,12 @@ TEST_CASE("recipes: an election and etcdctl elect see each other's leaders", "[r
   child_process const second{at.servers.etcdctl_command({"elect", "primary", "second-tool"})};
   child_process const observer{at.servers.etcdctl_command({"elect", "--listen", "primary"})};
   at.keys("primary/", 2);
-  CHECK(eventually([&] { return has_printed(observer, "campaigned"); }));
+  CHECK(eventually([&] { return observer.has_printed("campaigned"); }));
   CHECK(term.proclaim("proclaimed").done());
-  CHECK(eventually([&] { return has_printed(observer, "proclaimed"); }));
-  CHECK(!has_printed(second, "second-tool"));
+  CHECK(eventually([&] { return observer.has_printed("proclaimed"); }));
+  CHECK(!second.has_printed("second-tool"));
   CHECK(term.resign().done());
-  CHECK(eventually([&] { return has_printed(second, "second-tool"); }));
+  CHECK(eventually([&] { return second.has_printed("second-tool"); }));
 }
 
 TEST_CASE("recipes: an operator deletes keys and revokes leases",

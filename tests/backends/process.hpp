@@ -9,6 +9,7 @@
 #include <sys/prctl.h>
 #endif
 
+#include <chrono>
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
@@ -16,6 +17,7 @@
 #include <sstream>
 #include <stdexcept>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -70,6 +72,7 @@ class child_process {
   void freeze() const { send(SIGSTOP); }
   void thaw() const { send(SIGCONT); }
   void interrupt() const { send(SIGINT); }
+  void terminate() const { send(SIGTERM); }
   bool is_running() {
     if (id_ != 0 && waitpid(id_, nullptr, WNOHANG) != 0) id_ = 0;
     return id_ != 0;
@@ -81,6 +84,9 @@ class child_process {
     std::ostringstream text;
     text << std::ifstream(home_.path() + "/output").rdbuf();
     return text.str();
+  }
+  bool has_printed(std::string const& text) const {
+    return output().find(text) != std::string::npos;
   }
 
  private:
@@ -104,5 +110,12 @@ class child_process {
   arguments command_;
   pid_t id_ = 0;
 };
+
+/// Runs a program to its end, and returns its output.
+inline std::string output_of(arguments command) {
+  child_process tool{std::move(command)};
+  while (tool.is_running()) std::this_thread::sleep_for(std::chrono::milliseconds(2));
+  return tool.output();
+}
 
 }  // namespace synod::test

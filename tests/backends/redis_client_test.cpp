@@ -28,12 +28,6 @@ using synod::test::tcp_relay;
 struct volatile_redis : synod::test::redis_server {
   volatile_redis() : redis_server({"--appendonly", "no", "--key-load-delay", "20000"}) {}
 
-  std::string run(arguments const& command) const {
-    synod::test::child_process tool{synod::test::joined(
-        {"redis-cli", "-h", "127.0.0.1", "-p", std::to_string(port())}, command)};
-    while (tool.is_running()) std::this_thread::sleep_for(std::chrono::milliseconds(2));
-    return tool.output();
-  }
   /// The same as waiting for `recovery_delay`.
   void end_recovery() const { run({"HSET", "synod:state", "recovery", "0"}); }
 };

@@ -55,6 +55,11 @@ class redis_server : public server_process {
                                   flags)) {
     await_listening();
   }
+
+  std::string run(arguments const& command) const {
+    return output_of(
+        joined({"redis-cli", "-h", "127.0.0.1", "-p", std::to_string(port())}, command));
+  }
 };
 
 /// The members listen when the constructor returns, but may have no leader yet.
@@ -88,11 +93,7 @@ class etcd_cluster {
                   words);
   }
   /// Runs etcdctl to its end, and returns its output.
-  std::string etcdctl(arguments const& words) const {
-    child_process tool{etcdctl_command(words)};
-    while (tool.is_running()) std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    return tool.output();
-  }
+  std::string etcdctl(arguments const& words) const { return output_of(etcdctl_command(words)); }
   /// For a real etcd of one member.
   void save_snapshot(arguments const& flags = {}) const {
     etcdctl(joined(flags, {"snapshot", "save", snapshot_path()}));

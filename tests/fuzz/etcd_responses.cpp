@@ -18,6 +18,6 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   (void)etcd::decode(bytes, etcd::read_watch);
   (void)etcd::decode(bytes, etcd::read_lease);
   (void)etcd::decode(bytes, etcd::read_token);
-  (void)etcd::decode(bytes, etcd::read_has_ordered_progress);
+  (void)etcd::decode(bytes, etcd::read_member_fixes);
   return 0;
 }

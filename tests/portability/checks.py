@@ -41,10 +41,10 @@ def run(*command: str | Path, **environment: str) -> None:
 
 
 def headers(with_io: bool) -> list[str]:
-    """Every header but those on RocksDB, grpc++ and hiredis; without I/O, those that reach no adapter of the system."""
+    """Every header but those on RocksDB and other systems' client libraries; without I/O, those that reach no adapter of the system."""
     found = sorted(str(path.relative_to(INCLUDE)) for path in INCLUDE.rglob("*.hpp"))
-    left_out = "rocksdb" if with_io else r"supported_system|adapters/\w+/|^synod/(admin|client|service|service_implementation|sharded_(client|service|implementation)|service/asio|tls)\."
-    return [name for name in found if not re.search(rf"/(etcd|redis)[./]|{left_out}", name)]
+    left_out = "rocksdb" if with_io else r"supported_system|adapters/\w+/|^synod/(admin|backend|check_backend|client|redis_tls|service|service_implementation|sharded_(client|service|implementation)|service/asio|tls)\."
+    return [name for name in found if not re.search(rf"/(consul|etcd|http|kubernetes|redis|zookeeper)[./]|{left_out}", name)]
 
 
 def extensions_are_confined() -> None:

@@ -12,7 +12,7 @@
 
 namespace synod::inline SYNOD_ABI::coordination {
 
-/// Made by `registry::follow` and updated by the client's thread. While the cluster is unreachable
+/// Made by `registry::follow` or by an `instance_feed`. While the cluster is unreachable
 /// it keeps the last list. Thread-safe; copies share one subscription, and may outlive the client.
 class service_view {
  public:
@@ -29,6 +29,7 @@ class service_view {
 
  private:
   friend class registry;
+  friend class instance_feed;
 
   struct state {
     std::mutex mutex;

@@ -28,6 +28,9 @@ struct unary_request {
   char const* method;
   std::string body;
   effect kind = effect::none;
+  /// Such a write is `over_quota` instead of `unknown`. It may have been executed, but is not
+  /// pending.
+  bool reports_quota = false;
 
   bool is_write() const noexcept { return kind == effect::write || kind == effect::revocation; }
 };
@@ -55,6 +58,7 @@ class call_table {
     added.body = to_buffer(request.body);
     added.kind = request.kind;
     added.is_write = request.is_write();
+    added.reports_quota = request.reports_quota;
     added.then = std::move(then);
     added.limits.emplace(loop_, options, [this, id](call_status status) { fail(id, status); });
     bytes_ += added.body.Length();
@@ -88,6 +92,7 @@ class call_table {
     grpc::ByteBuffer body;
     effect kind = effect::none;
     bool is_write = false;
+    bool reports_quota = false;
     bool was_lost = false;  // an earlier attempt may have been executed
     completion<std::string> then;
     std::optional<interruption> limits;
@@ -119,6 +124,7 @@ class call_table {
   }
   void on_failure(call_id id, call& one, failure error) {
     using cause = failure::cause;
+    if (error.why == cause::no_space && one.reports_quota) return fail(id, error.status);
     if (error.why == cause::lost || error.why == cause::no_space) one.was_lost = true;
     if (SYNOD_MUTANT(etcd_repeats_lost_write, one.was_lost, false) && one.kind == effect::write)
       return finish(id, call_status::unknown);

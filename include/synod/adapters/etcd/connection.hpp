@@ -37,7 +37,10 @@ class connection final : private member_selector::observer {
   }
   /// Waits briefly for writes, such as those of locks and leases that were just destroyed.
   void request_stop() {
-    loop_.after({}, [this] { stop_by(loop_.now() + options_.failover_timeout); });
+    loop_.after({}, [this] {
+      loop_.stopping.cancel();
+      stop_by(loop_.now() + options_.failover_timeout);
+    });
   }
 
   template <class T>
@@ -106,7 +109,7 @@ class connection final : private member_selector::observer {
   etcd_options const options_;
   grpc_loop loop_;
   std::uint64_t restores_ = 0;  // makes each report differ, so that none is suppressed
-  error_log errors_{loop_, options_.events};
+  error_log errors_{loop_, "etcd", options_.events};
   std::weak_ptr<coordination::detail::granted_claims> claims_;
   restore_detector history_{[this](std::string const& evidence) { on_restore(evidence); }};
   member_selector members_{loop_, options_, errors_, history_, *this};

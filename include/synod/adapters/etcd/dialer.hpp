@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/etcd/messages.hpp"
 #include "synod/adapters/etcd/options.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/wire/peer_address.hpp"
@@ -27,7 +28,7 @@ struct member_link {
   std::string endpoint;
   std::shared_ptr<grpc::Channel> calls;
   std::shared_ptr<grpc::Channel> watches;
-  bool has_ordered_progress = false;
+  member_fixes fixes{};
 
   bool is_connected() const { return calls->GetState(false) == GRPC_CHANNEL_READY; }
 };

@@ -245,8 +245,7 @@ class member_selector {
     if (is_new) {
       send(*current_, make_context(), "/etcdserverpb.Maintenance/Status", {},
            [link = current_](grpc::Status const&, std::string const& response) {
-             link->has_ordered_progress =
-                 decode(response, read_has_ordered_progress).value_or(false);
+             link->fixes = decode(response, read_member_fixes).value_or(member_fixes{});
            });
     }
     owner_.on_ready(is_new);

@@ -223,14 +223,22 @@ inline std::string read_token(field_reader const& in) {
   in.require(std::all_of(token.begin(), token.end(), [](char c) { return c > ' ' && c <= '~'; }));
   return token;
 }
-/// From a Status response. In older versions, a requested progress report may overtake events.
-inline bool read_has_ordered_progress(field_reader const& in) {
+/// What a member's version gets right.
+struct member_fixes {
+  bool orders_progress = false;  ///< otherwise a requested progress report may overtake events
+  bool keeps_deletions = false;  ///< otherwise a compaction drops those of its own revision
+};
+/// From a Status response.
+inline member_fixes read_member_fixes(field_reader const& in) {
   std::istringstream text{std::string{in.text(2)}};
   std::tuple version{0, 0, 0};
   char dot = 0;
   text >> std::get<0>(version) >> dot >> std::get<1>(version) >> dot >> std::get<2>(version);
-  return version >= std::tuple{3, 5, 13} ||
-         (version >= std::tuple{3, 4, 31} && version < std::tuple{3, 5, 0});
+  auto const is_at_least = [&](int patch_of_3_4, int patch_of_3_5) {
+    return version >= std::tuple{3, 5, patch_of_3_5} ||
+           (version >= std::tuple{3, 4, patch_of_3_4} && version < std::tuple{3, 5, 0});
+  };
+  return {is_at_least(31, 13), is_at_least(36, 18)};
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::etcd

@@ -20,7 +20,9 @@ class remote_store final : public mvcc::store_backend {
  public:
   using store_status = coordination::store_status;
 
-  explicit remote_store(connection_ptr to) : to_(std::move(to)) {}
+  /// `reports_quota`: see `unary_request`; it applies to txns.
+  explicit remote_store(connection_ptr to, bool reports_quota = false)
+      : to_(std::move(to)), reports_quota_(reports_quota) {}
 
   synod::detail::scheduler& clock() const override { return to_->loop(); }
   std::optional<duration> timeout() const override { return to_->options().call_timeout; }
@@ -130,11 +132,13 @@ class remote_store final : public mvcc::store_backend {
     if (call_status const status = check_txn(request); status != call_status::done)
       return to_->reject(status, then);
     bool const writes = mvcc::has_leaf<api::put>(request) || mvcc::has_leaf<api::erase>(request);
-    to_->call({"/etcdserverpb.KV/Txn", encode(request), writes ? effect::write : effect::none},
+    to_->call({"/etcdserverpb.KV/Txn", encode(request), writes ? effect::write : effect::none,
+               reports_quota_},
               read_txn, options, writes ? noting(request, then) : then);
   }
 
   connection_ptr to_;
+  bool reports_quota_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::etcd

@@ -96,6 +96,7 @@ class watch_feed {
   }
   void open() {
     link_ = in_.members.current();
+    starts_early_ = std::exchange(is_early_wanted_, false);
     stream_ = std::make_shared<grpc_stream>(
         in_.loop, in_.members.make_context(),
         [this, token = in_.members.token()](grpc::Status const& status,
@@ -110,7 +111,9 @@ class watch_feed {
         });
     stream_->open(
         link_->watches, "/etcdserverpb.Watch/Watch",
-        encode_watch(request_, SYNOD_MUTANT(etcd_watch_resumes_late, next_, 0), wants_fragments_));
+        encode_watch(request_,
+                     SYNOD_MUTANT(etcd_watch_resumes_late, starts_early_ ? next_ - 1 : next_, 0),
+                     wants_fragments_));
   }
   void disconnect() {
     if (stream_) std::exchange(stream_, nullptr)->close();
@@ -144,8 +147,17 @@ class watch_feed {
     revision_ = std::max(revision_, response.revision);
     in_.history.note_revision(response.revision);
     if (response.compact_revision != 0) {
-      compact_revision_ = response.compact_revision;
+      if (starts_early_ && link_->fixes.keeps_deletions) return reconnect();
+      compact_revision_ = std::max(response.compact_revision, starts_early_ ? next_ + 1 : 0);
       return disconnect();
+    }
+    // An older etcd accepts a watch from the revision of a compaction, but has dropped its
+    // deletions.
+    if (response.is_created && !starts_early_ && !link_->fixes.keeps_deletions && next_ > 1 &&
+        next_ <= response.revision) {
+      disconnect();
+      is_early_wanted_ = true;
+      return synchronize();
     }
     if (response.is_created) {
       is_created_ = true;
@@ -155,7 +167,7 @@ class watch_feed {
     }
     pause_ = {};
     if (!response.events.empty()) return accept_events(std::move(response));
-    if (response.is_requested_progress && !link_->has_ordered_progress)
+    if (response.is_requested_progress && !link_->fixes.orders_progress)
       return settle(response.revision);
     next_ = std::max(next_, response.revision + 1);
   }
@@ -196,7 +208,7 @@ class watch_feed {
   /// Repeats, because etcd ignores the request while the watcher is catching up.
   void request_progress() {
     if (!is_created_) return;
-    if (is_behind() || link_->has_ordered_progress) {
+    if (is_behind() || link_->fixes.orders_progress) {
       progress_requested_ = in_.loop.now();
       stream_->try_write(encode_progress_request());
     }
@@ -261,6 +273,8 @@ class watch_feed {
   int denials_ = 0;
   bool has_started_ = false;
   bool is_created_ = false;
+  bool is_early_wanted_ = false;
+  bool starts_early_ = false;  // one revision before `next_`
   bool wants_fragments_ = false;
 };
 

@@ -61,6 +61,18 @@ class tls_stream final : public encrypted_stream {
       SSL_set_min_proto_version(ssl_.get(), TLS1_2_VERSION);
     }
   }
+  /// The client's side towards another system's server, whose certificate must name `host`.
+  tls_stream(SSL_CTX* context, std::string const& host)
+      : tls_stream(context, link_side::from_client) {
+    SSL_set_connect_state(ssl_.get());
+    if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_.get()), host.c_str()) != 1) {
+      if (X509_VERIFY_PARAM_set1_host(SSL_get0_param(ssl_.get()), host.data(), host.size()) != 1)
+        throw std::bad_alloc{};
+      std::string name = host;
+      SSL_ctrl(ssl_.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
+    }
+    SSL_do_handshake(ssl_.get());
+  }
 
   std::vector<std::string> peer_names() const override {
     return detail::names_in(is_open_ ? SSL_get_peer_certificate(ssl_.get()) : nullptr);

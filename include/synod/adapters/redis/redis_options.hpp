@@ -5,14 +5,27 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "synod/adapters/asio/encryption.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
 #include "synod/service/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI {
+
+/// Finds the primary through Redis Sentinel.
+struct redis_sentinel {
+  /// All Sentinels of the primary: "a:26379,b:26379,c:26379". The client uses a server only while a
+  /// majority of them name it.
+  std::string endpoints{};
+  std::string primary_name{};  ///< as in `sentinel monitor`
+  std::string user{};          ///< of the Sentinels
+  std::string password{};
+};
 
 struct redis_options {
   std::string endpoint{};  ///< HOST:PORT of the primary; resolved again for each connection
@@ -33,6 +46,11 @@ struct redis_options {
   std::size_t max_calls = 100'000;
   /// Receives errors and recoveries in the client's thread. Must not block.
   std::function<void(std::string_view)> events = print_event;
+  std::optional<redis_sentinel> sentinel{};  ///< instead of `endpoint`
+  /// Made by `redis_tls`, in synod/redis_tls.hpp. It applies to Sentinels too.
+  std::function<std::unique_ptr<adapters::encrypted_stream>(std::string const& host,
+                                                            std::string& error)>
+      tls{};
 };
 
 }  // namespace synod::inline SYNOD_ABI

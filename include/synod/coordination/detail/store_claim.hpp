@@ -54,6 +54,8 @@ class granted_claims : public std::enable_shared_from_this<granted_claims> {
   granted_claims(mvcc::backend_ptr store, std::function<bool(lease_id)> is_stale)
       : store_(std::move(store)), is_stale_(std::move(is_stale)) {}
 
+  /// A txn that this store rejects as `over_quota` may have been executed all the same.
+  mvcc::backend_ptr const& store() const noexcept { return store_; }
   void abandon_if_stale(lease const& owner) const {
     if (is_stale_(owner.id())) owner.abandon();
   }
@@ -129,10 +131,9 @@ using granted_claims_ptr = std::shared_ptr<granted_claims>;
 class store_claim : public std::enable_shared_from_this<store_claim> {
  public:
   /// `then` receives the key's create revision. A failure is never `unknown`.
-  store_claim(mvcc::backend_ptr store, granted_claims_ptr granted, lease const& owner,
-              std::string const& name, store_calls::put claim, call_options const& options,
-              completion<std::uint64_t> then)
-      : limits_(std::move(store), {options.timeout, cancellation{}}),
+  store_claim(granted_claims_ptr granted, lease const& owner, std::string const& name,
+              store_calls::put claim, call_options const& options, completion<std::uint64_t> then)
+      : limits_(granted->store(), {options.timeout, cancellation{}}),
         granted_(std::move(granted)),
         owner_(owner),
         put_(std::move(claim)),
@@ -175,11 +176,12 @@ class store_claim : public std::enable_shared_from_this<store_claim> {
     finish(token);
   }
   void withdraw(call_status why) {
-    if ((revision_ == 0 && !is_in_doubt_) || why == call_status::lease_expired ||
-        !owner_->is_held())
-      return finish(why);
-    store_calls::txn request{.then = {store_calls::erase{{key()}}}};
-    if (is_in_doubt_) request.then.emplace_back(raise_barrier());
+    bool const may_exist = revision_ != 0 || is_in_doubt_ || why == call_status::over_quota;
+    if (!may_exist || why == call_status::lease_expired || !owner_->is_held()) return finish(why);
+    // A full etcd rejects every txn that writes, but not a plain deletion.
+    store_calls::operation request = store_calls::erase{{key()}};
+    if (is_in_doubt_)
+      request = store_calls::txn{.then = {store_calls::erase{{key()}}, raise_barrier()}};
     settle(limits_.store, *owner_, request,
            [self = shared_from_this(), why] { self->finish(why); });
   }
@@ -202,16 +204,19 @@ class store_claim : public std::enable_shared_from_this<store_claim> {
                                    : self->created(found.front().create_revision, next);
                    });
   }
-  /// Repeats the request while the lease is held. `then` follows the first attempt.
+  /// Repeats the request while the lease is held and etcd may still accept it. After a final
+  /// rejection, only the end of the lease removes the key. `then` follows the first attempt.
   static void settle(mvcc::backend_ptr const& store, lease const& owner,
-                     store_calls::txn const& request, std::function<void()> const& then) {
+                     store_calls::operation const& request, std::function<void()> const& then,
+                     duration pause = milliseconds(100)) {
     store->send(request, {seconds(1)}, [=](reply<store_result> const& response) {
-      if (!response.done() && owner.is_held()) {
-        store->clock().start_timer(store->clock().now() + milliseconds(100), [=](bool is_due) {
-          if (is_due) settle(store, owner, request, [] {});
-        });
-      }
       then();
+      if (response.done() || !owner.is_held()) return;
+      if (!is_transient(response.status())) return owner.abandon();
+      store->clock().start_timer(store->clock().now() + pause, [=](bool is_due) {
+        if (is_due)
+          settle(store, owner, request, [] {}, std::min(duration{2 * pause.ns}, seconds(2)));
+      });
     });
   }
   void finish(reply<std::uint64_t> outcome) {

@@ -34,8 +34,7 @@ class store_locks final : public election_backend {
     if (waits && !chosen.timeout) chosen.timeout = no_timeout;
     store_calls::put const key{call.name + "/" + claim_suffix(call.lease, call.request), call.value,
                                call.lease};
-    waiter{std::make_shared<store_claim>(store_, granted_, owner, call.name, key, chosen,
-                                         std::move(then)),
+    waiter{std::make_shared<store_claim>(granted_, owner, call.name, key, chosen, std::move(then)),
            call.name, waits}
         .enqueue();
   }

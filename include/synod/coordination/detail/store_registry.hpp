@@ -6,8 +6,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
-#include <span>
 #include <string>
 #include <utility>
 
@@ -15,31 +13,9 @@
 #include "synod/base/random.hpp"
 #include "synod/coordination/detail/registry_backend.hpp"
 #include "synod/coordination/detail/store_claim.hpp"
-#include "synod/reflect/decode.hpp"
-#include "synod/reflect/encode.hpp"
+#include "synod/coordination/detail/stored_instance.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
-
-struct stored_instance {
-  std::uint8_t format = 1;
-  instance details{};
-};
-
-inline std::string format_instance(instance const& details) {
-  stored_instance const stored{.details = details};
-  std::string value(synod::encoded_size(stored), '\0');
-  (void)synod::encode(stored, std::as_writable_bytes(std::span{value}));
-  return value;
-}
-/// Nothing for a value that `registry::add` could not have written.
-inline std::optional<instance> parse_instance(std::string const& service,
-                                              std::string const& value) {
-  auto const stored = synod::decode<stored_instance>(std::as_bytes(std::span{value}));
-  if (!stored || stored->format != 1 ||
-      !registry_machine{}.validate({.service = service, .details = stored->details}))
-    return std::nullopt;
-  return stored->details;
-}
 
 class store_registry final : public registry_backend {
  public:
@@ -53,7 +29,7 @@ class store_registry final : public registry_backend {
            completion<void> then) const override {
     if (!store_steps{store_, options, then}.accepts(limits_.validate(call))) return;
     auto const claim = std::make_shared<store_claim>(
-        store_, granted_, owner, call.service,
+        granted_, owner, call.service,
         store_calls::put{key_of(call), format_instance(call.details), call.lease}, options,
         [then](reply<std::uint64_t> const& created) { then(created.status()); });
     claim->create([claim, request = call.request] { claim->grant(request); });

@@ -63,14 +63,16 @@ SYNOD_LAZY_INLINE void start_lease(std::shared_ptr<lease_backend const> const& b
                                                                    : call_status::timed_out);
     }
     if (!granted) return then(granted.status());
-    if (instant const now = backend->clock().now(); (now - sent).ns > ttl.ns / 2) {
+    lease_terms const terms = backend->terms_of(*granted);
+    duration const period = terms.ttl && *terms.ttl < ttl ? *terms.ttl : ttl;
+    if (instant const now = backend->clock().now(); (now - sent).ns > period.ns / 2) {
       if (retries == 0) return then(call_status::lease_expired);
       call_options rest = options;
       if (rest.timeout) rest.timeout = (sent + *rest.timeout) - now;
       return start_lease(backend, ttl, rest, then, retries - 1);
     }
-    auto const keeper = std::make_shared<lease_keeper>(backend, *granted, ttl);
-    keeper->start(sent);
+    auto const keeper = std::make_shared<lease_keeper>(backend, *granted, period);
+    keeper->start(sent, terms.lost);
     then(lease{keeper});
   });
 }

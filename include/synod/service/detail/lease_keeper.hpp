@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <utility>
 
 #include "synod/base/abi.hpp"
@@ -19,6 +20,12 @@
 
 namespace synod::inline SYNOD_ABI::detail {
 
+/// What a backend adds to a lease that it has granted.
+struct lease_terms {
+  std::optional<duration> ttl{};       ///< if the server allows less than was requested
+  std::optional<cancellation> lost{};  ///< to be signalled if the lease ends between renewals
+};
+
 /// Where leases are kept.
 class lease_backend {
  public:
@@ -27,6 +34,8 @@ class lease_backend {
   virtual void grant(duration ttl, call_options const&, completion<lease_id>) const = 0;
   virtual void renew(lease_id, call_options const&, completion<void>) const = 0;
   virtual void revoke(lease_id, call_options const&, completion<void>) const = 0;
+  /// Called once, from within the completion of a successful `grant`.
+  virtual lease_terms terms_of(lease_id) const { return {}; }
 };
 
 /// A lease counts as held for 90% of its TTL after the last successful renewal was *sent*. The rest
@@ -37,7 +46,7 @@ class lease_keeper : public std::enable_shared_from_this<lease_keeper> {
       : backend(std::move(source)), id(granted), ttl(period) {}
 
   /// `sent`: when the grant was requested.
-  SYNOD_LAZY void start(instant sent);
+  SYNOD_LAZY void start(instant sent, std::optional<cancellation> const& ended = {});
   SYNOD_LAZY duration remaining() const;
   /// Stops renewing and signals `lost`. Returns false if that had already happened, in which case
   /// the client may no longer exist.
@@ -70,6 +79,7 @@ class lease_keeper : public std::enable_shared_from_this<lease_keeper> {
   scheduler::timer expiry_;
   bool has_ended_ = false;
   subscription on_stopping_;
+  subscription on_ended_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

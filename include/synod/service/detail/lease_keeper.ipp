@@ -8,12 +8,16 @@
 
 namespace synod::inline SYNOD_ABI::detail {
 
-SYNOD_LAZY_INLINE void lease_keeper::start(instant sent) {
+SYNOD_LAZY_INLINE void lease_keeper::start(instant sent, std::optional<cancellation> const& ended) {
   valid_until_ = safe_end(sent);
   schedule(renewal_, sent + fraction(3), &lease_keeper::renew);
   expire_if_due();
   on_stopping_ = backend->clock().stopping.subscribe([weak = weak_from_this()] {
     if (auto const self = SYNOD_MUTANT(exit_keeps_leases, weak.lock(), nullptr)) self->abandon();
+  });
+  if (!ended) return;
+  on_ended_ = ended->subscribe([weak = weak_from_this()] {
+    if (auto const self = weak.lock()) self->abandon();
   });
 }
 

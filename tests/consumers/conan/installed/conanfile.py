@@ -1,4 +1,4 @@
-"""An installed library as a Conan package: boost, range-v3, rocksdb, openssl, grpc, hiredis or xxhash, from
+"""An installed library as a Conan package: any that synod requires, from
 CMAKE_PREFIX_PATH or the system.
 
 For machines without a Conan remote. ([platform_requires] in a profile does not do: with it Conan
@@ -29,6 +29,8 @@ class InstalledConan(ConanFile):
             self.cpp_info.set_property("cmake_target_name", "xxHash::xxhash")
         elif self.name in ("rocksdb", "hiredis"):
             self.cpp_info.system_libs = [self.name]
+        elif self.name in ("libcurl", "zookeeper-client-c"):
+            self.cpp_info.system_libs = ["curl" if self.name == "libcurl" else "zookeeper_mt"]
         elif self.name == "grpc":
             target = self.cpp_info.components["grpc++"]
             flags = subprocess.check_output(["pkg-config", "--libs-only-l", "grpc++", "protobuf"], text=True)

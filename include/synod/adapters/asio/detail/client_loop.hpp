@@ -15,6 +15,7 @@
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/blocked_signals.hpp"
 #include "synod/adapters/asio/detail/loop_scheduler.hpp"
+#include "synod/adapters/asio/detail/watch_forks.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
 
@@ -24,7 +25,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 class client_loop {
  public:
   client_loop() {
-    loop_scheduler::watch_forks();
+    watch_forks();
     clock_->bind_to_process();
     blocked_signals const inherited;
     thread_ = std::thread([this] {

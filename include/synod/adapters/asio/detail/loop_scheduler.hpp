@@ -25,8 +25,6 @@ class loop_scheduler final : public synod::detail::scheduler,
   instant now() const override { return from_chrono(std::chrono::steady_clock::now()); }
   bool can_block() const override { return !loop_.get_executor().running_in_this_thread(); }
   synod::detail::process_identity identity() const override;
-  /// Makes the children of this process count their forks.
-  static void watch_forks();
   /// In the loop's thread.
   void stop();
 

@@ -4,7 +4,6 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <pthread.h>
 #include <unistd.h>
 
 #include <array>
@@ -31,11 +30,6 @@ SYNOD_INLINE synod::detail::process_identity loop_scheduler::identity() const {
   auto const since_epoch = std::chrono::system_clock::now().time_since_epoch();
   return {identity_.host, identity_.process + "[" + std::to_string(::getpid()) + "]",
           static_cast<std::uint64_t>(since_epoch / std::chrono::milliseconds(1))};
-}
-
-SYNOD_INLINE void loop_scheduler::watch_forks() {
-  [[maybe_unused]] static int const once =
-      ::pthread_atfork(nullptr, nullptr, [] { ++synod::detail::fork_depth; });
 }
 
 SYNOD_INLINE void loop_scheduler::stop() {

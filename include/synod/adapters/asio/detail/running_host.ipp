@@ -2,6 +2,7 @@
 // The definitions of adapters/asio/running_host.hpp.
 #pragma once
 
+#include "synod/adapters/asio/detail/watch_forks.hpp"
 #include "synod/adapters/asio/running_host.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
@@ -12,7 +13,7 @@ SYNOD_INLINE running_host::own_loop::~own_loop() = default;
 SYNOD_INLINE running_host::~running_host() { stop(); }
 
 SYNOD_INLINE void running_host::start_thread() {
-  detail::loop_scheduler::watch_forks();
+  detail::watch_forks();
   host_->timers()->bind_to_process();
   own_->thread = std::thread([loop = &own_->loop] {
     ignore_broken_pipes();

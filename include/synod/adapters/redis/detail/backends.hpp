@@ -22,7 +22,7 @@ struct redis_engine {
   static constexpr std::uint64_t max_name_bytes = 1024;
 
   redis_engine(redis_options const& options, peer_address const& at) : session(loop, options, at) {
-    run([this] { session.connect(); }, [](call_status) {});
+    run([this] { session.start(); }, [](call_status) {});
   }
   void run(std::function<void()> task, std::function<void(call_status)> fail) const {
     loop.post([start = std::move(task), reject = std::move(fail)](bool is_running) {

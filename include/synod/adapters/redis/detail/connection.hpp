@@ -18,7 +18,9 @@
 #include <functional>
 #include <memory>
 #include <new>
+#include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -26,6 +28,8 @@
 #include "synod/adapters/asio/detail/client_loop.hpp"
 #include "synod/adapters/asio/detail/name_lookup.hpp"
 #include "synod/adapters/asio/detail/tcp_connector.hpp"
+#include "synod/adapters/redis/detail/statuses.hpp"
+#include "synod/adapters/redis/redis_options.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/wire/peer_address.hpp"
 
@@ -66,14 +70,18 @@ class redis_connection : public std::enable_shared_from_this<redis_connection> {
     if (!reader_) throw std::bad_alloc{};
   }
 
-  void open(peer_address const& at) {
-    lookup_.start(at.host, at.port, [this](lookup_result found) {
-      if (found.failed) return fail(socket_error_text(found.failed));
-      connector_.start(std::move(found.endpoints), std::chrono::nanoseconds(timeout_.ns),
-                       [this](error_code failed, tcp::socket socket) {
-                         failed ? fail(socket_error_text(failed)) : start(std::move(socket));
-                       });
-    });
+  void open(peer_address const& at, redis_options const& options) {
+    std::string tls_error;
+    if (options.tls) tls_ = options.tls(at.host, tls_error);
+    lookup_.start(
+        at.host, at.port, [this, tls_error, lacks_tls = options.tls && !tls_](lookup_result found) {
+          if (lacks_tls) return fail("TLS: " + tls_error);
+          if (found.failed) return fail(socket_error_text(found.failed));
+          connector_.start(std::move(found.endpoints), std::chrono::nanoseconds(timeout_.ns),
+                           [this](error_code failed, tcp::socket socket) {
+                             failed ? fail(socket_error_text(failed)) : start(std::move(socket));
+                           });
+        });
   }
   /// May be called before the connection is established.
   void send(redis_command const& command, handler then) {
@@ -82,6 +90,10 @@ class redis_connection : public std::enable_shared_from_this<redis_connection> {
     awaited_.push_back(std::move(then));
     watch();
     write();
+  }
+  void log_in(std::string const& user, std::string const& password, handler const& then) {
+    if (!user.empty()) return send({"AUTH", user, password}, then);
+    if (!password.empty()) send({"AUTH", password}, then);
   }
   std::size_t in_flight() const noexcept { return awaited_.size(); }
   void close() {
@@ -138,9 +150,20 @@ class redis_connection : public std::enable_shared_from_this<redis_connection> {
     unsent_.append(encoded, static_cast<std::size_t>(size));
   }
   void write() {
-    if (!socket_.is_open() || !writing_.empty() || unsent_.empty()) return;
-    writing_.swap(unsent_);
-    write_rest();
+    if (!socket_.is_open() || !writing_.empty()) return;
+    tls_ ? encrypt() : writing_.swap(unsent_);
+    if (!writing_.empty()) write_rest();
+  }
+  void encrypt() {
+    if (tls_->is_open() && !unsent_.empty()) {
+      tls_->send(std::as_bytes(std::span{unsent_}));
+      unsent_.clear();
+    }
+    writing_ = text_of(tls_->to_send);
+    tls_->to_send.clear();
+  }
+  static std::string_view text_of(byte_buffer const& buffer) {
+    return {reinterpret_cast<char const*>(buffer.bytes().data()), buffer.size()};
   }
   void write_rest() {
     auto then = [self = shared_from_this()](error_code failed, std::size_t bytes) {
@@ -152,14 +175,24 @@ class redis_connection : public std::enable_shared_from_this<redis_connection> {
 
   void read() {
     auto then = [self = shared_from_this()](error_code failed, std::size_t bytes) {
-      failed ? self->fail("connection lost: " + failed.message()) : self->parse(bytes);
+      failed ? self->fail("connection lost: " + failed.message()) : self->receive(bytes);
     };
     socket_.async_read_some(boost::asio::buffer(input_), any_handler{std::move(then)});
   }
-  void parse(std::size_t bytes) {
-    incomplete_bytes_ += bytes;
+  void receive(std::size_t bytes) {
+    if (!tls_) return parse({input_.data(), bytes});
+    decrypted_.clear();
+    if (auto const problem =
+            tls_->receive(std::as_bytes(std::span{input_.data(), bytes}), decrypted_))
+      return fail(problem->starts_with("TLS") ? *problem : "TLS: " + *problem);
+    write();
+    parse(text_of(decrypted_));
+  }
+  void parse(std::string_view bytes) {
+    incomplete_bytes_ += bytes.size();
     if (incomplete_bytes_ > max_response_bytes) return fail("a response exceeds 16 MiB");
-    ::redisReaderFeed(reader_.get(), input_.data(), bytes);  // the next call repeats its error
+    ::redisReaderFeed(reader_.get(), bytes.data(),
+                      bytes.size());  // the next call repeats its error
     while (!is_closed_) {
       void* parsed = nullptr;
       if (::redisReaderGetReply(reader_.get(), &parsed) != REDIS_OK) return fail(reader_->errstr);
@@ -172,7 +205,7 @@ class redis_connection : public std::enable_shared_from_this<redis_connection> {
     auto const text = [](::redisReply const& of) {
       return of.str == nullptr ? std::string{} : std::string(of.str, of.len);
     };
-    if (parsed.type == REDIS_REPLY_ERROR) return {.error = text(parsed)};
+    if (parsed.type == REDIS_REPLY_ERROR) return {.error = without_arguments(text(parsed))};
     redis_response response;
     if (parsed.type != REDIS_REPLY_ARRAY) response.items.push_back(text(parsed));
     for (std::size_t i = 0; i < parsed.elements; ++i)
@@ -197,7 +230,9 @@ class redis_connection : public std::enable_shared_from_this<redis_connection> {
   tcp::socket socket_;
   std::unique_ptr<::redisReader, void (*)(::redisReader*)> reader_{::redisReaderCreate(),
                                                                    &::redisReaderFree};
+  std::unique_ptr<encrypted_stream> tls_;
   std::array<char, 16384> input_{};
+  byte_buffer decrypted_;
   std::size_t incomplete_bytes_ = 0;
   std::string unsent_;
   std::string writing_;

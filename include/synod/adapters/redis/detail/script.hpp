@@ -13,7 +13,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// Stored format 1. IDs and sequence numbers are 16 hex digits; a claim is a lease ID and a request
 /// number. Times are microseconds. No key has a TTL, so the volatile-* policies evict none.
 ///
-///     state      hash: format, server, epoch, last (number issued), recovery (its end), and
+///     state      hash: format, server, history, epoch, last (number issued), recovery (its end),
 ///                s CLIENT -> session, c CLAIM -> {client, queue, position, token}
 ///     index      ordered strings: q LENGTH NAME TICKET CLAIM (queues), c CLAIM (claims by lease),
 ///                w CLIENT CLAIM (waiters whose turn it is), r CLIENT SEQUENCE RESPONSE
@@ -27,8 +27,8 @@ local state, index, deadlines, counters = unpack(KEYS)
 local client, generation, sequence, oldest, operation = unpack(ARGV, 1, 5)
 generation = tonumber(generation)
 local call = redis.call
-local time = call('TIME')
-local now = time[1] * 1e6 + time[2]
+local time = redis.pcall('TIME')
+local now = not time.err and time[1] * 1e6 + time[2]
 local session_ttl = 600e6
 local operations = {}
 
@@ -48,6 +48,8 @@ local function extend(member, span)
 end
 local function is_alive(lease) return deadline('l' .. lease) > now end
 local function is_intact() return call('EXISTS', state, index, deadlines) == 3 end
+-- Each promotion changes it, also one that keeps the process and so its run_id.
+local function history() return call('INFO', 'replication'):match('master_replid:(%x+)') or '' end
 local function is_recovering() return number('recovery') > now end
 -- The clock keeps these numbers growing when the last one is lost.
 local function next_number()
@@ -195,6 +197,17 @@ local function restore(at, response)
   end
   return response
 end
+-- So that no operation stops halfway. Redis before 7.0 cannot tell.
+local function denied_command()
+  if not redis.acl_check_cmd then return end
+  for _, command in ipairs({{'INFO'}, {'TIME'}, {'EXISTS', state}, {'TYPE', counters}, {'DEL', state, index, deadlines},
+      {'HGET', state, ''}, {'HSET', state, '', ''}, {'HSETNX', state, '', ''}, {'HDEL', counters, ''},
+      {'HMGET', counters, ''}, {'HINCRBY', counters, '', '0'}, {'ZADD', index, '0', ''}, {'ZREM', index, ''},
+      {'ZSCORE', deadlines, ''}, {'ZRANGEBYLEX', index, '-', '+'}, {'ZREMRANGEBYLEX', index, '-', '+'},
+      {'ZRANGEBYSCORE', deadlines, '0', '0'}}) do
+    if not redis.acl_check_cmd(unpack(command)) then return command[1] end
+  end
+end
 local function objection()
   local memory = call('INFO', 'memory')
   if memory:find('maxmemory_policy:allkeys') and not memory:find('\nmaxmemory:0') then
@@ -220,8 +233,9 @@ local function hello(recovery_delay, highest_seen)
     call('ZADD', deadlines, -1, '')
   end
   call('HSET', state, 'format', '1', 'last', text(last))
-  if call('HGET', state, 'server') ~= server then
-    call('HSET', state, 'server', server, 'epoch', next_number(), 'recovery', text(now + recovery_delay))
+  if call('HGET', state, 'server') ~= server or call('HGET', state, 'history') ~= history() then
+    call('HSET', state, 'server', server, 'history', history(), 'epoch', next_number(),
+      'recovery', text(now + recovery_delay))
   end
   local session = fetch('s' .. client) or {created = next_number(), generation = 0}
   if session.generation > generation then return {err = 'NOSESSION a newer connection exists'} end
@@ -238,10 +252,16 @@ local function rejection(grows)
   return type(outcome) == 'table' and not outcome.err:find('WRONGTYPE') and outcome
 end
 
+local denied = not now and 'TIME' or operation == 'hello' and denied_command()
+if denied then return {err = 'NOPERM the user may not run ' .. denied .. ', or not on the keys of key_prefix'} end
 if operation == 'hello' then return rejection(false) or hello(unpack(ARGV, 6, 7)) end
 local session = is_intact() and fetch('s' .. client)
 if not session or session.generation ~= generation or session.epoch ~= call('HGET', state, 'epoch') then
   return {err = 'NOSESSION the session has expired or was lost'}
+end
+local concerns_locks = operation == 'acquire' or operation == 'renew' or operation == 'heartbeat'
+if concerns_locks and call('HGET', state, 'history') ~= history() then
+  return {err = 'NOSESSION the server has been a replica'}
 end
 local record = 'r' .. client .. sequence
 local is_recorded = operation == 'add' or operation == 'erase' or operation == 'revoke'

@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -18,6 +19,7 @@
 #include "synod/adapters/random_bits.hpp"
 #include "synod/adapters/redis/detail/connection.hpp"
 #include "synod/adapters/redis/detail/script.hpp"
+#include "synod/adapters/redis/detail/sentinels.hpp"
 #include "synod/adapters/redis/detail/statuses.hpp"
 #include "synod/adapters/redis/redis_options.hpp"
 #include "synod/base/abi.hpp"
@@ -45,23 +47,22 @@ class redis_session {
   using completion = synod::detail::completion<redis_response>;
 
   redis_session(client_loop& loop, redis_options chosen, peer_address address)
-      : options(std::move(chosen)), loop_(loop), address_(std::move(address)) {}
+      : options(std::move(chosen)), loop_(loop), address_(std::move(address)) {
+    if (options.sentinel) sentinels_.emplace(loop, options);
+  }
 
   redis_options const options;
   std::function<void(redis_command&)> before_hello;
   redis_connection::handler after_hello;
 
-  void connect() {
-    ++generation_;
-    connection_ = open([this](std::string const& why) {
+  void start() {
+    if (!sentinels_) return connect();
+    sentinels_->on_change = [this](std::optional<peer_address> const& primary) { follow(primary); };
+    sentinels_->on_error = [this](std::string const& why, call_status status) {
       report(why);
-      reconnect();
-    });
-    log_in(*connection_, [this](redis_response const& response) { accept(response); });
-    connection_->send({"SCRIPT", "LOAD", std::string(redis_script)},
-                      [this](redis_response const& loaded) {
-                        if (accept(loaded)) say_hello(loaded.text(0));
-                      });
+      if (status != call_status::done) fail_all(status);
+    };
+    sentinels_->poll();
   }
   /// A second connection, which receives the claims whose turn has come.
   std::shared_ptr<redis_connection> subscribe(redis_connection::failure_handler on_failure,
@@ -134,19 +135,35 @@ class redis_session {
     std::uint64_t possible_executions = 0;  // attempts that Redis has not rejected
   };
 
+  void connect() {
+    ++generation_;
+    connection_ = open([this](std::string const& why) {
+      report(why);
+      reconnect();
+      if (is_redis_tls_rejection(why)) fail_all(call_status::permission_denied);
+    });
+    log_in(*connection_, [this](redis_response const& response) { accept(response); });
+    connection_->send({"SCRIPT", "LOAD", std::string(redis_script)},
+                      [this](redis_response const& loaded) {
+                        if (accept(loaded)) say_hello(loaded.text(0));
+                      });
+  }
+  void follow(std::optional<peer_address> const& primary) {
+    close();
+    loop_.clock().cancel_timer(reconnection_);
+    if (!primary) return report("no majority of the Sentinels names a primary");
+    address_ = *primary;
+    connect();
+  }
   std::shared_ptr<redis_connection> open(redis_connection::failure_handler on_failure,
                                          redis_connection::handler on_message = {}) {
     auto opened = std::make_shared<redis_connection>(loop_, options.response_timeout,
                                                      std::move(on_failure), std::move(on_message));
-    opened->open(address_);
+    opened->open(address_, options);
     return opened;
   }
   void log_in(redis_connection& to, redis_connection::handler const& each) const {
-    if (!options.user.empty()) {
-      to.send({"AUTH", options.user, options.password}, each);
-    } else if (!options.password.empty()) {
-      to.send({"AUTH", options.password}, each);
-    }
+    to.log_in(options.user, options.password, each);
     if (options.database != 0) to.send({"SELECT", std::to_string(options.database)}, each);
   }
   /// False, with the connection closed, if this step of the handshake has failed.
@@ -185,9 +202,10 @@ class redis_session {
   }
   void reconnect() {
     close();
-    loop_.clock().start_timer(loop_.clock().now() + retry_delay_, [this](bool is_due) {
-      if (is_due) connect();
-    });
+    reconnection_ =
+        loop_.clock().start_timer(loop_.clock().now() + retry_delay_, [this](bool is_due) {
+          if (is_due) connect();
+        });
     // Well below `recovery_delay`, within which a holder must be back.
     retry_delay_ = std::min(duration{2 * retry_delay_.ns}, milliseconds(200));
   }
@@ -232,7 +250,8 @@ class redis_session {
     if (status != call_status::over_quota) is_ready_ = false;
     auto const found = requests_.find(sequence);
     if (found == requests_.end()) return;
-    if (is_transient || status != call_status::not_understood) --found->second.possible_executions;
+    if (is_transient || (status != call_status::not_understood && !is_redis_script_denial(error)))
+      --found->second.possible_executions;
     if (!is_transient) fail(sequence, status);
   }
 
@@ -271,11 +290,14 @@ class redis_session {
     announce(error);
   }
   void announce(std::string const& event) const {
-    if (options.events) options.events("redis " + options.endpoint + ": " + event);
+    std::string const& name = options.sentinel ? options.sentinel->primary_name : options.endpoint;
+    if (options.events) options.events("redis " + name + ": " + event);
   }
 
   client_loop& loop_;
   peer_address address_;
+  std::optional<redis_sentinels> sentinels_;
+  synod::detail::scheduler::timer reconnection_;
   std::string id_ = redis_id(random_bits());
   std::shared_ptr<redis_connection> connection_;
   std::string digest_;

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: BSL-1.0
+// The settings of a `consul_client`.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "synod/adapters/backend_tls.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/base/any_duration.hpp"
+#include "synod/service/service_options.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+struct consul_options {
+  /// Agents of one datacenter: "a:8500,b:8500". `http://` or `https://` may precede each. The
+  /// client starts with the first, and stays with an agent for as long as that works.
+  std::string endpoints{};
+  std::string token{};
+  std::string token_file{};          ///< instead of `token`; read again for each request
+  std::optional<backend_tls> tls{};  ///< implied by `https://`
+  /// The default for operations that do not wait for other clients.
+  clamped_duration call_timeout = seconds(10);
+  /// A request is repeated, on the next endpoint and with more time, if its response takes longer.
+  clamped_duration response_timeout = seconds(2);
+  /// Each takes a connection. Further waiters, holders and observers poll once a second.
+  std::size_t max_watches = 64;
+  /// Unfinished calls, leases, held locks and registrations together; more are `overloaded`.
+  std::size_t max_calls = 100'000;
+  /// Receives the reasons for failures, in the client's thread. Repetitions are omitted.
+  std::function<void(std::string_view)> events = print_event;
+};
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: BSL-1.0
+// Requests to a JSON API: endpoints, the token, retries and the meaning of errors.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <fstream>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "synod/adapters/http/detail/json.hpp"
+#include "synod/adapters/http/detail/transfers.hpp"
+#include "synod/adapters/remote/detail/system.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/service/service_options.hpp"
+#include "synod/wire/detail/single_line.hpp"
+#include "synod/wire/peer_address.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail::remote {
+
+struct http_settings {
+  std::string endpoints;
+  std::optional<backend_tls> tls;
+  std::string token;
+  std::string token_file;
+  duration response_timeout;
+  std::size_t max_watches;
+};
+
+/// It may reach the server more than once.
+struct http_request {
+  std::string method = "GET";
+  std::string target{};
+  std::string body{};
+  duration wait{};  ///< for how long the server may hold it
+  bool ends_at_first_line = false;
+  std::optional<std::size_t> endpoint{};  ///< default: any
+  int attempts = INT32_MAX;               ///< then it fails as `unknown`
+};
+
+struct http_response {
+  long status = 0;
+  std::string body{};
+  std::optional<std::uint64_t> index{};
+  std::size_t endpoint = 0;
+  bool was_repeated = false;
+
+  bool is_ok() const noexcept { return status / 100 == 2; }
+};
+
+/// For the client's thread.
+class http_api {
+ public:
+  /// How long a waiter pauses if it cannot watch.
+  static constexpr duration poll_interval = seconds(1);
+
+  http_api(environment& surroundings, http_settings settings)
+      : in(surroundings),
+        settings_(std::move(settings)),
+        transfers_(settings_.tls.value_or(backend_tls{})) {
+    for (std::string const& each : split(settings_.endpoints, ',')) add_endpoint(each);
+    if (settings_.response_timeout == duration{})
+      throw service_error("response_timeout: must be positive");
+    if (!settings_.token.empty() && !settings_.token_file.empty())
+      throw service_error("token_file: cannot be combined with token");
+    if (has_control_character(settings_.token))
+      throw service_error("token: must not contain control characters");
+    if (!load_token())
+      throw service_error("token_file: cannot read one line from '" + settings_.token_file + "'");
+  }
+
+  environment& in;
+
+  void close() { transfers_.close(); }
+  bool can_watch() const noexcept { return watches_ < settings_.max_watches; }
+
+  /// Yields a success, a 404 or a 409. Sets `was_sent` if the server may have executed the request
+  /// although it fails.
+  task<reply<http_response>> send(call_scope& scope, http_request const& request,
+                                  bool* was_sent = nullptr) {
+    int copies = 0;
+    std::size_t untrusted = 0;
+    for (int attempt = 0; scope.is_active(); ++attempt) {
+      if (attempt == request.attempts) co_return call_status::unknown;
+      if (attempt != 0) co_await scope.sleep(pause_before(attempt));
+      if (!scope.is_active()) break;
+      std::size_t const endpoint = request.endpoint.value_or(preferred_);
+      http_transfer_ptr const transfer = prepare(request, endpoint, attempt, scope.is_urgent);
+      bool const is_finished = co_await perform(scope, transfer);
+      if (!is_finished && was_sent != nullptr) *was_sent = true;
+      if (!is_finished) break;
+      copies += transfer->copies;
+      call_status const status = status_of(*transfer, endpoint);
+      if (was_sent != nullptr) *was_sent = copies > (status == call_status::unknown ? 0 : 1);
+      if (status == call_status::done) {
+        co_return http_response{transfer->status, std::move(transfer->response),
+                                to_number<std::uint64_t>(transfer->index), endpoint, copies > 1};
+      }
+      if (status != call_status::unknown) co_return status;
+      if (preferred_ == endpoint) preferred_ = (endpoint + 1) % endpoints_.size();
+      untrusted = is_untrusted(transfer->outcome) ? untrusted + 1 : 0;
+      if (untrusted == endpoints_.size()) co_return call_status::permission_denied;
+    }
+    co_return scope.status();
+  }
+  call_status reject(http_response const& response, call_status as = call_status::not_understood) {
+    report(response.endpoint, "unexpected response " + std::to_string(response.status),
+           response.body);
+    return as;
+  }
+
+ private:
+  struct endpoint_url {
+    std::string name;
+    std::string url;
+    std::string connect_to;
+  };
+
+  void add_endpoint(std::string_view text) {
+    bool const is_https = text.starts_with("https://");
+    bool const is_http = text.starts_with("http://");
+    if (is_http && settings_.tls) throw service_error("endpoints: http:// contradicts tls");
+    if (is_https || is_http) text.remove_prefix(text.find('/') + 2);
+    if (text.ends_with('/')) text.remove_suffix(1);
+    std::string name{text};
+    if ((is_https || is_http) && !name.empty() && (name.ends_with(']') || !mentions(name, ":")))
+      name += is_https ? ":443" : ":80";
+    auto const address = parse_peer_address(name);
+    // The text is not repeated: a URL may contain a password.
+    if (!address || address->port == 0 || name.find_first_of("@?# ") != name.npos ||
+        has_control_character(name))
+      throw service_error("endpoints: expected [http[s]://]HOST:PORT, separated by commas");
+    std::string const scheme = is_https || settings_.tls ? "https://" : "http://";
+    if (!settings_.tls || settings_.tls->server_name.empty())
+      return endpoints_.push_back({name, scheme + name, ""});
+    peer_address const expected{settings_.tls->server_name, address->port};
+    endpoints_.push_back({name, scheme + adapters::to_text(expected), "::" + name});
+  }
+  /// The previous token stays while the file is being replaced.
+  bool load_token() {
+    if (settings_.token_file.empty()) return true;
+    std::string text(std::size_t{64} << 10, '\0');
+    std::ifstream file(settings_.token_file, std::ios::binary);
+    file.read(text.data(), static_cast<std::streamsize>(text.size()));
+    text.resize(static_cast<std::size_t>(file.gcount()));
+    text.erase(text.find_last_not_of(" \t\r\n") + 1);
+    if (text.starts_with("\xef\xbb\xbf")) text.erase(0, 3);
+    text.erase(0, text.find_first_not_of(" \t\r\n"));
+    if (!file.eof() || text.empty() || has_control_character(text)) return false;
+    if (text != settings_.token) previous_token_ = std::exchange(settings_.token, text);
+    return true;
+  }
+
+  static duration pause_before(int attempt) {
+    std::uint64_t const longest = milliseconds(10).ns << std::min(attempt, 6);
+    return {longest / 2 + random_bits() % (longest / 2)};
+  }
+  http_transfer_ptr prepare(http_request const& request, std::size_t endpoint, int attempt,
+                            bool is_urgent) {
+    if (!load_token()) in.errors.report("cannot read one line from token_file");
+    auto transfer = std::make_shared<http_transfer>();
+    transfer->method = request.method;
+    transfer->url = endpoints_[endpoint].url + request.target;
+    transfer->connect_to = endpoints_[endpoint].connect_to;
+    transfer->headers = {"Content-Type: application/json", "Accept: application/json",
+                         "Expect:", "User-Agent: synod"};
+    if (!settings_.token.empty())
+      transfer->headers.push_back("Authorization: Bearer " + settings_.token);
+    transfer->request = request.body;
+    std::size_t const round = static_cast<std::size_t>(attempt) / endpoints_.size();
+    transfer->connect_timeout = {std::min(settings_.response_timeout, hours(1)).ns
+                                 << std::min(round, std::size_t{2})};
+    transfer->timeout = {transfer->connect_timeout.ns + request.wait.ns / 10 * 11};
+    transfer->lane = is_urgent ? http_lane::urgent : http_lane::ordinary;
+    if (request.wait != duration{}) transfer->lane = http_lane::watch;
+    transfer->needs_new_connection = attempt != 0;
+    transfer->ends_at_first_line = request.ends_at_first_line;
+    return transfer;
+  }
+  task<bool> perform(call_scope& scope, http_transfer_ptr const& transfer) {
+    std::size_t const watch = transfer->lane == http_lane::watch ? 1 : 0;
+    watches_ += watch;
+    transfers_.start(transfer);
+    bool const is_finished = co_await scope.wait(transfer->finished);
+    watches_ -= watch;
+    if (!is_finished) transfers_.abort(*transfer);
+    co_return is_finished;
+  }
+
+  static bool is_untrusted(::CURLcode outcome) {
+    return outcome == CURLE_PEER_FAILED_VERIFICATION || outcome == CURLE_SSL_CERTPROBLEM ||
+           outcome == CURLE_SSL_CACERT_BADFILE;
+  }
+  /// `unknown` if another attempt may succeed.
+  call_status status_of(http_transfer const& done, std::size_t endpoint) {
+    if (done.response.size() > http_transfers::max_response_bytes)
+      return in.fail(call_status::result_too_large, "a response exceeds 64 MiB");
+    if (done.outcome != CURLE_OK) {
+      report(endpoint, ::curl_easy_strerror(done.outcome),
+             done.outcome == CURLE_OPERATION_TIMEDOUT || done.outcome == CURLE_COULDNT_CONNECT
+                 ? ""
+                 : done.error.data());
+      return mentions(done.error.data(), "alert") && mentions(done.error.data(), "certificate")
+                 ? call_status::permission_denied
+                 : call_status::unknown;
+    }
+    if (done.status / 100 == 2) return call_status::done;
+    call_status const status = status_of_error(done.status, done.response);
+    if (status != call_status::done)
+      report(endpoint, "status " + std::to_string(done.status), done.response);
+    return status;
+  }
+  /// Older versions of Consul report most errors as 500, so the text decides too.
+  static call_status status_of_error(long status, std::string const& text) {
+    static constexpr std::array<std::pair<std::string_view, call_status>, 6> known{
+        {{"exceeded quota", call_status::over_quota},
+         {"database space exceeded", call_status::over_quota},
+         {"Permission denied", call_status::permission_denied},
+         {"ACL not found", call_status::permission_denied},
+         {"does not have associated TTL", call_status::done},
+         {"Unknown service", call_status::done}}};
+    for (auto const& [part, meaning] : known) {
+      if (mentions(text, part)) return meaning;
+    }
+    if (status == 404 || status == 409) return call_status::done;
+    if (status == 401 || status == 403) return call_status::permission_denied;
+    if (status == 400 || status == 422) return call_status::invalid_argument;
+    if (status == 413) return call_status::too_large;
+    if (status == 408 || status == 429 || status >= 500) return call_status::unknown;
+    return call_status::not_understood;
+  }
+  void report(std::size_t endpoint, std::string const& what, std::string const& body) {
+    std::string text = text_at(parse_json(body), "message");
+    if (text.empty()) text = body;
+    for (std::string const* secret : {&settings_.token, &previous_token_}) {
+      for (std::size_t at = 0; !secret->empty() && (at = text.find(*secret, at)) != text.npos;
+           at += 7)
+        text.replace(at, secret->size(), "(token)");
+    }
+    text.resize(std::min(text.find_last_not_of("\r\n") + 1, std::size_t{400}));
+    in.errors.report(endpoints_[endpoint].name + ": " + what + (text.empty() ? "" : ": ") +
+                     single_line(text));
+  }
+
+  http_settings settings_;
+  std::string previous_token_;
+  std::vector<endpoint_url> endpoints_;
+  std::size_t preferred_ = 0;
+  std::size_t watches_ = 0;
+  http_transfers transfers_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: BSL-1.0
+// HTTP requests by libcurl, in a thread of their own.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <curl/curl.h>
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <new>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "synod/adapters/asio/detail/blocked_signals.hpp"
+#include "synod/adapters/backend_tls.hpp"
+#include "synod/adapters/remote/detail/text.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/base/time.hpp"
+#include "synod/service/cancellation.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail::remote {
+
+/// Each has its own connections, so that renewals never wait for other requests.
+enum class http_lane : std::uint8_t { urgent, ordinary, watch };
+
+struct http_transfer {
+  std::string method;
+  std::string url;
+  std::string connect_to;  ///< if the URL has another host: "::HOST:PORT"
+  std::vector<std::string> headers;
+  std::string request;
+  duration connect_timeout;
+  duration timeout;
+  http_lane lane = http_lane::ordinary;
+  bool needs_new_connection = false;
+  bool ends_at_first_line = false;
+
+  std::atomic<bool> is_aborted{false};
+  cancellation finished;  ///< then the rest may be read
+
+  ::CURLcode outcome = CURLE_OK;
+  std::array<char, CURL_ERROR_SIZE> error{};
+  long status = 0;
+  std::string response;
+  std::string index;  ///< the header X-Consul-Index
+  int copies = 0;     ///< libcurl repeats a request whose connection turns out to be closed
+};
+using http_transfer_ptr = std::shared_ptr<http_transfer>;
+
+/// Thread-safe.
+class http_transfers {
+ public:
+  static constexpr std::size_t max_response_bytes = std::size_t{64} << 20;
+
+  explicit http_transfers(backend_tls tls) : tls_(std::move(tls)) {
+    [[maybe_unused]] static ::CURLcode const once = ::curl_global_init(CURL_GLOBAL_DEFAULT);
+    multi_.reset(::curl_multi_init());
+    if (!multi_) throw std::bad_alloc{};
+    ::curl_multi_setopt(multi_.get(), CURLMOPT_MAXCONNECTS, 128L);
+    blocked_signals const inherited;
+    thread_ = std::thread([this] { run(); });
+  }
+  http_transfers(http_transfers const&) = delete;
+  http_transfers& operator=(http_transfers const&) = delete;
+  ~http_transfers() { close(); }
+
+  void close() {
+    is_closed_ = true;
+    ::curl_multi_wakeup(multi_.get());
+    if (thread_.joinable()) thread_.join();
+  }
+  void start(http_transfer_ptr const& one) {
+    {
+      std::lock_guard const lock(mutex_);
+      lane_of(*one).queue.push_back(one);
+    }
+    ::curl_multi_wakeup(multi_.get());
+  }
+  void abort(http_transfer& one) {
+    one.is_aborted = true;
+    ::curl_multi_wakeup(multi_.get());
+  }
+
+ private:
+  using list_ptr = std::unique_ptr<::curl_slist, decltype(&::curl_slist_free_all)>;
+  struct lane {
+    std::size_t free;
+    std::deque<http_transfer_ptr> queue{};
+  };
+  struct running {
+    http_transfer_ptr transfer;
+    list_ptr headers;
+    list_ptr connect_to;
+  };
+
+  lane& lane_of(http_transfer const& one) { return lanes_.at(static_cast<std::size_t>(one.lane)); }
+  void run() {
+    while (!is_closed_) {
+      for (lane& each : lanes_) admit(each);
+      int count = 0;
+      ::curl_multi_perform(multi_.get(), &count);
+      std::vector<std::pair<::CURL*, ::CURLcode>> ended;
+      while (::CURLMsg const* const done = ::curl_multi_info_read(multi_.get(), &count))
+        ended.emplace_back(done->easy_handle, done->data.result);
+      for (auto const& [handle, each] : running_) {
+        if (each.transfer->is_aborted) ended.emplace_back(handle, CURLE_ABORTED_BY_CALLBACK);
+      }
+      for (auto const& [handle, outcome] : ended) finish(handle, outcome);
+      if (ended.empty()) ::curl_multi_poll(multi_.get(), nullptr, 0, 60'000, nullptr);
+    }
+    while (!running_.empty()) finish(running_.begin()->first, CURLE_ABORTED_BY_CALLBACK);
+  }
+  void admit(lane& from) {
+    while (from.free != 0) {
+      std::unique_lock lock(mutex_);
+      if (from.queue.empty()) return;
+      http_transfer_ptr const next = std::move(from.queue.front());
+      from.queue.pop_front();
+      lock.unlock();
+      if (next->is_aborted) continue;
+      --from.free;
+      begin(next);
+    }
+  }
+  static list_ptr list_of(std::vector<std::string> const& lines) {
+    ::curl_slist* list = nullptr;
+    for (std::string const& each : lines) {
+      if (each.empty()) continue;
+      list = ::curl_slist_append(list, each.c_str());
+      if (list == nullptr) throw std::bad_alloc{};
+    }
+    return {list, &::curl_slist_free_all};
+  }
+  void begin(http_transfer_ptr const& one) {
+    ::CURL* const handle = ::curl_easy_init();
+    if (handle == nullptr) throw std::bad_alloc{};
+    running const& added =
+        running_.emplace(handle, running{one, list_of(one->headers), list_of({one->connect_to})})
+            .first->second;
+    auto const set = [handle](::CURLoption option, auto value) {
+      ::curl_easy_setopt(handle, option, value);
+    };
+    auto const in_ms = [](duration span) {
+      return static_cast<long>(std::min(span, hours(1)).ns / 1'000'000 + 1);
+    };
+    set(CURLOPT_URL, one->url.c_str());
+    set(CURLOPT_CONNECT_TO, added.connect_to.get());
+    set(CURLOPT_PROXY, "");
+    set(CURLOPT_HTTPHEADER, added.headers.get());
+    // With HTTP/2, a request that times out would leave its dead connection in use.
+    set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
+    set(CURLOPT_FRESH_CONNECT, one->needs_new_connection ? 1L : 0L);
+    set(CURLOPT_NOSIGNAL, 1L);
+    set(CURLOPT_CONNECTTIMEOUT_MS, in_ms(one->connect_timeout));
+    set(CURLOPT_TIMEOUT_MS, in_ms(one->timeout));
+    if (one->method != "GET") {
+      set(CURLOPT_CUSTOMREQUEST, one->method.c_str());
+      set(CURLOPT_POSTFIELDSIZE, static_cast<long>(one->request.size()));
+      set(CURLOPT_POSTFIELDS, one->request.data());
+    }
+    if (!tls_.authorities.empty()) {
+      set(CURLOPT_CAINFO, tls_.authorities.c_str());
+      set(CURLOPT_CAPATH, static_cast<char const*>(nullptr));
+#if LIBCURL_VERSION_NUM >= 0x075700
+      set(CURLOPT_CA_CACHE_TIMEOUT, 0L);
+#endif
+    }
+    if (!tls_.certificate.empty()) set(CURLOPT_SSLCERT, tls_.certificate.c_str());
+    if (!tls_.key.empty()) set(CURLOPT_SSLKEY, tls_.key.c_str());
+    set(CURLOPT_KEYPASSWD, "");  // or OpenSSL would ask on the terminal
+    set(CURLOPT_ERRORBUFFER, one->error.data());
+    set(CURLOPT_WRITEFUNCTION, &on_body);
+    set(CURLOPT_HEADERFUNCTION, &on_header);
+    set(CURLOPT_PREREQFUNCTION, &on_sending);
+    for (::CURLoption const each : {CURLOPT_WRITEDATA, CURLOPT_HEADERDATA, CURLOPT_PREREQDATA})
+      set(each, static_cast<void*>(one.get()));
+    if (::curl_multi_add_handle(multi_.get(), handle) != CURLM_OK)
+      finish(handle, CURLE_FAILED_INIT);
+  }
+  void finish(::CURL* handle, ::CURLcode outcome) {
+    auto const ended = running_.extract(handle);
+    if (!ended) return;
+    http_transfer& one = *ended.mapped().transfer;
+    one.outcome = has_first_line(one) ? CURLE_OK : outcome;
+    ::curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &one.status);
+    ::curl_multi_remove_handle(multi_.get(), handle);
+    ::curl_easy_cleanup(handle);
+    ++lane_of(one).free;
+    one.finished.cancel();
+  }
+
+  static bool has_first_line(http_transfer const& one) {
+    return one.ends_at_first_line && mentions(one.response, "\n");
+  }
+  static std::size_t on_body(char* data, std::size_t, std::size_t size, void* context) {
+    auto& one = *static_cast<http_transfer*>(context);
+    one.response.append(data, size);
+    return one.response.size() > max_response_bytes || has_first_line(one) ? 0 : size;
+  }
+  static std::size_t on_header(char* data, std::size_t, std::size_t size, void* context) {
+    constexpr std::string_view name = "X-Consul-Index:";
+    if (size > name.size() && ::curl_strnequal(data, name.data(), name.size()) != 0) {
+      std::string& index = static_cast<http_transfer*>(context)->index;
+      index.assign(data + name.size(), size - name.size());
+      std::erase_if(index, [](char c) { return c <= ' '; });
+    }
+    return size;
+  }
+  static int on_sending(void* context, char*, char*, int, int) {
+    ++static_cast<http_transfer*>(context)->copies;
+    return CURL_PREREQFUNC_OK;
+  }
+
+  backend_tls tls_;
+  std::unique_ptr<::CURLM, decltype(&::curl_multi_cleanup)> multi_{nullptr, &::curl_multi_cleanup};
+  std::mutex mutex_;
+  std::array<lane, 3> lanes_{{{16}, {16}, {SIZE_MAX}}};
+  std::map<::CURL*, running> running_;
+  std::atomic<bool> is_closed_{false};
+  std::thread thread_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: BSL-1.0
+// The settings, names and watches of Kubernetes' API.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstdlib>
+#include <fstream>
+#include <iomanip>
+#include <string>
+#include <string_view>
+
+#include "synod/adapters/http/detail/api.hpp"
+#include "synod/adapters/kubernetes/kubernetes_options.hpp"
+#include "synod/base/abi.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail::remote {
+
+/// RFC 1123: lower-case letters, digits and inner hyphens, with dots between labels.
+inline bool is_object_name(std::string_view name) {
+  auto const labels = split(name, '.');
+  return name.size() <= 253 &&
+         std::all_of(labels.begin(), labels.end(), [](std::string const& each) {
+           return !each.empty() && each.front() != '-' && each.back() != '-' &&
+                  each.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == each.npos;
+         });
+}
+
+inline http_settings kubernetes_settings(kubernetes_options const& options) {
+  http_settings settings{
+      options.endpoints,        options.tls,        options.token, options.token_file,
+      options.response_timeout, options.max_watches};
+  if (!settings.endpoints.empty()) return settings;
+  char const* const host = std::getenv("KUBERNETES_SERVICE_HOST");
+  char const* const port = std::getenv("KUBERNETES_SERVICE_PORT");
+  if (host == nullptr || port == nullptr)
+    throw service_error(
+        "endpoints: required outside a pod; KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is "
+        "not set");
+  settings.endpoints =
+      adapters::to_text(peer_address{host, to_number<std::uint16_t>(port).value_or(0)});
+  if (!settings.tls) settings.tls.emplace();
+  if (settings.tls->authorities.empty())
+    settings.tls->authorities = options.service_account + "/ca.crt";
+  if (settings.token.empty() && settings.token_file.empty())
+    settings.token_file = options.service_account + "/token";
+  return settings;
+}
+
+inline std::string kubernetes_namespace(kubernetes_options const& options) {
+  std::string name = options.namespace_name;
+  if (name.empty() && !options.endpoints.empty()) name = "default";
+  if (name.empty()) std::ifstream(options.service_account + "/namespace") >> std::setw(255) >> name;
+  if (!is_object_name(name))
+    throw service_error("namespace_name: not a valid name, here or in the folder service_account");
+  return name;
+}
+
+/// Returns at the first change after `version` among the objects of `selection`, or earlier. It
+/// polls if it cannot watch, as with a version that is too old or a role without that verb.
+inline task<bool> await_change(http_api& api, call_scope& scope, std::string selection,
+                               std::string version, duration longest) {
+  instant const next_poll = scope.now() + std::min(longest, http_api::poll_interval);
+  if (api.can_watch() && longest > http_api::poll_interval) {
+    std::uint64_t const span = std::min(longest.ns / seconds(1).ns, std::uint64_t{10});
+    http_request const request{.target = selection +
+                                         "&watch=1&timeoutSeconds=" + std::to_string(span) +
+                                         "&resourceVersion=" + percent_encoded(version),
+                               .wait = seconds(span),
+                               .ends_at_first_line = true,
+                               .attempts = 1};
+    auto const response = co_await api.send(scope, request);
+    std::string const type =
+        response ? text_at(parse_json(response->body.substr(0, response->body.find('\n'))), "type")
+                 : "";
+    if (!type.empty() && type != "ERROR") co_return true;
+  }
+  co_await scope.sleep(next_poll - scope.now());
+  co_return false;
+}
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
+
+#include "synod/base/detail/restore_macros.inc"

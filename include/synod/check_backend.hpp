@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: BSL-1.0
+// The conformance suite for backends. It needs no test framework.
+#pragma once
+
+#include "synod/base/detail/supported_system.hpp"
+#if SYNOD_SUPPORTED_SYSTEM
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <exception>
+#include <string>
+#include <vector>
+
+#include "synod/adapters/conformance/backend_report.hpp"
+#include "synod/adapters/conformance/detail/handle_checks.hpp"
+#include "synod/adapters/conformance/detail/lock_checks.hpp"
+#include "synod/base/abi.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+namespace adapters::detail::conformance {
+
+enum class handle_kind : std::uint8_t { locks, counters, elections, services };
+struct named_check {
+  char const* name;
+  handle_kind needs;
+  void (*run)(harness const&);
+};
+
+inline std::vector<named_check> all_checks() {
+  return {{"mutex_excludes", handle_kind::locks, mutex_excludes},
+          {"names_are_independent", handle_kind::locks, names_are_independent},
+          {"waiters_keep_order", handle_kind::locks, waiters_keep_order},
+          {"waiters_withdraw", handle_kind::locks, waiters_withdraw},
+          {"leases_end_locks", handle_kind::locks, leases_end_locks},
+          {"holder_outlasts_ttl", handle_kind::locks, holder_outlasts_ttl},
+          {"stopping_ends_operations", handle_kind::locks, stopping_ends_operations},
+          {"isolated_holder_loses", handle_kind::locks, isolated_holder_loses},
+          {"mutex_survives_faults", handle_kind::locks, mutex_survives_faults},
+          {"late_request_takes_no_lock", handle_kind::locks, late_request_takes_no_lock},
+          {"contention_survives_restart", handle_kind::locks, contention_survives_restart},
+          {"counter_counts", handle_kind::counters, counter_counts},
+          {"addition_survives_faults", handle_kind::counters, addition_survives_faults},
+          {"counter_survives_restart", handle_kind::counters, counter_survives_restart},
+          {"election_hands_over", handle_kind::elections, election_hands_over},
+          {"late_proclaim_changes_nothing", handle_kind::elections, late_proclaim_changes_nothing},
+          {"registry_lists", handle_kind::services, registry_lists},
+          {"registry_survives_faults", handle_kind::services, registry_survives_faults}};
+}
+
+inline bool supports(backends::connection const& client, handle_kind kind) {
+  if (kind == handle_kind::counters) return client.counters != nullptr;
+  if (kind == handle_kind::services) return client.services != nullptr;
+  return client.elections || (kind == handle_kind::locks && client.locks);
+}
+
+}  // namespace adapters::detail::conformance
+
+namespace backends {
+
+/// Runs each check with two new clients. It blocks, for a minute or more.
+inline backend_report check_backend(test_server const& server, check_options const& options = {}) {
+  namespace suite = adapters::detail::conformance;
+  backend_report report;
+  std::vector<std::string> unknown = options.only;
+  for (suite::named_check const& each : suite::all_checks()) {
+    std::string const name = each.name;
+    if (std::erase(unknown, name) == 0 && !options.only.empty()) continue;
+    try {
+      suite::harness const at{server, options.hang_timeout};
+      suite::skip_unless(suite::supports(at.mine, each.needs),
+                         "the connection has no such backend");
+      each.run(at);
+      report.passed.push_back(name);
+    } catch (suite::check_skipped const& reason) {
+      report.skipped.push_back(name + ": " + reason.what());
+    } catch (std::exception const& failure) {
+      report.failed.push_back(name + ": " + failure.what());
+    }
+  }
+  for (std::string const& each : unknown) report.failed.push_back(each + ": no such check");
+  return report;
+}
+
+}  // namespace backends
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"
+
+#endif

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: BSL-1.0
+// `consul_client` on real servers, beside `consul lock`.
+#include "synod/consul.hpp"
+
+#include <deque>
+#include <fstream>
+#include <vector>
+
+#include "tests/backends/servers/common.hpp"
+#include "tests/tls/authority.hpp"
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace synod::test;
+using synod::call_status;
+using synod::consul_client;
+
+class datacenter {
+ public:
+  explicit datacenter(std::size_t size = 1, std::string const& settings = "") {
+    while (gossip_.size() < size) {
+      // Gossip needs UDP too, which `free_port` itself holds for the first port of a block.
+      if (std::uint16_t const port = free_port(); port % 100 != 0) gossip_.push_back(port);
+    }
+    for (std::size_t i = 0; i < size; ++i) {
+      std::uint16_t const port = free_port();
+      raft_.push_back(free_port());
+      arguments command{
+          "consul",
+          "agent",
+          "-server",
+          "-bootstrap-expect=" + std::to_string(size),
+          "-data-dir=data",
+          "-node=n" + std::to_string(i),
+          "-bind=127.0.0.1",
+          "-client=127.0.0.1",
+          "-disable-host-node-id",
+          "-dns-port=-1",
+          "-serf-wan-port=-1",
+          "-http-port=" + std::to_string(port),
+          "-serf-lan-port=" + std::to_string(gossip_[i]),
+          "-server-port=" + std::to_string(raft_[i]),
+          "-retry-interval=1s",
+          "-hcl=disable_update_check=true performance{raft_multiplier=2} " + settings};
+      for (std::uint16_t const each : gossip_) command.push_back("-retry-join=" + loopback(each));
+      members.emplace_back(port, command);
+    }
+    leader();
+  }
+
+  std::deque<server_process> members;
+
+  synod::consul_options options() const {
+    std::string all;
+    for (auto const& each : members) all += "," + each.endpoint();
+    return {.endpoints = all.substr(1), .events = {}};
+  }
+  arguments tool(arguments const& words) const {
+    return joined({"env", "CONSUL_HTTP_ADDR=" + members[0].endpoint(), "consul"}, words);
+  }
+  std::string request(char const* method, std::string const& path,
+                      std::string const& body = "") const {
+    return output_of(
+        {"curl", "-s", "--noproxy", "*", "-X", method, "-d", body, members[0].endpoint() + path});
+  }
+  server_process& leader() {
+    std::size_t found = 0;
+    REQUIRE(eventually([&] {
+      std::string const address = request("GET", "/v1/status/leader");
+      for (found = 0; found < raft_.size() && !has(address, loopback(raft_[found]));) ++found;
+      return found < raft_.size();
+    }));
+    return members[found];
+  }
+
+ private:
+  std::vector<std::uint16_t> gossip_;
+  std::vector<std::uint16_t> raft_;
+};
+
+}  // namespace
+
+TEST_CASE("consul: conformance on three servers", "[consul]") {
+  datacenter servers{3};
+  check_conformance<consul_client>(servers.options(),
+                                   {.port = servers.members[0].port(),
+                                    .restart = [&] { servers.leader().restart(); },
+                                    .is_fifo = false},
+                                   17);
+
+  server_process& leader = servers.leader();
+  consul_client const client{
+      {.endpoints = leader.endpoint() + "," + servers.options().endpoints, .events = {}}};
+  auto const held = co::mutex{client, "job", {.ttl = 30s}}.lock(patient()).value();
+  leader.freeze();
+  CHECK(co::counter{client, "n"}.add(1, patient())->value == 1);
+  leader.kill();
+  CHECK(held.unlock(patient()).done());
+}
+
+TEST_CASE("consul: consul lock excludes synod, and the reverse", "[consul]") {
+  datacenter const servers;
+  consul_client const client{servers.options()};
+  check_exclusion(co::mutex{client, "jobs/a"},
+                  servers.tool({"lock", "-verbose", "jobs/a", "echo HOLD'S'; exec sleep 60"}),
+                  [](child_process const& tool) { return tool.has_printed("Attempting lock"); });
+  output_of(servers.tool({"kv", "put", "data/.lock", "other"}));
+  CHECK(co::mutex{client, "data"}.lock(patient()).status() == call_status::conflict);
+}
+
+TEST_CASE("consul: the registry is the catalog, with its health", "[consul]") {
+  datacenter const servers;
+  consul_client const client{servers.options()};
+  co::registry const caches{client, "cache"};
+  auto const view = caches.follow(patient()).value();
+  auto const becomes = [&](std::vector<co::instance> const& all) {
+    return eventually([&] { return view.current()->instances == all; });
+  };
+  co::instance const ours{"10.0.0.1:6379", 0.5, "east", std::string(4096, '\xff')};
+  auto const listed = caches.add(ours).value();
+  CHECK(has(servers.request("GET", "/v1/health/service/cache?passing"), "6379"));
+  servers.request(
+      "PUT", "/v1/agent/service/register",
+      R"({"Name": "cache", "Port": 7, "Weights": {"Passing": 3, "Warning": 1}, "Check": {"TTL": "10m", "Status": "passing"}})");
+  CHECK(becomes({ours, {"127.0.0.1:7", 3}}));
+  servers.request("PUT", "/v1/agent/check/fail/service:cache");
+  CHECK(becomes({ours}));
+
+  std::string const all = servers.request("GET", "/v1/agent/services");
+  servers.request("PUT", "/v1/agent/service/deregister/" + all.substr(all.find("synod-"), 42));
+  CHECK(eventually([&] { return has(client.last_error(), "no longer on the server"); }));
+  CHECK(eventually([&] { return caches.list()->instances == std::vector{ours}; }));
+}
+
+TEST_CASE("consul: limits, and an operator's deletion or restore", "[consul]") {
+  datacenter const servers;
+  consul_client const client{servers.options()}, other{servers.options()};
+  check_removal_is_noticed(client, "job",
+                           [&] { output_of(servers.tool({"kv", "delete", "job/.lock"})); });
+  check_many_locks(client);
+
+  temporary_directory const home;
+  REQUIRE(has(output_of(servers.tool({"snapshot", "save", home.path() + "/copy"})), "Saved"));
+  tcp_relay relay{servers.members[0].port()};
+  consul_client const isolated{{.endpoints = relay.endpoint(), .events = {}}};
+  auto const held = co::mutex{isolated, "restored"}.lock(patient()).value();
+  pending<co::lock_guard> waiter;
+  co::mutex{other, "restored"}.lock({}, waiter.callback());
+  CHECK(waiter.is_waiting(1s));
+  relay.set_partitioned(true);
+  REQUIRE(has(output_of(servers.tool({"snapshot", "restore", home.path() + "/copy"})), "Restored"));
+  auto const next = waiter.get().value();
+  CHECK(!held.is_held());
+  CHECK(next.token().value > held.token().value);
+}
+
+TEST_CASE("consul: tokens and TLS", "[consul]") {
+  scratch const files;
+  authority const ours{files, "ours"}, foreign{files, "foreign"};
+  auto const theirs = ours.sign("localhost");
+  auto const mine = ours.sign("client");
+  std::uint16_t const port = free_port();
+  datacenter const servers{
+      1,
+      R"(primary_datacenter="dc1" acl{enabled=true default_policy="deny" tokens{master="right" agent="right"}} )"
+      "ports{https=" +
+          std::to_string(port) + "} verify_incoming_https=true ca_file=\"" + ours.file() +
+          "\" cert_file=\"" + theirs.certificate + "\" key_file=\"" + theirs.key + "\""};
+  std::ofstream(files / "token") << "hunter2\n";
+  synod::consul_options options{
+      .endpoints = loopback(port),
+      .token_file = files / "token",
+      .tls = synod::backend_tls{mine.certificate, mine.key, ours.file(), "localhost"},
+      .events = {}};
+  consul_client const client{options};
+  CHECK(co::mutex{client, "job"}.lock(patient()).status() == call_status::permission_denied);
+  CHECK(co::counter{client, "n"}.add().status() == call_status::permission_denied);
+  CHECK(co::registry{client, "cache"}.add({"a:1"}).status() == call_status::permission_denied);
+  CHECK(!has(client.last_error(), "hunter2"));
+  std::ofstream(files / "token") << "right\n";
+  CHECK(eventually([&] { return co::mutex{client, "job"}.lock(patient()).done(); }));
+
+  for (synod::backend_tls const& wrong :
+       std::vector<synod::backend_tls>{{mine.certificate, mine.key, foreign.file(), "localhost"},
+                                       {mine.certificate, mine.key, ours.file()},
+                                       {"", "", ours.file(), "localhost"}}) {
+    options.tls = wrong;
+    consul_client const rejected{options};
+    CHECK(co::counter{rejected, "n"}.get().status() == call_status::permission_denied);
+  }
+}
