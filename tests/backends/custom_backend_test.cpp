@@ -6,6 +6,7 @@
 #include <mutex>
 #include <string>
 
+#include "synod/balance.hpp"
 #include "synod/check_backend.hpp"
 #include "synod/coordination/live_balancer.hpp"
 #include "synod/coordination/live_ring.hpp"
