@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <exception>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,7 +47,8 @@ inline std::vector<named_check> all_checks() {
           {"election_hands_over", handle_kind::elections, election_hands_over},
           {"late_proclaim_changes_nothing", handle_kind::elections, late_proclaim_changes_nothing},
           {"registry_lists", handle_kind::services, registry_lists},
-          {"registry_survives_faults", handle_kind::services, registry_survives_faults}};
+          {"registry_survives_faults", handle_kind::services, registry_survives_faults},
+          {"late_request_lists_nothing", handle_kind::services, late_request_lists_nothing}};
 }
 
 inline bool supports(backends::connection const& client, handle_kind kind) {
@@ -67,8 +69,9 @@ inline backend_report check_backend(test_server const& server, check_options con
   for (suite::named_check const& each : suite::all_checks()) {
     std::string const name = each.name;
     if (std::erase(unknown, name) == 0 && !options.only.empty()) continue;
+    std::optional<suite::harness> running;
     try {
-      suite::harness const at{server, options.hang_timeout};
+      suite::harness const& at = running.emplace(server, options.hang_timeout);
       suite::skip_unless(suite::supports(at.mine, each.needs),
                          "the connection has no such backend");
       each.run(at);
@@ -76,7 +79,8 @@ inline backend_report check_backend(test_server const& server, check_options con
     } catch (suite::check_skipped const& reason) {
       report.skipped.push_back(name + ": " + reason.what());
     } catch (std::exception const& failure) {
-      report.failed.push_back(name + ": " + failure.what());
+      report.failed.push_back(name + ": " + failure.what() +
+                              (running && running->has_restarted ? " (after a restart)" : ""));
     }
   }
   for (std::string const& each : unknown) report.failed.push_back(each + ": no such check");

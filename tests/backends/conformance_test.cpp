@@ -52,8 +52,9 @@ TEST_CASE("conformance: restarts and partitions", "[conformance]") {
            {"contention_survives_restart", "counter_survives_restart", "isolated_holder_loses"});
 }
 TEST_CASE("conformance: elections and the registry", "[conformance]") {
-  check_on({"etcd", "synod"}, {"election_hands_over", "late_proclaim_changes_nothing",
-                               "registry_lists", "registry_survives_faults"});
+  check_on({"etcd", "synod"},
+           {"election_hands_over", "late_proclaim_changes_nothing", "registry_lists",
+            "registry_survives_faults", "late_request_lists_nothing"});
 }
 TEST_CASE("conformance: order and renewal", "[conformance]") {
   check_on(all_engines, {"waiters_keep_order", "holder_outlasts_ttl"});

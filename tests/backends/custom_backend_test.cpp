@@ -28,6 +28,7 @@ struct database {  // stands for your server
   std::map<std::uint64_t, synod::duration> ttls;
   std::map<std::uint64_t, synod::instant> deadlines;  // by lease
   std::map<std::string, std::uint64_t> holders;       // a lease for each lock
+  std::map<std::string, std::uint64_t> tokens;
 };
 
 struct client {
@@ -47,8 +48,8 @@ struct client {
   }
 };
 
-struct leases : synod::backends::lease_backend {
-  explicit leases(std::shared_ptr<client> with) : at(std::move(with)) {}
+struct my_leases : synod::backends::lease_backend {
+  explicit my_leases(std::shared_ptr<client> with) : at(std::move(with)) {}
   std::shared_ptr<client> at;
 
   scheduler& clock() const override { return at->loop.clock(); }
@@ -74,9 +75,8 @@ struct leases : synod::backends::lease_backend {
   }
 };
 
-struct locks : synod::backends::lock_backend {
-  explicit locks(std::shared_ptr<struct leases> const& table)
-      : lock_backend(table), at(table->at) {}
+struct my_locks : synod::backends::lock_backend {
+  explicit my_locks(std::shared_ptr<my_leases> const& table) : lock_backend(table), at(table->at) {}
   std::shared_ptr<client> at;
 
   void acquire(synod::lease const& owner, co::lock_calls::acquire const& call,
@@ -87,7 +87,7 @@ struct locks : synod::backends::lock_backend {
   void release(co::lock_calls::release const& call, call_options const&,
                completion<void> then) const override {
     at->run(then, [call](database& db, synod::instant) {
-      if (db.holders[call.token.name] != call.lease.value) return call_status::stale_token;
+      if (db.tokens[call.token.name] != call.token.value) return call_status::stale_token;
       db.holders.erase(call.token.name);
       return call_status::done;
     });
@@ -106,7 +106,7 @@ struct locks : synod::backends::lock_backend {
       if (!owner.is_held()) return call_status::lease_expired;
       if (db.deadlines[db.holders[call.name]] >= now) return call_status::busy;
       db.holders[call.name] = call.lease.value;
-      return ++db.last_number;
+      return db.tokens[call.name] = ++db.last_number;
     };
     at->run<std::uint64_t>(
         [=](synod::reply<std::uint64_t> const& outcome) {
@@ -121,7 +121,7 @@ struct locks : synod::backends::lock_backend {
   }
 };
 
-template <class Leases = leases, class Locks = locks>
+template <class Leases = my_leases, class Locks = my_locks>
 synod::backends::connection connect(database& db) {
   std::shared_ptr<client> const at{new client{db}};
   return {.locks = std::make_shared<Locks>(std::make_shared<Leases>(at)),
@@ -129,31 +129,31 @@ synod::backends::connection connect(database& db) {
 }
 // end backend
 
-struct repeats_tokens : locks {
-  using locks::locks;
+struct repeats_tokens : my_locks {
+  using my_locks::my_locks;
   void acquire(synod::lease const& owner, co::lock_calls::acquire const& call,
                call_options const& options, completion<std::uint64_t> then) const override {
-    locks::acquire(owner, call, options,
-                   [then](auto const& got) { got ? then(std::uint64_t{1}) : then(got); });
+    my_locks::acquire(owner, call, options,
+                      [then](auto const& got) { got ? then(std::uint64_t{1}) : then(got); });
   }
 };
-struct ignores_case : locks {
-  using locks::locks;
+struct ignores_case : my_locks {
+  using my_locks::my_locks;
   void acquire(synod::lease const& owner, co::lock_calls::acquire const& call,
                call_options const& options, completion<std::uint64_t> then) const override {
     auto lower = call;
     if (lower.name.ends_with('A')) lower.name.back() = 'a';
-    locks::acquire(owner, lower, options, then);
+    my_locks::acquire(owner, lower, options, then);
   }
 };
-struct never_renews : leases {
-  using leases::leases;
+struct never_renews : my_leases {
+  using my_leases::my_leases;
   void renew(lease_id, call_options const&, completion<void> then) const override {
     at->run(then, [](database&, synod::instant) { return call_status::done; });
   }
 };
-struct never_revokes : leases {
-  using leases::leases;
+struct never_revokes : my_leases {
+  using my_leases::my_leases;
   void revoke(lease_id, call_options const&, completion<void> then) const override {
     at->run(then, [](database&, synod::instant) { return call_status::done; });
   }
@@ -168,8 +168,8 @@ bool fails(char const* name) {
          report.failed[0] != name + std::string(": no such check");
 }
 
-struct with_terms : leases {
-  using leases::leases;
+struct with_terms : my_leases {
+  using my_leases::my_leases;
   static synod::cancellation& loss() {
     static synod::cancellation signal;
     return signal;
@@ -193,10 +193,10 @@ TEST_CASE("the backend of the manual passes the conformance suite") {
 }
 
 TEST_CASE("the conformance suite rejects wrong backends") {
-  CHECK(fails<leases, repeats_tokens>("mutex_excludes"));
-  CHECK(fails<leases, ignores_case>("names_are_independent"));
-  CHECK(fails<never_renews, locks>("holder_outlasts_ttl"));
-  CHECK(fails<never_revokes, locks>("leases_end_locks"));
+  CHECK(fails<my_leases, repeats_tokens>("mutex_excludes"));
+  CHECK(fails<my_leases, ignores_case>("names_are_independent"));
+  CHECK(fails<never_renews, my_locks>("holder_outlasts_ttl"));
+  CHECK(fails<never_revokes, my_locks>("leases_end_locks"));
   CHECK(!synod::backends::check_backend({}, {.only = {"misspelt"}}));
 }
 

@@ -39,7 +39,7 @@ void check_without_server(Client& client) {
     return lock.try_lock({300ms}).not_done() && remote::mentions(client.last_error(), "127.0.0.1");
   }));
   CHECK(co::election{client, "a//b"}.leader().status() == call_status::invalid_argument);
-  CHECK(client.lease(0s).status() == call_status::invalid_ttl);
+  CHECK(client.lease(999ms).status() == call_status::invalid_ttl);
   client.stop();
   CHECK(lock.lock().status() == call_status::not_running);
 }

@@ -2,6 +2,7 @@
 // `consul_client` on real servers, beside `consul lock`.
 #include "synod/consul.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <fstream>
 #include <vector>
@@ -68,8 +69,11 @@ class datacenter {
     std::size_t found = 0;
     REQUIRE(eventually([&] {
       std::string const address = request("GET", "/v1/status/leader");
-      for (found = 0; found < raft_.size() && !has(address, loopback(raft_[found]));) ++found;
-      return found < raft_.size();
+      auto const at = std::find_if(raft_.begin(), raft_.end(), [&](std::uint16_t port) {
+        return has(address, loopback(port));
+      });
+      found = static_cast<std::size_t>(at - raft_.begin());
+      return at != raft_.end();
     }));
     return members[found];
   }
@@ -87,7 +91,7 @@ TEST_CASE("consul: conformance on three servers", "[consul]") {
                                    {.port = servers.members[0].port(),
                                     .restart = [&] { servers.leader().restart(); },
                                     .is_fifo = false},
-                                   17);
+                                   18);
 
   server_process& leader = servers.leader();
   consul_client const client{
@@ -144,15 +148,29 @@ TEST_CASE("consul: limits, and an operator's deletion or restore", "[consul]") {
   REQUIRE(has(output_of(servers.tool({"snapshot", "save", home.path() + "/copy"})), "Saved"));
   tcp_relay relay{servers.members[0].port()};
   consul_client const isolated{{.endpoints = relay.endpoint(), .events = {}}};
-  auto const held = co::mutex{isolated, "restored"}.lock(patient()).value();
+  auto const held = co::mutex{isolated, "restored", {.ttl = 60s}}.lock(patient()).value();
   pending<co::lock_guard> waiter;
   co::mutex{other, "restored"}.lock({}, waiter.callback());
   CHECK(waiter.is_waiting(1s));
   relay.set_partitioned(true);
   REQUIRE(has(output_of(servers.tool({"snapshot", "restore", home.path() + "/copy"})), "Restored"));
+  (void)waiter.is_waiting(30s);
   auto const next = waiter.get().value();
   CHECK(!held.is_held());
   CHECK(next.token().value > held.token().value);
+}
+
+TEST_CASE("consul: renewals come before watches at the limit of connections", "[consul]") {
+  datacenter const servers{1, "limits{http_max_conns_per_client=20}"};
+  std::deque<consul_client> clients;
+  std::list<co::lock_guard> held;
+  for (int i = 0; i < 40; ++i) {
+    if (i % 10 == 0) clients.emplace_back(servers.options());
+    held.push_back(co::mutex{clients.back(), "job-" + std::to_string(i)}.lock(patient()).value());
+  }
+  std::this_thread::sleep_for(45s);
+  CHECK(std::count_if(held.begin(), held.end(), [](auto const& each) { return each.is_held(); }) ==
+        40);
 }
 
 TEST_CASE("consul: tokens and TLS", "[consul]") {

@@ -98,6 +98,15 @@ TEST_CASE("kubernetes: client-go excludes synod, and the reverse", "[kubernetes]
   REQUIRE(eventually([&] { return leader.has_printed("HOLDS"); }));
   CHECK(co::election{client, "primary"}.leader()->value == "client-go");
   leader.kill();
+  at.apply(
+      R"({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "behind"}, "spec":
+      {"holderIdentity": "slow", "leaseDurationSeconds": 600, "renewTime": "2001-01-01T00:00:00.000000Z"}})");
+  pending<co::leader_info> asked;
+  co::election{client, "behind"}.leader({}, asked.callback());
+  CHECK(asked.is_waiting(1s));
+  output_of(at.kubectl({"patch", "lease", "behind", "-p",
+                        R"({"spec": {"renewTime": "2001-01-01T00:00:05.000000Z"}})"}));
+  CHECK(asked.get()->value == "slow");
   // Each of these clients is new, as those of a periodic job would be.
   CHECK(eventually([&] {
     kubernetes_client const once{at.options()};

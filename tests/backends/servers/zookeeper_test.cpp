@@ -2,6 +2,7 @@
 // `zookeeper_client` on real servers, beside Curator and kazoo.
 #include "synod/zookeeper.hpp"
 
+#include <algorithm>
 #include <array>
 #include <deque>
 #include <filesystem>
@@ -98,7 +99,7 @@ TEST_CASE("zookeeper: conformance on three servers", "[zookeeper]") {
   ensemble servers{3};
   check_conformance<zookeeper_client>(
       servers.options(),
-      {.port = servers.members[0].port(), .restart = [&] { servers.leader().restart(); }}, 18);
+      {.port = servers.members[0].port(), .restart = [&] { servers.leader().restart(); }}, 19);
 
   zookeeper_client const client{servers.options()};
   auto const held = co::mutex{client, "job", {.ttl = 20s}}.lock(patient()).value();
@@ -137,6 +138,12 @@ TEST_CASE("zookeeper: limits, permissions and an operator's deletion", "[zookeep
   CHECK(co::mutex{client, "x-lock-0000000001"}.lock().status() == call_status::invalid_argument);
   CHECK(co::mutex{client, "\xff"}.lock(patient()).status() == call_status::invalid_argument);
   check_many_locks(client);
+  zookeeper_client const small{{.endpoints = servers.endpoints(), .max_calls = 20, .events = {}}};
+  std::array<pending<co::lock_guard>, 60> burst;
+  for (std::size_t i = 0; i < burst.size(); ++i)
+    co::mutex{small, "burst-" + std::to_string(i)}.lock({}, burst.at(i).callback());
+  CHECK(std::count_if(burst.begin(), burst.end(), [](auto& each) { return each.get().done(); }) >=
+        10);
   check_removal_is_noticed(client, "job", [&] { output_of(servers.kazoo("clear", "/job")); });
 
   zookeeper_client const owner{{servers.endpoints() + "/private", "app", "secret"}};
@@ -156,12 +163,12 @@ TEST_CASE("zookeeper: a restore ends locks, and the client goes on", "[zookeeper
   CHECK(co::counter{other, "n"}.add(1, patient()).done());
   std::filesystem::copy(servers.data(0), copy, std::filesystem::copy_options::recursive);
   for (int i = 0; i < 50; ++i) CHECK(co::mutex{other, "job"}.lock(patient()).done());
-  auto const held = co::mutex{holder, "job"}.lock(patient()).value();
+  auto const held = co::mutex{holder, "job", {.ttl = 40s}}.lock(patient()).value();
   servers.members[0].kill();
   std::filesystem::remove_all(servers.data(0));
   std::filesystem::rename(copy, servers.data(0));
   servers.members[0].restart();
-  auto const next = co::mutex{other, "job"}.lock(patient()).value();
+  auto const next = co::mutex{other, "job"}.lock({120s}).value();
   CHECK(!held.is_held());
   CHECK(has(other.last_error(), "restored"));
   CHECK(co::counter{holder, "n"}.get(patient())->value == 1);

@@ -39,6 +39,7 @@ struct [[nodiscard]] backend_report {
   explicit operator bool() const noexcept { return failed.empty() && !passed.empty(); }
   std::string text() const {
     std::string lines;
+    for (std::string const& each : passed) lines.append("passed ").append(each).append("\n");
     for (std::string const& each : failed) lines.append("FAILED ").append(each).append("\n");
     for (std::string const& each : skipped) lines.append("skipped ").append(each).append("\n");
     return lines + std::to_string(passed.size()) + " passed, " + std::to_string(failed.size()) +

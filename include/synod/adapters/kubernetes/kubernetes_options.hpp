@@ -30,9 +30,10 @@ struct kubernetes_options {
   clamped_duration call_timeout = seconds(10);
   /// A request is repeated, on the next endpoint and with more time, if its response takes longer.
   clamped_duration response_timeout = seconds(2);
-  /// Each takes a connection. Further waiters, holders and observers poll once a second.
+  /// Each takes a connection. Further waiters and observers poll once a second.
   std::size_t max_watches = 64;
-  /// Unfinished calls, leases, held locks and registrations together; more are `overloaded`.
+  /// Unfinished calls, held locks and registrations together, and separately leases; more are
+  /// `overloaded`.
   std::size_t max_calls = 100'000;
   /// Receives the reasons for failures, in the client's thread. Repetitions are omitted.
   std::function<void(std::string_view)> events = print_event;

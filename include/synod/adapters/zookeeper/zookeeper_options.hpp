@@ -23,7 +23,8 @@ struct zookeeper_options {
   std::string password{};
   /// The default for operations that do not wait for other clients.
   clamped_duration call_timeout = seconds(10);
-  /// Unfinished calls, leases, held locks and registrations together; more are `overloaded`.
+  /// Unfinished calls, held locks and registrations together, and separately leases; more are
+  /// `overloaded`.
   std::size_t max_calls = 100'000;
   /// Receives the reasons for failures, in the client's thread. Repetitions are omitted.
   std::function<void(std::string_view)> events = print_event;

@@ -167,6 +167,18 @@ inline void registry_lists(harness const& at) {
   expect_list({}, "is empty after the lease is revoked");
 }
 
+inline void late_request_lists_nothing(harness const& at) {
+  skip_if_read_only(at);
+  co::registry_options const options{.lease = at.long_lease()};
+  at.with_each_late_request<co::registration>(
+      [&](std::string const& name, call_options const& limits, completion<co::registration> then) {
+        co::registry{at.mine, name, options}.add({"a:1"}, limits, std::move(then));
+      },
+      [&](std::string const& name) {
+        return expect_done(co::registry{at.other, name}.list(), "list").instances.empty();
+      });
+}
+
 inline void registry_survives_faults(harness const& at) {
   skip_if_read_only(at);
   co::registry_options const options{.lease = at.long_lease()};

@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <future>
@@ -24,6 +25,7 @@
 namespace synod::inline SYNOD_ABI::adapters::detail::conformance {
 
 namespace co = synod::coordination;
+using backends::completion;
 
 struct check_failed : std::runtime_error {
   using std::runtime_error::runtime_error;
@@ -33,12 +35,12 @@ struct check_skipped : std::runtime_error {
 };
 
 inline void expect(bool holds, std::string const& what) {
-  if (!holds) throw check_failed(what);
+  if (!holds) throw check_failed("expected: " + what);
 }
 template <class T>
 void expect(reply<T> const& outcome, call_status status, std::string const& what) {
-  expect(outcome.status() == status,
-         what + ": expected '" + name_of(status) + "', got '" + outcome.what() + "'");
+  if (outcome.status() != status)
+    throw check_failed(what + ": expected '" + name_of(status) + "', got '" + outcome.what() + "'");
 }
 template <class T>
 T expect_done(reply<T> outcome, std::string const& what) {
@@ -59,8 +61,8 @@ class pending {
   bool is_waiting(std::chrono::nanoseconds after = std::chrono::milliseconds(150)) const {
     return future_.wait_for(after) == std::future_status::timeout;
   }
-  reply<T> get(duration limit) {
-    expect(!is_waiting(std::chrono::nanoseconds(limit.ns)), "an operation completes");
+  reply<T> get(duration limit, std::string const& what = "a background operation") {
+    expect(!is_waiting(std::chrono::nanoseconds(limit.ns)), what + " completes");
     return future_.get();
   }
 
@@ -110,6 +112,7 @@ class harness {
   backends::test_server const& server;
   duration const limit;
   call_options const patient{limit};
+  mutable bool has_restarted = false;
 
  private:
   std::unique_ptr<tcp_relay> relay_;  // outlives the clients
@@ -125,7 +128,8 @@ class harness {
     return *relay_;
   }
   void restart_if_possible() const {
-    if (server.restart) server.restart();
+    has_restarted = static_cast<bool>(server.restart);
+    if (has_restarted) server.restart();
   }
   lease long_lease() const { return expect_done(mine.lease(seconds(60)), "lease"); }
   bool is_free(std::string const& lock) const {
@@ -141,6 +145,36 @@ class harness {
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
     }
     return true;
+  }
+  /// Cancels an operation after each of its requests in turn, which then arrives late. `start` must
+  /// pass the callback on. Afterwards, `is_absent` must become true.
+  template <class T>
+  void with_each_late_request(
+      std::function<void(std::string const&, call_options const&, completion<T>)> const& start,
+      std::function<bool(std::string const&)> const& is_absent) const {
+    for (int skip = 0;; ++skip) {
+      std::string const subject = name("late-" + std::to_string(skip));
+      cancellation const stop;
+      pending<T> request;
+      int const before = relay().faults();
+      relay_->delay_and_partition(subject, skip);
+      start(subject, {.cancel = stop}, request.callback());
+      eventually([&] { return relay_->faults() != before || !request.is_waiting({}); });
+      relay_->disarm();
+      bool const is_last = relay_->faults() == before;
+      stop.cancel();
+      (void)request.is_waiting(std::chrono::milliseconds(20));
+      relay_->set_partitioned(false);
+      expect(!request.get(limit, "a cancelled request").unknown(), "the outcome is never unknown");
+      std::this_thread::sleep_for(
+          std::chrono::milliseconds(300));  // for the withdrawal to go first
+      relay_->deliver_delayed();
+      expect(eventually([&] { return is_absent(subject); }, std::min(limit, seconds(20))),
+             "a cancelled request has no effect if it arrives late (request " +
+                 std::to_string(skip + 1) + ")");
+      skip_unless(!is_last || skip > 0, "no request contains the name as plain text");
+      if (is_last) break;
+    }
   }
   /// Runs `work` in four threads, two for each client. The server restarts once `is_time`.
   void in_parallel(std::function<void(backends::connection const&)> const& work,

@@ -88,12 +88,14 @@ inline void waiters_withdraw(harness const& at) {
   expect(revoked.is_waiting(), "a waiter waits");
   lock.lock({}, last.callback());
   stop.cancel();
-  expect(cancelled.get(at.limit), call_status::cancelled, "a cancelled lock");
+  expect(cancelled.get(at.limit, "the cancelled waiter"), call_status::cancelled,
+         "a cancelled lock");
   expect(owner.revoke(), call_status::done, "revoke");
-  expect(revoked.get(at.limit), call_status::lease_expired, "a waiter whose lease is revoked");
+  expect(revoked.get(at.limit, "the revoked waiter"), call_status::lease_expired,
+         "a waiter whose lease is revoked");
   expect(last.is_waiting(), "a withdrawal grants nothing");
   expect(held.unlock(), call_status::done, "unlock");
-  expect(last.get(at.limit), call_status::done, "the remaining waiter");
+  expect(last.get(at.limit, "the last waiter"), call_status::done, "the remaining waiter");
 }
 
 inline void leases_end_locks(harness const& at) {
@@ -116,23 +118,32 @@ inline void holder_outlasts_ttl(harness const& at) {
 }
 
 inline void stopping_ends_operations(harness const& at) {
-  auto const held = expect_done(co::mutex{at.other, at.name("stop")}.lock(at.patient), "lock");
-  pending<co::lock_guard> waiter;
-  std::array<pending<co::counter_change>, 20> additions;
-  {
-    backends::connection const brief = at.server.connect(at.server.port);
-    co::mutex{brief, at.name("stop")}.lock({}, waiter.callback());
-    expect(waiter.is_waiting(), "a waiter waits");
-    for (auto& each : additions) {
-      if (brief.counters) co::counter{brief, at.name("stop")}.add(1, {}, each.callback());
+  std::string const name = at.name("stop");
+  auto const held = expect_done(co::mutex{at.other, name}.lock(at.patient), "lock");
+  std::int64_t possible = 0;
+  // The additions race with the stop, so each round stops at another moment.
+  for (int const pause_us : {0, 100, 300, 1000, 3000}) {
+    pending<co::lock_guard> waiter;
+    std::array<pending<co::counter_change>, 20> additions;
+    {
+      backends::connection const brief = at.server.connect(at.server.port);
+      co::mutex{brief, name}.lock({}, waiter.callback());
+      expect(waiter.is_waiting(), "a waiter waits");
+      for (auto& each : additions) {
+        if (brief.counters) co::counter{brief, name}.add(1, {}, each.callback());
+      }
+      std::this_thread::sleep_for(std::chrono::microseconds(pause_us));
     }
+    expect(waiter.get(at.limit, "a stopped client's lock").not_done(),
+           "a waiting lock fails when its client stops");
+    if (!at.other.counters) return;
+    for (auto& each : additions)
+      possible += each.get(at.limit, "a stopped client's add").not_done() ? 0 : 1;
+    std::int64_t const value = expect_done(co::counter{at.other, name}.get(), "get").value;
+    expect(value <= possible,
+           "an addition in flight at a stop is done or unknown, but the counter is " +
+               std::to_string(value) + " after " + std::to_string(possible) + " of those");
   }
-  expect(waiter.get(at.limit).not_done(), "a waiting lock fails when its client stops");
-  if (!at.other.counters) return;
-  int possible = 0;
-  for (auto& each : additions) possible += each.get(at.limit).not_done() ? 0 : 1;
-  expect(expect_done(co::counter{at.other, at.name("stop")}.get(), "get").value <= possible,
-         "an addition that is not done has no effect");
 }
 
 inline void isolated_holder_loses(harness const& at) {
@@ -163,29 +174,12 @@ inline void mutex_survives_faults(harness const& at) {
 }
 
 inline void late_request_takes_no_lock(harness const& at) {
-  tcp_relay& relay = at.relay();
   co::lock_options const options{.lease = at.long_lease()};
-  for (int skip = 0;; ++skip) {
-    std::string const name = at.name("late-" + std::to_string(skip));
-    cancellation const stop;
-    pending<co::lock_guard> request;
-    int const before = relay.faults();
-    relay.delay_and_partition(name, skip);
-    co::mutex{at.mine, name, options}.lock({.cancel = stop}, request.callback());
-    at.eventually([&] { return relay.faults() != before || !request.is_waiting({}); });
-    relay.disarm();
-    bool const is_last = relay.faults() == before;
-    stop.cancel();
-    (void)request.is_waiting(std::chrono::milliseconds(20));
-    relay.set_partitioned(false);
-    expect(!request.get(at.limit).unknown(), "a lock is never unknown");
-    relay.deliver_delayed();
-    expect(at.eventually([&] { return at.is_free(name); }, std::min(at.limit, seconds(20))),
-           "a cancelled request that arrives late leaves no lock (request " +
-               std::to_string(skip + 1) + ")");
-    skip_unless(!is_last || skip > 0, "no request contains the name as plain text");
-    if (is_last) break;
-  }
+  at.with_each_late_request<co::lock_guard>(
+      [&](std::string const& name, call_options const& limits, completion<co::lock_guard> then) {
+        co::mutex{at.mine, name, options}.lock(limits, std::move(then));
+      },
+      [&](std::string const& name) { return at.is_free(name); });
 }
 
 inline void contention_survives_restart(harness const& at) {
@@ -202,11 +196,13 @@ inline void contention_survives_restart(harness const& at) {
         for (int i = 0; i < 10; ++i, ++rounds) {
           auto const held = expect_done(lock.lock(at.patient), "a contended lock");
           bool const is_alone = ++holders == 1;
-          bool const has_grown = token.exchange(held.token().value) < held.token().value;
+          std::uint64_t const previous = token.exchange(held.token().value);
           std::this_thread::sleep_for(std::chrono::milliseconds(2));
           --holders;
           expect(is_alone, "one holder at a time");
-          expect(has_grown, "tokens grow");
+          expect(previous < held.token().value, "tokens grow, but " +
+                                                    std::to_string(held.token().value) +
+                                                    " follows " + std::to_string(previous));
         }
       },
       [&] { return rounds >= 12; });

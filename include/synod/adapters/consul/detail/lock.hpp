@@ -35,7 +35,7 @@ class consul_lock final : public claim {
       if (found->modify_index != 0 && found->flags != lock_flags)
         co_return store_.api.in.fail(call_status::conflict,
                                      "a lock's key has other data or a semaphore");
-      duration pause = store_.api.in.recovery_left(request_.ttl);
+      duration pause = store_.api.in.recovery_left(max_ttl);
       if (!found->session.empty()) {
         after = found->query_index;
       } else if (pause == duration{}) {
@@ -50,18 +50,25 @@ class consul_lock final : public claim {
   }
   task<call_status> renew(call_scope& scope) override {
     call_status const status = co_await renew_session(scope);
-    if (status != call_status::done) co_return status;
+    if (status != call_status::done || is_watched_) co_return status;
     auto const found = co_await store_.read(scope, key_);
     if (!found) co_return found.status();
     co_return is_ours(*found) ? call_status::done : call_status::lease_expired;
   }
   task<call_status> await_loss(call_scope& scope) override {
-    for (std::uint64_t after = token;;) {
+    for (std::uint64_t after = token; scope.is_active();) {
+      if (!store_.api.has_spare_watch()) {
+        co_await scope.sleep(request_.ttl);
+        continue;
+      }
+      is_watched_ = true;
       auto const found = co_await store_.read(scope, key_, after);
+      is_watched_ = false;
       if (!found) co_return found.status();
       if (!is_ours(*found)) co_return call_status::lease_expired;
       after = found->query_index;
     }
+    co_return scope.status();
   }
   task<call_status> proclaim(call_scope& scope, std::string const& value) override {
     for (;;) {
@@ -154,6 +161,7 @@ class consul_lock final : public claim {
   lock_request request_;
   std::string key_;
   std::string session_;
+  bool is_watched_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote

@@ -8,6 +8,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
 #include <fstream>
 #include <memory>
 #include <optional>
@@ -65,7 +66,7 @@ class http_api {
   http_api(environment& surroundings, http_settings settings)
       : in(surroundings),
         settings_(std::move(settings)),
-        transfers_(settings_.tls.value_or(backend_tls{})) {
+        transfers_(settings_.tls.value_or(backend_tls{}), settings_.max_watches) {
     for (std::string const& each : split(settings_.endpoints, ',')) add_endpoint(each);
     if (settings_.response_timeout == duration{})
       throw service_error("response_timeout: must be positive");
@@ -73,6 +74,11 @@ class http_api {
       throw service_error("token_file: cannot be combined with token");
     if (has_control_character(settings_.token))
       throw service_error("token: must not contain control characters");
+    backend_tls const files = settings_.tls.value_or(backend_tls{});
+    for (std::string const& each : {files.certificate, files.key, files.authorities}) {
+      if (!each.empty() && std::ifstream(each).peek() == EOF)
+        throw service_error("tls: cannot read '" + each + "'");
+    }
     if (!load_token())
       throw service_error("token_file: cannot read one line from '" + settings_.token_file + "'");
   }
@@ -80,7 +86,11 @@ class http_api {
   environment& in;
 
   void close() { transfers_.close(); }
-  bool can_watch() const noexcept { return watches_ < settings_.max_watches; }
+  bool can_watch() const {
+    return watches_ < settings_.max_watches && in.clock.now() >= watches_resume_;
+  }
+  /// Holders leave half of the watches to waiters and observers, which would otherwise poll.
+  bool has_spare_watch() const { return can_watch() && 2 * watches_ < settings_.max_watches; }
 
   /// Yields a success, a 404 or a 409. Sets `was_sent` if the server may have executed the request
   /// although it fails.
@@ -105,7 +115,9 @@ class http_api {
                                 to_number<std::uint64_t>(transfer->index), endpoint, copies > 1};
       }
       if (status != call_status::unknown) co_return status;
-      if (preferred_ == endpoint) preferred_ = (endpoint + 1) % endpoints_.size();
+      if (is_refusal(*transfer)) shed_watches();
+      if (preferred_ == endpoint && !transfer->is_aborted)
+        preferred_ = (endpoint + 1) % endpoints_.size();
       untrusted = is_untrusted(transfer->outcome) ? untrusted + 1 : 0;
       if (untrusted == endpoints_.size()) co_return call_status::permission_denied;
     }
@@ -176,23 +188,47 @@ class http_api {
       transfer->headers.push_back("Authorization: Bearer " + settings_.token);
     transfer->request = request.body;
     std::size_t const round = static_cast<std::size_t>(attempt) / endpoints_.size();
-    transfer->connect_timeout = {std::min(settings_.response_timeout, hours(1)).ns
-                                 << std::min(round, std::size_t{2})};
+    std::uint64_t const least = std::min(settings_.response_timeout, hours(1)).ns;
+    transfer->connect_timeout = {
+        std::clamp(3 * latency_.ns, least << std::min(round, std::size_t{2}), 4 * least)};
     transfer->timeout = {transfer->connect_timeout.ns + request.wait.ns / 10 * 11};
     transfer->lane = is_urgent ? http_lane::urgent : http_lane::ordinary;
     if (request.wait != duration{}) transfer->lane = http_lane::watch;
-    transfer->needs_new_connection = attempt != 0;
+    // Ending a stream closes its connection, so it must not take one that a renewal could reuse.
+    transfer->needs_new_connection = attempt != 0 || request.ends_at_first_line;
     transfer->ends_at_first_line = request.ends_at_first_line;
     return transfer;
   }
   task<bool> perform(call_scope& scope, http_transfer_ptr const& transfer) {
-    std::size_t const watch = transfer->lane == http_lane::watch ? 1 : 0;
-    watches_ += watch;
+    bool const is_watch = transfer->lane == http_lane::watch;
+    subscription const link = is_watch ? abort_when_shedding(transfer) : nullptr;
+    instant const began = scope.now();
+    watches_ += is_watch ? 1 : 0;
     transfers_.start(transfer);
     bool const is_finished = co_await scope.wait(transfer->finished);
-    watches_ -= watch;
+    watches_ -= is_watch ? 1 : 0;
     if (!is_finished) transfers_.abort(*transfer);
+    if (is_finished && !is_watch) latency_ = scope.now() - began;
     co_return is_finished;
+  }
+  subscription abort_when_shedding(http_transfer_ptr const& watch) {
+    return shedding_.subscribe([this, watch] { transfers_.abort(*watch); });
+  }
+  /// As by a server that limits the connections of one address.
+  static bool is_refusal(http_transfer const& failed) {
+    return failed.needs_new_connection && failed.lane != http_lane::watch &&
+           (failed.status == 429 || failed.outcome == CURLE_GOT_NOTHING ||
+            failed.outcome == CURLE_RECV_ERROR || failed.outcome == CURLE_SEND_ERROR ||
+            failed.outcome == CURLE_SSL_CONNECT_ERROR);
+  }
+  /// Frees their connections for renewals.
+  void shed_watches() {
+    if (watches_ == 0) return;
+    in.errors.report(
+        "the server refuses connections, perhaps for its limit per address; watches pause for 30 "
+        "s");
+    watches_resume_ = in.clock.now() + seconds(30);
+    std::exchange(shedding_, {}).cancel();
   }
 
   static bool is_untrusted(::CURLcode outcome) {
@@ -203,6 +239,7 @@ class http_api {
   call_status status_of(http_transfer const& done, std::size_t endpoint) {
     if (done.response.size() > http_transfers::max_response_bytes)
       return in.fail(call_status::result_too_large, "a response exceeds 64 MiB");
+    if (done.outcome == CURLE_ABORTED_BY_CALLBACK) return call_status::unknown;
     if (done.outcome != CURLE_OK) {
       report(endpoint, ::curl_easy_strerror(done.outcome),
              done.outcome == CURLE_OPERATION_TIMEDOUT || done.outcome == CURLE_COULDNT_CONNECT
@@ -255,6 +292,9 @@ class http_api {
   std::vector<endpoint_url> endpoints_;
   std::size_t preferred_ = 0;
   std::size_t watches_ = 0;
+  cancellation shedding_;
+  instant watches_resume_;
+  duration latency_;  // of the last request
   http_transfers transfers_;
 };
 

@@ -63,11 +63,12 @@ class http_transfers {
  public:
   static constexpr std::size_t max_response_bytes = std::size_t{64} << 20;
 
-  explicit http_transfers(backend_tls tls) : tls_(std::move(tls)) {
+  http_transfers(backend_tls tls, std::size_t max_watches) : tls_(std::move(tls)) {
     [[maybe_unused]] static ::CURLcode const once = ::curl_global_init(CURL_GLOBAL_DEFAULT);
     multi_.reset(::curl_multi_init());
     if (!multi_) throw std::bad_alloc{};
-    ::curl_multi_setopt(multi_.get(), CURLMOPT_MAXCONNECTS, 128L);
+    ::curl_multi_setopt(multi_.get(), CURLMOPT_MAXCONNECTS,
+                        static_cast<long>(std::min(max_watches, std::size_t{10'000}) + 16));
     blocked_signals const inherited;
     thread_ = std::thread([this] { run(); });
   }
@@ -128,7 +129,11 @@ class http_transfers {
       http_transfer_ptr const next = std::move(from.queue.front());
       from.queue.pop_front();
       lock.unlock();
-      if (next->is_aborted) continue;
+      if (next->is_aborted) {
+        next->outcome = CURLE_ABORTED_BY_CALLBACK;
+        next->finished.cancel();
+        continue;
+      }
       --from.free;
       begin(next);
     }
@@ -225,7 +230,7 @@ class http_transfers {
   backend_tls tls_;
   std::unique_ptr<::CURLM, decltype(&::curl_multi_cleanup)> multi_{nullptr, &::curl_multi_cleanup};
   std::mutex mutex_;
-  std::array<lane, 3> lanes_{{{16}, {16}, {SIZE_MAX}}};
+  std::array<lane, 3> lanes_{{{16}, {8}, {SIZE_MAX}}};
   std::map<::CURL*, running> running_;
   std::atomic<bool> is_closed_{false};
   std::thread thread_;

@@ -53,12 +53,17 @@ class kubernetes_lock final : public claim {
     return update(scope, &value);
   }
   task<call_status> await_loss(call_scope& scope) override {
-    for (;;) {
+    while (scope.is_active()) {
+      if (!leases_.api.has_spare_watch()) {
+        co_await scope.sleep(request_.ttl);
+        continue;
+      }
       auto const found = co_await leases_.read(scope, request_.name);
       if (!found) co_return found.status();
       if (found->holder() != identity_) co_return call_status::lease_expired;
       co_await leases_.await_change(scope, request_.name, *found, no_timeout);
     }
+    co_return scope.status();
   }
   task<call_status> give_back(call_scope& scope) override {
     while (!attempted_version_.empty()) {
@@ -88,6 +93,7 @@ class kubernetes_lock final : public claim {
   }
   call_status granted(lease_object const& ours) {
     token = ours.token();
+    latest_ = ours;
     return call_status::done;
   }
   task<reply<lease_object>> acquire(call_scope& scope, lease_object const& vacant,
@@ -112,15 +118,19 @@ class kubernetes_lock final : public claim {
   task<call_status> update(call_scope& scope, std::string const* value) {
     for (;;) {
       instant const sent = scope.now();
-      auto const found = co_await leases_.read(scope, request_.name);
-      if (!found) co_return found.status();
-      if (found->holder() != identity_) co_return call_status::lease_expired;
-      json whole = found->whole;
+      json whole = latest_.whole;
       whole["spec"]["renewTime"] = micro_time_now();
       if (value != nullptr) set_value(whole, *value);
-      auto const written = co_await leases_.replace(scope, request_.name, whole);
-      if (written) renewed_at = std::max(renewed_at, sent);
-      if (written.status() != call_status::conflict) co_return written.status();
+      auto found = co_await leases_.replace(scope, request_.name, whole);
+      bool const is_written = found.done();
+      if (found.status() == call_status::conflict)
+        found = co_await leases_.read(scope, request_.name);
+      if (!found) co_return found.status();
+      if (found->holder() != identity_) co_return call_status::lease_expired;
+      latest_ = *found;
+      if (!is_written) continue;
+      renewed_at = std::max(renewed_at, sent);
+      co_return call_status::done;
     }
   }
 
@@ -128,6 +138,7 @@ class kubernetes_lock final : public claim {
   lock_request request_;
   std::string identity_;
   std::string attempted_version_;
+  lease_object latest_;
   std::optional<std::string> observed_;
 };
 

@@ -39,8 +39,13 @@ class kubernetes_server final : public server_api {
       auto const seen = leases_.seen(call.name);
       duration const left = seen.expires - scope.now();
       std::optional<leader_info> holder;
-      if (left != duration{} && (seen.is_alive || !found->seems_expired()))
-        holder = {{call.name, found->token()}, found->value()};
+      if (left != duration{} && !seen.is_alive && found->seems_expired()) {
+        // Only time tells a dead holder from one whose clock is behind.
+        scope.allow({left.ns + seconds(5).ns});
+        co_await leases_.await_change(scope, call.name, *found, left);
+        continue;
+      }
+      if (left != duration{}) holder = {{call.name, found->token()}, found->value()};
       if (!call.waits || holder != call.known) co_return holder;
       co_await leases_.await_change(scope, call.name, *found, holder ? left : no_timeout);
     }

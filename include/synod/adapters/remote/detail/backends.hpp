@@ -33,7 +33,7 @@ class engine_leases final : public synod::detail::lease_backend {
   scheduler& clock() const override { return on_->loop.clock(); }
   void grant(duration ttl, call_options const& options, completion<lease_id> then) const override {
     on_->run<lease_id>(
-        call_kind::ordinary, options, std::move(then),
+        call_kind::grant, options, std::move(then),
         [&claims = on_->claims, ttl](call_scope& scope) { return claims.grant(scope, ttl); });
   }
   void renew(lease_id id, call_options const& options, completion<void> then) const override {

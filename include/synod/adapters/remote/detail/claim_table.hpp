@@ -31,11 +31,12 @@ class claim_table {
 
   claim_table(environment& in, server_api& server) : in_(in), server_(server) {}
 
-  /// Leases and granted claims.
-  std::size_t size() const noexcept { return leases_.size() + held_; }
+  std::size_t leases() const noexcept { return leases_.size(); }
+  std::size_t held() const noexcept { return held_; }
 
   task<reply<lease_id>> grant(call_scope& scope, duration requested) {
-    if (requested == duration{}) co_return call_status::invalid_ttl;
+    if (requested < seconds(1))
+      co_return in_.fail(call_status::invalid_ttl, "a TTL must be at least 1 s");
     instant const began = scope.now();
     auto const ttl = co_await server_.negotiate_ttl(scope, requested);
     if (!ttl) co_return ttl.status();
@@ -228,6 +229,7 @@ class claim_table {
   job_ptr supervise(lease_ptr const& entry, held_claim const& held, operation what,
                     duration timeout) {
     auto running = std::make_shared<job>(in_.clock, timeout);
+    running->scope.is_urgent = timeout != no_timeout;
     running->scope.end_on(held.released, call_status::cancelled);
     spawn((held.at_server.get()->*what)(running->scope),
           [this, running, held, id = entry->id](call_status status) {

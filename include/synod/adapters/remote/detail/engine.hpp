@@ -22,6 +22,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
 enum class call_kind : std::uint8_t {
   ordinary,
+  grant,
   waiting,   ///< for other clients, so it has no default timeout
   essential  ///< keeps or frees what is held, so it is never rejected
 };
@@ -61,7 +62,7 @@ class engine {
     loop.post([this, kind, options, done = std::move(then),
                begin = std::make_shared<decltype(start)>(std::move(start))](bool is_running) {
       if (!is_running) return done(call_status::not_running);
-      if (kind != call_kind::essential && calls_ + claims.size() >= max_calls_)
+      if (is_full(kind))
         return done(
             in.fail(call_status::overloaded, "too many calls, leases or locks; raise max_calls"));
       auto const scope = make_scope(kind, options);
@@ -80,6 +81,11 @@ class engine {
   remote::counters counters{in, *server};
 
  private:
+  bool is_full(call_kind kind) const noexcept {
+    if (kind == call_kind::essential) return false;
+    return calls_ + claims.held() >= max_calls_ ||
+           (kind == call_kind::grant && claims.leases() >= max_calls_);
+  }
   std::shared_ptr<call_scope> make_scope(call_kind kind, call_options const& options) const {
     auto scope = std::make_shared<call_scope>(
         loop.clock(),

@@ -57,12 +57,12 @@ class environment {
   }
   void note_restore() {
     restored_at_ = clock.now();
-    errors.report(
-        "the server was restored from an older copy; this client takes no lock for one TTL");
+    errors.report("the server was restored from an older copy; locks wait for its longest TTL");
   }
+  bool has_seen_restore() const noexcept { return restored_at_.has_value(); }
   /// How long a holder may still rely on a lock that a restore has removed.
-  duration recovery_left(duration ttl) const {
-    return restored_at_ ? (*restored_at_ + ttl) - clock.now() : duration{};
+  duration recovery_left(duration longest_ttl) const {
+    return restored_at_ ? (*restored_at_ + longest_ttl) - clock.now() : duration{};
   }
 
  private:

@@ -188,11 +188,12 @@ class zookeeper_lock final : public zookeeper_node {
       std::vector<std::string> const queue = queue_of(listed->children);
       auto const mine = std::find(queue.begin(), queue.end(), child_);
       if (mine == queue.end()) co_return call_status::lease_expired;
-      duration const recovery = servers_.in.recovery_left(ttl_);
-      if (mine == queue.begin() && recovery == duration{}) co_return call_status::done;
+      auto const recovery = co_await servers_.recovery_left(scope);
+      if (!recovery) co_return recovery.status();
+      if (mine == queue.begin() && *recovery == duration{}) co_return call_status::done;
       if (!waits_) co_return call_status::busy;
       if (mine == queue.begin()) {
-        co_await scope.sleep(recovery);
+        co_await scope.sleep(*recovery);
         continue;
       }
       zookeeper_reader reader(servers_, *session_, true);

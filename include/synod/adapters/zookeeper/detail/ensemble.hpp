@@ -81,6 +81,27 @@ class zookeeper_ensemble {
     co_return scope.status();
   }
 
+  task<reply<duration>> negotiate_ttl(call_scope& scope, duration requested) {
+    // A shortened TTL has a session of its own, to which the server may grant something else again.
+    for (duration ttl = requested;;) {
+      auto const session = co_await connect(scope, ttl);
+      if (!session) co_return session.status();
+      auto const timeout = (*session)->timeout();
+      if (!timeout) continue;
+      if (ttl_within(*timeout) >= ttl) co_return ttl;
+      ttl = ttl_within(*timeout);
+    }
+  }
+  /// How long a holder may still rely on a lock that a restore has removed.
+  task<reply<duration>> recovery_left(call_scope& scope) {
+    if (in.has_seen_restore() && longest_ttl_ == duration{}) {
+      auto const longest = co_await negotiate_ttl(scope, hours(24));
+      if (!longest) co_return longest;
+      longest_ttl_ = *longest;
+    }
+    co_return in.recovery_left(longest_ttl_);
+  }
+
   /// One attempt. `lease_expired` if the session has ended; `unknown` if the response was lost, or
   /// the scope has ended while the request was in flight.
   task<reply<zookeeper_response>> attempt(call_scope& scope, zookeeper_session& session,
@@ -98,7 +119,9 @@ class zookeeper_ensemble {
     if (!exchange.finished.is_cancelled()) co_return call_status::unknown;
     call_status const status = status_of(exchange.response.code);
     if (status == call_status::done) co_return std::move(exchange.response);
-    in.errors.report(::zerror(exchange.response.code));
+    in.errors.report(exchange.response.code == ZBADARGUMENTS
+                         ? "the server cannot store this name; it must be UTF-8 below U+D800"
+                         : ::zerror(exchange.response.code));
     if (status == call_status::unknown) co_await scope.sleep(milliseconds(20));
     co_return status;
   }
@@ -210,6 +233,7 @@ class zookeeper_ensemble {
   std::map<std::uint64_t, used_session> sessions_;  // by the timeout requested, in seconds
   std::vector<zookeeper_session_ptr> retired_;      // until they have closed
   std::int64_t highest_zxid_ = 0;
+  duration longest_ttl_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote

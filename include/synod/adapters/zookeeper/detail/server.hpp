@@ -27,15 +27,7 @@ class zookeeper_server final : public server_api {
   bool has_queue() const override { return true; }
 
   task<reply<duration>> negotiate_ttl(call_scope& scope, duration requested) override {
-    // A shortened TTL has a session of its own, to which the server may grant something else again.
-    for (duration ttl = requested;;) {
-      auto const session = co_await servers_.connect(scope, ttl);
-      if (!session) co_return session.status();
-      auto const timeout = (*session)->timeout();
-      if (!timeout) continue;
-      if (zookeeper_ensemble::ttl_within(*timeout) >= ttl) co_return ttl;
-      ttl = zookeeper_ensemble::ttl_within(*timeout);
-    }
+    return servers_.negotiate_ttl(scope, requested);
   }
 
   reply<claim_ptr> make_lock(lock_request const& request) override {
@@ -125,9 +117,10 @@ class zookeeper_server final : public server_api {
   static constexpr char const* counter = ".synod/counter";
 
   call_status reject_name() {
-    return servers_.in.fail(
-        call_status::invalid_argument,
-        "a name must be a path: no empty or relative segments, and no control characters");
+    return servers_.in.fail(call_status::invalid_argument,
+                            "a name must be a path without control characters, whose segments are "
+                            "not empty or relative, "
+                            "do not end in .synod, and do not look like a lock request");
   }
   task<reply<zookeeper_session_ptr>> synced_session(call_scope& scope) {
     for (;;) {
