@@ -35,7 +35,8 @@ class engine {
   /// Throws `service_error` for an invalid option.
   template <class Options>
   engine(std::string system, Options const& options, server_factory const& make_server)
-      : in(loop.clock(), std::move(system), options.events),
+      : loop(),
+        in(loop.clock(), std::move(system), options.events),
         server(make_server(in)),
         call_timeout_(options.call_timeout),
         max_calls_(options.max_calls) {
