@@ -1046,6 +1046,7 @@ set(SYNOD_TLS_HEADERS
   synod/adapters/openssl/detail/handles.hpp
   synod/adapters/openssl/detail/pem_blocks.hpp
   synod/adapters/openssl/detail/pem_file.hpp
+  synod/adapters/openssl/detail/standard_context.hpp
   synod/adapters/openssl/tls_stream.hpp
   synod/redis_tls.hpp
 )

@@ -52,14 +52,16 @@ struct service_metrics {
   load_metrics load = {};
 };
 
-/// In the text format of Prometheus: two lines for each number, such as
+/// In the text format of Prometheus, whatever the stream's locale: two lines for each number, such
+/// as
 ///
 ///     # TYPE synod_commands_total counter
 ///     synod_commands_total 1234
 template <text_stream Stream>
 Stream& operator<<(Stream& out, service_metrics const& m) {
   auto const number = [&](std::string_view name, std::string_view kind, std::uint64_t value) {
-    out << "# TYPE synod_" << name << " " << kind << "\nsynod_" << name << " " << value << "\n";
+    out << "# TYPE synod_" << name << " " << kind << "\nsynod_" << name << " "
+        << detail::decimal_text{value, 0}.text() << "\n";
   };
   auto const now = [&](std::string_view name, std::uint64_t value) {
     number(name, "gauge", value);
@@ -91,7 +93,8 @@ Stream& operator<<(Stream& out, service_metrics const& m) {
   now("protocol_version", m.protocol);
   if (m.certificate_expires_at != 0)
     now("certificate_expiry_timestamp_seconds", m.certificate_expires_at);
-  out << "# TYPE synod_cluster_info gauge\nsynod_cluster_info{id=\"" << m.cluster_id << "\"} 1\n";
+  out << "# TYPE synod_cluster_info gauge\nsynod_cluster_info{id=\""
+      << detail::decimal_text{m.cluster_id, 0}.text() << "\"} 1\n";
   now("state_bytes", m.limits.state_bytes);
   now("quota_bytes", m.limits.quota_bytes);
   now("disk_available_bytes", m.limits.disk_available_bytes);

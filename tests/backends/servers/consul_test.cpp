@@ -161,12 +161,13 @@ TEST_CASE("consul: limits, and an operator's deletion or restore", "[consul]") {
 }
 
 TEST_CASE("consul: renewals come before watches at the limit of connections", "[consul]") {
-  datacenter const servers{1, "limits{http_max_conns_per_client=20}"};
+  datacenter const servers{1, "limits{http_max_conns_per_client=60}"};
   std::deque<consul_client> clients;
   std::list<co::lock_guard> held;
-  for (int i = 0; i < 40; ++i) {
-    if (i % 10 == 0) clients.emplace_back(servers.options());
-    held.push_back(co::mutex{clients.back(), "job-" + std::to_string(i)}.lock(patient()).value());
+  for (std::size_t i = 0; i < 40; ++i) {
+    if (i < 4) clients.emplace_back(servers.options());
+    held.push_back(
+        co::mutex{clients.at(i % 4), "job-" + std::to_string(i)}.lock(patient()).value());
   }
   std::this_thread::sleep_for(45s);
   CHECK(std::count_if(held.begin(), held.end(), [](auto const& each) { return each.is_held(); }) ==

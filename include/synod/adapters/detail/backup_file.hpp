@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
@@ -39,6 +40,23 @@ inline void check_backup_io(std::string const& path, error const& outcome) {
   throw_backup_error(path, static_cast<int>(outcome.place));
 }
 
+/// `etcdctl snapshot save` accepts only blocks of 512 bytes that are followed by their SHA-256. The
+/// last block ends with this mark and the length of the backup.
+inline constexpr std::uint64_t padded_backup_mark = 0x444150444f4e5953;  // "SYNODPAD"
+inline constexpr std::uint64_t padded_backup_block = 512;
+
+/// The size of a file without such padding.
+std::uint64_t unpadded_size(auto& read, std::uint64_t size) {
+  constexpr std::uint64_t digest_bytes = 32;
+  if (size < padded_backup_block || size % padded_backup_block != digest_bytes) return size;
+  std::array<std::byte, 16> end{};
+  read(size - digest_bytes - end.size(), std::span{end});
+  std::uint64_t const length = synod::detail::number_at(end.data() + 8, 8);
+  bool const is_padded = synod::detail::number_at(end.data(), 8) == padded_backup_mark &&
+                         length < size && size - length < 2 * padded_backup_block;
+  return is_padded ? length : size;
+}
+
 /// Verifies a backup, and passes its contents to `write` as `backup_decoder` does.
 backup_info read_backup(std::string const& path, auto&& write) {
   owned_descriptor opened{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
@@ -49,8 +67,8 @@ backup_info read_backup(std::string const& path, auto&& write) {
   auto read = [&](std::uint64_t offset, std::span<std::byte> to) {
     check_backup_io(path, file.read(offset, to));
   };
-  auto const info =
-      synod::detail::backup_decoder{read, static_cast<std::uint64_t>(status.st_size)}.run(write);
+  std::uint64_t const size = unpadded_size(read, static_cast<std::uint64_t>(status.st_size));
+  auto const info = synod::detail::backup_decoder{read, size}.run(write);
   if (info) return *info;
   throw_backup_error(path,
                      info.error().what + (" (offset " + std::to_string(info.error().place) + ")"));

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: BSL-1.0
+// A TLS context for other systems' protocols, without the rules for nodes.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <new>
+#include <string>
+#include <utility>
+
+#include "synod/adapters/backend_tls.hpp"
+#include "synod/adapters/openssl/certificates.hpp"
+#include "synod/base/abi.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// For TLS 1.2 and later, in either direction. Null, with the reason in `error`, if a file is
+/// unusable.
+inline openssl_ptr<SSL_CTX, &SSL_CTX_free> standard_tls_context(backend_tls const& files,
+                                                                std::string& error) {
+  ERR_clear_error();
+  openssl_ptr<SSL_CTX, &SSL_CTX_free> context{SSL_CTX_new(TLS_method())};
+  if (!context) throw std::bad_alloc{};
+  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);
+  auto const passes = [&](char const* member, std::string const& file, std::string const& why) {
+    ERR_clear_error();
+    if (!why.empty()) error = std::string(member) + " '" + file + "': " + why;
+    return why.empty();
+  };
+  if (files.authorities.empty()) {
+    SSL_CTX_set_default_verify_paths(context.get());
+  } else if (!passes("authorities", files.authorities,
+                     load_authorities(context.get(), files.authorities))) {
+    return nullptr;
+  }
+  if (files.certificate.empty() && files.key.empty()) return context;
+  bool const is_usable =
+      passes("certificate", files.certificate, load_chain(context.get(), files.certificate)) &&
+      passes("key", files.key, load_key(context.get(), {files.certificate, files.key, {}}));
+  return is_usable ? std::move(context) : nullptr;
+}
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"
