@@ -47,7 +47,7 @@ endif()
 block()
   find_package(Lua 5.1 EXACT QUIET) # the language of Redis scripts
   if(Lua_FOUND)
-    synod_import_if_usable(lua lua_cpcall lua.hpp "${LUA_INCLUDE_DIR}" "${LUA_LIBRARY}")
+    synod_import_if_usable(lua lua_cpcall lua.hpp "${LUA_INCLUDE_DIR}" "${LUA_LIBRARY};${CMAKE_DL_LIBS}")
   endif()
 endblock()
 

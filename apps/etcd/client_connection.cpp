@@ -165,8 +165,7 @@ bool client_connection::is_drained() const {
 }
 
 bool client_connection::is_stalled() const {
-  transport_time const since = session_ ? session_->last_progress() : phase_start_;
-  return context_.now - since >= std::chrono::seconds{1};
+  return context_.now - last_progress() >= std::chrono::seconds{1};
 }
 
 void client_connection::begin_closing() {

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include <algorithm>
 #include "apps/etcd/http_session.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 
@@ -46,6 +47,13 @@ class client_connection : public std::enable_shared_from_this<client_connection>
   bool is_drained() const;
   /// Whether its calls have made no progress for a second.
   bool is_stalled() const;
+  /// Whether it has had no call for a second.
+  bool is_idle() const {
+    return is_open() && (!session_ || !session_->has_calls()) && is_stalled();
+  }
+  transport_time last_progress() const {
+    return session_ ? std::max(session_->last_progress(), phase_start_) : phase_start_;
+  }
   std::size_t memory() const { return counted_ + (session_ ? session_->memory() : 0); }
   /// Null until the protocol is known, and after the last response.
   http_session* session() const { return session_.get(); }

@@ -18,13 +18,16 @@ void respond_with_members(local_member const& self, rpc& call) {
   for (auto const& each : self.node().nodes()) {
     pb::Member& listed = *response.add_members();
     listed.set_id(each.node.value);
-    listed.add_peerurls(self.options().url_of(each.at));
+    listed.add_peerurls(self.options().url_of(each.at, !self.options().certificate.empty()));
     auto const* const role = self.metrics().members.find(each.node);
     listed.set_islearner(role == nullptr || !role->votes());
     std::string const url = self.client_url_of(each.node.value);
     if (url.empty()) continue;  // clients take a member without a name as not yet started
-    listed.set_name("node-" + std::to_string(each.node.value));
-    listed.add_clienturls(url);
+    auto const& names = self.options().setup.names;
+    auto const name = names.find(each.node.value);
+    listed.set_name(name != names.end() ? name->second : "node-" + std::to_string(each.node.value));
+    for (std::size_t at = 0; at < url.size(); at += listed.clienturls().rbegin()->size() + 1)
+      listed.add_clienturls(url.substr(at, url.find(',', at) - at));
   }
   call.respond(response);
 }

@@ -24,7 +24,7 @@ class http1_session final : public http_session {
     append_text(unparsed_, bytes);
     parse();
   }
-  // Complete unary requests still get their responses.
+  // Complete unary requests still get their responses, unless they wait for a lock.
   void end_input() override {
     has_input_ended_ = true;
     parse();
@@ -45,7 +45,9 @@ class http1_session final : public http_session {
     while (!is_closing_ && parse_some()) {
     }
     if (unparsed_.empty()) unparsed_.release();
-    if (has_input_ended_ && (!call_ || call_->is_stream() || !parser_->is_done())) close();
+    if (has_input_ended_ &&
+        (!call_ || call_->is_stream() || call_->may_wait() || !parser_->is_done()))
+      close();
   }
   // Returns whether there is more to parse.
   bool parse_some() {

@@ -42,6 +42,8 @@ http_call::~http_call() {
 void http_call::start() {
   ++session_->context_.counters.calls;
   ++session_->context_.counters.open_calls;
+  started_ = session_->context_.now;
+  if (route_.to_method != nullptr) ++route_.to_method->calls.started;
   accept(std::exchange(route_.error, {}));
   schedule();
 }
@@ -322,6 +324,10 @@ void http_call::close(rpc_status status) {
   status_ = {status.code, status.text.substr(0, max_status_text)};
   --session_->context_.counters.open_calls;
   if (status_.code != status_code::ok) ++session_->context_.counters.failed_calls;
+  if (route_.to_method != nullptr)
+    route_.to_method->calls.add(
+        status_.code, synod::from_chrono(session_->context_.now) - synod::from_chrono(started_));
+  if (auto const notify = std::exchange(on_close_, nullptr)) notify();
   if (status_.code != status_code::ok && route_.format == call_format::json && !is_aborted_) {
     if (!is_stream()) output_.release();
     if (!is_stream() || !has_written_) http_status_ = http_status_of(status_.code);

@@ -49,6 +49,7 @@ class http_call final : public rpc,
   void write_encoded(byte_buffer response) override;
   void finish(rpc_status status) override;
   bool is_open() const override { return is_open_; }
+  void on_close(std::function<void()> then) override { on_close_ = std::move(then); }
   bool is_writable() const override;
   void retry_when_writable() override;
   void mark_read_only() override;
@@ -73,6 +74,9 @@ class http_call final : public rpc,
   void consume_output(std::size_t count);
 
   bool is_stream() const;
+  bool may_wait() const {
+    return route_.to_method != nullptr && route_.to_method->served->may_wait;
+  }
   bool is_grpc() const override { return route_.format == call_format::grpc; }
   bool is_aborted() const { return is_aborted_; }
   bool wants_input() const { return !is_holding_request_ || !is_open_; }
@@ -119,6 +123,8 @@ class http_call final : public rpc,
   http_session* session_;  // null once the connection is gone; the call is then aborted
   route route_;
   std::shared_ptr<stream_handler> handler_;
+  std::function<void()> on_close_;
+  transport_time started_;
   byte_buffer input_;
   byte_buffer output_;
   json_splitter splitter_;

@@ -66,6 +66,7 @@ class http_session {
 
   std::size_t memory() const { return call_memory_ + protocol_memory_; }
   std::size_t waiting_writes() { return at(gate_kind::write).waiting.size(); }
+  bool has_calls() const { return !calls_.empty(); }
   bool has_backlog() const { return unary_backlog_ + stream_backlog_ != 0; }
   /// When a call last received or sent anything.
   transport_time last_progress() const { return last_progress_; }

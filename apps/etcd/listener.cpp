@@ -57,6 +57,7 @@ class listener::state final : public connection_owner, public std::enable_shared
     turn();
   }
   transport_counters const& counters() const { return context_.counters; }
+  std::vector<routed_method> const& methods() const { return context_.paths.methods(); }
 
   void schedule(std::shared_ptr<client_connection> which) override {
     scheduled_.push_back(std::move(which));
@@ -134,33 +135,46 @@ class listener::state final : public connection_owner, public std::enable_shared
     for (int i = 0; i < accepts_per_turn && !failed; ++i) {
       tcp::socket socket{loop_};
       failed = synod::adapters::detail::accept_socket(acceptors_[index], socket);
-      if (!failed) admit(std::move(socket));
+      if (!failed) admit(std::move(socket), index < options_.first_plain_acceptor);
     }
     if (!failed || failed == boost::asio::error::would_block) return await_clients(index);
     warn("accept", "cannot accept a client: " + failed.message());
     paused_acceptors_.push_back(index);
   }
-  void admit(tcp::socket socket) {
+  void admit(tcp::socket socket, bool uses_tls) {
     error_code failed;
     std::ostringstream name;
     name << socket.remote_endpoint(failed);
     if (!failed) socket.non_blocking(true, failed);
     if (!failed) socket.set_option(tcp::no_delay{true}, failed);
     if (failed) return;
-    if (connections_.size() >= context_.limits.max_clients) {
+    if (connections_.size() >= context_.limits.max_clients && !evict_idle()) {
       ++context_.counters.rejected;
       return warn("rejected", "client " + name.str() +
                                   " rejected: " + std::to_string(connections_.size()) +
                                   " are connected (--max-clients)");
     }
     synod::adapters::detail::enable_keep_alive(socket);
-    auto const admitted = std::make_shared<client_connection>(*this, context_, std::move(socket),
-                                                              name.str(), begin_tls());
+    auto const admitted = std::make_shared<client_connection>(
+        *this, context_, std::move(socket), name.str(), uses_tls ? begin_tls() : nullptr);
     connections_.insert(admitted);
     ++context_.counters.accepted;
     context_.counters.connections = connections_.size();
     admitted->pump();
   }
+  // Closes the connection that has been without a call for longest. Its client can connect again.
+  bool evict_idle() {
+    std::shared_ptr<client_connection> victim;
+    for (auto const& each : connections_) {
+      if (each->is_idle() && (!victim || each->last_progress() < victim->last_progress()))
+        victim = each;
+    }
+    if (!victim) return false;
+    victim->evict("it is idle, and --max-clients is reached");
+    connections_.erase(victim);
+    return true;
+  }
+
   std::unique_ptr<synod::adapters::encrypted_stream> begin_tls() const {
     if (options_.tls == nullptr) return nullptr;
     return options_.tls->accept_client(
@@ -225,5 +239,7 @@ void listener::drain() { state_->drain(); }
 bool listener::is_drained() const { return state_->is_drained(); }
 void listener::stop() { state_->stop(); }
 transport_counters const& listener::counters() const { return state_->counters(); }
+
+std::vector<routed_method> const& listener::methods() const { return state_->methods(); }
 
 }  // namespace synod_etcd

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/etcd/router.hpp"
 #include "apps/etcd/rpc.hpp"
 #include "apps/etcd/transport_limits.hpp"
 #include "synod/adapters/asio/encryption.hpp"
@@ -19,6 +20,8 @@ struct listener_options {
   transport_limits limits{};
   /// Outlives the listener. Null for plain text.
   synod::adapters::encryption* tls = nullptr;
+  /// With `tls`: the acceptors from this one on serve plain text.
+  std::size_t first_plain_acceptor = SIZE_MAX;
   /// If false, a TLS client may connect without a certificate.
   bool requires_client_certificate = true;
   /// Receives one line per incident. `topic` is one of a few literals, for rate limiting.
@@ -46,6 +49,7 @@ class listener {
   /// Closes everything, and leaves no work on the loop. Not to be called by a method's handler.
   void stop();
   transport_counters const& counters() const;
+  std::vector<routed_method> const& methods() const;
 
  private:
   class state;

@@ -143,6 +143,7 @@ void local_member::track_leader() {
   bool const had_one = leader_seen_.has_value();
   if (leader() != 0) {
     leader_seen_ = clock::now();
+    if (std::exchange(last_leader_term_, term()) != term()) ++leader_changes_;
   } else if (had_one && clock::now() - *leader_seen_ >
                             std::chrono::milliseconds{options_.election_timeout_ms}) {
     leader_seen_.reset();
@@ -150,7 +151,18 @@ void local_member::track_leader() {
   if (leader_listener_ && had_one != leader_seen_.has_value()) leader_listener_(!had_one);
 }
 
+void local_member::track_peers() {
+  std::erase_if(missed_contacts_, [this](auto const& each) {
+    return find_node(node().nodes(), {each.first}) == nullptr;
+  });
+  for (auto const& each : node().nodes()) {
+    if (each.node.value != id())
+      missed_contacts_[each.node.value] += node().is_connected(each.node) ? 0 : 1;
+  }
+}
+
 void local_member::tick() {
+  track_peers();
   track_leader();
   release_waiters();
   publish();

@@ -45,6 +45,10 @@ class local_member final : public member, private synod::adapters::loop_caller {
   synod_daemon::event_log& out() const { return process_.out(); }
   /// As of the node's last turn.
   synod::service_metrics const& metrics() const { return metrics_; }
+  std::uint64_t leader_changes() const { return leader_changes_; }
+  /// For each other member, how often it was not connected, at ten checks a second.
+  std::map<std::uint64_t, std::uint64_t> const& missed_contacts() const { return missed_contacts_; }
+
   /// Empty for a member that has never run.
   std::string client_url_of(std::uint64_t which) const;
   /// Whether the other members can learn this one's client URL.
@@ -83,6 +87,7 @@ class local_member final : public member, private synod::adapters::loop_caller {
   void observe();
   void release_waiters();
   void track_leader();
+  void track_peers();
   void publish();
   void tick();
 
@@ -100,6 +105,9 @@ class local_member final : public member, private synod::adapters::loop_caller {
   std::deque<waiter> waiters_;  // by arrival, which is nearly by revision
   std::map<std::uint64_t, completion> changes_;
   std::uint64_t last_change_ = 0;
+  std::uint64_t last_leader_term_ = 0;
+  std::uint64_t leader_changes_ = 0;
+  std::map<std::uint64_t, std::uint64_t> missed_contacts_;
   bool is_observing_ = false;
   bool is_publishing_ = false;
   job_queue background_{process_.loop()};

@@ -7,9 +7,11 @@
 #include "apps/daemon/listening.hpp"
 #include "apps/daemon/node_process.hpp"
 #include "apps/daemon/process.hpp"
+#include "apps/etcd/client_tls.hpp"
 #include "apps/etcd/import.hpp"
 #include "apps/etcd/listener.hpp"
 #include "apps/etcd/maintenance.hpp"
+#include "apps/etcd/metrics.hpp"
 #include "apps/etcd/min_revision.hpp"
 #include "apps/etcd/monitoring.hpp"
 
@@ -21,12 +23,31 @@ std::string advertised_url(etcd_options const& options,
                            boost::asio::ip::tcp::endpoint const& bound) {
   if (!options.advertised_url.empty()) return options.advertised_url;
   auto const& named = bound.address().is_unspecified() ? options.own_address() : options.listen;
-  return options.url_of({named.host, bound.port()});
+  return options.url_of({named.host, bound.port()}, options.has_client_tls());
+}
+
+struct listening_sockets {
+  synod_daemon::acceptor_list acceptors;
+  std::size_t with_tls = 0;  // these come first
+};
+
+listening_sockets listen_on(std::vector<listen_url> const& urls,
+                            synod_daemon::node_process& process) {
+  listening_sockets all;
+  for (listen_url const& each : urls) {
+    for (auto& one : synod_daemon::listen_for_clients(process.loop(), each.at))
+      all.acceptors.push_back(std::move(one));
+    if (each.uses_tls) all.with_tls = all.acceptors.size();
+  }
+  return all;
 }
 
 listener_options listener_options_of(etcd_options const& options,
-                                     synod_daemon::node_process& process) {
-  listener_options chosen{options.transport, process.tls(), options.requires_client_certificate};
+                                     synod_daemon::node_process& process,
+                                     synod::adapters::encryption* tls,
+                                     listening_sockets const& sockets) {
+  listener_options chosen{options.transport, tls, sockets.with_tls,
+                          options.requires_client_certificate};
   chosen.limits.max_clients = process.max_clients();
   chosen.warn = [&process, topics = std::map<std::string_view, synod_daemon::repeated_event>{}](
                     std::string_view topic, std::string_view text) mutable {
@@ -48,7 +69,17 @@ void drain_and_stop(local_member& self, listener& clients) {
 }
 
 void serve_clients(etcd_options const& options, synod_daemon::node_process& process) {
-  auto acceptors = synod_daemon::listen_for_clients(process.loop(), options.listen);
+  etcd_setup const& setup = options.setup;
+  for (std::string const& each : setup.warnings) process.out().warn(each);
+  auto const own_tls =
+      setup.client_tls ? open_client_tls(*setup.client_tls, process.out()) : nullptr;
+  auto* const tls = own_tls ? own_tls.get() : process.tls();
+  auto sockets = listen_on(setup.client_urls.empty()
+                               ? std::vector{listen_url{options.listen, options.has_client_tls()}}
+                               : setup.client_urls,
+                           process);
+  auto metrics_sockets = listen_on(setup.metrics_urls, process);
+  auto& acceptors = sockets.acceptors;
   std::string const address = synod_daemon::text_of_listener(acceptors, options.listen);
   std::function<std::string()> metrics;
   local_member self{process, options, advertised_url(options, acceptors.front().local_endpoint()),
@@ -60,15 +91,27 @@ void serve_clients(etcd_options const& options, synod_daemon::node_process& proc
   add_import(served, self);
   add_cluster(served, self);
   add_maintenance(served, self);
+  add_snapshot(served, self);
+  add_hash(served, self);
+  add_auth(served, self);
+  add_concurrency(served, self);
   add_monitoring(served, self, [&] { return metrics(); });
   start_auto_compaction(self, options.history);
 
   listener clients{process.loop(), std::move(acceptors), std::move(served),
-                   listener_options_of(options, process)};
-  metrics = [&] { return program_metrics(self, clients.counters()); };
+                   listener_options_of(options, process, tls, sockets)};
+  metrics = [&] { return program_metrics(self, clients); };
+  routes monitored;
+  add_monitoring(monitored, self, [&] { return metrics(); });
+  listener_options few_monitors = listener_options_of(options, process, tls, metrics_sockets);
+  few_monitors.limits.max_clients = 64;  // within the reserved descriptors
+  listener monitors{process.loop(), std::move(metrics_sockets.acceptors), std::move(monitored),
+                    std::move(few_monitors)};
+  if (!setup.metrics_urls.empty()) monitors.start();
   self.on_leader_presence([&](bool has_leader) { clients.set_has_leader(has_leader); });
   process.on_reload([&] {
-    process.out().info(process.tls() ? "SIGHUP: reloading" : "SIGHUP: no TLS files to reload");
+    process.out().info(tls != nullptr ? "SIGHUP: reloading" : "SIGHUP: no TLS files to reload");
+    if (own_tls) own_tls->reload_certificates();
   });
   reach_revision(self, options.min_revision, [&] { clients.start(); });
   process.run(address, [&] { drain_and_stop(self, clients); });

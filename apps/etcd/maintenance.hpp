@@ -17,5 +17,6 @@ std::vector<pb::AlarmMember> active_alarms(local_member const& self);
 std::uint64_t database_bytes(local_member const& self);
 
 void add_maintenance(routes& to, local_member& self);
+void add_snapshot(routes& to, local_member& self);
 
 }  // namespace synod_etcd

@@ -122,5 +122,9 @@ class member {
 void add_kv(routes& to, member& node);
 void add_watch(routes& to, member& node);
 void add_lease(routes& to, member& node);
+void add_hash(routes& to, member& node);
+void add_auth(routes& to, member& node);
+/// The services Lock and Election.
+void add_concurrency(routes& to, member& node);
 
 }  // namespace synod_etcd

@@ -90,37 +90,6 @@ void add_grpc_health(routes& to) {
 
 }  // namespace
 
-std::string program_metrics(local_member const& self, transport_counters const& clients) {
-  std::string text;
-  auto const gauge = [&](std::string_view name, auto value) {
-    text += text_of("# TYPE ", name, " gauge\n", name, " ", value, "\n");
-  };
-  auto const counter = [&](std::string_view name, auto value) {
-    text += text_of("# TYPE ", name, " counter\n", name, " ", value, "\n");
-  };
-  auto const store = self.store().query(synod::coordination::store_calls::status{});
-  gauge("etcd_server_has_leader", self.leader() != 0 ? 1 : 0);
-  gauge("etcd_server_is_leader", self.leader() == self.id() ? 1 : 0);
-  gauge("etcd_server_quota_backend_bytes", self.metrics().limits.quota_bytes);
-  gauge("etcd_mvcc_db_total_size_in_bytes", database_bytes(self));
-  gauge("etcd_debugging_mvcc_keys_total", store.keys);
-  gauge("etcd_debugging_mvcc_current_revision", store.revision);
-  gauge("etcd_debugging_mvcc_compact_revision", store.compact_revision);
-  gauge("synod_etcd_leases", self.leases().live.size());
-  gauge("synod_etcd_connections", clients.connections);
-  gauge("synod_etcd_open_calls", clients.open_calls);
-  gauge("synod_etcd_client_memory_bytes", clients.memory_bytes);
-  counter("synod_etcd_accepted_connections_total", clients.accepted);
-  counter("synod_etcd_rejected_connections_total", clients.rejected);
-  counter("synod_etcd_evicted_connections_total", clients.evicted);
-  counter("synod_etcd_protocol_errors_total", clients.protocol_errors);
-  counter("synod_etcd_calls_total", clients.calls);
-  counter("synod_etcd_failed_calls_total", clients.failed_calls);
-  counter("synod_etcd_received_bytes_total", clients.received_bytes);
-  counter("synod_etcd_sent_bytes_total", clients.sent_bytes);
-  return text;
-}
-
 void add_monitoring(routes& to, local_member& self,
                     std::function<std::string()> const& more_metrics) {
   auto const constant = [](page_response const& response) {

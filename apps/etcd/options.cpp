@@ -1,13 +1,21 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/etcd/options.hpp"
+#include <unistd.h>
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <iostream>
 #include <string_view>
 #include <utility>
+#include <vector>
 #include "apps/daemon/node_flags.hpp"
 #include "apps/etcd/cluster_name.hpp"
+#include "apps/etcd/periods.hpp"
 #include "synod/wire/peer_hello.hpp"
+
+#if !defined(__GLIBC__)
+extern char** environ;
+#endif
 
 namespace synod_etcd {
 
@@ -15,35 +23,8 @@ namespace {
 
 constexpr char program_description[] =
     "One node of a replicated key-value store that etcd's v3 clients can use.\n"
-    "Acknowledged writes are on the disks of a majority, and reads are linearizable.";
-
-template <class Number = std::uint32_t>
-std::optional<Number> take_number(std::string_view& text) {
-  Number number = 0;
-  auto const [end, wrong] = std::from_chars(text.data(), text.data() + text.size(), number);
-  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-  return wrong == std::errc{} ? std::optional{number} : std::nullopt;
-}
-
-// Such as 1h30m. As in etcd, a plain number counts hours.
-std::optional<std::chrono::milliseconds> read_period(std::string text) {
-  using namespace std::chrono_literals;
-  constexpr std::pair<std::string_view, std::chrono::milliseconds> units[] = {
-      {"ms", 1ms}, {"s", 1s}, {"m", 1min}, {"h", 1h}};
-  if (text.find_first_not_of("0123456789") == std::string::npos) text += 'h';
-  std::chrono::milliseconds sum{};
-  for (std::string_view rest = text; !rest.empty();) {
-    auto const number = take_number(rest);
-    auto const* const unit =
-        std::find_if(std::begin(units), std::end(units),
-                     [&](auto const& each) { return rest.starts_with(each.first); });
-    if (!number || unit == std::end(units)) return std::nullopt;
-    rest.remove_prefix(unit->first.size());
-    sum += *number * unit->second;
-    if (sum > 100'000h) return std::nullopt;
-  }
-  return sum;
-}
+    "Acknowledged writes are on the disks of a majority, and reads are linearizable.\n"
+    "It also takes etcd's usual flags and ETCD_* variables, such as --name and --initial-cluster.";
 
 std::string read_retention(std::string const& mode, std::string_view text, retention& into) {
   if (mode == "revision") {
@@ -70,6 +51,12 @@ bool is_client_url(std::string_view url) {
          synod::adapters::parse_peer_address(url.substr(url.find("//") + 2));
 }
 
+std::vector<std::string> environment_entries() {
+  std::vector<std::string> entries;
+  for (char const* const* each = environ; *each != nullptr; ++each) entries.emplace_back(*each);
+  return entries;
+}
+
 void describe_limits(synod_daemon::node_flags& flags, etcd_options& o) {
   member_settings& s = o.settings;
   flags.number("--quota-mib", o.quota_mib, 1, 2048,
@@ -92,6 +79,17 @@ void describe_limits(synod_daemon::node_flags& flags, etcd_options& o) {
 
 std::optional<synod_daemon::exit_code> parse_options(int count, char const* const* words,
                                                      etcd_options& into) {
+  std::vector<std::string> native;
+  try {
+    native = translate_etcd_flags({words, words + count}, environment_entries(), into.setup);
+  } catch (invalid_setting const& wrong) {
+    std::cerr << wrong.what() << '\n';
+    return synod_daemon::exit_command_line;
+  }
+  std::vector<char const*> arguments;
+  arguments.reserve(native.size());
+  for (std::string const& each : native) arguments.push_back(each.c_str());
+
   into.request_timeout_ms = into.settings.request_timeout_ms;
   into.client_memory_mib = static_cast<std::uint32_t>(into.transport.max_memory_bytes >> 20);
   into.quota_mib = 2048;
@@ -119,22 +117,24 @@ std::optional<synod_daemon::exit_code> parse_options(int count, char const* cons
   describe_limits(flags, into);
   flags.number("--client-timeout-ms", client_timeout_ms, 10, 86'400'000,
                "disconnect a client that stalls in a handshake or request");
-  auto const code = flags.parse(count, words, [&]() -> std::string {
-    constexpr std::size_t longest = synod::adapters::max_peer_text - cluster_suffix.size();
-    if (into.cluster.size() > longest)
-      return synod_daemon::text_of("--cluster: more than ", longest, " characters");
-    if (!into.advertised_url.empty() && !is_client_url(into.advertised_url))
-      return "--advertise-client-url: expected http://HOST:PORT or https://HOST:PORT";
-    if (flags.is_given("--client-cert-auth") && certificates == "true" && into.certificate.empty())
-      return "--client-cert-auth: needs --tls-certificate";
-    if (!read_revision(min_revision, into.min_revision))
-      return synod_daemon::text_of("--min-revision: expected a number up to ",
-                                   max_imported_revision);
-    return read_retention(mode, kept, into.history);
-  });
+  auto const code =
+      flags.parse(static_cast<int>(arguments.size()), arguments.data(), [&]() -> std::string {
+        constexpr std::size_t longest = synod::adapters::max_peer_text - cluster_suffix.size();
+        if (into.cluster.size() > longest)
+          return synod_daemon::text_of("--cluster: more than ", longest, " characters");
+        if (!into.advertised_url.empty() && !is_client_url(into.advertised_url))
+          return "--advertise-client-url: expected http://HOST:PORT or https://HOST:PORT";
+        if (!read_revision(min_revision, into.min_revision))
+          return synod_daemon::text_of("--min-revision: expected a number up to ",
+                                       max_imported_revision);
+        return read_retention(mode, kept, into.history);
+      });
 
   into.cluster += cluster_suffix;
-  into.requires_client_certificate = certificates == "true";
+  // As in etcd, an authority for clients makes their certificates mandatory.
+  into.requires_client_certificate =
+      into.setup.client_tls ? !into.setup.client_tls->authorities.empty() : certificates == "true";
+  if (!into.setup.advertised_urls.empty()) into.advertised_url = into.setup.advertised_urls;
   into.settings.request_timeout_ms = into.request_timeout_ms;
   into.transport.max_message_bytes = std::size_t{into.settings.max_request_bytes} + (512u << 10);
   into.transport.max_memory_bytes = std::size_t{into.client_memory_mib} << 20;

@@ -7,6 +7,7 @@
 #include <string>
 #include "apps/daemon/node_options.hpp"
 #include "apps/etcd/auto_compaction.hpp"
+#include "apps/etcd/etcd_flags.hpp"
 #include "apps/etcd/member.hpp"
 #include "apps/etcd/transport_limits.hpp"
 
@@ -19,9 +20,13 @@ struct etcd_options : synod_daemon::node_options {
   std::int64_t min_revision = 0;
   std::string advertised_url;
   bool requires_client_certificate = true;
+  etcd_setup setup;
 
-  std::string url_of(synod::adapters::peer_address const& at) const {
-    return (certificate.empty() ? "http://" : "https://") + to_text(at);
+  bool has_client_tls() const {
+    return setup.client_tls || (setup.clients_share_peer_tls && !certificate.empty());
+  }
+  static std::string url_of(synod::adapters::peer_address const& at, bool uses_tls) {
+    return (uses_tls ? "https://" : "http://") + to_text(at);
   }
 };
 

@@ -117,7 +117,7 @@ route router::find_json(std::string_view verb, std::string_view path) const {
     if (verb == "POST") return {.format = format, .to_method = found->second};
     return rejected_route(format, status_code::unimplemented, "Method Not Allowed");
   }
-  for (char const* service : {"/auth/", "/cluster/", "/election/", "/lock/", "/maintenance/"}) {
+  for (char const* service : {"/auth/", "/cluster/", "/maintenance/"}) {
     if (!path.starts_with(service)) continue;
     return rejected_route(format, status_code::unimplemented,
                           std::string{"unknown method /v3"}.append(path));

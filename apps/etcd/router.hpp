@@ -11,7 +11,9 @@
 #include <unordered_map>
 #include <vector>
 
+#include <array>
 #include "apps/etcd/rpc.hpp"
+#include "synod/service/load_metrics.hpp"
 
 namespace synod_etcd {
 
@@ -32,9 +34,21 @@ struct request_head {
 
 enum class call_format : std::uint8_t { grpc, json, page };
 
+struct method_counters {
+  std::uint64_t started = 0;
+  std::array<std::uint64_t, 17> ended{};  ///< by status code
+  synod::duration_histogram time;
+
+  void add(status_code code, synod::duration taken) {
+    ++ended.at(static_cast<std::size_t>(code));
+    time.add(taken);
+  }
+};
+
 struct routed_method {
   method const* served = nullptr;
   std::unique_ptr<message> reused_request;
+  mutable method_counters calls{};
 };
 
 /// Has a method, a page or an error.
@@ -52,6 +66,7 @@ class router {
  public:
   explicit router(routes served);
   route find(request_head const& head) const;
+  std::vector<routed_method> const& methods() const { return methods_; }
 
  private:
   route find_grpc(request_head const& head) const;

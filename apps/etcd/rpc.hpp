@@ -55,6 +55,8 @@ class rpc {
   /// Closes the call after what has been written.
   virtual void finish(rpc_status status) = 0;
   virtual bool is_open() const = 0;
+  /// `then` runs when the call closes, for any reason, and must not use it.
+  virtual void on_close(std::function<void()> then) = 0;
   /// False while the client is behind. Its requests are then held back until `on_writable`.
   virtual bool is_writable() const = 0;
   /// For a unary call that has changed nothing and is not writable: instead of building a response
@@ -95,6 +97,8 @@ struct method {
   std::function<void(message& request, rpc_ptr const&)> unary{};
   std::function<std::shared_ptr<stream_handler>(rpc_ptr const&)> open_stream{};
   bool may_write = false;  ///< its calls wait for their connection's `write_window`
+  bool may_wait =
+      false;  ///< without a time limit, so the end of an HTTP/1 client's input cancels it
 };
 
 struct page_response {

@@ -52,7 +52,8 @@ class cursor {
     for (; seek(from) && revisions != 0 && bytes < std::min(max_batch_bytes, max_bytes);
          --revisions) {
       int const before = out.events_size();
-      if (read_revision(from, bytes, max_bytes, out)) continue;
+      std::uint64_t const limit = before == 0 ? max_bytes : std::min(max_batch_bytes, max_bytes);
+      if (read_revision(from, bytes, limit, out)) continue;
       out.mutable_events()->DeleteSubrange(before, out.events_size() - before);
       return before != 0;
     }
@@ -61,7 +62,8 @@ class cursor {
 
  private:
   static constexpr std::size_t max_batch_revisions = 1000;
-  static constexpr std::uint64_t max_batch_bytes = 10 << 20;
+  /// Most gRPC libraries reject a message above 4 MiB by default.
+  static constexpr std::uint64_t max_batch_bytes = (4 << 20) - 1024;
   static constexpr std::size_t max_misses = 65536;
 
   struct search {

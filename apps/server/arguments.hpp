@@ -33,6 +33,12 @@ inline std::string_view text_of_bytes(std::span<std::byte const> bytes) {
 inline std::optional<std::int64_t> integer_in(std::string_view text) {
   return synod::machine::detail::read_decimal(bytes_of(text));
 }
+/// Whether it is an integer, and too large for a TTL in nanoseconds.
+inline bool exceeds_nanoseconds(std::string_view count, std::int64_t unit_ns) {
+  std::int64_t ns = 0;
+  return __builtin_mul_overflow(integer_in(count).value_or(0), unit_ns, &ns);
+}
+
 inline std::string arity_error(std::string_view command) {
   return std::string{"ERR wrong number of arguments for '"}.append(command) + "' command";
 }

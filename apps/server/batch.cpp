@@ -12,24 +12,23 @@ namespace synod_server {
 namespace {
 
 constexpr std::int64_t max_unix_ms = std::int64_t{1} << 48;
-constexpr unsigned slow_instructions_bit = 0x80;
+constexpr unsigned protocol_9_bit = 0x80;
+constexpr unsigned has_id_bit = 0x40;
 
 bool is_well_formed(command_batch const& batch) {
-  using synod::machine::key_list;
-  auto const& [quota, steps, memory, cache, watches, charges] = batch.limits;
+  auto const& [quota, steps, memory, cache, watches, is_protocol_9, response] = batch.limits;
   if (steps > batch_limits::max_steps || std::min({memory, cache, watches}) == 0 ||
-      std::max({memory, cache, watches}) > batch_limits::max_mib || batch.unix_ms < 0 ||
-      batch.unix_ms > max_unix_ms || batch.kind > batch_kind::watch) {
+      std::max({memory, cache, watches, response}) > batch_limits::max_mib || batch.unix_ms < 0 ||
+      batch.unix_ms > max_unix_ms || batch.kind > batch_kind::part) {
     return false;
   }
-  key_list list{batch.commands};
-  if (!list.valid() || !key_list{batch.watched}.valid()) return false;
-  std::size_t count = 0;
-  for (auto each = list.next(); each; each = list.next(), ++count) {
-    if (each->empty() || !key_list{*each}.valid()) return false;
-  }
-  return split_list(batch.watched).size() % 2 == 0 &&
-         (count == 1 || batch.kind == batch_kind::transaction);
+  if (batch.kind == batch_kind::part)
+    return response != 0 && batch.commands.size() <= batch_part_bytes;
+  if (!synod::machine::key_list{batch.watched}.valid() || split_list(batch.watched).size() % 2 != 0)
+    return false;
+  auto const count = count_commands(batch.commands);
+  if (batch.parts != 0) return batch.kind == batch_kind::transaction && count == 0U;
+  return count == 1U || (count && batch.kind == batch_kind::transaction);
 }
 
 }  // namespace
@@ -52,28 +51,42 @@ std::vector<std::string_view> split_list(std::span<std::byte const> list) {
   return parts;
 }
 
+std::optional<std::size_t> count_commands(std::span<std::byte const> commands) {
+  synod::machine::key_list list{commands};
+  if (!list.valid()) return std::nullopt;
+  std::size_t count = 0;
+  for (auto each = list.next(); each; each = list.next(), ++count) {
+    if (each->empty() || !synod::machine::key_list{*each}.valid()) return std::nullopt;
+  }
+  return count;
+}
+
 byte_list encode_batch(command_batch const& batch) {
   byte_list entry;
-  auto const& [quota, steps, memory, cache, watches, charges] = batch.limits;
+  auto const& [quota, steps, memory, cache, watches, is_protocol_9, response] = batch.limits;
   auto const kind = static_cast<std::uint8_t>(static_cast<unsigned>(batch.kind) |
-                                              (charges ? slow_instructions_bit : 0));
+                                              (is_protocol_9 ? protocol_9_bit : 0) |
+                                              (response != 0 ? has_id_bit : 0));
   synod::machine::detail::append(entry, static_cast<std::uint8_t>(batch_tag), quota, steps, memory,
                                  cache, watches, kind, batch.resp, batch.unix_ms, batch.watched,
                                  batch.commands);
+  if (response != 0) synod::machine::detail::append(entry, response, batch.id, batch.parts);
   return entry;
 }
 
 std::optional<command_batch> decode_batch(std::span<std::byte const> entry) {
   if (!is_batch(entry)) return std::nullopt;
   command_batch batch;
-  auto& [quota, steps, memory, cache, watches, charges] = batch.limits;
+  auto& [quota, steps, memory, cache, watches, is_protocol_9, response] = batch.limits;
   std::uint8_t kind = 0;
   synod::detail::byte_reader in{entry.subspan(1)};
   auto const read = [&in](auto&... fields) { return (in.get(fields) && ...); };
-  bool const is_read = read(quota, steps, memory, cache, watches, kind, batch.resp, batch.unix_ms,
-                            batch.watched, batch.commands);
-  batch.kind = static_cast<batch_kind>(kind & ~slow_instructions_bit);
-  charges = (kind & slow_instructions_bit) != 0;
+  bool const is_read =
+      read(quota, steps, memory, cache, watches, kind, batch.resp, batch.unix_ms, batch.watched,
+           batch.commands) &&
+      ((kind & has_id_bit) == 0 || (read(response, batch.id, batch.parts) && response != 0));
+  batch.kind = static_cast<batch_kind>(kind & ~(protocol_9_bit | has_id_bit));
+  is_protocol_9 = (kind & protocol_9_bit) != 0;
   if (!is_read || in.at() != entry.size() - 1 || !is_well_formed(batch)) return std::nullopt;
   return batch;
 }

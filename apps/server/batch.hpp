@@ -12,12 +12,16 @@ namespace synod_server {
 
 /// The first protocol version whose logs may contain batches.
 inline constexpr std::uint32_t batch_version = 8;
-/// The first in which scripts pay for formatting numbers and for colliding table keys.
-inline constexpr std::uint32_t slow_instructions_version = 9;
+/// The first with batches in several entries, long responses, far expiry dates, portable math, and
+/// script costs that follow the instructions.
+inline constexpr std::uint32_t large_batch_version = 9;
 /// The first byte of a batch. No `kv_verb` has this value.
 inline constexpr std::byte batch_tag{0x80};
-/// For the commands and watched keys of a transaction. Any value fits, and so does the log entry.
+/// For the commands and watched keys in one entry. Any value fits, and so does the log entry.
 inline constexpr std::size_t max_transaction_bytes = (1U << 20) + (32U << 10);
+/// Of the commands of a longer transaction in each entry before its last.
+inline constexpr std::size_t batch_part_bytes = 1U << 20;
+
 inline constexpr std::string_view discarded_because =
     "EXECABORT Transaction discarded because of: ";
 
@@ -31,14 +35,17 @@ struct batch_limits {
   std::uint32_t script_memory_mib = 64;
   std::uint32_t script_cache_mib = 8;
   std::uint32_t watch_memory_mib = 8;
-  /// From `slow_instructions_version` on. Encoded as the highest bit of the kind.
-  bool charges_slow_instructions = false;
+  /// From `large_batch_version` on. Encoded as the highest bit of the kind.
+  bool is_protocol_9 = false;
+  /// 0: a response must fit a message between nodes, and the batch has neither `id` nor `parts`.
+  std::uint32_t response_mib = 0;
 };
 
 enum class batch_kind : std::uint8_t {
   command,      ///< exactly one
   transaction,  ///< responds with an array, or null if a watched key has changed
   watch,        ///< one WATCH command; responds with its log index
+  part,  ///< `commands` is a piece of a transaction's list, which is kept until its last entry
 };
 
 struct command_batch {
@@ -50,6 +57,8 @@ struct command_batch {
   std::span<std::byte const> watched = {};
   /// Written by `append_command`. An empty name is followed by a response to pass on.
   std::span<std::byte const> commands = {};
+  std::uint64_t id = 0;     ///< random; shared by the entries of one transaction
+  std::uint32_t parts = 0;  ///< how many entries precede this one
 };
 
 inline bool is_batch(std::span<std::byte const> entry) noexcept {
@@ -59,6 +68,9 @@ std::int64_t wall_clock_ms();
 void append_command(byte_list& list, argument_list words);
 /// The elements of a `key_list`.
 std::vector<std::string_view> split_list(std::span<std::byte const> list);
+/// Whether each command in a list of them is a list of words. Returns how many there are.
+std::optional<std::size_t> count_commands(std::span<std::byte const> commands);
+
 byte_list encode_batch(command_batch const& batch);
 /// The result refers to `entry`.
 std::optional<command_batch> decode_batch(std::span<std::byte const> entry);

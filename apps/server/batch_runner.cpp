@@ -42,7 +42,10 @@ class batch_runner {
       if (SYNOD_MUTANT(redis_limit_keeps_writes, true, false)) keys_.roll_back();
       scripts_.roll_back();
       out_.clear();
-      reply_.error(std::string{is_transaction ? discarded_because : ""} + budget_.error());
+      bool const names_option =
+          batch_.limits.response_mib != 0 && std::string_view{budget_.error()} == response_too_long;
+      reply_.error(std::string{is_transaction ? discarded_because : ""} +
+                   (names_option ? response_beyond_option : budget_.error()));
     }
     scripts_.evict_down_to(batch_.limits.script_cache_mib, index_);
     return std::move(out_);
@@ -88,7 +91,7 @@ class batch_runner {
     std::uint64_t cost = 30;
     for (auto const word : words) cost += 10 + word.size() / step_budget::bytes_per_step;
     if (!budget_.charge(cost)) return;
-    run_key_command({what, words, keys_, reply});
+    run_key_command({what, words, keys_, reply, max_response_bytes_});
     if (!what.has_flag("denyoom")) return;
     std::uint64_t const size = keys_.data().state_bytes();
     if (SYNOD_MUTANT(redis_batch_ignores_quota, size > batch_.limits.quota_bytes, false)) {

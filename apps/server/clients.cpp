@@ -208,6 +208,7 @@ void clients::give_back(std::unique_ptr<request> used) {
   }
   used->what.clear();
   used->reply.clear();
+  used->expects_long_response.reset();
   used->stands = request::state::queued;
   spare_.push_back(std::move(used));
 }
@@ -220,9 +221,15 @@ void clients::count_protocol_error(connection const& which, std::string_view pro
 
 // --- commands ---
 
+batch_limits const& clients::current_batch_limits() noexcept {
+  limits_.batch.is_protocol_9 = node_->state().protocol() >= large_batch_version;
+  limits_.batch.response_mib = limits_.batch.is_protocol_9 ? limits_.response_mib : 0;
+  return limits_.batch;
+}
+
 void clients::execute(connection& from, std::vector<std::string_view> const& words) {
   ++counts_.commands;
-  limits_.batch.charges_slow_instructions = node_->state().protocol() >= slow_instructions_version;
+  current_batch_limits();
   command_info const* const info = find_command(words[0]);
   if (info == nullptr && (same_word(words[0], "post") || same_word(words[0], "host:"))) {
     count_protocol_error(from, "it speaks HTTP");

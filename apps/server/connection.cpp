@@ -11,6 +11,7 @@
 
 #include "apps/server/call_errors.hpp"
 #include "apps/server/clients.hpp"
+#include "apps/server/long_responses.hpp"
 #include "synod/base/chrono.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/protocol_version.hpp"
@@ -64,7 +65,8 @@ request& connection::new_request() {
 
 bool connection::may_parse() const noexcept {
   return !closing_ && !dropped_ && !all_.is_draining() && !transaction.awaits_watch() &&
-         slots_.size() < all_.limits().max_outstanding && room() != 0;
+         slots_.size() < all_.limits().max_outstanding &&
+         (room() != 0 || transaction.is_collecting());  // clients read only after EXEC
 }
 
 // Bytes that may still wait to be sent.
@@ -104,7 +106,7 @@ void connection::parse() {
         reader_.arguments(unread(), words);
         std::size_t const before = slots_.size();
         if (!words.empty()) all_.execute(*this, words);
-        if (slots_.size() != before) held_ += slots_.back()->what.command.size();
+        if (slots_.size() != before) held_ += slots_.back()->what.bytes();
         head_ += reader_.consumed();
         reader_.next();
         if (reject_until_ != clock::time_point{}) {
@@ -125,7 +127,7 @@ void connection::issue() {
   auto const now = clock::now();
   for (; issued_ < slots_.size(); ++issued_) {
     request& r = *slots_[issued_];
-    if (r.stands == request::state::done) continue;
+    if (r.stands == request::state::done || r.stands == request::state::awaits_apply) continue;
     if (r.stands == request::state::queued && first_ + issued_ < reject_before_) {
       finish(r, error_of(synod::call_status::timed_out, r.what));
       continue;
@@ -139,6 +141,8 @@ void connection::issue() {
     // for the questions before it, which may have to be asked again.
     bool const in_log = r.what.how != delivery::question || told_ != 0;
     if (r.stands != request::state::queued || (in_log && asked_ != 0)) return;
+    if (!r.what.parts.empty()) return send_part(r, now);
+    allow_long_response(r, in_log);
     std::size_t const bytes = in_log ? r.what.command.size() : 0;
     if (in_log_ != 0 && in_log_ + bytes > all_.limits().max_bytes_in_log) return;
     if (r.what.replies_value && !has_room_for_value(in_log)) return;
@@ -181,8 +185,14 @@ void connection::on_reply(std::uint64_t number, synod::call_status status,
   if (number < first_ || number - first_ >= slots_.size()) return;  // of one that had this place
   std::size_t const which = number - first_;
   request& r = *slots_[which];
-  lands(r);
   all_.mark(*this);
+  if (r.stands == request::state::sends_part) return on_part_sent(r, status);
+  lands(r);
+  if (!r.reply.empty() ||
+      (r.what.batch_id != 0 && arguments::text_of_bytes(answer) == long_response_mark)) {
+    r.stands = r.reply.empty() ? request::state::awaits_apply : request::state::done;
+    return;
+  }
   bool const is_full =
       status == synod::call_status::over_quota || status == synod::call_status::disk_full;
   // Such a rejection arrives during `issue`, so a second attempt keeps its place in the order.
@@ -197,11 +207,14 @@ void connection::on_reply(std::uint64_t number, synod::call_status status,
   }
   held_ -= r.what.command.size();
   bool const is_rewritten = fall_back_to_full_scan(r.what, answer);
+  bool const is_too_long = all_.limits().batch.is_protocol_9 && is_too_long_read(r.what, answer);
+  if (is_too_long) make_long_read(r.what, all_.limits().batch, r.protocol);
   held_ += r.what.command.size();
   if (r.what.replies_value) expected_ = std::max(answer.size() + 64, expected_ - expected_ / 8);
   // An answer that finds no room is thrown away: it is asked for again, and so are those behind it.
-  if (r.what.how == synod::delivery::question &&
-      (is_rewritten || which >= issued_ || (which != 0 && room() < answer.size()))) {
+  if (is_too_long ||
+      (r.what.how == synod::delivery::question &&
+       (is_rewritten || which >= issued_ || (which != 0 && room() < answer.size())))) {
     r.stands = request::state::queued;
     issued_ = std::min(issued_, which);
     return;
@@ -248,6 +261,7 @@ bool connection::has_hung_up() noexcept {
 }
 
 void connection::finish(request& r, std::string_view error) {
+  r.expects_long_response.reset();
   r.stands = request::state::done;
   if (r.what.form == reply_form::watched) transaction.on_watched(0);
   // After a bare TRYAGAIN, a client might repeat the transaction without its watches.
@@ -260,6 +274,11 @@ void connection::finish(request& r, std::string_view error) {
 
 void connection::expire(clock::time_point now) {
   if (issued_ < slots_.size() && slots_[issued_]->what.has_batch()) all_.mark(*this);
+  if (!slots_.empty() && slots_[0]->stands == request::state::awaits_apply &&
+      now >= slots_[0]->due) {
+    finish(*slots_[0], error_of(synod::call_status::response_too_large, slots_[0]->what));
+    all_.mark(*this);
+  }
   if (lingering_ && now >= linger_until_) return drop();
   if (tls_ && !tls_->is_open() && now >= since_ + longest_handshake) drop();
 }
@@ -279,7 +298,7 @@ void connection::drain() {
   while (ready < slots_.size() && slots_[ready]->stands == request::state::done) {
     request& r = *slots_[ready];
     out_ += r.reply;
-    std::size_t const freed = r.reply.size() + r.what.command.size();
+    std::size_t const freed = r.reply.size() + r.what.bytes();
     SYNOD_EXPECTS(freed <= held_, "server: a connection gives back more than it holds");
     held_ -= freed;
     all_.give_back(std::move(slots_[ready]));

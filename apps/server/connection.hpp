@@ -30,11 +30,14 @@ struct request {
   enum class state : std::uint8_t {
     queued,  ///< not yet given to the service
     under_way,
-    done,  ///< its reply waits for those before it
+    sends_part,    ///< one of its `parts` is in flight
+    awaits_apply,  ///< it has a long response, which this node has yet to compute
+    done,          ///< its reply waits for those before it
   };
 
   translation what;
   std::string reply;
+  std::shared_ptr<void> expects_long_response;
   clock::time_point due;  ///< after it, the service gives it up, or is not given it
   state stands = state::queued;
   std::uint8_t protocol = 2;
@@ -51,6 +54,8 @@ struct client_limits {
   std::size_t max_unsent_bytes = 1 << 20;    ///< replies of a connection, before it is read on
   std::size_t max_memory_bytes = 128 << 20;  ///< of all connections
   std::chrono::milliseconds request_timeout{2500};
+  std::size_t max_transaction_bytes = 32 << 20;
+  std::uint32_t response_mib = 32;  ///< for `batch`, once the cluster has protocol 9
   batch_limits batch = {};
 };
 
@@ -146,6 +151,10 @@ class connection : public std::enable_shared_from_this<connection> {
 
   void parse();
   void issue();
+  void send_part(request& r, clock::time_point now);
+  void on_part_sent(request& r, synod::call_status status);
+  void allow_long_response(request& r, bool in_log);
+  void on_long_response(request& r, std::string response);
   bool gives_up_on_upgrade(request& r, clock::time_point now);
   void fail(std::uint64_t number, synod::call_status status);
   void reject_backlog();

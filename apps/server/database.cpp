@@ -7,6 +7,8 @@
 #include <optional>
 
 #include "apps/server/set_options.hpp"
+#include "synod/adapters/random_bits.hpp"
+#include "synod/base/random.hpp"
 #include "synod/machine/kv_more_commands.hpp"
 #include "synod/machine/session_commands.hpp"
 
@@ -145,10 +147,13 @@ class translator {
   }
 
   void expire(std::int64_t unit) {
-    if (words_.size() > 3) return as_batch();
+    if (words_.size() > 3 || is_far(words_[2], unit)) return as_batch();
     if (auto const ns = lifetime_in(words_[2], unit)) {
       tell(machine::kv_expire{key(), *ns}, reply_form::one_or_zero);
     }
+  }
+  bool is_far(std::string_view count, std::int64_t unit) const {
+    return limits_.is_protocol_9 && exceeds_nanoseconds(count, unit);
   }
   // In nanoseconds; refused where it is no number, or does not fit.
   std::optional<std::int64_t> lifetime_in(std::string_view count, std::int64_t unit) {
@@ -165,6 +170,7 @@ class translator {
     return body;
   }
   void set_for(std::int64_t unit) {
+    if (is_far(words_[2], unit)) return as_batch();
     machine::kv_set body = set_to(words_[3]);
     if (set_lifetime(body, words_[2], unit)) tell(body, reply_form::ok);
   }
@@ -230,7 +236,7 @@ class translator {
     auto const given = parse_set_options(words_.subspan(3), "keepttl");
     if (!given) return refuse(syntax_error);
     auto const& [count, unit_ms, is_absolute] = given->expiry;
-    if (is_absolute) return as_batch();
+    if (is_absolute || is_far(count, unit_ms * ns_of_millisecond)) return as_batch();
     if (unit_ms != 0 && !set_lifetime(body, count, unit_ms * ns_of_millisecond)) return;
     if (given->has_ttl_flag) body.lifetime = machine::kv_lifetime::keep;
     if (given->nx) body.condition = machine::kv_condition::if_absent;
@@ -336,7 +342,9 @@ class translator {
       return refuse("ERR SYNOD SESSION CALL requires a data command");
     }
     translation told;
-    translator{*info, inner, told, limits_, resp_}.run();
+    batch_limits in_one_message = limits_;
+    in_one_message.response_mib = 0;
+    translator{*info, inner, told, in_one_message, resp_}.run();
     if (!told.error.empty()) return refuse(std::move(told.error));
     if (told.form == reply_form::page) make_full_scan(told);  // the log takes no kv_scan
     machine::session_request body;
@@ -360,6 +368,10 @@ void render_number(reply_form form, machine::kv_response const& answer, reply_wr
     case reply_form::seconds_left:
     case reply_form::milliseconds_left: {
       if (!there) return reply.integer(-2);
+      if (answer.number < -1) {
+        std::int64_t const ms = far_ttl_code(answer.number);
+        return reply.integer(form == reply_form::milliseconds_left ? ms : (ms + 500) / 1000);
+      }
       if (answer.number < 0) return reply.integer(-1);
       if (form == reply_form::milliseconds_left) {
         return reply.integer((answer.number + ns_of_millisecond - 1) / ns_of_millisecond);
@@ -467,6 +479,25 @@ void render_session_error(machine::session_status status, reply_writer& reply) {
   }
 }
 
+std::uint64_t new_batch_id() {
+  thread_local synod::splitmix64 random{synod::adapters::random_bits()};
+  return random() | 1;
+}
+
+std::vector<byte_list> split_off_commands(command_batch& whole) {
+  std::vector<byte_list> parts;
+  for (; !whole.commands.empty(); ++whole.parts) {
+    command_batch part = whole;
+    part.kind = batch_kind::part;
+    part.watched = {};
+    part.commands = whole.commands.first(std::min(whole.commands.size(), batch_part_bytes));
+    whole.commands = whole.commands.subspan(part.commands.size());
+    parts.push_back(encode_batch(part));
+  }
+  std::reverse(parts.begin(), parts.end());
+  return parts;
+}
+
 }  // namespace
 
 void translate(command_info const& info, argument_list words, translation& into,
@@ -478,11 +509,40 @@ void translate(command_info const& info, argument_list words, translation& into,
 void translate_batch(command_batch batch, bool may_store, translation& into) {
   batch.unix_ms = wall_clock_ms();
   if (!may_store) batch.limits.quota_bytes = 0;
+  if (batch.limits.response_mib != 0) batch.id = into.batch_id = new_batch_id();
+  if (batch.kind == batch_kind::transaction &&
+      batch.commands.size() + batch.watched.size() > max_transaction_bytes)
+    into.parts = split_off_commands(batch);
   into.command = encode_batch(batch);
   into.only_reads = batch.kind == batch_kind::watch;
   into.replies_value = !into.only_reads;
   into.form = batch.kind == batch_kind::command ? reply_form::encoded : reply_form::transaction;
   if (batch.kind == batch_kind::watch) into.form = reply_form::watched;
+}
+
+void upgrade_batch(translation& asked, batch_limits const& limits) {
+  auto batch = decode_batch(asked.command);
+  if (!batch) return;
+  batch->limits.is_protocol_9 = true;
+  batch->limits.response_mib = limits.response_mib;
+  batch->id = asked.batch_id = new_batch_id();
+  asked.command = encode_batch(*batch);
+}
+
+void make_long_read(translation& asked, batch_limits const& limits, std::uint8_t resp) {
+  auto words = split_list(*machine::key_list{std::span{asked.command}.subspan(1)}.next());
+  words.insert(words.begin(), "mget");
+  byte_list list;
+  append_command(list, words);
+  asked.clear();
+  translate_batch({.limits = limits, .resp = resp, .commands = list}, false, asked);
+  asked.only_reads = true;
+}
+
+bool is_too_long_read(translation const& asked, std::span<std::byte const> answer) {
+  return asked.form == reply_form::values && asked.how == synod::delivery::question &&
+         !answer.empty() &&
+         answer.front() == static_cast<std::byte>(machine::kv_status::value_too_large);
 }
 
 bool forbid_storing(translation& asked) {

@@ -57,11 +57,22 @@ struct translation {
   bool replies_value = false;
   reply_form form = reply_form::ok;
 
+  /// Entries to propose before `command`, last first.
+  std::vector<byte_list> parts;
+  std::uint64_t batch_id = 0;  ///< 0 unless the response may be one of the `long_responses`
+
+  std::size_t bytes() const noexcept {
+    std::size_t sum = command.size();
+    for (byte_list const& each : parts) sum += each.size();
+    return sum;
+  }
   bool has_batch() const noexcept { return form >= reply_form::encoded; }
   /// As new, but for the memory.
   void clear() noexcept {
     error.clear();
     command.clear();
+    parts.clear();
+    batch_id = 0;
     how = synod::delivery::exactly_once;
     only_reads = replies_value = false;
     form = reply_form::ok;
@@ -74,6 +85,19 @@ void translate(command_info const& info, argument_list words, translation& into,
                batch_limits const& limits = {}, std::uint8_t resp = 2);
 /// Adds the wall clock to the batch. Unless it `may_store` values, it is accepted at the quota.
 void translate_batch(command_batch batch, bool may_store, translation& into);
+/// Rewrites a batch that was translated before the cluster had agreed on protocol 9.
+void upgrade_batch(translation& asked, batch_limits const& limits);
+
+/// Rewrites an MGET as a batch, whose response may be long.
+void make_long_read(translation& asked, batch_limits const& limits, std::uint8_t resp);
+bool is_too_long_read(translation const& asked, std::span<std::byte const> answer);
+
+/// A TTL beyond 63 bits of nanoseconds is reported as this number, which is below -1. Its own
+/// inverse.
+constexpr std::int64_t far_ttl_code(std::int64_t milliseconds) noexcept {
+  return -2 - milliseconds;
+}
+
 /// A script that was rejected at the quota may only want to read or delete. Rewrites `asked` so
 /// that it is accepted, and fails if it stores a value. Returns false if that does not apply.
 bool forbid_storing(translation& asked);

@@ -36,9 +36,35 @@ std::optional<std::int64_t> read_expiry(key_command const& call, expiry_argument
   return time;
 }
 
+// Whether only `expire_at` can set it.
+bool is_date(key_command const& call, expiry_argument const& given) {
+  return given.is_absolute || (call.keys.budget().is_protocol_9() && given.unit_ms != 0 &&
+                               exceeds_nanoseconds(given.count, given.unit_ms * ns_of_millisecond));
+}
+
+void run_setex(key_command const& call, std::int64_t unit_ms) {
+  expiry_argument const given{call.words[2], unit_ms};
+  if (!is_date(call, given)) return void(run_translated(call));
+  auto const time = read_expiry(call, given, 1);
+  if (!time || !call.keys.put(call.words[1], call.words[3], call.reply)) return;
+  call.keys.expire_at(call.words[1], *time);
+  call.reply.simple("OK");
+}
+
+void run_mget(key_command const& call) {
+  if (!call.keys.budget().is_protocol_9()) return void(run_translated(call));
+  call.reply.array(call.words.size() - 1);
+  for (std::string_view const key : call.words.subspan(1)) {
+    auto const value = call.keys.get(key);
+    value ? call.reply.bulk(*value) : call.reply.null();
+    if (call.reply.size() > call.max_response_bytes) call.keys.budget().fail(response_too_long);
+    if (call.keys.budget().error() != nullptr) return;
+  }
+}
+
 void run_set(key_command const& call) {
   auto const given = parse_set_options(call.words.subspan(3), "keepttl");
-  if (!given || !given->expiry.is_absolute) return void(run_translated(call));
+  if (!given || !is_date(call, given->expiry)) return void(run_translated(call));
   auto const time = read_expiry(call, given->expiry, 1);
   if (!time) return;
   std::vector<std::string_view> plain{call.words[0], call.words[1], call.words[2]};
@@ -146,6 +172,9 @@ void run_key_command(key_command const& call) {
     case verb::echo:
     case verb::select: return run_stateless_command(call.info, call.words, call.reply);
     case verb::set: return run_set(call);
+    case verb::setex: return run_setex(call, 1000);
+    case verb::psetex: return run_setex(call, 1);
+    case verb::mget: return run_mget(call);
     case verb::getex: return run_getex(call);
     case verb::expire: return run_expire(call, 1000, false);
     case verb::pexpire: return run_expire(call, 1, false);

@@ -13,6 +13,7 @@ struct key_command {
   argument_list words;
   keyspace& keys;
   reply_writer& reply;
+  std::size_t max_response_bytes = SIZE_MAX;
 };
 
 void run_key_command(key_command const& call);

@@ -16,6 +16,10 @@ namespace {
 namespace machine = synod::machine;
 using machine::kv_verb;
 
+// Replicated time never gets this far. A deadline from here on holds a Unix time in milliseconds.
+constexpr std::uint64_t far_future = std::uint64_t{3} << 62;
+constexpr std::int64_t latest_date_ms = (std::int64_t{1} << 62) - 2;
+
 kv_verb kv_verb_of(std::span<std::byte const> entry) { return static_cast<kv_verb>(entry.front()); }
 
 // The keys that a command may change. Each such command starts with a key, or a list of them.
@@ -60,6 +64,10 @@ std::span<std::byte const> keyspace::apply(std::span<std::byte const> entry) {
   if (what == kv_verb::find || what == kv_verb::scan) {
     return first(budget_.charge(search_cost(entry)) ? kv_.query(entry, buffer) : 0);
   }
+  if (auto const ttl = what == kv_verb::remaining ? far_ttl_ms(entry) : std::nullopt) {
+    return first(synod::detail::respond(
+        machine::kv_response{machine::kv_status::ok, far_ttl_code(*ttl)}, buffer));
+  }
   if (what == kv_verb::clear) keys_.clear();
   for_each_target(entry, [&](std::string_view key) {
     if (what != kv_verb::remove && what != kv_verb::append) get(key);  // charges for a copy
@@ -71,6 +79,14 @@ std::span<std::byte const> keyspace::apply(std::span<std::byte const> entry) {
     for_each_target(entry, [&](std::string_view key) { watches_.erase(key); });
   }
   return response;
+}
+
+std::optional<std::int64_t> keyspace::far_ttl_ms(std::span<std::byte const> entry) const {
+  auto const key = machine::key_list{entry.subspan(1)}.next();
+  auto const* const found = key ? keys_.find(text_of_bytes(*key)) : nullptr;
+  if (found == nullptr || found->deadline().value_or(synod::instant{}).ns < far_future)
+    return std::nullopt;
+  return unix_ms_of(*found->deadline()) - now_ms();
 }
 
 std::uint64_t keyspace::search_cost(std::span<std::byte const> entry) const {
@@ -120,16 +136,20 @@ bool keyspace::put(std::string_view key, std::string_view value, reply_writer& r
 bool keyspace::rename(std::string_view from, std::string_view to, reply_writer& reply) {
   auto const& source = *keys_.find(from);
   machine::kv_set body{.key = bytes_of(to), .value = source.value()};
-  if (auto const deadline = source.deadline()) {
+  auto const deadline = source.deadline();
+  bool const is_far = deadline && deadline->ns >= far_future;
+  if (deadline && !is_far) {
     body.lifetime = machine::kv_lifetime::limited;
     body.limit = *deadline - kv_.now();
   }
   if (!store(body, reply)) return false;
+  if (is_far) keys_.set_deadline(to, *deadline);
   keys_.erase(from);
   return true;
 }
 
 std::int64_t keyspace::unix_ms_of(synod::instant time) const noexcept {
+  if (time.ns >= far_future) return static_cast<std::int64_t>(time.ns - far_future);
   return epoch_ms_ + static_cast<std::int64_t>(time.ns / ns_of_millisecond);
 }
 
@@ -140,10 +160,19 @@ std::optional<std::int64_t> keyspace::expiry_of(std::string_view key) const {
 }
 
 bool keyspace::can_expire_at(std::int64_t time) const noexcept {
+  return budget_.is_protocol_9() || fits_ttl(time);
+}
+
+bool keyspace::fits_ttl(std::int64_t time) const noexcept {
   return time <= now_ms() + INT64_MAX / ns_of_millisecond;
 }
 
 void keyspace::expire_at(std::string_view key, std::int64_t time) {
+  if (!fits_ttl(time)) {
+    run(machine::kv_expire{bytes_of(key), INT64_MAX});
+    return keys_.set_deadline(
+        key, {far_future + static_cast<std::uint64_t>(std::min(time, latest_date_ms))});
+  }
   std::int64_t const left = std::max(time, now_ms()) - now_ms();
   run(machine::kv_expire{bytes_of(key), left * ns_of_millisecond});
 }

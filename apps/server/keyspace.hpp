@@ -38,7 +38,7 @@ class keyspace {
   // Times are Unix time in milliseconds.
   std::int64_t now_ms() const noexcept { return unix_ms_of(kv_.now()); }
   std::optional<std::int64_t> expiry_of(std::string_view key) const;
-  /// TTLs have 63 bits of nanoseconds.
+  /// Before protocol 9, TTLs have 63 bits of nanoseconds.
   bool can_expire_at(std::int64_t time) const noexcept;
   /// A time in the past deletes the key.
   void expire_at(std::string_view key, std::int64_t time);
@@ -52,6 +52,8 @@ class keyspace {
 
  private:
   std::int64_t unix_ms_of(synod::instant time) const noexcept;
+  bool fits_ttl(std::int64_t time) const noexcept;
+  std::optional<std::int64_t> far_ttl_ms(std::span<std::byte const> entry) const;
   std::uint64_t search_cost(std::span<std::byte const> entry) const;
   bool store(synod::machine::kv_set const& body, reply_writer& reply);
   template <class Body>

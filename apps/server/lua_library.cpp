@@ -6,8 +6,10 @@
 #include <cmath>
 #include <cstdio>
 
+#include "apps/server/lua_math.hpp"
 #include "apps/server/lua_pattern_cost.hpp"
 #include "apps/server/lua_sandbox.hpp"
+#include "apps/server/lua_value_cost.hpp"
 
 namespace synod_server::lua {
 
@@ -72,12 +74,18 @@ std::uint64_t concat_cost(lua_State* state) {
   }
   return 0;
 }
+// Of the first argument. Older entries know only an upper bound.
+std::uint64_t table_size(lua_State* state) {
+  sandbox& box = sandbox::of(state);
+  return box.budget().is_protocol_9() ? table_bytes(state, 1) : box.memory().largest_block();
+}
+
 std::uint64_t traversal_cost(lua_State* state) {
-  return sandbox::of(state).memory().largest_block() / 16 + distance(0, array_length(state));
+  return table_size(state) / 16 + distance(0, array_length(state));
 }
 // Finding the first key skips the empty slots of a table that was once large.
 std::uint64_t first_key_cost(lua_State* state) {
-  return lua_isnoneornil(state, 2) ? sandbox::of(state).memory().largest_block() / 2048 : 0;
+  return lua_isnoneornil(state, 2) ? table_size(state) / 2048 : 0;
 }
 // A new coroutine restarts the count of instructions.
 std::uint64_t coroutine_cost(lua_State* state) { return distance(0, lua_gethookcount(state)); }
@@ -209,9 +217,11 @@ int pcall_with_message(lua_State* state) {
 
 // The generator of POSIX lrand48, so that a seed gives the numbers that it gives in Redis.
 int seed_random(lua_State* state) {
-  luaL_checknumber(state, 1);
-  sandbox::of(state).random_state =
-      static_cast<std::uint64_t>(clamp_argument(state, 1, 0)) << 16 | 0x330e;
+  double const given = luaL_checknumber(state, 1);
+  // Redis keeps the low 32 bits of a 64-bit integer.
+  std::int64_t seed = std::fabs(given) < 0x1p63 ? static_cast<std::int64_t>(given) : 0;
+  if (!sandbox::of(state).budget().is_protocol_9()) seed = clamp_argument(state, 1, 0);
+  sandbox::of(state).random_state = static_cast<std::uint64_t>(seed) << 16 | 0x330e;
   return 0;
 }
 int draw_random(lua_State* state) {
@@ -294,6 +304,7 @@ void open_standard_library(lua_State* state) {
   replace_functions(state, "coroutine",
                     {{"create", metered<coroutine_cost>}, {"wrap", metered<coroutine_cost>}});
   replace_functions(state, "math", {{"random", draw_random}, {"randomseed", seed_random}});
+  replace_math_functions(state);
 }
 
 }  // namespace synod_server::lua

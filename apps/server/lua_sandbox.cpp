@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <cstring>
 
+#include "apps/server/lua_math.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/base/random.hpp"
 
 static_assert(LUA_VERSION_NUM == 501, "Redis scripts are Lua 5.1");
 
@@ -14,13 +16,6 @@ namespace synod_server::lua {
 namespace {
 
 constexpr int hook_interval = 127;  // instructions; a prime, so that samples cover a loop evenly
-
-// Comparison restarts at each null byte, and conversion to a number reads one digit at a time.
-std::size_t string_weight(std::string_view text) {
-  std::size_t extra = std::min(text.find_first_not_of("0123456789.+- \t\r\n"), text.size()) * 2;
-  for (auto at = text.find('\0'); at != text.npos; at = text.find('\0', at + 1)) extra += 8;
-  return text.size() / 12 + extra;
-}
 
 // Lua hashes only some bytes of a long string, so similar strings can form one long chain. The API
 // does not show that; the header of a string, which is the same in every 5.1 release, does.
@@ -48,21 +43,29 @@ bool is_in_json_module(lua_State* state, lua_Debug* frame) {
 // in the current frame show whether the recent instructions may have done so.
 void on_instructions(lua_State* state, lua_Debug* frame) {
   sandbox& box = sandbox::of(state);
+  bool const samples_instructions = box.budget().is_protocol_9();
   int const slots = lua_gettop(state);
   std::uint64_t extra = slots > 256 ? 32 * static_cast<std::uint64_t>(slots) : 0;
   std::string_view longest;
   std::uint64_t slowest = 0;
   for (int slot = 1; slot <= std::min(slots, 256); ++slot) {
-    if (box.budget().charges_slow_instructions())
-      slowest = std::max(slowest, value_cost(state, slot, ++box.samples));
+    if (samples_instructions)
+      slowest = std::max(slowest, collision_cost(state, slot, ++box.samples));
     if (length_at(state, slot) < 32) continue;
     std::string_view const text = string_at(state, slot);
     if (text.size() > longest.size()) longest = text;
     if (auto const chain = collisions_of(text); chain > 8) extra += chain * (8 + text.size() / 16);
   }
-  if (longest.size() > 1024 && !is_in_json_module(state, frame)) extra += string_weight(longest);
-  extra += slowest;
-  box.charge(hook_interval + extra + box.longest_source / 256);  // constants are not in the frame
+  if (!samples_instructions) {
+    if (longest.size() > 1024 && !is_in_json_module(state, frame)) extra += string_weight(longest);
+    return box.charge(hook_interval + extra +
+                      box.longest_source / 256);  // constants are not in the frame
+  }
+  auto const executed = static_cast<std::uint64_t>(lua_gethookcount(state));
+  // An irregular interval, so that no loop can keep an instruction out of the samples.
+  lua_sethook(state, on_instructions, LUA_MASKCOUNT,
+              hook_interval - 31 + static_cast<int>(synod::mix64(++box.samples) % 63));
+  box.charge(executed + extra + slowest + instruction_cost(state, box.longest_source));
 }
 
 // The compiler is quadratic in the length of a chain of jumps.
@@ -97,10 +100,12 @@ void sandbox::run(lua_CFunction body, void* context, step_budget& budget,
   context_ = context;
   budget_ = &budget;
   memory_bytes_ = memory_bytes;
+  portable_pow_budget = budget.is_protocol_9() ? &budget : nullptr;
   if (setjmp(exit_) == 0) {
     charge(200);
     if (lua_cpcall(state_, body, nullptr) != 0) budget_->fail(out_of_script_memory);
   }
+  portable_pow_budget = nullptr;
   if (SYNOD_MUTANT(lua_keeps_state, true, budget_->error() != nullptr)) heap_.restore();
 }
 

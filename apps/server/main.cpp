@@ -33,6 +33,8 @@ client_limits limits_of(server_options const& options) {
   limits.max_memory_bytes = std::size_t{options.client_memory_mib} << 20;
   limits.request_timeout = std::chrono::milliseconds{options.request_timeout_ms};
   limits.batch = options.batch;
+  limits.max_transaction_bytes = std::size_t{options.max_transaction_mib} << 20;
+  limits.response_mib = options.max_response_mib;
   if (options.quota_mib != 0) limits.batch.quota_bytes = std::uint64_t{options.quota_mib} << 20;
   return limits;
 }

@@ -23,6 +23,10 @@ void describe(synod_daemon::node_flags& flags, server_options& o) {
   flags.number("--max-value-bytes", o.max_value_bytes, 1, 1 << 20,
                "maximum size of an argument, such as a value; keys are also limited to 4096 bytes");
   flags.number("--max-arguments", o.max_arguments, 8, 1 << 20, "maximum arguments per command");
+  flags.number("--max-transaction-mib", o.max_transaction_mib, 1, batch_limits::max_mib,
+               "maximum size of the commands between MULTI and EXEC");
+  flags.number("--max-response-mib", o.max_response_mib, 1, batch_limits::max_mib,
+               "maximum size of the response to MGET, EXEC or a script");
   flags.number("--script-steps", o.batch.steps, 10'000, batch_limits::max_steps,
                "work limit for a script or transaction; a step is about one Lua instruction");
   flags.number("--script-memory-mib", o.batch.script_memory_mib, 1, batch_limits::max_mib,

@@ -28,6 +28,8 @@ struct server_options : synod_daemon::node_options {
   protocol by = protocol::raft;
   std::uint32_t max_value_bytes = 1 << 20;
   std::uint32_t max_arguments = 65'536;
+  std::uint32_t max_transaction_mib = 32;
+  std::uint32_t max_response_mib = 32;
   batch_limits batch = {};
 };
 

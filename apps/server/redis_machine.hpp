@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "apps/server/batch.hpp"
+#include "apps/server/long_responses.hpp"
 #include "synod/machine/kv.hpp"
 
 namespace synod_server {
@@ -20,10 +21,13 @@ class redis_machine {
 
  public:
   /// A snapshot is `batch_tag`, the epoch, the scripts and the watches (each a `kv` snapshot
-  /// preceded by its length), and the snapshot of the keys.
+  /// preceded by its length), and the snapshot of the keys. With the parts of unfinished
+  /// transactions, the tag is `parts_tag`, and they follow the watches in the same way.
   struct frozen {
     std::optional<std::int64_t> epoch_ms;
     synod::machine::detail::frozen_kv scripts, watches, keys;
+
+    std::optional<synod::machine::detail::frozen_kv> parts;
 
     byte_list prefix();
     std::uint64_t saved_size() { return prefix().size() + keys.saved_size(); }
@@ -35,11 +39,12 @@ class redis_machine {
 
   redis_machine() = default;
   explicit redis_machine(std::uint64_t hash_seed)
-      : keys_(kv::make({}, hash_seed).value()), scripts_(keys_), watches_(keys_) {}
+      : keys_(kv::make({}, hash_seed).value()), scripts_(keys_), watches_(keys_), parts_(keys_) {}
 
   std::size_t apply(synod::log_index index, bytes_view entry, std::span<std::byte> out) noexcept {
     if (is_batch(entry)) return apply_batch(index, entry, out);
-    return watches_.size() == 0 ? keys_.apply(index, entry, out) : apply_watched(entry, out);
+    bool const is_plain = watches_.size() == 0 && !(epoch_ms_ && asks_for_ttl(entry));
+    return is_plain ? keys_.apply(index, entry, out) : apply_in_keyspace(entry, out);
   }
   std::size_t query(bytes_view request, std::span<std::byte> out) const noexcept {
     return keys_.query(request, out);
@@ -54,7 +59,8 @@ class redis_machine {
   std::uint64_t fingerprint() const noexcept;
   void save(byte_list& out) const;
   frozen freeze() const noexcept {
-    return {epoch_ms_, scripts_.freeze(), watches_.freeze(), keys_.freeze()};
+    return {epoch_ms_, scripts_.freeze(), watches_.freeze(), keys_.freeze(),
+            parts_.size() != 0 ? std::optional{parts_.freeze()} : std::nullopt};
   }
   synod::result<redis_machine> restored(bytes_view snapshot) const;
 
@@ -67,16 +73,29 @@ class redis_machine {
   static bool allowed_when_full(bytes_view entry) noexcept;
   std::size_t max_response_bytes() const noexcept { return keys_.max_response_bytes() + 1024; }
 
+  long_responses const& mailbox() const noexcept { return mailbox_; }
+
   friend bool operator==(redis_machine const&, redis_machine const&) = default;
 
  private:
+  static constexpr std::byte parts_tag{0x81};
+
   std::size_t apply_batch(synod::log_index index, bytes_view entry, std::span<std::byte> out);
-  std::size_t apply_watched(bytes_view entry, std::span<std::byte> out);
+  std::size_t apply_in_keyspace(bytes_view entry, std::span<std::byte> out);
+  std::string run(command_batch const& batch, synod::log_index index);
+  void keep_part(command_batch const& part);
+  std::optional<byte_list> take_parts(command_batch const& last);
+  static bool asks_for_ttl(bytes_view entry) noexcept {
+    return !entry.empty() &&
+           entry.front() == static_cast<std::byte>(synod::machine::kv_verb::remaining);
+  }
   void observe_wall_clock(std::int64_t unix_ms);
 
   kv keys_;
-  kv scripts_;                            // sources by SHA-1
-  kv watches_;                            // see `keyspace`
+  kv scripts_;  // sources by SHA-1
+  kv watches_;  // see `keyspace`
+  kv parts_;    // by batch ID and position
+  long_responses mailbox_;
   std::optional<std::int64_t> epoch_ms_;  // the Unix time of replicated time zero
 };
 

@@ -14,6 +14,9 @@ inline constexpr char const* nested_too_deeply =
     "LIMIT not executed: a pattern or response is nested more than 200 levels deep";
 inline constexpr char const* response_too_long =
     "LIMIT not executed: the response would be longer than 1 MiB";
+inline constexpr char const* response_beyond_option =
+    "LIMIT not executed: the response would be longer than --max-response-mib allows";
+
 inline constexpr int max_nesting = 200;
 
 /// A step is about one Lua instruction. What is charged decides the outcome of logged entries, so
@@ -22,10 +25,10 @@ class step_budget {
  public:
   static constexpr std::uint64_t bytes_per_step = 32;  ///< copied or compared
 
-  explicit step_budget(std::uint64_t steps, bool charges_slow_instructions = false) noexcept
-      : left_(steps), charges_slow_instructions_(charges_slow_instructions) {}
+  explicit step_budget(std::uint64_t steps, bool is_protocol_9 = false) noexcept
+      : left_(steps), is_protocol_9_(is_protocol_9) {}
 
-  bool charges_slow_instructions() const noexcept { return charges_slow_instructions_; }
+  bool is_protocol_9() const noexcept { return is_protocol_9_; }
 
   /// Returns false once any limit was hit.
   bool charge(std::uint64_t steps) noexcept {
@@ -41,7 +44,7 @@ class step_budget {
 
  private:
   std::uint64_t left_;
-  bool charges_slow_instructions_;
+  bool is_protocol_9_;
   char const* error_ = nullptr;
 };
 

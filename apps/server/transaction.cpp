@@ -83,9 +83,12 @@ void client_transaction::enqueue(clients& all, connection& from, command_info co
     return reject(from, "ERR Command not allowed inside a transaction");
   }
   if (has_failed_) queued_.clear();
-  if (queued_.size() + watched_bytes_ > max_transaction_bytes) {
+  if (!all.limits().batch.is_protocol_9 &&
+      queued_.size() + watched_bytes_ > max_transaction_bytes) {
     return reject(from, transaction_too_long);
   }
+  if (queued_.size() > std::max(all.limits().max_transaction_bytes, max_transaction_bytes))
+    return reject(from, "LIMIT the commands of a transaction exceed --max-transaction-mib");
   may_store_ = may_store_ || what.may_store();
   respond_status(from, "QUEUED");
 }
@@ -99,7 +102,7 @@ void client_transaction::watch(clients& all, connection& from, argument_list wor
   }
   if (total > max_transaction_bytes) {
     lost_watch_ = true;
-    return respond_error(from, transaction_too_long);
+    return respond_error(from, "LIMIT the watched keys of a transaction exceed 1 MiB");
   }
   watched_bytes_ = total;
   pending_.assign(words.begin() + 1, words.end());

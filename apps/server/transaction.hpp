@@ -29,6 +29,7 @@ class client_transaction {
   void reject(connection& from, std::string_view error);
   void reject_arity(connection& from, command_info const& what);
 
+  bool is_collecting() const noexcept { return is_open_ && !has_failed_; }
   /// Later commands are not parsed meanwhile, because EXEC needs the log index of each WATCH.
   bool awaits_watch() const noexcept { return !pending_.empty(); }
   /// Index 0: the WATCH failed, so EXEC will return null.

@@ -44,6 +44,11 @@ class undoable_table {
     preserve(key);
     table_.remove(*table_.find_writable(arguments::bytes_of(key))->head());
   }
+  void set_deadline(std::string_view key, synod::instant deadline) {
+    if (find(key) == nullptr) return;
+    preserve(key);
+    table_.set_deadline(*table_.find_writable(arguments::bytes_of(key)), deadline);
+  }
   void clear() {
     auto before = std::exchange(table_, synod::machine::detail::kv_table{table_.seed()});
     if (!cleared_) cleared_ = std::move(before);

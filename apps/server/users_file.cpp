@@ -73,8 +73,9 @@ password_hashes parse_users(text::source input) {
     auto const error = [&](auto const&... cause) {
       return text::read_error{text_of(reader.name(), ":", line.number, ": ", cause...)};
     };
-    std::string_view const entry = line.text;
-    std::size_t const colon = entry.find(':');
+    std::size_t const colon = line.text.find(':');
+    std::string_view const entry =
+        std::string_view{line.text}.substr(0, text::find_trailing_comment(line.text, colon));
     std::string const name{text::trimmed(entry.substr(0, colon))};
     std::string const hash{colon == entry.npos ? "" : text::trimmed(entry.substr(colon + 1))};
     if (name.empty() || !has_hash_syntax(hash)) {

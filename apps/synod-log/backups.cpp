@@ -12,6 +12,19 @@
 
 namespace synod_log {
 
+namespace {
+
+// Turns an entry of --initial-cluster into one of --peers.
+std::string without_etcd_name(std::string const& node) {
+  std::size_t const equals = node.find('=');
+  std::size_t const scheme = node.find("://", equals);
+  if (scheme == node.npos) return node;
+  return std::to_string(synod_etcd::id_of_name(node.substr(0, equals))) + "=" +
+         node.substr(scheme + 3);
+}
+
+}  // namespace
+
 backup_commands::backup_commands(CLI::App& command_line)
     : verify_(*command_line.add_subcommand("verify", "check every byte of a backup")),
       restore_(*command_line.add_subcommand("restore",
@@ -20,7 +33,9 @@ backup_commands::backup_commands(CLI::App& command_line)
     each->add_option("FILE", file_, "the backup")->required();
   restore_.add_option("DIRECTORY", directory_, "the new node's --data; missing or empty")
       ->required();
-  restore_.add_option("NODE", node_, "the new node's --peers: ID=HOST:PORT")->required();
+  restore_
+      .add_option("NODE", node_, "the new node's --peers: ID=HOST:PORT; with --etcd, also NAME=URL")
+      ->required();
   restore_.add_option("--cluster", cluster_, "the new cluster's name")->capture_default_str();
   restore_.add_flag("--service", is_service_, "DIRECTORY is for a service, not for synod-server");
   restore_.add_flag("--etcd", is_etcd_, "DIRECTORY is for synod-etcd")->excludes("--service");
@@ -59,7 +74,8 @@ void backup_commands::verify() const {
 
 void backup_commands::restore() const {
   synod::adapters::node_list nodes;
-  if (auto const problem = parse_peers(node_, nodes)) throw tool::bad_input{"NODE: " + *problem};
+  std::string const node = is_etcd_ ? without_etcd_name(node_) : node_;
+  if (auto const problem = parse_peers(node, nodes)) throw tool::bad_input{"NODE: " + *problem};
   if (directory_.empty()) throw tool::bad_input{"DIRECTORY: the path is empty"};
   std::error_code missing;
   for (auto const& entry : std::filesystem::directory_iterator{directory_, missing}) {
@@ -71,7 +87,7 @@ void backup_commands::restore() const {
   synod::backup_info const info = synod::restore_backup(
       file_,
       {.id = nodes.front().node.value,
-       .peers = node_,
+       .peers = node,
        .data = is_service_ ? directory_ : directory_ + "/log",
        .cluster = cluster_ + std::string{is_etcd_ ? synod_etcd::cluster_suffix : ""}},
       is_service_ || is_coordinator_ ? synod::service_tuning{}.program : server, era_);

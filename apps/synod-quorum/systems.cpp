@@ -18,6 +18,17 @@ using text::trimmed;
 
 constexpr std::size_t max_systems = 100'000;
 
+// A name, which ends at '=', may contain '#'.
+std::string_view without_comment(std::string_view line) {
+  std::size_t const equals = line.find('=');
+  std::size_t comment = text::find_trailing_comment(line);
+  if (equals != line.npos && comment < equals && line.find_first_of("(*+&|") > comment)
+    comment = text::find_trailing_comment(line, equals);
+  bool const is_in_quotes =
+      trimmed(line).starts_with('"') && comment < line.find('"', line.find('"') + 1);
+  return line.substr(0, is_in_quotes ? line.npos : comment);
+}
+
 // Removes what a spreadsheet puts around a cell: quotes and empty columns. A single trailing
 // semicolon stays, because WRITES may be missing. Padding keeps the columns of errors right.
 std::string cell_in(std::string_view line) {
@@ -84,7 +95,10 @@ void check_that_they_meet(named_system const& system, std::string const& place) 
 
 }  // namespace
 
-named_system parse_system(std::string const& text, std::string const& place) {
+named_system parse_system(std::string const& given, std::string const& place) {
+  std::size_t const name_size = given.find('=') + 1;
+  std::string const text =
+      given.substr(0, name_size) + text::with_plain_spaces(given.substr(name_size));
   named_system made;
   part rest{text, 0};
   if (auto const equals = text.find('='); equals != text.npos) {
@@ -113,7 +127,7 @@ std::vector<named_system> read_systems(text::source input, tool::warning_handler
                            {.max_line_bytes = std::size_t{1} << 20, .trim = false}};
   std::vector<text::line> lines;
   for (text::line line; reader.next(line);) {
-    line.text = cell_in(line.text);
+    line.text = std::string{without_comment(cell_in(without_comment(line.text)))};
     if (line.text.empty()) continue;
     if (lines.size() == max_systems) {
       throw bad_input{tool::position(reader.name(), line.number) + ": more than " +

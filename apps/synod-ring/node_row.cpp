@@ -134,7 +134,8 @@ synod::ring_node_view node_of(table::csv_row const& row, row_layout const& layou
   }
   if (node.name.empty()) throw bad_row{"a node without a name"};
   auto const separates = [](char c) { return c == ' ' || c == '\t' || c == ',' || c == ';'; };
-  if (!name_is_delimited && std::any_of(node.name.begin(), node.name.end(), separates)) {
+  std::string const plain = text::with_plain_spaces(node.name);
+  if (!name_is_delimited && std::any_of(plain.begin(), plain.end(), separates)) {
     throw bad_row{text::excerpt(node.name) +
                   ": use one separator (comma, semicolon or tab) throughout; quote a name that "
                   "contains one or a space; start a comment with #"};

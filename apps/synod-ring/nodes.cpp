@@ -86,6 +86,14 @@ class node_list_reader {
         column_named(node.name.substr(0, node.name.find('|'))) == column::name) {
       warn_(at(row.line) + text::excerpt(node.name) + " looks like a header but is read as a node");
     }
+    for (auto const& field : row.fields) {
+      bool const is_used =
+          field.text.data() == node.name.data() || field.text.data() == node.zone.data();
+      if (is_used && !field.quoted &&
+          text::find_trailing_comment(" " + field.text) != std::string::npos)
+        warn_(at(row.line) + text::excerpt(field.text) +
+              " is read as a value; quote it, or put a space after a comment's #");
+    }
     packed_.push_back({node.weight, static_cast<std::uint32_t>(row.line),
                        static_cast<std::uint32_t>(node.name.size())});
     texts_.append(node.name).append(node.zone).push_back('\0');

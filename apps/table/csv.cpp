@@ -40,6 +40,17 @@ char first_separator(std::string_view line) {
   return 0;
 }
 
+// A '#' between blanks. "rack #2" is a value.
+std::size_t comment_in(std::string_view field) {
+  for (auto at = field.find('#'); at != field.npos; at = field.find('#', at + 1)) {
+    std::string_view const rest = field.substr(at + 1);
+    bool const follows_blank =
+        at == 0 || text::find_trailing_comment(field.substr(0, at + 1), at) == at;
+    if (follows_blank && !rest.empty() && text::trimmed(rest).data() != rest.data()) return at;
+  }
+  return field.npos;
+}
+
 bool holds_no_row(std::string_view line) {
   line = text::trimmed(line);
   return line.starts_with('#') || line.find_first_not_of(",;\t ") == line.npos;
@@ -126,6 +137,12 @@ std::string_view csv_reader::up_to_separator() const {
 csv_field csv_reader::take_field() {
   std::string_view const plain = up_to_separator();
   std::size_t const quote = plain.find('"');
+  // In a first field, it would cut off the columns that follow.
+  bool const may_be_comment = rest_.size() != line_.text.size() || plain.size() == rest_.size();
+  if (std::size_t const comment = comment_in(plain); comment < quote && may_be_comment) {
+    rest_ = rest_.substr(rest_.size());
+    return {std::string{text::trimmed(plain.substr(0, comment))}, false};
+  }
   if (quote == plain.npos) {
     rest_.remove_prefix(plain.size());
     return {std::string{text::trimmed(plain)}, false};
@@ -136,8 +153,10 @@ csv_field csv_reader::take_field() {
   csv_field field{take_quoted(), true};
   if (separator_ == 0) separator_ = first_separator(rest_);
   std::string_view const padding = up_to_separator();
-  if (!text::trimmed(padding).empty()) fail(line_.number, column(), "text after a closing quote");
-  rest_.remove_prefix(padding.size());
+  bool const is_comment = text::trimmed(padding).starts_with('#');
+  if (!is_comment && !text::trimmed(padding).empty())
+    fail(line_.number, column(), "text after a closing quote");
+  rest_.remove_prefix(is_comment ? rest_.size() : padding.size());
   return field;
 }
 

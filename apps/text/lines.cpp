@@ -10,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include <algorithm>
 #include "apps/text/escape.hpp"
 #include "apps/text/utf8.hpp"
 
@@ -19,6 +20,9 @@ namespace {
 using namespace std::string_view_literals;
 
 constexpr std::string_view utf8_mark = "\xef\xbb\xbf";
+
+constexpr std::array blanks{" "sv,      "\t"sv,     "\f"sv,     "\v"sv,     "\u00a0"sv,
+                            "\u2007"sv, "\u200b"sv, "\u202f"sv, "\u3000"sv, utf8_mark};
 
 // Owns a descriptor. A negative one reports `errno`.
 class input_file {
@@ -176,8 +180,6 @@ std::vector<line> read_lines(source input, read_options const& options) {
 }
 
 std::string_view trimmed(std::string_view text) {
-  static constexpr std::array blanks{" "sv,      "\t"sv,     "\f"sv,     "\v"sv,   "\u00a0"sv,
-                                     "\u200b"sv, "\u202f"sv, "\u3000"sv, utf8_mark};
   auto const visible = [](char c) { return c > ' ' && c <= '~'; };
   while (!text.empty() && !(visible(text.front()) && visible(text.back()))) {
     std::size_t const before = text.size();
@@ -188,6 +190,30 @@ std::string_view trimmed(std::string_view text) {
     if (text.size() == before) break;
   }
   return text;
+}
+
+std::string with_plain_spaces(std::string_view text) {
+  std::string plain;
+  while (!text.empty()) {
+    auto const* const blank = std::find_if(
+        blanks.begin(), blanks.end(),
+        [&](std::string_view each) { return each.size() > 1 && text.starts_with(each); });
+    bool const is_blank = blank != blanks.end();
+    if (!is_blank || (*blank != "\u200b"sv && *blank != utf8_mark))
+      plain += is_blank ? ' ' : text.front();
+    text.remove_prefix(is_blank ? blank->size() : 1);
+  }
+  return plain;
+}
+
+std::size_t find_trailing_comment(std::string_view text, std::size_t from) {
+  for (auto at = text.find('#', from); at != text.npos; at = text.find('#', at + 1)) {
+    auto const precedes = [&](std::string_view blank) {
+      return text.substr(0, at).ends_with(blank);
+    };
+    if (std::any_of(blanks.begin(), blanks.end(), precedes)) return at;
+  }
+  return text.npos;
 }
 
 }  // namespace text

@@ -80,4 +80,10 @@ std::vector<line> read_lines(source input, read_options const& options = {});
 /// Without surrounding blanks, which include tabs, no-break spaces and zero-width spaces.
 std::string_view trimmed(std::string_view text);
 
+/// With each of those blanks as one space, or as nothing if it has no width.
+std::string with_plain_spaces(std::string_view text);
+
+/// The position of the first '#' that follows a blank, from `from` on.
+std::size_t find_trailing_comment(std::string_view text, std::size_t from = 0);
+
 }  // namespace text

@@ -46,7 +46,7 @@ if(TARGET synod-fuzz-redis_batch)
   file(GLOB machine CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/apps/server/*.cpp")
   list(FILTER machine INCLUDE REGEX "/(batch|commands|database|float_|key|lcs_|lua_|redis_)[^/]*$")
   target_sources(synod-fuzz-redis_batch PRIVATE ${machine})
-  target_link_libraries(synod-fuzz-redis_batch PRIVATE synod-found::lua synod::tls)
+  target_link_libraries(synod-fuzz-redis_batch PRIVATE synod-found::lua synod::tls ${CMAKE_DL_LIBS})
   set_target_properties(synod-fuzz-redis_batch PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 endif()
 

@@ -116,7 +116,7 @@ class Cluster(EtcdTest):
         self.assertEqual(client_urls(node), {1: ["https://localhost:1"]})
         version = json.loads(node.http("/version")[1])["etcdserver"]
         self.assertEqual(node.call("/maintenance/status")["version"], version)
-        for path in ("/auth/authenticate", "/cluster/member/add", "/maintenance/snapshot"):
+        for path in ("/auth/enable", "/cluster/member/add", "/maintenance/downgrade"):
             self.assertEqual(node.call(path)["code"], 12)
         node.process.send_signal(signal.SIGHUP)
         node.wait_for("SIGHUP")

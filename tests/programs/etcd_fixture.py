@@ -36,10 +36,18 @@ class Member:
         self.process: subprocess.Popen[bytes]
 
     def spawn(self, *extra: object) -> None:
-        words = [self.program, "--id", self.id, "--peers", self.peers]
-        words += ["--data", self.data, "--listen", self.listen, *self.options, *extra]
+        words = ["--id", self.id, "--peers", self.peers, "--data", self.data]
+        self.spawn_with(*words, "--listen", self.listen, *self.options, *extra)
+
+    def spawn_with(self, *words: object, **variables: object) -> None:
+        """Starts it with only these options, and these ETCD_* variables."""
+        inherited = {k: v for k, v in os.environ.items() if not k.startswith("ETCD_")}
         with self.log_file.open("w") as log:
-            self.process = subprocess.Popen([str(word) for word in words], stderr=log)
+            self.process = subprocess.Popen(
+                [str(word) for word in (self.program, *words)],
+                stderr=log,
+                env=inherited | {name: str(value) for name, value in variables.items()},
+            )
 
     def start(self, *extra: object) -> None:
         self.spawn(*extra)

@@ -3,6 +3,7 @@
 
 import contextlib
 import shutil
+import signal
 import socket
 import ssl
 import subprocess
@@ -35,6 +36,16 @@ class Tls(EtcdTest):
             *(f"--tls-{kind}={self.folder / name}" for kind, name in files.items())
         )
         eventually(lambda: b" 200 " in self.get(self.dial(), "/readyz"))
+
+    def serve_with_variables(self, **files: str) -> None:
+        for name in ("ca", "stranger", "node", "client"):
+            self.issue(name, is_root=name in ("ca", "stranger"))
+        self.node = node = self.member()
+        files |= {"ETCD_CERT_FILE": "node.pem", "ETCD_KEY_FILE": "node.key"}
+        words = ["--id", 1, "--peers", node.peers, "--data", node.data]
+        paths = {name: self.folder / file for name, file in files.items()}
+        node.spawn_with(*words, "--listen", node.listen, **paths)
+        node.wait_for("ready:")
 
     def dial(
         self,
@@ -95,6 +106,24 @@ class Tls(EtcdTest):
         self.assertIn(b"etcdserver", self.get(self.dial("")))
         with self.assertRaises(ssl.SSLError):
             self.get(self.dial("stranger"))
+
+    def test_etcd_variables_turn_tls_on(self) -> None:
+        self.serve_with_variables()
+        before = self.dial("")
+        self.assertIn(b"etcdserver", self.get(self.dial("")))
+        with socket.create_connection(("127.0.0.1", self.node.port), PATIENCE) as plain:
+            self.assertEqual(self.get(plain)[:1], b"\x15")  # an alert
+        self.issue("node")
+        self.node.process.send_signal(signal.SIGHUP)
+        self.node.wait_for("reloaded the TLS files for clients")
+        self.assertNotEqual(before.getpeercert(), self.dial("").getpeercert())
+
+    def test_an_authority_makes_certificates_mandatory(self) -> None:
+        self.serve_with_variables(ETCD_TRUSTED_CA_FILE="ca.pem")
+        self.assertIn(b"etcdserver", self.get(self.dial()))
+        for name in ("", "stranger"):
+            with self.assertRaises(ssl.SSLError):
+                self.get(self.dial(name))
 
     def test_renewal_keeps_open_connections(self) -> None:
         self.serve()

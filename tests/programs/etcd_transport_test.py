@@ -260,10 +260,40 @@ class Resources(TransportTest):
 
     def test_too_many_connections(self) -> None:
         client = self.serve("--max-clients", 4)
+        client.await_header(client.watch(b"other"))
         for _ in range(8):
             self.dial()
         self.node.wait_for("(--max-clients)")
         self.assert_serves(client)
+
+    def test_idle_connections_give_way(self) -> None:
+        watcher = self.serve("--max-clients", 4)
+        stream = watcher.watch(b"key")
+        watcher.await_header(stream)
+        for _ in range(3):
+            self.client()
+
+        def is_admitted() -> bool:
+            with contextlib.suppress(ConnectionError):
+                return "header" in self.node.put("key", "admitted")
+            return False
+
+        self.dial()  # in case one of those has replaced an earlier connection
+        eventually(is_admitted)
+        watcher.expect(stream, b"admitted")
+
+    def test_a_replay_fits_the_default_message_size(self) -> None:
+        client = self.serve()
+        for i in range(9):
+            self.node.put("key", bytes([65 + i]) * 1_000_000)
+        from_start = message(field(1, b"key") + b"\x18\x01")
+        stream = client.start(h2.WATCH, from_start, end=False)
+        client.until(lambda: len(client.streams[stream].body) > 9_000_000)
+        body, at = client.streams[stream].body, 0
+        while at + 5 <= len(body):
+            size = int.from_bytes(body[at + 1 : at + 5], "big")
+            self.assertLessEqual(size, 4 * MIB)
+            at += 5 + size
 
     @unittest.skipUnless(sys.platform == "linux", "needs prlimit")
     def test_accepting_resumes_when_descriptors_are_free(self) -> None:

@@ -13,6 +13,8 @@ class Input(ToolCase):
         forms = saved_forms(SYSTEMS)
         forms["quoted cells"] = "".join(f'"{line}";\n;\n' for line in SYSTEMS.splitlines()).encode()
         forms["empty columns"] = ("sep=,\n" + SYSTEMS.replace("\n", ",,\n")).encode()
+        forms["trailing comments"] = SYSTEMS.replace("\n", " # 2 = a; b\n").encode()
+        forms["no-break spaces"] = SYSTEMS.replace(" ", "\u00a0").encode()
         expected = self.output(*COMPARE, self.file(SYSTEMS))
         for form, content in forms.items():
             with self.subTest(form):

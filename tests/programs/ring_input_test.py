@@ -40,6 +40,20 @@ class NodeLists(ToolCase):
             with self.subTest(content):
                 self.assertEqual(self.output("shares", self.file(content)), expected)
 
+    def test_trailing_comments(self) -> None:
+        for plain in (NODES, "a,1\nb,2\n", "a\nb\n", 'a,1,"east"\n'):
+            expected = self.output("shares", self.file(plain))
+            for comment in ("  # new in May", "\u00a0# 19\" rack", " # note"):
+                with self.subTest(plain + comment):
+                    self.assertEqual(self.output("shares", self.file(plain.replace("\n", comment + "\n"))), expected)
+        doubtful = self.call("shares", self.file("a,1,rack #2\n"))
+        self.assertIn(b"rack #2", doubtful.stdout)
+        self.assertIn(b"read as a value", doubtful.stderr)
+        self.assertIn("x # y", self.output("shares", self.file('a,1,"x # y"\n')))
+
+    def test_a_no_break_space_is_a_space(self) -> None:
+        self.rejects("input:1", "shares", self.file("a\u00a02\nb\u00a03\n"))
+
     def test_nodes_that_resemble_other_rows(self) -> None:
         for content, names in (
             ("a\nname\n", ["a", "name"]),

@@ -54,10 +54,10 @@ class Transactions(ServerTest):
             self.assertEqual([client.reply() for _ in range(3)], [1, None, 0])
 
     def test_oversized_transaction(self) -> None:
-        with self.start(*PATIENT).connect() as client:
+        with self.start("--max-transaction-mib", "2", *PATIENT).connect() as client:
             client.call("MULTI")
             self.assertEqual(client.call("SET", "a", b"x" * 2**20), "QUEUED")
-            self.assertRegex(client.call("SET", "b", b"x" * 2**20), "^LIMIT")
+            self.assertRegex(client.call("SET", "b", b"x" * 2**20), "^LIMIT.*--max-transaction-mib")
             self.assertRegex(client.call("EXEC"), "^EXECABORT")
             self.assertEqual(client.call("DBSIZE"), 0)
 

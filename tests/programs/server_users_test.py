@@ -15,7 +15,7 @@ class Users(ServerTest):
         for encoding, end in (("utf-8-sig", "\n"), ("utf-16", "\r\n"), ("utf-8", "\r")):
             with self.subTest(encoding):
                 self.write_users(
-                    end.join([f"ann:{HASH} ", " ", "  # note", f"\tzoë : {HASH}"]),
+                    end.join([f"ann:{HASH} ", " ", "  # note", f"\tzoë : {HASH} # ops"]),
                     encoding,
                 )
                 server = self.start("--users", self.users)

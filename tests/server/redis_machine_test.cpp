@@ -7,6 +7,7 @@
 
 #include "apps/server/database.hpp"
 #include "apps/server/step_budget.hpp"
+#include "synod/hash/xxh3.hpp"
 #include "tests/support/catch.hpp"
 
 namespace {
@@ -125,9 +126,52 @@ TEST_CASE("redis machine: slow instructions cost more, except in the entries of 
                "for i = 1, 9000 do local _ = t[k] end return 1");
   replica db;
   CHECK(db.eval(source) == ":1");
-  db.limits.charges_slow_instructions = true;
+  db.limits.is_protocol_9 = true;
   CHECK(db.eval(source) == std::string{"-"} + out_of_steps);
   CHECK(db.eval("local t = {} for i = 1, 3000 do t[i + 0.5] = '' .. i end return 1") == ":1");
+}
+
+TEST_CASE("redis machine: a long string costs steps only where it is used", "[server]") {
+  replica db;
+  db.limits.is_protocol_9 = true;
+  std::string const strings = "local s, t = ('1'):rep(1e5), ('1'):rep(1e5) .. '2' local n = 0 ";
+  CHECK(db.eval(strings + "for i = 1, 20000 do n = n + #s end return 1") == ":1");
+  for (char const* const use : {"n = s < t", "n = s + 0", "n = tonumber(s)", "n = s .. i"}) {
+    CHECK(db.eval(strings + "for i = 1, 20000 do " + use + " end return 1").append(use) ==
+          std::string{"-"}.append(out_of_steps).append(use));
+  }
+}
+
+TEST_CASE("redis machine: a seed counts modulo 2^32, as in Redis", "[server]") {
+  replica db;
+  db.limits.is_protocol_9 = true;
+  auto const draw = [&](std::string const& seed) {
+    return db.eval("math.randomseed(" + seed + ") return math.random(1e9)");
+  };
+  CHECK(draw("1767225600000") != draw("1767225600001"));
+  CHECK(draw("2^40 + 5") == draw("5"));
+  CHECK(draw("-1") == draw("2^32 - 1"));
+}
+
+TEST_CASE("redis machine: a transaction in parts survives a snapshot", "[server]") {
+  replica db;
+  db.limits.is_protocol_9 = true;
+  db.limits.response_mib = 1;
+  byte_list list;
+  append_command(list, command_words{"incr", "n"});
+  auto const entry = [&](batch_kind kind, std::span<std::byte const> piece, std::uint32_t parts) {
+    return encode_batch({db.limits, kind, 2, db.unix_ms, {}, piece, 7, parts});
+  };
+  byte_list const last = entry(batch_kind::transaction, {}, 2);
+  db.apply(entry(batch_kind::part, std::span{list}.first(3), 0));
+  byte_list const saved = db.snapshot();
+  CHECK(synod::xxh3::hash(arguments::text_of_bytes(saved), 0) == 0);
+  db.state = redis_machine{9}.restored(saved).value();
+  SECTION("whole") {
+    db.apply(entry(batch_kind::part, std::span{list}.subspan(3), 1));
+    CHECK(db.apply(last) == "*1\r\n:1");
+  }
+  CHECK(db.apply(last).starts_with("-EXECABORT"));
 }
 
 TEST_CASE("redis machine: scripts are isolated", "[server][lua_keeps_state]") {

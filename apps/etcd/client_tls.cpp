@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "apps/etcd/client_tls.hpp"
+
+#include <filesystem>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "apps/daemon/failure.hpp"
+#include "synod/adapters/openssl/detail/standard_context.hpp"
+#include "synod/adapters/openssl/tls_stream.hpp"
+
+namespace synod_etcd {
+
+namespace {
+
+namespace adapters = synod::adapters;
+
+class client_encryption final : public adapters::encryption {
+ public:
+  client_encryption(synod::backend_tls files, synod_daemon::event_log& out)
+      : files_(std::move(files)), out_(out) {
+    if (std::string const error = load(); !error.empty())
+      throw synod_daemon::failure{synod_daemon::exit_command_line, "TLS for clients: " + error};
+  }
+
+  std::unique_ptr<adapters::encrypted_stream> begin(adapters::link_side) override {
+    return accept_client({});
+  }
+  std::unique_ptr<adapters::encrypted_stream> accept_client(
+      adapters::accept_options const& options) override {
+    return std::make_unique<adapters::tls_stream>(context_.get(), options);
+  }
+  void look() override {
+    if (modification_times() != loaded_) reload_certificates();
+  }
+  bool reload_certificates() override {
+    std::string const error = load();
+    error.empty() ? out_.info("reloaded the TLS files for clients")
+                  : out_.warn("the previous TLS files for clients stay in use: " + error);
+    return error.empty();
+  }
+
+ private:
+  std::vector<std::filesystem::file_time_type> modification_times() const {
+    std::error_code missing;
+    return {std::filesystem::last_write_time(files_.certificate, missing),
+            std::filesystem::last_write_time(files_.key, missing),
+            std::filesystem::last_write_time(files_.authorities, missing)};
+  }
+  std::string load() {
+    loaded_ = modification_times();
+    std::string error;
+    auto made = adapters::detail::standard_tls_context(files_, error);
+    if (!made) return error;
+    // Each connection presents its certificate again.
+    SSL_CTX_set_session_cache_mode(made.get(), SSL_SESS_CACHE_OFF);
+    SSL_CTX_set_num_tickets(made.get(), 0);
+    context_ = std::move(made);
+    return {};
+  }
+
+  synod::backend_tls files_;
+  synod_daemon::event_log& out_;
+  std::vector<std::filesystem::file_time_type> loaded_;
+  adapters::detail::openssl_ptr<SSL_CTX, &SSL_CTX_free> context_;
+};
+
+}  // namespace
+
+std::unique_ptr<adapters::encryption> open_client_tls(synod::backend_tls const& files,
+                                                      synod_daemon::event_log& out) {
+  return std::make_unique<client_encryption>(files, out);
+}
+
+}  // namespace synod_etcd

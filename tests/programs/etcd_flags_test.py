@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: BSL-1.0
+"""synod-etcd with etcd's flags and ETCD_* variables. Those for TLS are in etcd_tls_test."""
+
+import subprocess
+
+from etcd_fixture import PROGRAM, EtcdTest, Member
+from server_support import PATIENCE, eventually, free_ports
+
+
+def etcd_flags(node: Member, name: str, urls: dict[str, str]) -> dict[str, object]:
+    return {
+        "name": name,
+        "data-dir": node.data,
+        "listen-client-urls": f"http://{node.endpoint}",
+        "advertise-client-urls": f"http://{node.endpoint}",
+        "listen-peer-urls": urls[name],
+        "initial-advertise-peer-urls": urls[name],
+        "initial-cluster": ",".join(f"{each}={url}" for each, url in urls.items()),
+        "initial-cluster-state": "new",
+        "initial-cluster-token": "blue",
+    }
+
+
+def as_words(flags: dict[str, object]) -> list[str]:
+    return [f"--{name}={value}" for name, value in flags.items()]
+
+
+def as_variables(flags: dict[str, object]) -> dict[str, object]:
+    return {"ETCD_" + k.upper().replace("-", "_"): v for k, v in flags.items()}
+
+
+def peer_urls(*names: str) -> dict[str, str]:
+    ports = free_ports(len(names))
+    return {k: f"http://127.0.0.1:{v}" for k, v in zip(names, ports, strict=True)}
+
+
+class Flags(EtcdTest):
+    def spawn_alone(self, *words: object, **variables: object) -> Member:
+        node = self.member()
+        flags = etcd_flags(node, "solo", peer_urls("solo"))
+        node.spawn_with(*as_words(flags), *words, **variables)
+        return node
+
+    def assert_rejected(self, node: Member, cause: str) -> None:
+        self.assertEqual(node.process.wait(PATIENCE), 2)
+        self.assertIn(cause, node.log())
+        self.assertFalse(node.data.exists())
+
+    def test_a_cluster_from_flags_and_variables(self) -> None:
+        urls = peer_urls("a", "b", "c")
+        a, b, c = (self.member() for _ in urls)
+        a.spawn_with(*as_words(etcd_flags(a, "a", urls)))
+        b.spawn_with(**as_variables(etcd_flags(b, "b", urls)))
+        c.spawn_with(*as_words(etcd_flags(c, "c", dict(reversed(urls.items())))))
+        for node in a, b, c:
+            node.wait_for("ready:")
+        eventually(c.is_ready)
+        a.put("key", "value")
+        members = b.call("/cluster/member/list")["members"]
+        self.assertEqual(sorted(each["name"] for each in members), ["a", "b", "c"])
+        # Charts pass "existing" at every start after the first.
+        c.kill()
+        again = etcd_flags(c, "c", urls) | {"initial-cluster-state": "existing"}
+        c.spawn_with(*as_words(again))
+        c.wait_for("ready:")
+        self.assertEqual(c.get("key"), "value")
+
+    def test_the_id_of_a_name_never_changes(self) -> None:
+        node = self.spawn_alone()
+        node.wait_for("ready:")
+        self.assertEqual(node.call("/maintenance/status")["header"]["member_id"], "17609")
+
+    def test_limits_and_further_urls(self) -> None:
+        metrics = self.member()
+        node = self.spawn_alone(
+            f"--listen-metrics-urls=http://{metrics.endpoint}",
+            "--auto-compaction-retention=1",
+            ETCD_QUOTA_BACKEND_BYTES=5 << 20,
+        )
+        node.wait_for("ready:")
+        eventually(metrics.is_ready)
+        self.assertIn("quota_backend_bytes 5242880\n", metrics.http("/metrics")[1])
+        self.assertEqual(metrics.http("/v3/kv/range", "{}")[0], 404)
+
+    def test_tuning_and_foreign_variables_only_warn(self) -> None:
+        node = self.spawn_alone(
+            "--max-wals",
+            5,
+            "--experimental-initial-corrupt-check",
+            "--enable-v2=false",
+            ETCD_PORT_2379_TCP="tcp://10.0.0.1:2379",
+            ETCD_ENABLE_V2="true",
+            ETCD_NAME="other",
+        )
+        node.wait_for("ready:")
+        for name in "--max-wals", "ETCD_PORT_2379_TCP", "ETCD_ENABLE_V2", "ETCD_NAME":
+            self.assertIn(f"{name} is ignored", node.log())
+
+    def test_other_flags_are_rejected_with_advice(self) -> None:
+        for flag, advice in (
+            ("--force-new-cluster", "--alone"),
+            ("--discovery-srv=example.org", "--initial-cluster"),
+            ("--quota-backend-bytes=8G", "number of bytes"),
+            ("--name=twice", "given twice"),
+            ("--no-such-flag", "--no-such-flag"),
+        ):
+            with self.subTest(flag):
+                self.assert_rejected(self.spawn_alone(flag), advice)
+
+    def test_a_security_setting_is_never_ignored(self) -> None:
+        for name in (
+            "cert-file key-file trusted-ca-file client-cert-auth auto-tls cipher-suites "
+            "peer-cert-file peer-trusted-ca-file peer-client-cert-auth peer-auto-tls "
+            "client-crl-file peer-cert-allowed-cn tls-min-version auth-token config-file"
+        ).split():
+            with self.subTest(name):
+                self.assert_rejected(self.spawn_alone(f"--{name}=true"), name)
+                variables = as_variables({name: "true"})
+                native = self.member()
+                words = ["--id", 1, "--peers", native.peers, "--data", native.data]
+                native.spawn_with(*words, "--listen", native.listen, **variables)
+                self.assert_rejected(native, *variables)
+
+    def test_snapshot_save_and_restore_under_a_name(self) -> None:
+        node = self.start()
+        node.put("key", "x" * 1_000_000)
+        file = self.folder / "snapshot.db"
+        saved = node.etcdctl("snapshot", "save", str(file))
+        self.assertEqual(saved.returncode, 0, saved.stderr)
+        self.assertEqual([each.name for each in node.data.glob("outgoing*")], [])
+        copy, urls = self.member(), peer_urls("copy")
+        restore = ["restore", file, copy.data, "copy=" + urls["copy"]]
+        subprocess.run(
+            [PROGRAM.with_name("synod-log"), *restore, "--etcd", "--cluster=blue"],
+            check=True,
+            capture_output=True,
+        )
+        copy.spawn_with(*as_words(etcd_flags(copy, "copy", urls)))
+        copy.wait_for("ready:")
+        self.assertTrue(copy.get("key") == "x" * 1_000_000)
