@@ -15,11 +15,11 @@ nav:
       - from-other-libraries.md
   - Concepts:
       - architecture.md
-      - features.md
+      - guarantees.md
       - protocols.md
       - glossary.md
   - Replication:
-      - typed-machines.md
+      - state-machines.md
       - service.md
       - calls.md
       - reads.md
@@ -53,7 +53,7 @@ nav:
       - rings.md
       - typed-rings.md
       - placements.md
-      - balance.md
+      - even-rings.md
       - bounded-loads.md
       - ring-layouts.md
       - quorums.md
@@ -61,6 +61,11 @@ nav:
       - load-balancing.md
       - resilience.md
       - policies-compared.md
+  - Embedding:
+      - replica.md
+      - byte-machines.md
+      - custom-policies.md
+      - contract.md
   - Operations:
       - deployment.md
       - operations.md
@@ -76,7 +81,7 @@ nav:
   - Programs:
       - server.md
       - server-transactions.md
-      - everyday-lock.md
+      - redis-locks.md
       - etcd-server.md
       - etcd-migration.md
       - server-process.md
@@ -100,43 +105,39 @@ nav:
       - cluster-benchmark.md
       - protocols-compared.md
   - Internals:
-      - one-command.md
-      - custom-policies.md
-      - contract.md
-      - replica.md
-      - machines.md
-      - raft-beside-the-paper.md
-      - paxos-and-zab-beside-the-papers.md
+      - request-path.md
+      - raft-implementation.md
+      - paxos-and-zab-implementation.md
       - paxos.md
       - protocol-simulation.md
       - node-simulation.md
       - fault-tests.md
       - contributing.md
       - Design decisions:
-          - decisions/0001-payload-named-beside-the-message.md
-          - decisions/0002-what-is-committed-agrees.md
-          - decisions/0003-state-machine-is-the-concept.md
-          - decisions/0004-window-counted-in-entries.md
-          - decisions/0005-one-configuration-in-the-core.md
-          - decisions/0006-rings-share-memory-of-their-own.md
-          - decisions/0007-a-storage-names-its-base.md
-          - decisions/0008-one-line-finds-the-owner.md
-          - decisions/0009-anchors-on-jump-back.md
-          - decisions/0010-who-waits-is-told-by-the-replica.md
-          - decisions/0011-what-a-core-of-1-kib-keeps.md
-          - decisions/0012-a-run-is-read-in-pieces.md
-          - decisions/0013-virtual-nodes-are-drawn.md
-          - decisions/0014-what-has-no-answer-yet.md
-          - decisions/0015-a-version-is-agreed.md
+          - decisions/0001-payloads-travel-outside-messages.md
+          - decisions/0002-committed-entries-are-not-compared.md
+          - decisions/0003-the-concept-is-named-state-machine.md
+          - decisions/0004-the-in-flight-window-is-derived.md
+          - decisions/0005-the-core-keeps-one-configuration.md
+          - decisions/0006-rings-use-their-own-shared-arrays.md
+          - decisions/0007-a-store-exposes-its-base.md
+          - decisions/0008-a-ring-lookup-reads-one-cache-line.md
+          - decisions/0009-anchors-default-to-jumpbackhash.md
+          - decisions/0010-the-replica-completes-forwarded-requests.md
+          - decisions/0011-a-core-fits-in-1-kib.md
+          - decisions/0012-runs-are-read-in-pieces.md
+          - decisions/0013-virtual-nodes-come-from-splitmix64.md
+          - decisions/0014-queries-wait-commands-do-not.md
+          - decisions/0015-state-machine-versions-are-agreed-in-the-log.md
           - decisions/0016-a-thread-writes-the-log.md
-          - decisions/0017-a-change-of-members-is-a-plan-in-the-log.md
-          - decisions/0018-new-protocols-wait-for-all.md
-          - decisions/0019-a-newcomer-asks.md
-          - decisions/0020-an-order-goes-in-rounds.md
-          - decisions/0021-a-frozen-view-shares-segments.md
-          - decisions/0022-a-register-has-epochs.md
-          - decisions/0023-three-protocols-share-phase-two.md
-          - decisions/0024-the-layers-and-who-hosts-a-core.md
+          - decisions/0017-a-membership-change-is-a-plan-in-the-log.md
+          - decisions/0018-protocol-features-wait-for-all-members.md
+          - decisions/0019-a-node-requests-to-join.md
+          - decisions/0020-ordered-calls-are-sent-in-rounds.md
+          - decisions/0021-a-frozen-view-shares-table-segments.md
+          - decisions/0022-registers-change-members-by-epochs.md
+          - decisions/0023-three-protocols-share-replication.md
+          - decisions/0024-strict-layers-and-one-core-host.md
           - decisions/0025-disks-identify-a-new-cluster.md
           - decisions/0026-a-participant-decides-a-transaction.md
           - decisions/0027-definitions-are-separate-files.md
@@ -178,18 +179,18 @@ extra:
     rings.md: [hash_ring, basic_hash_ring, numbered_hash_ring, plan, ring_share, spread]
     typed-rings.md: [typed_ring, hash_members]
     placements.md: [placement, rendezvous, jump, jump_back, anchor, maglev]
-    balance.md: [thinned_ring, token_ring, movement, totals]
+    even-rings.md: [thinned_ring, token_ring, movement, totals]
     bounded-loads.md: [bounded_loads, load_factor, load_place]
     ring-layouts.md: [ketama_ring, twemproxy_ring, nginx_ring, envoy_ring, envoy_maglev, static_ring]
     load-balancing.md: [load_balancer, hash_balancer, balancer, balancing_policy, call_permit, least_request, peak_ewma, aperture]
     quorums.md: [quorum_system, majority, tally, typed_tally, plurality, commit_index, membership, find_load]
     quorum-expressions.md: [quorum_node, choose, quorum_expression, must_intersect, intersects]
     resilience.md: [resilient, circuit_breaker, retry_policy, retry_budget, hedging_policy, call_permit, adapters::async_call]
-    machines.md: [state_machine, machine::sessions, machine::session_client, machine::kv, machine::counter]
+    byte-machines.md: [state_machine, machine::sessions, machine::session_client, machine::kv, machine::counter]
     tls.md: [tls, service_options, client_options]
     service.md: [service, basic_service, service_options, service_tuning]
     calls.md: [replicated, reply, ordered, client, client_options]
-    typed-machines.md: [calls, context, part, cow_map, local_cluster]
+    state-machines.md: [calls, context, part, cow_map, local_cluster]
     disk-machines.md: [disk_machine, disk_view, check_disk_machine]
     leases.md: [lease, leased, lease_table, with_leases, fallible]
     coordination.md: [coordination::machine, coordination::machine_with, coordination::atomic, call_options, cancellation]
@@ -221,7 +222,7 @@ extra:
     registers.md: [caspaxos::replicated_register, caspaxos::core, record_store, reply]
     elections.md: [election::node, election::ballot_leader, leadership, adapters::file_record]
     paxos.md: [paxos::acceptor, paxos::proposer, paxos::learner, paxos::single_decree]
-    raft-beside-the-paper.md: [raft::core, raft::with, raft::options]
+    raft-implementation.md: [raft::core, raft::with, raft::options]
 
 hooks: [docs/.site/hooks.py]
 plugins:

@@ -1,4 +1,4 @@
-// The snippets of docs/balance.md.
+// The snippets of docs/even-rings.md.
 #include <array>
 #include <cstdint>
 #include <iostream>

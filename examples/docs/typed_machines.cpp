@@ -1,4 +1,4 @@
-// The snippets of docs/typed-machines.md: accounts on three nodes in one process.
+// The snippets of docs/state-machines.md: accounts on three nodes in one process.
 #include <cstdint>
 #include <iostream>
 #include <optional>
