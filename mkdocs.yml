@@ -91,6 +91,7 @@ nav:
       - tool-files.md
   - Reference:
       - compatibility.md
+      - options.md
       - errors.md
       - reflection.md
       - stored-formats.md

@@ -9,12 +9,12 @@ struct add {
 struct total {};
 
 struct counter {
-  using calls = synod::calls<add, total>;  // what it can be told and asked
+  using calls = synod::calls<add, total>;  // its commands and queries
   int sum = 0;
 
-  // A command: on every node, in one order.
+  // A command: runs on every node, in one order.
   int apply(add const& more) { return sum += more.amount; }
-  // A question: shows all commands before it.
+  // A query: sees all earlier commands.
   int query(total const&) const { return sum; }
 };
 
@@ -25,7 +25,7 @@ int main() {
   three.kill(three.leader());
   three.pass(synod::seconds(120));
   if (auto const sum = three.call(add{1})) {  // executed once, however often it had to be sent
-    std::cout << "counted to " << *sum << '\n';
+    std::cout << "total: " << *sum << '\n';
   } else {
     std::cout << sum.what() << '\n';  // not done, or unknown
   }

@@ -62,7 +62,7 @@ int main() {
   host first;
   host second;
   std::random_device draw;
-  // A node with a disk is known by it: its life and its incarnation come from the log.
+  // A node with a disk takes its boot count and incarnation from the log.
   auto const who = [&](std::uint64_t node) {
     return peer_identity{"example", {node}, life{1}, draw(), draw(), "an example"};
   };

@@ -34,7 +34,7 @@ struct user_client {
 };
 
 // begin call
-synod::circuit_breaker breaker;  // these: one for each service, and declared before the loop
+synod::circuit_breaker breaker;  // one per service, declared before the loop
 synod::retry_budget budget;
 synod::hedging_policy const copies;  // a second copy after 100 ms
 synod::splitmix64 random_numbers{std::random_device{}()};

@@ -9,11 +9,11 @@
 int main() {
   // begin assign
   auto const ring = synod::hash_ring::make({{"web-1"}, {"web-2", 2.0}, {"web-3"}}).value();
-  auto const factor = synod::load_factor::of(1.25).value();  // no node a quarter above its part
+  auto const factor = synod::load_factor::of(1.25).value();  // at most 25% above a fair share
   auto requests = synod::bounded_loads<synod::hash_ring>::make(ring, factor).value();
 
   synod::load_place place = requests.assign("user:42");
-  std::cout << "to " << requests.node_of(place) << '\n';  // and when it is answered:
+  std::cout << "to " << requests.node_of(place) << '\n';  // when the request ends:
   bool const counted = requests.release(std::move(place));
   // end assign
   if (!counted || requests.items() != 0) return 1;

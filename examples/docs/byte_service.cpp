@@ -49,10 +49,10 @@ int main() {
   // begin calls
   synod::service<machine::kv> keys{{.id = 1, .peers = "1=127.0.0.1:0"}};
   keys.call(synod::byte_command{bytes_of(machine::kv_add{visits, 5})}).value();
-  std::vector<std::byte> const said =
+  std::vector<std::byte> const response =
       *keys.call(synod::byte_question{bytes_of(machine::kv_count{})});
   // end calls
-  if (synod::decode<machine::kv_response>(said)->number != 1) return 1;
+  if (synod::decode<machine::kv_response>(response)->number != 1) return 1;
 
   // begin attach
   boost::asio::io_context loop;

@@ -69,7 +69,7 @@ struct node {
   // end host
 
   // begin start
-  // Once in the life of a disk: a wiped one has forgotten its votes, and is a new node.
+  // Only once per disk: a wiped one has lost its votes, and is a new node.
   bool found(synod::membership const& founders) {
     return static_cast<bool>(log.bootstrap(founders));
   }
@@ -110,7 +110,7 @@ struct node {
     packet p{self, to, what, {}, 0};
     if (std::optional<synod::entry_run> const which = core::payload_of(what)) {
       std::optional<synod::payload> const entries = log.read(*which);
-      if (!entries) return;  // truncated since: as if lost
+      if (!entries) return;  // truncated meanwhile: drop it
       p.bytes.assign(entries->bytes.begin(), entries->bytes.end());
       p.entries = entries->entries;
     }
@@ -135,10 +135,10 @@ struct listener {  // the effects that are neither writes nor messages
 // A group of one elects itself, and commits its first entry.
 synod::log_index lead_alone(core const& started, synod::memory_log& log, synod::instant now) {
   synod::core_host<core, synod::memory_log, no_network> host{started, log, {}};
-  listener told;
-  host.step(synod::timer_expired{}, {}, now, told);
-  host.complete_writes(now, told);
-  return told.committed;
+  listener effects;
+  host.step(synod::timer_expired{}, {}, now, effects);
+  host.complete_writes(now, effects);
+  return effects.committed;
 }
 // end core_host
 

@@ -31,7 +31,7 @@ bool judged() {
 // end judge
 
 // begin model
-// Each queue is first in, first out; taking from an empty one answers nothing.
+// Each queue is first in, first out; taking from an empty one returns nothing.
 struct queue_model {
   struct input {
     std::string queue;

@@ -20,7 +20,7 @@ bool send(std::string const& address, std::string const& request) {
 }
 
 // begin policy
-// The first one that may be picked: the others are there in case it fails.
+// Picks the first available backend; the others are standbys.
 struct first_of_all : synod::plain_policy {
   explicit first_of_all(options const&) noexcept {}
   static std::uint32_t pick(synod::backend_group const& group, synod::instant,
@@ -39,7 +39,7 @@ int main() {
   synod::splitmix64 random{static_cast<std::uint64_t>(now().ns)};  // another seed for each client
 
   auto call = pool.pick(now(), random);
-  if (!call) return 1;  // nobody is there
+  if (!call) return 1;  // no backend is available
   bool const answered = send(addresses[call.backend()], "GET /");
   call.finish(answered ? synod::call_outcome::success : synod::call_outcome::failure, now());
   // end call
@@ -61,7 +61,7 @@ int main() {
   addresses.resize(pool.capacity());
   addresses[added] = "10.0.0.4:80";
 
-  if (pool.remove(0).code != synod::errc::ok) return 1;  // whatever it still has to answer
+  if (pool.remove(0).code != synod::errc::ok) return 1;  // even with requests in flight
   if (pool.set_health(1, synod::backend_health::unhealthy, now()).code != synod::errc::ok) return 1;
   // end changes
   if (added != 3 || pool.size() != 3) return 1;

@@ -10,7 +10,7 @@
 #include "synod/replica/frozen_snapshot.hpp"
 
 // begin machine
-// Remembers the longest command it was ever told, and answers its length.
+// Remembers the longest command so far, and returns its length.
 class longest {
  public:
   std::size_t apply(synod::log_index, std::span<std::byte const> command,
@@ -48,7 +48,7 @@ int main() {
   counter_command const add_five{counter_verb::add, 5};
   auto const request = client.request(add_five, command).value();
 
-  decide(machine, request.size);                        // the answer is lost …
+  decide(machine, request.size);                        // the response is lost …
   auto const response = decide(machine, request.size);  // … so the same bytes are sent again
   if (response.status != session_status::ok) return 1;  // there is no response: see below
   client.on_response(response);                         // from now on the machine may forget it
@@ -69,7 +69,7 @@ int main() {
   std::vector<std::byte> snapshot;
   machine.save(snapshot);
   auto const restored = sessions<counter>{}.restored(snapshot).value();
-  if (!(restored == machine)) return 1;  // sessions, their responses and what is inside
+  if (!(restored == machine)) return 1;  // sessions, responses and the inner state
   // end snapshot
 
   // begin time

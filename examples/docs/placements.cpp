@@ -49,8 +49,8 @@ int main() {
   // begin anchor
   auto const servers = synod::anchor::make({{"s0"}, {"s1"}, {"s2"}, {"s3"}}).value();
   auto const after = servers.without("s1").value().without("s3").value();
-  auto const healed = after.with({"s4"}).value();  // has what "s3" had, which went last
-  auto const whole = healed.with({"s5"}).value();  // has what "s1" had
+  auto const healed = after.with({"s4"}).value();  // takes the keys of "s3", removed last
+  auto const whole = healed.with({"s5"}).value();  // takes the keys of "s1"
   // end anchor
   if (servers.owner("k") == "s3" && healed.owner("k") != "s4") return 1;
   if (whole.size() != servers.size()) return 1;

@@ -51,7 +51,7 @@ static_assert(!synod::intersects(reads, reads));
 static_assert(synod::intersection_size(writes, writes) == 2);
 static_assert(synod::resilience(reads) == 2 && synod::resilience(writes) == 1);
 static_assert(synod::minimal_quorums(writes).count() == 4);
-static_assert(synod::is_dissemination(writes, 1), "one liar, where data is signed");
+static_assert(synod::is_dissemination(writes, 1), "one Byzantine node, with signed data");
 // end proofs
 
 // begin demand

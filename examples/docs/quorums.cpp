@@ -163,9 +163,9 @@ int main() {
   // begin tally
   synod::tally votes{synod::majority{5}};
   votes.vote(0, true);
-  votes.vote(0, true);   // again: changes nothing
-  votes.vote(0, false);  // a change of mind: neither
-  votes.vote(7, true);   // a stranger: nor that
+  votes.vote(0, true);   // a repeated vote is ignored
+  votes.vote(0, false);  // a changed vote is ignored
+  votes.vote(7, true);   // so is a non-member
   votes.vote(3, true);
   if (votes.now() != synod::verdict::pending) return 1;
   if (votes.vote(4, true) != synod::verdict::won) return 1;
@@ -201,7 +201,8 @@ int main() {
   // end plurality
 
   // begin commit
-  std::array<synod::log_index, 3> const held{{{7}, {9}, {4}}};  // what each of three nodes has
+  std::array<synod::log_index, 3> const held{
+      {{7}, {9}, {4}}};  // the last index on each of three nodes
   std::cout << synod::commit_index(synod::majority{3}, held).value << '\n';  // 7
   std::cout << synod::commit_index(chair_and_one{}, held).value << '\n';     // 7: chair 7, one 9
   // end commit

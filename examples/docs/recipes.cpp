@@ -20,7 +20,7 @@ void only_one_at_a_time(synod::replicated<lock>& guard) {
   if (turn.done() && *turn) {
     std::cout << "for 30 seconds at most, with token " << *token << '\n';
   }
-  (void)guard.call(release{*token});  // where that fails, the 30 seconds end it
+  (void)guard.call(release{*token});  // if this fails, the lock expires
 }
 // end lock
 
@@ -62,7 +62,7 @@ std::uint64_t follow(synod::replicated<configuration>& settings, std::uint64_t s
   while (true) {
     auto const next = changes.next(settings);
     if (next.status() == synod::call_status::timed_out) continue;  // nothing has changed
-    if (!next) return changes.index();  // cancelled, or stopped: go on from here next time
+    if (!next) return changes.index();  // cancelled or stopped: resume here
     if (next->missed != 0) std::cout << next->missed << " changes are no longer kept\n";
     std::cout << next->event.name << " became " << next->event.value << '\n';
   }
@@ -72,7 +72,7 @@ std::uint64_t follow(synod::replicated<configuration>& settings, std::uint64_t s
 // begin limit
 bool is_allowed(synod::replicated<rate_limiter>& limiter, std::string const& user) {
   auto const pause = limiter.within(synod::milliseconds(200)).call(may{user});
-  if (!pause) return true;  // nobody answers: better too much than nothing
+  if (!pause) return true;  // no response: fail open
   return *pause == synod::duration{};
 }
 // end limit

@@ -36,7 +36,7 @@ class store : public synod::completes_writes {
     held_ = record;
     written_ = complete(id);
   }
-  // Which write is on disk by now. Each is told once.
+  // Which write is on disk by now. Each is reported once.
   std::optional<synod::completion> poll(synod::instant) noexcept {
     return std::exchange(written_, std::nullopt);
   }
@@ -53,7 +53,7 @@ int main() {
   using node = caspaxos::replicated_register<int, store, transport>;
   caspaxos::options options;
   for (std::uint64_t id = 1; id <= 3; ++id) options.who.add_voter({id});
-  synod::instant now;  // of a clock that never goes back
+  synod::instant now;  // from a monotonic clock
 
   std::deque<store> disks(3);
   std::deque<node> nodes;
@@ -67,14 +67,14 @@ int main() {
   int seats = 0;
   // begin change
   nodes[0].change([](int taken) { return taken + 2; },
-                  [&](synod::reply<int> const& told) {
-                    std::cout << told << '\n';  // 2, or why there is no answer
-                    if (told) seats = *told;
+                  [&](synod::reply<int> const& reply) {
+                    std::cout << reply << '\n';  // 2, or the error
+                    if (reply) seats = *reply;
                   },
                   synod::seconds(5), now);
   // end change
 
-  auto const print = [](synod::reply<int> const& told) { std::cout << told.what() << '\n'; };
+  auto const print = [](synod::reply<int> const& reply) { std::cout << reply.what() << '\n'; };
   // begin members
   synod::membership two;  // node 3 leaves
   two.add_voter({1});

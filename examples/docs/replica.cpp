@@ -35,19 +35,19 @@ using replicated = machine::sessions<typed>;  // each command once, however ofte
 // end machine
 
 // begin answers
-// Waits for the answer to one request at a time.
+// Waits for the response to one request at a time.
 struct listener {
   ticket expected;
-  std::optional<answer> heard;
+  std::optional<answer> received;
   std::vector<std::byte> response;
 
   void on_answer(ticket id, answer const& what) noexcept {
-    if (id != expected) return;  // to a request that was given up
+    if (id != expected) return;  // for an abandoned request
 
     // The replica reuses the bytes of the response.
     response.assign(what.response.begin(), what.response.end());
-    heard = what;
-    heard->response = response;
+    received = what;
+    received->response = response;
   }
 };
 // end answers
@@ -62,8 +62,8 @@ using node = replica<core, network::endpoint, replicated, listener>;
 // begin large
 void save_elsewhere(node& one) {
   if (!one.snapshot_due() || !one.begin_snapshot()) return;
-  auto const bytes = snapshot_of(one.machine());  // what a child process does: see fork()
-  one.add_to_snapshot(bytes, bytes.size());       // as it comes, in parts of any length
+  auto const bytes = snapshot_of(one.machine());  // normally in a child process
+  one.add_to_snapshot(bytes, bytes.size());       // in parts of any length
 }
 // end large
 
@@ -71,7 +71,7 @@ int main() {
   // begin start
   std::array<node_id, 3> const names{{{1}, {2}, {3}}};
   network net{names};
-  listener hears;
+  listener responses;
   std::array<memory_log, 3> logs;
   std::vector<node> nodes;
   instant now;
@@ -82,9 +82,9 @@ int main() {
   options.batch_delay = microseconds(200);
   options.snapshot_entries = 1'000;
   for (std::size_t i = 0; i < 3; ++i) {
-    if (!logs[i].bootstrap(who)) return 1;  // once in the life of a disk, not at every start
+    if (!logs[i].bootstrap(who)) return 1;  // once per disk, not at every start
     auto started = node::start({.self = names[i], .seed = i}, logs[i], net.endpoint_of(names[i]),
-                               replicated{}, hears, now, options);
+                               replicated{}, responses, now, options);
     if (!started) {
       std::cerr << started.error() << '\n';
       return 1;
@@ -111,29 +111,30 @@ int main() {
   // begin attempt
   // Sends a request to the next node, and waits a second at most for what becomes of it.
   auto const attempt = [&](auto const& send) {
-    hears.heard.reset();
-    hears.expected = {hears.expected.value + 1};
-    send(nodes[static_cast<std::size_t>(hears.expected.value % 3)]);
+    responses.received.reset();
+    responses.expected = {responses.expected.value + 1};
+    send(nodes[static_cast<std::size_t>(responses.expected.value % 3)]);
     instant const latest = now + seconds(1);
     do turn();
-    while (!hears.heard && now < latest);
-    return hears.heard;
+    while (!responses.received && now < latest);
+    return responses.received;
   };
   // end attempt
 
   // begin command
   std::array<std::byte, 64> bytes;
   auto size = typed::encode_call(pin{"hello"}, bytes).value();
-  exactly_once_client client;  // opens a session, and says what to propose
+  exactly_once_client client;  // opens a session and encodes the proposals
   client.begin(std::span{bytes}.first(size));
   for (instant const latest = now + seconds(10); client.waits() && now < latest;) {
-    auto const said = attempt([&](node& to) { to.propose(hears.expected, client.next(), now); });
-    said ? client.on_answer(*said) : client.no_answer();
+    auto const last_answer =
+        attempt([&](node& to) { to.propose(responses.expected, client.next(), now); });
+    last_answer ? client.on_answer(*last_answer) : client.no_answer();
   }
-  client.give_up();  // where it still waits
+  client.give_up();  // if it is still pending
   if (client.now() != exactly_once_client::state::done) {
     bool const never = client.now() == exactly_once_client::state::not_done;
-    std::cerr << (never ? "not done\n" : "done or not: look first\n");
+    std::cerr << (never ? "not done\n" : "outcome unknown\n");
     return 2;
   }
   std::cout << typed::decode_answer<pin>(client.response()).value() << " on the board\n";  // 1
@@ -141,13 +142,15 @@ int main() {
 
   // begin query
   size = typed::encode_call(newest{}, bytes).value();
-  std::optional<answer> said;
+  std::optional<answer> last_answer;
   for (instant const latest = now + seconds(10); now < latest;) {
-    said = attempt([&](node& to) { to.query(hears.expected, std::span{bytes}.first(size), now); });
-    if (said && said->what == outcome::response) break;  // else ask again: it changes nothing
+    last_answer =
+        attempt([&](node& to) { to.query(responses.expected, std::span{bytes}.first(size), now); });
+    if (last_answer && last_answer->what == outcome::response)
+      break;  // else ask again: it changes nothing
   }
-  if (!said || said->what != outcome::response) return 3;
-  std::cout << typed::decode_answer<newest>(said->response).value() << '\n';  // hello
+  if (!last_answer || last_answer->what != outcome::response) return 3;
+  std::cout << typed::decode_answer<newest>(last_answer->response).value() << '\n';  // hello
   // end query
 
   for (int i = 0; i < 500; ++i) turn();  // the followers hear of it

@@ -42,7 +42,7 @@ void statuses() {
   // begin statuses
   try {
     int const status = users.call([](auto deadline) { return put("/users/42", deadline); },
-                                  [](int code) { return code >= 500; });  // what is a failure
+                                  [](int code) { return code >= 500; });  // defines a failure
     std::cout << "status " << status << '\n';
   } catch (synod::call_refused const& refused) {
     std::cout << refused.what() << '\n';
@@ -54,7 +54,7 @@ void statuses() {
 
 // begin around
 synod::retry_policy const retry;  // three attempts, with full jitter between them
-synod::retry_budget budget;       // this one and the next: one for each service
+synod::retry_budget budget;       // this and the next: one per service
 auto breaker = synod::circuit_breaker::make(thresholds).value();
 
 std::optional<std::string> fetch_well(std::string const& url) {
@@ -62,7 +62,7 @@ std::optional<std::string> fetch_well(std::string const& url) {
   budget.deposit(now());
   while (true) {
     auto permit = breaker.admit(now());
-    if (!permit) return {};  // open: the service is left alone
+    if (!permit) return {};  // open: do not call the service
     auto answer = fetch(url, call.attempt_deadline(now()));
     permit.finish(answer ? synod::call_outcome::success : synod::call_outcome::failure, now());
     if (answer) return answer;
@@ -79,12 +79,12 @@ void limits() {
   if (!api_calls.try_take(now())) std::cout << "100 a second, and no more than 20 at once\n";
 
   auto mails = synod::leaky_bucket::make({.calls = 3, .capacity = 50}).value();
-  if (auto const at = mails.enter(now())) sleep_until(*at);  // one each third of a second
+  if (auto const at = mails.enter(now())) sleep_until(*at);  // three per second
 
   synod::bulkhead reports{5};
   if (auto const permit = reports.admit()) {
     std::cout << "one of at most five reports\n";
-  }  // given back here, also after an exception
+  }  // released here, also after an exception
   // end limits
 }
 
@@ -103,10 +103,10 @@ void adaptive() {
 void hosts() {
   // begin outliers
   synod::outlier_detector const detector;
-  std::vector<synod::outlier_host> hosts(10);  // beside your list of hosts
+  std::vector<synod::outlier_host> hosts(10);  // parallel to your list of hosts
 
   for (int i = 0; i < 5; ++i) detector.failed(hosts, 3, now(), random_numbers);
-  if (hosts[3].ejected()) std::cout << "host 3 is not to be picked for 30 seconds\n";
+  if (hosts[3].ejected()) std::cout << "host 3 is ejected for 30 seconds\n";
   detector.sweep(hosts, now(), random_numbers);  // every 10 seconds
   // end outliers
 }
@@ -118,7 +118,7 @@ void peers() {
 
   simple.heartbeat(now());
   adaptive.heartbeat(now());
-  if (simple.suspects(now()) || adaptive.suspects(now())) std::cout << "ask another one first\n";
+  if (simple.suspects(now()) || adaptive.suspects(now())) std::cout << "the peer is suspected\n";
   // end detectors
 }
 
@@ -155,10 +155,10 @@ void follow(synod::call_steps const& steps, toy_client& client) {
       case send: client.send(attempt, at - now()); break;  // the time that is left for the server
       case cancel: client.cancel(attempt); break;
       case wait: client.timer = at; break;  // replaces the last one
-      case succeed: std::cout << "the answer of attempt " << attempt << '\n'; break;
+      case succeed: std::cout << "the response of attempt " << attempt << '\n'; break;
       case fail: std::cout << "the failure of attempt " << attempt << '\n'; break;
       case refuse: std::cout << "not sent\n"; break;
-      case expire: std::cout << "no answer in time: executed or not\n"; break;
+      case expire: std::cout << "timed out; outcome unknown\n"; break;
     }
   }
 }

@@ -40,7 +40,7 @@ int main() {
   using synod::ketama;
   using ring = synod::ketama_ring<ketama::libmemcached>;
   auto const servers = ring::make({{"10.0.1.1:11211", 600}, {"10.0.1.2:11211", 300}}).value();
-  std::cout << servers.owner("SVa_]_V41)") << '\n';  // the server that libmemcached asks
+  std::cout << servers.owner("SVa_]_V41)") << '\n';  // the same server as in libmemcached
   // end libmemcached
 
   // begin spymemcached

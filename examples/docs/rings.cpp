@@ -13,7 +13,7 @@
 #include "synod/text.hpp"
 
 // begin policy
-// XXH3 under seeds of our own: another layout than anybody else's.
+// XXH3 with custom seeds gives a different layout.
 struct salted {
   static std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept {
     return synod::xxh3::hash(bytes, seed ^ 0x5eed'0000'0000'0000);
@@ -44,7 +44,7 @@ int main() {
 
   // begin owner
   std::string_view const owner = ring.owner("user:42");  // text, bytes, integers
-  std::uint32_t const index = ring.owner_index(42);      // its place in ring.nodes()
+  std::uint32_t const index = ring.owner_index(42);      // its index in ring.nodes()
   std::uint64_t const hash = ring.hash_of("user:42");    // hashed once, used often
   if (ring.owner_of(hash) != owner || index >= ring.size()) return 1;
   // end owner
@@ -64,7 +64,7 @@ int main() {
       synod::hash_ring::make({{"web-1", 1, "east"}, {"web-2", 1, "east"}, {"web-3", 1, "west"}})
           .value();
   auto const apart = spread_out.replicas("user:42", 3, synod::spread::zones);
-  if (apart.size() != 2 || apart.shortfall() != 1) return 1;  // there are but two zones
+  if (apart.size() != 2 || apart.shortfall() != 1) return 1;  // there are only two zones
   for (std::string_view node : spread_out.replicas("user:42", 3, synod::spread::zones_first)) {
     std::cout << node << ' ';  // one of each zone, then the third
   }

@@ -60,7 +60,7 @@ int serve(synod::service_options const& options) {
   boost::asio::io_context loop;
   boost::asio::signal_set signals{loop, SIGTERM, SIGINT};
   signals.async_wait([](boost::system::error_code, int) {});
-  // Until somebody ends the program, or the service ends by itself, as where its disk fails.
+  // Runs until the program is stopped or the service fails, for example on a disk error.
   while (!loop.stopped() && machine.failure().empty()) loop.run_for(std::chrono::seconds(1));
   return machine.failure().empty() ? 0 : 1;
 }
@@ -93,8 +93,8 @@ void keep_three(synod::client<counter>& machine) try {
 // begin await
 boost::asio::awaitable<void> count(synod::replicated<counter>& machine, bool& is_over) {
   add const one{1};  // by name: g++ 12 destroys a temporary inside a co_await twice
-  auto const said = co_await machine.submit(one, boost::asio::use_awaitable);
-  std::cout << said << '\n';  // the sum, or why there is none
+  auto const reply = co_await machine.submit(one, boost::asio::use_awaitable);
+  std::cout << reply << '\n';  // the sum, or the error
   is_over = true;
 }
 // end await
@@ -109,8 +109,8 @@ int main() {
   std::vector<std::thread> threads;
   for (int i = 0; i < 4; ++i) {
     threads.emplace_back([&machine] {
-      auto const said = machine.call(add{2});
-      if (!said) std::cerr << said.what() << '\n';
+      auto const reply = machine.call(add{2});
+      if (!reply) std::cerr << reply.what() << '\n';
     });
   }
   for (std::thread& each : threads) each.join();
@@ -135,24 +135,24 @@ int main() {
 
   std::atomic<int> last{0};
   // begin submit
-  std::future<synod::reply<int>> later = machine.submit(add{1});  // many can be under way
-  machine.submit(add{1}, [&](synod::reply<int> const& said) {     // in the thread of the service
-    last = said ? *said : -1;
+  std::future<synod::reply<int>> later = machine.submit(add{1});  // many can be in flight
+  machine.submit(add{1}, [&](synod::reply<int> const& reply) {    // runs in the service's thread
+    last = reply ? *reply : -1;
   });
   // end submit
   if (!later.get()) return 2;
 
   // begin outcomes
-  auto const said = machine.call(add{1});
-  if (said) {
-    std::cout << "counted to " << *said << '\n';
-  } else if (said.not_done()) {
-    std::cout << "not counted, ask again: " << said.what() << '\n';
+  auto const reply = machine.call(add{1});
+  if (reply) {
+    std::cout << "total: " << *reply << '\n';
+  } else if (reply.not_done()) {
+    std::cout << "not done; safe to retry: " << reply.what() << '\n';
   } else {
-    std::cout << "counted or not, look: " << said.what() << ", " << machine.call(total{}) << '\n';
+    std::cout << "outcome unknown: " << reply.what() << ", " << machine.call(total{}) << '\n';
   }
   // end outcomes
-  if (!said || *said != 11 || last == 0) return 3;
+  if (!reply || *reply != 11 || last == 0) return 3;
 
   // begin loop
   boost::asio::io_context loop;
@@ -166,7 +166,7 @@ int main() {
   // begin ordered
   synod::ordered mine{machine};
   auto first = mine.submit(add{10});  // 23
-  auto second = mine.submit(add{1});  // 24, although nobody has waited for the first
+  auto second = mine.submit(add{1});  // 24, without waiting for the first
   auto seen = mine.submit(total{});   // 24
   // end ordered
   if (*first.get() != 23 || *second.get() != 24 || *seen.get() != 24) return 5;

@@ -178,7 +178,7 @@ bool search(std::uint64_t seeds) {
     setup.seed = seed;
     synod::sim_report const report = simulator.run(setup);
     if (report.verdict.broken()) {
-      synod::last_lines tail{40};  // the same seed is the same run: now we watch it
+      synod::last_lines tail{40};  // the same seed repeats the run, now with a trace
       setup.trace = tail.trace();
       simulator.run(setup);
       std::cout << tail.text() << describe(report) << '\n';

@@ -53,7 +53,7 @@ int main() {
     if (random.below(8) == 0) return close_account{"ann"};
     return deposit{"ann", 100, random.below(2) == 0 ? "rent" : ""};
   };
-  auto const no_debts = [](auto const& bank) {  // of either program
+  auto const no_debts = [](auto const& bank) {  // holds for both versions
     return !bank.held.contains("ann") || bank.held.at("ann") > 0;
   };
   auto const result = synod::simulate_upgrade<before::accounts, accounts>(20, any_call, no_debts);
