@@ -30,6 +30,11 @@ nav:
       - linearizability.md
       - registers.md
       - elections.md
+      - Your own host:
+          - replica.md
+          - byte-machines.md
+          - custom-policies.md
+          - contract.md
   - Coordination:
       - coordination.md
       - locks.md
@@ -61,11 +66,6 @@ nav:
       - load-balancing.md
       - resilience.md
       - policies-compared.md
-  - Embedding:
-      - replica.md
-      - byte-machines.md
-      - custom-policies.md
-      - contract.md
   - Operations:
       - deployment.md
       - operations.md
