@@ -13,6 +13,7 @@
 #include "synod/adapters/random_bits.hpp"
 #include "synod/node/node_notes.hpp"
 #include "synod/replica/snapshots.hpp"
+#include "synod/service/era_options.hpp"
 #include "synod/service/go_on_alone.hpp"
 #include "synod/text.hpp"
 
@@ -64,6 +65,21 @@ store_kind kind_of(fs::path const& log, store_kind if_empty) {
   return kind;
 }
 
+// etcd's operators restore one snapshot on every member. Here that would make separate clusters.
+void check_restored_node(node_options const& options, synod::any_log const& log) {
+  if (!options.has_initial_cluster || options.peers.size() == 1) return;
+  std::string const members = adapters::members_in(log);
+  if (!log.note(synod::detail::era_note) || members.find(',') != members.npos ||
+      log.note(synod::founders_note).value_or(members) != members) {
+    return;
+  }
+  throw failure{exit_command_line,
+                "--initial-cluster lists other members, but " + options.data +
+                    " was restored as a cluster of one. Restore only one member, list only that "
+                    "one until another has joined, and start the others on empty directories with "
+                    "--initial-cluster-state existing"};
+}
+
 template <class Store, class Options>
 opened_log open(node_options const& options, std::function<void()> on_progress) {
   Options chosen;
@@ -76,6 +92,7 @@ opened_log open(node_options const& options, std::function<void()> on_progress) 
                             chosen, problem);
   if (!opened) throw failure{exit_data, problem};
   auto const store = std::make_shared<Store>(std::move(opened).value());
+  check_restored_node(options, synod::any_log{store});
   return {synod::any_log{store}, [&log = *store] {
             log_figures now{log.last().value, log.syncs()};
             if constexpr (!std::is_same_v<Options, adapters::file_log_options>)

@@ -46,6 +46,7 @@ struct node_options {
   bool joins = false;
   std::uint64_t replaces = 0;
   bool alone = false;
+  bool has_initial_cluster = false;  ///< `peers` comes from etcd's flag
   synod::era_options next_era;
   std::string cluster = "synod";
   log_level least = log_level::info;

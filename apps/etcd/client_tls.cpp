@@ -57,6 +57,10 @@ class client_encryption final : public adapters::encryption {
     // Each connection presents its certificate again.
     SSL_CTX_set_session_cache_mode(made.get(), SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(made.get(), 0);
+    // Without authorities nobody is verified, and a client may offer any certificate.
+    if (files_.authorities.empty())
+      SSL_CTX_set_cert_verify_callback(
+          made.get(), [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
     context_ = std::move(made);
     return {};
   }

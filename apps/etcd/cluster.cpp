@@ -21,11 +21,11 @@ void respond_with_members(local_member const& self, rpc& call) {
     listed.add_peerurls(self.options().url_of(each.at, !self.options().certificate.empty()));
     auto const* const role = self.metrics().members.find(each.node);
     listed.set_islearner(role == nullptr || !role->votes());
-    std::string const url = self.client_url_of(each.node.value);
-    if (url.empty()) continue;  // clients take a member without a name as not yet started
-    auto const& names = self.options().setup.names;
-    auto const name = names.find(each.node.value);
-    listed.set_name(name != names.end() ? name->second : "node-" + std::to_string(each.node.value));
+    std::string const published = self.client_url_of(each.node.value);
+    if (published.empty()) continue;  // clients take a member without a name as not yet started
+    std::string const url = published.substr(0, published.find(' '));
+    listed.set_name(url != published ? published.substr(url.size() + 1)
+                                     : "node-" + std::to_string(each.node.value));
     for (std::size_t at = 0; at < url.size(); at += listed.clienturls().rbegin()->size() + 1)
       listed.add_clienturls(url.substr(at, url.find(',', at) - at));
   }

@@ -2,6 +2,7 @@
 #include "apps/etcd/etcd_flags.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -262,13 +263,14 @@ class flag_translator {
       return;
     }
     std::string const name = find("name") != nullptr ? value_of("name") : "default";
+    into_.name = name;
     setting members{"--initial-cluster",
                     name + "=" + (listen != nullptr ? listen->value : "http://localhost:2380")};
     if (auto const* const advertised = find("initial-advertise-peer-urls"))
       members = {advertised->source, name + "=" + list_in(advertised->value).front()};
     if (auto const* const given = find("initial-cluster")) members = *given;
     std::string const peers = peers_in(members);
-    if (into_.names[id_of_name(name)] != name)
+    if (names_[id_of_name(name)] != name)
       members.reject("has no member " + text::excerpt(name) + " (--name)");
     native_.insert(native_.end(), {"--id", std::to_string(id_of_name(name)), "--peers", peers});
     if (find("data-dir") == nullptr && !is_native("--data"))
@@ -281,7 +283,7 @@ class flag_translator {
       std::size_t const equals = entry.find('=');
       if (equals == 0 || equals == entry.npos) members.reject("expected NAME=URL,...");
       std::string const name = entry.substr(0, equals);
-      auto const [known, is_new] = into_.names.emplace(id_of_name(name), name);
+      auto const [known, is_new] = names_.emplace(id_of_name(name), name);
       if (!is_new && known->second == name)
         members.reject(text::excerpt(name) + " has two URLs; keep one");
       if (!is_new)
@@ -353,6 +355,7 @@ class flag_translator {
   std::vector<std::string> native_;
   std::set<std::string> given_natively_;
   std::map<std::string_view, setting> settings_;
+  std::map<std::uint64_t, std::string> names_;  // by node ID
   bool has_peer_tls_ = false;
 };
 

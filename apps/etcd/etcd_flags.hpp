@@ -4,7 +4,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -27,7 +26,7 @@ struct etcd_setup {
   std::optional<synod::backend_tls> client_tls;
   bool clients_share_peer_tls = true;
   std::string advertised_urls;
-  std::map<std::uint64_t, std::string> names;  ///< by node ID
+  std::string name;  ///< empty with --id
   std::vector<std::string> warnings;
 };
 

@@ -26,6 +26,7 @@ class local_member::running_service final
 local_member::local_member(synod_daemon::node_process& process, etcd_options const& options,
                            std::string client_url, std::function<std::string()> more_metrics)
     : process_(process), options_(options), client_url_(std::move(client_url)) {
+  if (!options.setup.name.empty()) client_url_ += " " + options.setup.name;
   synod::service_tuning tuning = process.tuning();
   tuning.program = "synod-etcd";
   raise_limits(tuning);

@@ -50,6 +50,7 @@ class local_member final : public member, private synod::adapters::loop_caller {
   std::map<std::uint64_t, std::uint64_t> const& missed_contacts() const { return missed_contacts_; }
 
   /// Empty for a member that has never run.
+  /// URLs are separated by commas, and followed by a space and the --name if there is one.
   std::string client_url_of(std::uint64_t which) const;
   /// Whether the other members can learn this one's client URL.
   bool is_published() const;

@@ -62,6 +62,7 @@ std::span<std::byte const> keyspace::apply(std::span<std::byte const> entry) {
   auto const first = [](std::size_t size) { return std::span{buffer}.first(size); };
   kv_verb const what = kv_verb_of(entry);
   if (what == kv_verb::find || what == kv_verb::scan) {
+    keys_.shrink_if_sparse();
     return first(budget_.charge(search_cost(entry)) ? kv_.query(entry, buffer) : 0);
   }
   if (auto const ttl = what == kv_verb::remaining ? far_ttl_ms(entry) : std::nullopt) {

@@ -115,12 +115,41 @@ wide log_of(double x) {
   return ln2 * wide{static_cast<double>(exponent)} + half + half;
 }
 
-/// sin(x + quarters * pi / 2). Beyond 2^50, the period is the double nearest to 2 pi.
+/// x * 2 / pi, modulo 4. Only the digits of 2 / pi near the binary point of the product matter.
+wide quarter_turns(double x) {
+  static constexpr std::array digits{
+      // in base 2^24
+      0xa2f983, 0x6e4e44, 0x1529fc, 0x2757d1, 0xf534dd, 0xc0db62, 0x95993c, 0x439041, 0xfe5163,
+      0xabdebb, 0xc561b7, 0x246e3a, 0x424dd2, 0xe00649, 0x2eea09, 0xd1921c, 0xfe1deb, 0x1cb129,
+      0xa73ee8, 0x8235f5, 0x2ebb44, 0x84e99c, 0x7026b4, 0x5f7e41, 0x3991d6, 0x398353, 0x39f49c,
+      0x845f8b, 0xbdf928, 0x3b1ff8, 0x97ffde, 0x05980f, 0xef2f11, 0x8b5a0a, 0x6d1f6d, 0x367ecf,
+      0x27cb09, 0xb74f46, 0x3f669e, 0x5fea2d, 0x7527ba, 0xc7ebe5, 0xf17b3d, 0x0739f7, 0x8a5292,
+      0xea6bfb, 0x5fb11f, 0x8d5d08, 0x560330, 0x46fc7b, 0x6babf0, 0xcfbc20};
+  int const lowest_bit = std::ilogb(x) - 52;
+  double mantissa = std::ldexp(x, -lowest_bit);
+  wide sum;
+  for (int piece = 0; piece < 3; ++piece) {
+    double const bits = std::fmod(mantissa, 0x1p18);
+    mantissa = (mantissa - bits) / 0x1p18;
+    int shift = lowest_bit + 18 * piece;
+    for (int const digit : digits) {
+      shift -= 24;
+      if (shift < 2 && shift > -200)
+        sum = sum + wide{std::fmod(std::ldexp(product(bits, digit), shift), 4)};
+    }
+  }
+  return sum;
+}
+
+/// sin(x + quarters * pi / 2).
 wide sine_of(double x, int quarters) {
-  if (std::fabs(x) > 0x1p50) x = std::fmod(x, 4 * half_pi.high);
-  double const turns = std::round(x / half_pi.high);
-  wide const rest = wide{x} - exact_product(turns, half_pi.high) -
-                    exact_product(turns, half_pi.low) - exact_product(turns, half_pi_rest);
+  bool const is_huge = std::fabs(x) > 0x1p50;
+  wide const quotient = is_huge ? quarter_turns(x) : wide{x / half_pi.high};
+  double const turns = std::round(quotient.high);
+  wide const rest = is_huge ? (quotient - wide{turns}) * half_pi
+                            : wide{x} - exact_product(turns, half_pi.high) -
+                                  exact_product(turns, half_pi.low) -
+                                  exact_product(turns, half_pi_rest);
   int const quadrant = (static_cast<int>(std::fmod(turns, 4)) + 4 + quarters) % 4;
   wide const even =
       polynomial(series().inverse_factorials, quadrant % 2 == 0 ? 1 : 0, 2, 14, -(rest * rest));

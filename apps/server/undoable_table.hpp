@@ -53,6 +53,13 @@ class undoable_table {
     auto before = std::exchange(table_, synod::machine::detail::kv_table{table_.seed()});
     if (!cleared_) cleared_ = std::move(before);
   }
+  /// A search visits every slot, but pays only for the keys: slots are not replicated state.
+  void shrink_if_sparse() {
+    constexpr std::uint64_t keys_per_segment = 128;
+    std::uint64_t const slots = keys_per_segment * table_.records().modulus_for(0);
+    if (slots > 4 * (keys_per_segment + table_.size() + table_.bytes() / 1024))
+      table_ = synod::machine::detail::kv_table{table_};
+  }
   void roll_back() {
     if (cleared_) table_ = std::move(*cleared_);
     for (auto const& [name, original] : originals_) {

@@ -19,9 +19,10 @@ constexpr text::read_options csv_lines{.max_bytes = std::uint64_t{1} << 30,
 
 char declared_separator(std::string_view line) {
   if (line.starts_with('"')) line.remove_prefix(1);
+  line = line.substr(0, text::find_trailing_comment(line, 5));
   bool const declares = line.size() > 4 && (line.starts_with("sep=") || line.starts_with("SEP=")) &&
                         line.find_first_of(",;\t|:") == 4 &&
-                        line.find_first_not_of("\",;\t ", 5) == line.npos;
+                        text::with_plain_spaces(line).find_first_not_of("\",;\t ", 5) == line.npos;
   return declares ? line[4] : '\0';
 }
 

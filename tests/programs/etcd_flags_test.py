@@ -34,6 +34,10 @@ def peer_urls(*names: str) -> dict[str, str]:
     return {k: f"http://127.0.0.1:{v}" for k, v in zip(names, ports, strict=True)}
 
 
+def names_of(node: Member) -> set[str]:
+    return {each.get("name") for each in node.call("/cluster/member/list")["members"]}
+
+
 class Flags(EtcdTest):
     def spawn_alone(self, *words: object, **variables: object) -> Member:
         node = self.member()
@@ -56,8 +60,7 @@ class Flags(EtcdTest):
             node.wait_for("ready:")
         eventually(c.is_ready)
         a.put("key", "value")
-        members = b.call("/cluster/member/list")["members"]
-        self.assertEqual(sorted(each["name"] for each in members), ["a", "b", "c"])
+        eventually(lambda: names_of(b) == {"a", "b", "c"})
         # Charts pass "existing" at every start after the first.
         c.kill()
         again = etcd_flags(c, "c", urls) | {"initial-cluster-state": "existing"}
@@ -135,6 +138,19 @@ class Flags(EtcdTest):
             check=True,
             capture_output=True,
         )
+        both = urls | peer_urls("second")
+        copy.spawn_with(*as_words(etcd_flags(copy, "copy", both)))
+        self.assertEqual(copy.process.wait(PATIENCE), 2)
+        self.assertIn("restored as a cluster of one", copy.log())
         copy.spawn_with(*as_words(etcd_flags(copy, "copy", urls)))
         copy.wait_for("ready:")
-        self.assertTrue(copy.get("key") == "x" * 1_000_000)
+        second = self.member()
+        joins = etcd_flags(second, "second", both) | {"initial-cluster-state": "existing"}
+        second.spawn_with(*as_words(joins))
+        second.wait_for("ready:")
+        eventually(second.is_ready)
+        self.assertTrue(second.get("key") == "x" * 1_000_000)
+        eventually(lambda: names_of(copy) == {"copy", "second"})
+        copy.kill()
+        copy.spawn_with(*as_words(etcd_flags(copy, "copy", both)))
+        copy.wait_for("ready:")

@@ -110,7 +110,8 @@ class Tls(EtcdTest):
     def test_etcd_variables_turn_tls_on(self) -> None:
         self.serve_with_variables()
         before = self.dial("")
-        self.assertIn(b"etcdserver", self.get(self.dial("")))
+        for name in ("", "stranger"):
+            self.assertIn(b"etcdserver", self.get(self.dial(name)))
         with socket.create_connection(("127.0.0.1", self.node.port), PATIENCE) as plain:
             self.assertEqual(self.get(plain)[:1], b"\x15")  # an alert
         self.issue("node")

@@ -41,7 +41,7 @@ class NodeLists(ToolCase):
                 self.assertEqual(self.output("shares", self.file(content)), expected)
 
     def test_trailing_comments(self) -> None:
-        for plain in (NODES, "a,1\nb,2\n", "a\nb\n", 'a,1,"east"\n'):
+        for plain in (NODES, "sep=;\na;1\n", "a,1\nb,2\n", "a\nb\n", 'a,1,"east"\n'):
             expected = self.output("shares", self.file(plain))
             for comment in ("  # new in May", "\u00a0# 19\" rack", " # note"):
                 with self.subTest(plain + comment):

@@ -55,7 +55,10 @@ void check_rounding(math_function const& function, double x, double y) {
 }
 
 TEST_CASE("lua math: results are correctly rounded", "[server]") {
-  if (std::numeric_limits<long double>::digits < 64) SKIP("long double is not wider than double");
+  if (std::numeric_limits<long double>::digits < 64) {
+    WARN("SKIPPED: long double is not wider than double");
+    return;
+  }
   using limits = std::numeric_limits<double>;
   double const edges[] = {0,
                           0.5,

@@ -142,6 +142,19 @@ TEST_CASE("redis machine: a long string costs steps only where it is used", "[se
   }
 }
 
+TEST_CASE("redis machine: a search shrinks an emptied table, and can still be undone", "[server]") {
+  replica db;
+  db.limits.steps = 3'000'000;
+  db.eval("for i = 1, 5000 do redis.call('set', i, i, 'ex', 9) end");
+  redis_machine const before = db.state;
+  std::string const search =
+      "for i = 2, 5000 do redis.call('del', i) end local found = redis.call('keys', '*') ";
+  CHECK(db.eval(search + "while true do end") == std::string{"-"} + out_of_steps);
+  CHECK(bool{db.state == before});
+  CHECK(db.eval(search + "return found") == "*1\r\n$1\r\n1");
+  CHECK(db.run({"ttl", "1"}) == ":9");
+}
+
 TEST_CASE("redis machine: a seed counts modulo 2^32, as in Redis", "[server]") {
   replica db;
   db.limits.is_protocol_9 = true;
