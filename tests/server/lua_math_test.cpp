@@ -103,7 +103,7 @@ TEST_CASE("lua math: results never change, because logs depend on them", "[serve
           synod::mix64(digest + (std::isnan(result) ? 1 : std::bit_cast<std::uint64_t>(result)));
     }
   }
-  CHECK(digest == 0);
+  CHECK(digest == 0xda2c397e9e7d9e10);
 }
 
 }  // namespace

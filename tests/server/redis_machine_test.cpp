@@ -178,7 +178,8 @@ TEST_CASE("redis machine: a transaction in parts survives a snapshot", "[server]
   byte_list const last = entry(batch_kind::transaction, {}, 2);
   db.apply(entry(batch_kind::part, std::span{list}.first(3), 0));
   byte_list const saved = db.snapshot();
-  CHECK(synod::xxh3::hash(arguments::text_of_bytes(saved), 0) == 0);
+  CHECK(synod::xxh3::hash(arguments::text_of_bytes(saved), 0) ==
+        0x5b333927e6b667ec);  // the stored format
   db.state = redis_machine{9}.restored(saved).value();
   SECTION("whole") {
     db.apply(entry(batch_kind::part, std::span{list}.subspan(3), 1));
