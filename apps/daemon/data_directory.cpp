@@ -13,8 +13,8 @@
 #include "synod/adapters/random_bits.hpp"
 #include "synod/node/node_notes.hpp"
 #include "synod/replica/snapshots.hpp"
-#include "synod/service/era_options.hpp"
 #include "synod/service/go_on_alone.hpp"
+#include "synod/store/file_log/recovery.hpp"
 #include "synod/text.hpp"
 
 #ifndef SYNOD_SERVER_WITHOUT_ROCKSDB
@@ -68,11 +68,8 @@ store_kind kind_of(fs::path const& log, store_kind if_empty) {
 // etcd's operators restore one snapshot on every member. Here that would make separate clusters.
 void check_restored_node(node_options const& options, synod::any_log const& log) {
   if (!options.has_initial_cluster || options.peers.size() == 1) return;
-  std::string const members = adapters::members_in(log);
-  if (!log.note(synod::detail::era_note) || members.find(',') != members.npos ||
-      log.note(synod::founders_note).value_or(members) != members) {
-    return;
-  }
+  bool const was_restored = log.note(synod::wal::restoring_note).has_value();
+  if (!was_restored || adapters::members_in(log).find(',') != std::string::npos) return;
   throw failure{exit_command_line,
                 "--initial-cluster lists other members, but " + options.data +
                     " was restored as a cluster of one. Restore only one member, list only that "

@@ -2,6 +2,7 @@
 // Moves bytes between a socket, TLS and a session.
 #pragma once
 
+#include <algorithm>
 #include <boost/asio/ip/tcp.hpp>
 #include <cstddef>
 #include <memory>
@@ -9,7 +10,6 @@
 #include <string>
 #include <string_view>
 
-#include <algorithm>
 #include "apps/etcd/http_session.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 

@@ -182,7 +182,8 @@ class flag_translator {
     if (given.value.empty() || given.value == flag.harmless || (flag.is_switch && !given.is_true()))
       return;
     std::string const why = "not supported; " + std::string{flag.text};
-    given.is_variable&& flag.use == flag_use::unsupported ? ignore(given, why) : given.reject(why);
+    if (!given.is_variable || flag.use == flag_use::security) given.reject(why);
+    ignore(given, why);
   }
 
   /// The first of these that is given.

@@ -4,13 +4,13 @@
 #include <sys/resource.h>
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <ctime>
 #include <filesystem>
 #include <iterator>
 #include <string_view>
 #include <system_error>
 
-#include <charconv>
 #include "apps/etcd/maintenance.hpp"
 #include "synod/adapters/detail/resource_usage.hpp"
 

@@ -2,6 +2,7 @@
 // Decides what a request's header asks for.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -11,7 +12,6 @@
 #include <unordered_map>
 #include <vector>
 
-#include <array>
 #include "apps/etcd/rpc.hpp"
 #include "synod/service/load_metrics.hpp"
 

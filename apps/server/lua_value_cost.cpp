@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/server/lua_value_cost.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
 
-#include <algorithm>
 #include "apps/server/lua_sandbox.hpp"
 #include "synod/base/random.hpp"
 

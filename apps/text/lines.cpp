@@ -4,13 +4,13 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <memory>
 #include <system_error>
 #include <utility>
 
-#include <algorithm>
 #include "apps/text/escape.hpp"
 #include "apps/text/utf8.hpp"
 
