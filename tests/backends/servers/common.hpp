@@ -17,7 +17,7 @@ namespace synod::test {
 
 namespace co = synod::coordination;
 
-inline bool has(std::string const& text, std::string const& part) {
+inline bool has_text(std::string const& text, std::string const& part) {
   return text.find(part) != std::string::npos;
 }
 inline call_options patient() { return {hang_guard()}; }
@@ -76,7 +76,7 @@ void check_removal_is_noticed(Client const& client, std::string const& name,
   auto const held = co::mutex{client, name, {.ttl = seconds(60)}}.lock(patient()).value();
   remove();
   CHECK(eventually([&] { return !held.is_held(); }));
-  CHECK(has(client.last_error(), "no longer on the server"));
+  CHECK(has_text(client.last_error(), "no longer on the server"));
 }
 
 }  // namespace synod::test

@@ -70,7 +70,7 @@ class datacenter {
     REQUIRE(eventually([&] {
       std::string const address = request("GET", "/v1/status/leader");
       auto const at = std::find_if(raft_.begin(), raft_.end(), [&](std::uint16_t port) {
-        return has(address, loopback(port));
+        return has_text(address, loopback(port));
       });
       found = static_cast<std::size_t>(at - raft_.begin());
       return at != raft_.end();
@@ -123,7 +123,7 @@ TEST_CASE("consul: the registry is the catalog, with its health", "[consul]") {
   };
   co::instance const ours{"10.0.0.1:6379", 0.5, "east", std::string(4096, '\xff')};
   auto const listed = caches.add(ours).value();
-  CHECK(has(servers.request("GET", "/v1/health/service/cache?passing"), "6379"));
+  CHECK(has_text(servers.request("GET", "/v1/health/service/cache?passing"), "6379"));
   servers.request(
       "PUT", "/v1/agent/service/register",
       R"({"Name": "cache", "Port": 7, "Weights": {"Passing": 3, "Warning": 1}, "Check": {"TTL": "10m", "Status": "passing"}})");
@@ -133,7 +133,7 @@ TEST_CASE("consul: the registry is the catalog, with its health", "[consul]") {
 
   std::string const all = servers.request("GET", "/v1/agent/services");
   servers.request("PUT", "/v1/agent/service/deregister/" + all.substr(all.find("synod-"), 42));
-  CHECK(eventually([&] { return has(client.last_error(), "no longer on the server"); }));
+  CHECK(eventually([&] { return has_text(client.last_error(), "no longer on the server"); }));
   CHECK(eventually([&] { return caches.list()->instances == std::vector{ours}; }));
 }
 
@@ -145,7 +145,7 @@ TEST_CASE("consul: limits, and an operator's deletion or restore", "[consul]") {
   check_many_locks(client);
 
   temporary_directory const home;
-  REQUIRE(has(output_of(servers.tool({"snapshot", "save", home.path() + "/copy"})), "Saved"));
+  REQUIRE(has_text(output_of(servers.tool({"snapshot", "save", home.path() + "/copy"})), "Saved"));
   tcp_relay relay{servers.members[0].port()};
   consul_client const isolated{{.endpoints = relay.endpoint(), .events = {}}};
   auto const held = co::mutex{isolated, "restored", {.ttl = 60s}}.lock(patient()).value();
@@ -153,7 +153,8 @@ TEST_CASE("consul: limits, and an operator's deletion or restore", "[consul]") {
   co::mutex{other, "restored"}.lock({}, waiter.callback());
   CHECK(waiter.is_waiting(1s));
   relay.set_partitioned(true);
-  REQUIRE(has(output_of(servers.tool({"snapshot", "restore", home.path() + "/copy"})), "Restored"));
+  REQUIRE(has_text(output_of(servers.tool({"snapshot", "restore", home.path() + "/copy"})),
+                   "Restored"));
   (void)waiter.is_waiting(30s);
   auto const next = waiter.get().value();
   CHECK(!held.is_held());
@@ -196,7 +197,7 @@ TEST_CASE("consul: tokens and TLS", "[consul]") {
   CHECK(co::mutex{client, "job"}.lock(patient()).status() == call_status::permission_denied);
   CHECK(co::counter{client, "n"}.add().status() == call_status::permission_denied);
   CHECK(co::registry{client, "cache"}.add({"a:1"}).status() == call_status::permission_denied);
-  CHECK(!has(client.last_error(), "hunter2"));
+  CHECK(!has_text(client.last_error(), "hunter2"));
   std::ofstream(files / "token") << "right\n";
   CHECK(eventually([&] { return co::mutex{client, "job"}.lock(patient()).done(); }));
 

@@ -46,7 +46,7 @@ struct cluster {
                                        "--port=" + std::to_string(proxy_port)}));
     proxy->await_listening();
     REQUIRE(eventually(
-        [&] { return has(output_of(kubectl({"get", "namespace", "default"})), "Active"); }));
+        [&] { return has_text(output_of(kubectl({"get", "namespace", "default"})), "Active"); }));
   }
   arguments kubectl(arguments const& words) const {
     return joined(
@@ -59,7 +59,7 @@ struct cluster {
     std::string const output =
         output_of(kubectl({"apply", "--validate=false", "-f", files / "object.json"}));
     CAPTURE(output);
-    REQUIRE((has(output, "created") || has(output, "configured")));
+    REQUIRE((has_text(output, "created") || has_text(output, "configured")));
   }
   synod::kubernetes_options options() const {
     return {.endpoints = loopback(proxy_port), .events = {}};
@@ -160,10 +160,10 @@ TEST_CASE("kubernetes: a pod's credentials, and their rotation", "[kubernetes]")
   kubernetes_client const client{{.service_account = at.files / "", .events = {}}};
   co::mutex const lock{client, "job"};
   CHECK(lock.lock().status() == call_status::permission_denied);
-  CHECK(!has(client.last_error(), "expired-token"));
+  CHECK(!has_text(client.last_error(), "expired-token"));
   std::ofstream(at.files / "token") << "pod";
   CHECK(lock.lock().status() == call_status::permission_denied);
-  CHECK(has(client.last_error(), "forbidden"));
+  CHECK(has_text(client.last_error(), "forbidden"));
 
   // Without `watch`, a waiter polls.
   output_of(at.kubectl({"-n", "kube-public", "create", "role", "locks", "--verb=get,create,update",
@@ -177,5 +177,5 @@ TEST_CASE("kubernetes: a pod's credentials, and their rotation", "[kubernetes]")
   CHECK(waiter.is_waiting(1s));
   CHECK(held.unlock().done());
   CHECK(waiter.get().done());
-  CHECK(has(output_of(at.kubectl({"-n", "kube-public", "get", "leases"})), "job"));
+  CHECK(has_text(output_of(at.kubectl({"-n", "kube-public", "get", "leases"})), "job"));
 }

@@ -43,7 +43,7 @@ class ensemble {
                  {"org.apache.zookeeper.server.quorum.QuorumPeerMain", data(i) + ".cfg"}));
     }
     for (auto const& each : members)
-      REQUIRE(eventually([&] { return has(state_of(each), "Mode: "); }));
+      REQUIRE(eventually([&] { return has_text(state_of(each), "Mode: "); }));
   }
 
   std::string data(std::size_t member) const { return home_.path() + "/" + std::to_string(member); }
@@ -56,8 +56,9 @@ class ensemble {
   server_process& leader() {
     auto found = members.end();
     REQUIRE(eventually([&] {
-      found = std::find_if(members.begin(), members.end(),
-                           [](auto const& each) { return has(state_of(each), "Mode: leader"); });
+      found = std::find_if(members.begin(), members.end(), [](auto const& each) {
+        return has_text(state_of(each), "Mode: leader");
+      });
       return found != members.end();
     }));
     return *found;
@@ -71,7 +72,7 @@ class ensemble {
                   {"Contender", endpoints(), recipe, path});
   }
   bool has_children(char const* path, int count) const {
-    return has(output_of(kazoo("children", path)), "CHILDREN " + std::to_string(count));
+    return has_text(output_of(kazoo("children", path)), "CHILDREN " + std::to_string(count));
   }
 
  private:
@@ -170,6 +171,6 @@ TEST_CASE("zookeeper: a restore ends locks, and the client goes on", "[zookeeper
   servers.members[0].restart();
   auto const next = co::mutex{other, "job"}.lock({120s}).value();
   CHECK(!held.is_held());
-  CHECK(has(other.last_error(), "restored"));
+  CHECK(has_text(other.last_error(), "restored"));
   CHECK(co::counter{holder, "n"}.get(patient())->value == 1);
 }
