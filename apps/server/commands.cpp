@@ -19,7 +19,7 @@ constexpr std::string_view reads = "readonly fast";
 constexpr std::string_view writes = "write denyoom fast";
 constexpr std::string_view about = "loading stale fast";
 
-constexpr std::array commands{
+constexpr std::array command_table{
     command_info{"acl", verb::acl, -2, "loading stale", 0, 0, 0, "server", "WHOAMI"},
     command_info{"append", verb::append, 3, writes, 1, 1, 1, "string",
                  "Adds to the end of a value"},
@@ -132,8 +132,8 @@ constexpr std::array commands{
 };
 
 constexpr bool in_order() {
-  for (std::size_t i = 1; i < commands.size(); ++i) {
-    if (commands[i - 1].name >= commands[i].name) return false;
+  for (std::size_t i = 1; i < command_table.size(); ++i) {
+    if (command_table[i - 1].name >= command_table[i].name) return false;
   }
   return true;
 }
@@ -142,14 +142,15 @@ static_assert(in_order());
 // The index of the first command whose name starts with a given byte, or a later one.
 constexpr auto first_by_initial = [] {
   std::array<std::size_t, 257> first{};
-  for (command_info const& each : commands) ++first[static_cast<std::size_t>(each.name[0]) + 1];
+  for (command_info const& each : command_table)
+    ++first[static_cast<std::size_t>(each.name[0]) + 1];
   for (std::size_t i = 1; i < first.size(); ++i) first[i] += first[i - 1];
   return first;
 }();
 
 }  // namespace
 
-std::span<command_info const> all_commands() noexcept { return commands; }
+std::span<command_info const> all_commands() noexcept { return command_table; }
 
 command_info const* find_command(std::string_view name) noexcept {
   std::array<char, 16> lower{};
@@ -158,7 +159,7 @@ command_info const* find_command(std::string_view name) noexcept {
   std::string_view const wanted{lower.data(), name.size()};
   std::size_t const initial = static_cast<unsigned char>(lower[0]);
   for (std::size_t i = first_by_initial[initial]; i < first_by_initial[initial + 1]; ++i) {
-    if (commands[i].name == wanted) return &commands[i];
+    if (command_table[i].name == wanted) return &command_table[i];
   }
   return nullptr;
 }
