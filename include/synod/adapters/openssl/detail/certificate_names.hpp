@@ -26,7 +26,7 @@ inline std::vector<std::string> names_in(X509* owned) {
     if (size > 0) names.emplace_back(reinterpret_cast<char*>(text), static_cast<std::size_t>(size));
     OPENSSL_free(text);
   };
-  X509_NAME* const subject = X509_get_subject_name(owned);
+  auto* const subject = X509_get_subject_name(owned);
   for (int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1); at >= 0;
        at = X509_NAME_get_index_by_NID(subject, NID_commonName, at))
     add(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
