@@ -623,6 +623,7 @@ set(SYNOD_HEADERS
   synod/replica/detail/range_index.hpp
   synod/replica/detail/read_lease.hpp
   synod/replica/detail/wake_scopes.hpp
+  synod/service/detail/narrow_reads.hpp
   synod/service/detail/parked_queries.hpp
   synod/service/pages.hpp
   synod/sim/detail/wake_oracle.hpp
@@ -975,6 +976,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/background_hasher.hpp
   synod/adapters/asio/detail/background_snapshots.hpp
   synod/adapters/asio/detail/backup_runner.hpp
+  synod/adapters/asio/detail/backup_taker.hpp
   synod/adapters/asio/detail/loop_bridge.hpp
   synod/adapters/asio/detail/loop_scheduler.hpp
   synod/adapters/asio/detail/loop_scheduler.ipp

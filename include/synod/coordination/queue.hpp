@@ -129,7 +129,7 @@ class consumer {
                             use_blocking const& token = {}) const {
     queue_calls::receive call = request(limit, true);
     call.visibility_timeout = max_processing_time_;
-    auto const batch = client_->run<std::vector<message>>(call, options, use_blocking{token});
+    auto const batch = client_->receive(call, options, token);
     if (!batch) return batch.status();
     open_delivery delivery{*client_, receipt_list{*batch}.all};
     using outcome = decltype(handler(*batch));
@@ -159,7 +159,7 @@ class consumer {
 
     std::vector<receipt> take() { return std::exchange(receipts, {}); }
     ~open_delivery() {
-      if (!receipts.empty()) client.persist(queue_calls::nack{take()}, [](reply<void>) {});
+      if (!receipts.empty()) client.abandon(take());
     }
   };
 

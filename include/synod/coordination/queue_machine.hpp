@@ -107,9 +107,7 @@ struct queue_machine {
   SYNOD_LAZY fallible<> apply(context const& in, queue_calls::delete_topic const& call);
   SYNOD_LAZY fallible<topic_statistics> query(queue_calls::describe_topic const& call) const;
   SYNOD_LAZY std::vector<std::string> query(queue_calls::list_topics const& call) const;
-  bool allowed_when_full(queue_calls::configure_topic const& call) const {
-    return topics.contains(call.topic);
-  }
+  SYNOD_LAZY bool allowed_when_full(queue_calls::configure_topic const& call) const;
 
   // --- administration ---
 

@@ -79,11 +79,7 @@ class store {
   }
   template <class = void>  // so that `scan({"a", "b"})` prefers the overload above
   paged_view<key_value> scan(store_calls::range request, call_options const& options = {}) const {
-    return paged_view<key_value>{synod::detail::follow_cursor<key_value>(
-        synod::detail::mvcc::scan_query{std::move(request)},
-        [backend = backend_, options](auto const& query) {
-          return synod::detail::mvcc::scan_page(backend, query, options);
-        })};
+    return scan_range(std::move(request), options);
   }
   /// The keys attached to a lease, in order. Each page shows the state when it is fetched.
   paged_view<std::string> lease_keys(lease_id id, call_options const& options = {}) const;
@@ -133,6 +129,9 @@ class store {
   }
 
  private:
+  SYNOD_LAZY paged_view<key_value> scan_range(store_calls::range request,
+                                              call_options const& options) const;
+
   synod::detail::mvcc::backend_ptr backend_;
   transact_options limits_;
 };

@@ -21,6 +21,7 @@
 #include "synod/consensus/durability.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/payload.hpp"
+#include "synod/service/detail/narrow_reads.hpp"
 #include "synod/store/log_store.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -39,7 +40,7 @@ concept node_store = snapshot_store<S> && fallible_store<S> &&
 
 /// A `node_store` behind one type, so that what is built on it is compiled once. Refers to the
 /// store; empty until it is given one.
-class any_log : public completes_writes {
+class any_log : public completes_writes, public detail::narrow_reads<any_log> {
  public:
   any_log() = default;
   template <node_store Store>
@@ -52,16 +53,6 @@ class any_log : public completes_writes {
   std::size_t max_members() const noexcept { return store_->max_members(); }
 
   result<log_position> bootstrap(membership const& who) { return store_->bootstrap(who); }
-  /// Errors: also `too_large`, for a group of more than 7.
-  result<recovered_log> recover() {
-    auto const found = wide().recover();
-    if (!found) return found.error();
-    for (auto const& each : found->configurations) {
-      if (each.who.members.size() > max_group_size)
-        return detail::group_too_large(each.who.members.size());
-    }
-    return with_capacity(*found, recovered_);
-  }
   /// As `recover` has said.
   life current_life() const noexcept { return life_; }
   void write(log_batch const& batch, payload entries, write_id id) noexcept {
@@ -79,10 +70,6 @@ class any_log : public completes_writes {
   std::uint64_t bytes_of(log_index first, log_index last) const noexcept {
     return store_->bytes_of(first, last);
   }
-  /// This and `snapshot` list only the first 7 members of a larger group.
-  std::optional<configuration> configuration_before(log_index i) const noexcept {
-    return narrowed<configuration>(store_->configuration_before(i));
-  }
   std::optional<payload> read(entry_run const& which) const noexcept { return store_->read(which); }
 
   void keep_snapshot(snapshot_info const& info, std::span<std::byte const> bytes,
@@ -96,9 +83,6 @@ class any_log : public completes_writes {
   }
   /// Free space on the store's volume; empty if unknown. Optional for a store.
   std::optional<std::uint64_t> available_bytes() const { return store_->available_bytes(); }
-  std::optional<snapshot_info> snapshot() const noexcept {
-    return narrowed<snapshot_info>(store_->snapshot());
-  }
   std::optional<std::span<std::byte const>> read_snapshot(
       snapshot_chunk const& part) const noexcept {
     return store_->read_snapshot(part);
@@ -149,21 +133,6 @@ class any_log : public completes_writes {
  private:
   using wide_recovered_log = basic_recovered_log<largest_group_size>;
 
-  /// The result refers to `copies`.
-  template <std::size_t From, std::size_t To>
-  static basic_recovered_log<To> with_capacity(basic_recovered_log<From> const& found,
-                                               std::vector<basic_configuration<To>>& copies) {
-    copies.assign(found.configurations.begin(), found.configurations.end());
-    return {found.life, found.hard, found.base, found.runs, copies, found.commit};
-  }
-
-  template <class Narrow, class Wide>
-  static std::optional<Narrow> narrowed(std::optional<Wide> value) noexcept {
-    if (!value) return std::nullopt;
-    while (value->who.members.size() > max_group_size) value->who.members.pop_back();
-    return value->operator Narrow();
-  }
-
   struct face {
     virtual std::size_t max_members() const noexcept = 0;
     virtual ~face() = default;
@@ -208,7 +177,7 @@ class any_log : public completes_writes {
     result<wide_recovered_log> recover() override {
       auto const found = store->recover();
       if (!found) return found.error();
-      return with_capacity(*found, recovered);
+      return detail::with_capacity(*found, recovered);
     }
     void write(detail::wide_log_batch const& batch, payload entries,
                write_id id) noexcept override {
@@ -280,7 +249,6 @@ class any_log : public completes_writes {
   };
 
   std::unique_ptr<face> store_;
-  std::vector<configuration> recovered_;
   life life_;
   log_index kept_at_;
   std::uint64_t kept_bytes_ = 0;

@@ -225,4 +225,13 @@ struct any_typed_machine::holder : base {
   typed_machine<Machine> value;
 };
 
+template <class Machine>
+any_typed_machine erase_type(std::type_identity_t<Machine>&& initial) {
+  if constexpr (is_disk_machine<Machine>) {
+    return typed_machine<Machine>::erase(std::move(initial));
+  } else {
+    return any_typed_machine{typed_machine<Machine>{std::move(initial)}};
+  }
+}
+
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -16,6 +16,7 @@
 #include "synod/base/any_duration.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/machine/typed_machine.hpp"
+#include "synod/service/any_typed_machine.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "synod/service/detail/local_nodes.hpp"

@@ -198,9 +198,7 @@ class call_host : public synod::detail::call_target,
   static constexpr char const* knows_no_roles =
       "nodes: not all nodes are known to support learners and priorities; upgrade them first";
   static constexpr char const* is_denied = "nodes: this client is not among the administrators";
-  void tell_settled(char const* why_not) {
-    for (auto const& each : std::exchange(when_settled_, {})) each->set_value(why_not);
-  }
+  void tell_settled(char const* why_not);
 
   // --- what became of calls ---
 

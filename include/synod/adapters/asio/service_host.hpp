@@ -23,6 +23,7 @@
 #include "synod/adapters/asio/client_connections.hpp"
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/backup_download.hpp"
+#include "synod/adapters/asio/detail/backup_runner.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/replica_host.hpp"

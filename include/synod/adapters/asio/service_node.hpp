@@ -17,15 +17,20 @@
 #include <vector>
 
 #include "synod/adapters/asio/call_host.hpp"
-#include "synod/adapters/asio/detail/backup_runner.hpp"
+#include "synod/adapters/asio/detail/backup_taker.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/node/node_reports.hpp"
 #include "synod/node/service_tuning.hpp"
 #include "synod/service/any_log.hpp"
+#include "synod/service/go_on_alone.hpp"
 #include "synod/service/metrics.hpp"
 #include "synod/service/service_options.hpp"
 #include "synod/wire/peer_address.hpp"
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/adapters/asio/detail/backup_runner.hpp"
+#endif
 
 namespace synod::inline SYNOD_ABI {
 
@@ -73,13 +78,13 @@ class service_node : public call_host {
   backup_info backup(std::string const& path, duration timeout, std::source_location by) {
     SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
                      "backup: would block the service's thread; use node().start_backup there");
-    return backups_.take(path, timeout);
+    return backups_->take(path, timeout);
   }
   /// Takes a backup in the background. `done` runs on the loop, with an empty string or the error,
   /// unless the node stops first. Throws `service_error` while another backup is in progress.
   void start_backup(std::string const& path, duration timeout,
                     std::function<void(std::string const&)> done) {
-    backups_.start(path, timeout, std::move(done));
+    backups_->start(path, timeout, std::move(done));
   }
 
  protected:
@@ -92,7 +97,7 @@ class service_node : public call_host {
   }
   /// What the node has done stays; it leads, follows and reaches nobody any more.
   void note_end() {
-    backups_.stop();
+    backups_->stop();
     std::lock_guard const lock(metrics_mutex_);
     metrics_.who_leads = {metrics_.who_leads.ballot, std::nullopt, false};
     metrics_.connected = metrics_.calls = 0;
@@ -101,7 +106,7 @@ class service_node : public call_host {
  private:
   mutable std::mutex metrics_mutex_;
   service_metrics metrics_;
-  detail::backup_runner<service_node> backups_{loop_, *this, calls_};
+  std::shared_ptr<detail::backup_taker> backups_ = detail::make_backup_runner(loop_, *this, calls_);
 };
 
 /// Opens the log and takes part. Throws `service_error`. Defined in service_host.hpp.

@@ -27,6 +27,10 @@ class queue_client : public std::enable_shared_from_this<queue_client> {
       : to_(machine),
         leases_(make_source(to_, detail::leases_on(machine), ttl, std::move(given))) {}
 
+  SYNOD_LAZY reply<batch> receive(coordination::queue_calls::receive const& call,
+                                  call_options const& options, use_blocking token);
+  /// Nacks in the background.
+  SYNOD_LAZY void abandon(std::vector<coordination::receipt> receipts);
   /// Blocks until the command has an outcome, even through an outage.
   template <class Call>
   call_status finish(Call const& call, use_blocking const& token) {

@@ -19,6 +19,16 @@ SYNOD_LAZY_INLINE auto queue_client::make_source(channel<coordination::queue_mac
       });
 }
 
+SYNOD_LAZY_INLINE auto queue_client::receive(coordination::queue_calls::receive const& call,
+                                             call_options const& options, use_blocking token)
+    -> reply<batch> {
+  return run<batch>(call, options, token);
+}
+
+SYNOD_LAZY_INLINE void queue_client::abandon(std::vector<coordination::receipt> receipts) {
+  persist(coordination::queue_calls::nack{std::move(receipts)}, [](reply<void>) {});
+}
+
 SYNOD_LAZY_INLINE void queue_client::attempt(receiving_ptr const& op) {
   instant const now = to_.clock().now();
   if (op->cancel && op->cancel->is_cancelled()) return op->then(call_status::cancelled);

@@ -132,6 +132,11 @@ SYNOD_LAZY_INLINE bool queue_machine::query(queue_calls::is_receiving const& cal
 }
 
 // An unknown receipt passes: the command is then rejected, or this node has yet to see the receive.
+SYNOD_LAZY_INLINE bool queue_machine::allowed_when_full(
+    queue_calls::configure_topic const& call) const {
+  return topics.contains(call.topic);
+}
+
 SYNOD_LAZY_INLINE bool queue_machine::allowed_when_full(queue_calls::settle const& call,
                                                         std::uint64_t more_bytes) const {
   usage added{.bytes = more_bytes};

@@ -82,8 +82,10 @@ struct versions {
   SYNOD_LAZY record const* find(std::string_view key) const;
   SYNOD_LAZY record const* find(std::string_view key, store_position at) const;
   /// The first change of `key` from `at` on, or else the first of the following key.
+  template <class Self = versions>  // see `scan`
   auto seek_undo(std::string_view key, store_position at) const {
-    return undo.partition_point([&](undo_key const& each) {
+    Self const& self = *this;
+    return self.undo.partition_point([&](undo_key const& each) {
       int const order = each.first.view().compare(key);
       return order < 0 || (order == 0 && each.second < at);
     });
@@ -95,10 +97,12 @@ struct versions {
                                                 bool with_previous) const;
 
   /// Calls `visit(key, record)` in key order until it returns false.
-  template <class Visit>
+  template <class Visit, class Self = versions>
   void scan(key_range const& keys, store_position at, bool descending, Visit const& visit) const {
-    auto const now = slice(live, keys);
-    auto const past = at < next ? slice(undo, keys) : std::pair{undo.end(), undo.end()};
+    Self const& self = *this;  // a dependent type, so that only callers compile the searches
+    auto const now = slice(self.live, keys);
+    auto const past =
+        at < next ? slice(self.undo, keys) : std::pair{self.undo.end(), self.undo.end()};
     auto const reversed = [](auto both) {
       return std::pair{std::make_reverse_iterator(both.second),
                        std::make_reverse_iterator(both.first)};

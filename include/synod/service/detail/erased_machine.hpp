@@ -5,12 +5,10 @@
 
 #include <span>
 #include <type_traits>
-#include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/typed_machine.hpp"
-#include "synod/service/any_typed_machine.hpp"
 #include "synod/service/call_type.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -28,13 +26,10 @@ std::vector<std::vector<struct_layout>> call_layouts() {
   }(typename routing<Machine>::lists{});
 }
 
+class any_typed_machine;
+
+/// Defined in any_typed_machine.hpp, which clients do not need.
 template <class Machine>
-any_typed_machine erase_type(std::type_identity_t<Machine>&& initial) {
-  if constexpr (is_disk_machine<Machine>) {
-    return typed_machine<Machine>::erase(std::move(initial));
-  } else {
-    return any_typed_machine{typed_machine<Machine>{std::move(initial)}};
-  }
-}
+any_typed_machine erase_type(std::type_identity_t<Machine>&& initial);
 
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -15,6 +15,7 @@
 #include <thread>
 #include <utility>
 
+#include "synod/adapters/asio/detail/backup_taker.hpp"
 #include "synod/adapters/asio/detail/loop_bridge.hpp"
 #include "synod/adapters/detail/backup_file.hpp"
 #include "synod/base/abi.hpp"
@@ -25,22 +26,20 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-/// `Node` is a `service_node`. Runs one backup at a time.
+/// `Node` is a `service_node`.
 template <class Node>
-class backup_runner {
+class backup_runner final : public backup_taker {
  public:
   backup_runner(boost::asio::io_context& loop, Node& node, outstanding_calls& calls)
       : bridge_(loop), node_(node), calls_(calls) {}
   ~backup_runner() { stop(); }
 
-  /// Blocks the calling thread, which is not the loop's.
-  backup_info take(std::string const& path, duration timeout) {
+  backup_info take(std::string const& path, duration timeout) override {
     claim const exclusive{is_busy_, path};
     return write(path, timeout);
   }
-  /// On the loop's thread. See `service_node::start_backup`.
   void start(std::string const& path, duration timeout,
-             std::function<void(std::string const&)> done) {
+             std::function<void(std::string const&)> done) override {
     std::optional<claim> claimed{std::in_place, is_busy_, path};
     if (worker_.joinable()) worker_.join();
     worker_ = std::thread(
@@ -55,8 +54,7 @@ class backup_runner {
           bridge_.post([on_end = std::move(tell), problem] { on_end(problem); });
         });
   }
-  /// Cancels the running backup and all later ones.
-  void stop() {
+  void stop() override {
     bridge_.close();
     if (worker_.joinable()) worker_.join();
   }
@@ -179,6 +177,12 @@ class backup_runner {
   std::atomic<bool> is_busy_{false};
   std::thread worker_;
 };
+
+template <class Node>
+std::shared_ptr<backup_taker> make_backup_runner(boost::asio::io_context& loop, Node& node,
+                                                 outstanding_calls& calls) {
+  return std::make_shared<backup_runner<Node>>(loop, node, calls);
+}
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
 

@@ -145,6 +145,10 @@ SYNOD_INLINE void call_host::take_submitted() {
       [this](std::span<std::uint64_t const> scopes) { calls_.cancel(scopes); });
 }
 
+SYNOD_INLINE void call_host::tell_settled(char const* why_not) {
+  for (auto const& each : std::exchange(when_settled_, {})) each->set_value(why_not);
+}
+
 SYNOD_INLINE void call_host::tell_later() {
   if (is_telling_ || (!router_.is_delivering() && calls_.finished().empty())) return;
   is_telling_ = true;
