@@ -30,12 +30,14 @@
 #include <thread>
 #include <vector>
 
+#include "benchmarks/loopback.hpp"
 #include "synod/client.hpp"
 #include "synod/service.hpp"
 
 namespace {
 
 using namespace synod;
+using bench::draw_addresses;
 using clock_type = std::chrono::steady_clock;
 
 constexpr std::size_t calls_a_round = 100;
@@ -68,23 +70,6 @@ void check(reply<std::uint64_t> const& said) {
   if (!said) fail("a call was not done");
 }
 void put_once(replicated<store>& to) { check(to.call(put{std::string(64, 'x')})); }
-
-/// Addresses of three nodes, and those for their clients.
-std::string draw_addresses(std::vector<std::string>& clients) {
-  using boost::asio::ip::tcp;
-  boost::asio::io_context loop;
-  std::vector<tcp::acceptor> held;  // until all are drawn, so that no two are alike
-  auto const draw = [&] {
-    held.emplace_back(loop, tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
-    return "127.0.0.1:" + std::to_string(held.back().local_endpoint().port());
-  };
-  std::string peers;
-  for (int id = 1; id <= 3; ++id) {
-    peers += (id == 1 ? "" : ",") + std::to_string(id) + "=" + draw();
-    clients.push_back(draw());
-  }
-  return peers;
-}
 
 /// What the processes share.
 struct board {

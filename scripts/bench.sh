@@ -19,7 +19,7 @@ cmd_bench() {
     "bench_${names[0]}" "$@"
     return
   fi
-  if [[ ${names[0]} == service || ${names[0]} == service-tls ]]; then # their logs are in the directory that is named
+  if [[ ${names[0]} =~ ^(commands|service|service-tls)$ ]]; then # their logs are in the directory that is named
     if [[ ${names[0]} == service-tls ]]; then need openssl; fi
     build release "synod-bench-${names[0]}"
     if [[ $# -eq 0 ]]; then set -- build/bench; fi

@@ -38,8 +38,8 @@ def throughput(options: Namespace, systems: dict[str, System], workload: str, ta
 
 def transactions(options: Namespace) -> Iterator[Row]:
     with synod(options) as ours, etcd(options) as theirs:
-        for workload in ("locks", "compare-and-put", "read-modify-write"):
-            yield from throughput(options, {"synod": ours, "etcd": theirs}, workload, 4)
+        for workload, target in (("locks", 5), ("compare-and-put", 4), ("read-modify-write", 4)):
+            yield from throughput(options, {"synod": ours, "etcd": theirs}, workload, target)
 
 
 def messages(options: Namespace) -> Iterator[Row]:

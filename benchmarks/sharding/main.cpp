@@ -76,6 +76,10 @@ class sharded_node {
   void call(std::size_t caller, std::size_t group, auto const& request, auto const& then) {
     service_.call(keys_[group][caller], request, {}, then);
   }
+  /// Reads the whole shard, so it waits for transactions that have yet to finish there.
+  void call(std::size_t caller, std::size_t group, count const& request, auto const& then) {
+    service_.at(keys_[group][caller]).submit(request, then);
+  }
   void transact(std::size_t caller, std::size_t group, std::size_t random, auto const& then) {
     std::size_t const other = (group + 1 + random % (keys_.size() - 1)) % keys_.size();
     service_.transact(synod::on(keys_[group][caller], one_write),

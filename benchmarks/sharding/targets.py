@@ -63,8 +63,8 @@ def writes(options: Namespace) -> Iterator[Row]:
                 rates[name].append(cluster.rate(workload, options.callers, options.seconds))
         for cluster in (ours, one, plain, theirs):
             cluster.verify()
-    for name, baseline, target in ((many, "one shard", 0.5), (many, "unsharded service", 0.5),
-                                   (many, "dragonboat", 5), (transactions, many, 0.2)):
+    for name, baseline, target in ((many, "one shard", 0.5), (many, "unsharded service", 0.6),
+                                   (many, "dragonboat", 8), (transactions, many, 0.25)):
         rate, baseline_rate = median(rates[name][1:]), median(rates[baseline][1:])
         yield {"load": name, "callers": options.callers, "per_second": rate, "baseline": baseline,
                "baseline_per_second": baseline_rate, **verdict(rate / baseline_rate, ">=", target)}
