@@ -41,9 +41,8 @@ class session_client {
   /// Errors: `exhausted` (as many wait as the window allows, or there is no session), `too_large`
   /// (`out` is too small; place: the bytes needed). After an error no number is used up.
   result<built> request(std::span<std::byte const> command, std::span<std::byte> out) noexcept {
-    return build(command.size(), out, [&](synod::detail::byte_writer& to) {
-      for (std::byte const each : command) to.put(each);
-    });
+    return build(command.size(), out,
+                 [&](synod::detail::byte_writer& to) { to.copy(command.data(), command.size()); });
   }
   template <described Command>
   result<built> request(Command const& command, std::span<std::byte> out) noexcept {

@@ -192,17 +192,32 @@ class byte_reader {
     if (depth_ == max_depth) return refuse(errc::too_large, "decode: nested too deeply", place);
     ++depth_;
     value.clear();
-    value.resize(n);
     if constexpr (is_byte_like<element>) {
-      for (std::size_t i = 0; i < n; ++i) value[i] = static_cast<element>(in_[at_ + i]);
-      at_ += n;
+      copy_bytes(value, n);
     } else {
+      value.resize(n);
       for (auto& each : value) {
         if (!get(each)) return false;
       }
     }
     --depth_;
     return true;
+  }
+
+  template <class Sequence>
+  constexpr void copy_bytes(Sequence& empty, std::size_t n) {
+    using element = typename Sequence::value_type;
+    std::byte const* const from = in_.data() + at_;
+    at_ += n;
+    if (SYNOD_STD(is_constant_evaluated)()) {
+      empty.resize(n);
+      for (std::size_t i = 0; i < n; ++i) empty[i] = static_cast<element>(from[i]);
+    } else if constexpr (requires { empty.append("", n); }) {
+      empty.append(reinterpret_cast<char const*>(from), n);
+    } else if (n != 0) {
+      empty.resize(n);
+      SYNOD_STD(memcpy)(empty.data(), from, n);
+    }
   }
 
   template <class Variant>

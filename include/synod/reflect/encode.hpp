@@ -123,6 +123,16 @@ class byte_writer {
       }
     }
   }
+  // Without a length.
+  template <class Byte>
+  constexpr void copy(Byte const* from, std::size_t n) noexcept {
+    if (!SYNOD_STD(is_constant_evaluated)()) {
+      if (n != 0) SYNOD_STD(memcpy)(at_, from, n);
+      at_ += n;
+      return;
+    }
+    for (std::size_t i = 0; i < n; ++i) *at_++ = static_cast<std::byte>(from[i]);
+  }
 
  private:
   // Without <vector> and <algorithm>, which all that encode anything would pay for.
@@ -151,15 +161,6 @@ class byte_writer {
       return;
     }
     for (std::size_t i = 0; i < bytes; ++i) *at_++ = static_cast<std::byte>(value >> 8 * i);
-  }
-  template <class Byte>
-  constexpr void copy(Byte const* from, std::size_t n) noexcept {
-    if (!SYNOD_STD(is_constant_evaluated)()) {
-      if (n != 0) SYNOD_STD(memcpy)(at_, from, n);
-      at_ += n;
-      return;
-    }
-    for (std::size_t i = 0; i < n; ++i) *at_++ = static_cast<std::byte>(from[i]);
   }
 
   std::byte* at_;

@@ -927,7 +927,10 @@ class outstanding_calls {
   void free_place(std::size_t which) {
     place& one = places_[which];
     one.what = kind::none;
-    if (one.bytes.capacity() > 4096) std::vector<std::byte>{}.swap(one.bytes);
+    if (one.bytes.capacity() > 4096) {
+      if (one.bytes.capacity() > scratch_.capacity()) one.bytes.swap(scratch_);  // for the next one
+      std::vector<std::byte>{}.swap(one.bytes);
+    }
     free_.push_back(which);
     --in_use_;
     deactivate(which);
