@@ -35,6 +35,17 @@ void launch(batcher& c, std::uint64_t last, instant now = before_noon) {
   }
   c.appended(proposals, {last}, now);
 }
+/// Ends with a batch in flight up to index 7, after a client has begun to wait for another.
+void contend(batcher& c) {
+  c.appended(1, {6}, before_noon);
+  add(c, 2);
+  c.applied({6}, noon);
+  CHECK_FALSE(c.ready(noon));
+  c.waiters_changed({.held = 1});
+  CHECK(c.ready(noon));
+  add(c, 3);
+  launch(c, 7);
+}
 
 }  // namespace
 
@@ -238,4 +249,45 @@ TEST_CASE("the clients of a leadership that is lost are not expected in the next
   c.appended(1, {9}, before_noon);
   c.applied({9}, noon);
   CHECK(c.may_bypass(noon));
+}
+
+TEST_CASE("a lock's release and the next request share a batch") {
+  batcher c(limits());
+  contend(c);
+  for (std::uint64_t last = 7; last < 200; ++last) {
+    c.applied({last}, noon);
+    c.waiters_changed({.woken = 1});
+    c.on_query();  // of the new waiter
+    CHECK_FALSE(c.may_bypass(noon));
+    add(c, 1);
+    CHECK_FALSE(c.ready(noon));
+    add(c, 2);
+    CHECK(c.ready(noon));
+    launch(c, last + 1);
+  }
+}
+
+TEST_CASE("woken clients do not delay a single writer") {
+  batcher c(limits());
+  instant now = noon;
+  SECTION("without earlier contention") { c.appended(1, {7}, now); }
+  SECTION("after one has sent nothing") {
+    contend(c);
+    c.applied({7}, now);
+    c.waiters_changed({.woken = 1});
+    now = c.waits_until();
+    c.appended(1, {7}, now);
+  }
+  SECTION("after one has waited again") {
+    contend(c);
+    c.applied({7}, now);
+    c.waiters_changed({.woken = 1, .held = 1, .has_watcher = true});
+    c.appended(1, {7}, now);
+  }
+  for (std::uint64_t last = 7; last < 200; ++last) {
+    c.applied({last}, now);
+    c.waiters_changed({.woken = 1});
+    CHECK(c.may_bypass(now));
+    c.appended(1, {last + 1}, now);
+  }
 }

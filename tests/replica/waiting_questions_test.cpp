@@ -61,6 +61,30 @@ TEST_CASE("held questions are answered by the command that allows it", "[held_qu
   CHECK(s.node->counters().questions == 2);
 }
 
+TEST_CASE("clients that take turns share a batch") {
+  group s(1);
+  s.lead();
+  s.propose(1, {"a"});
+  s.propose(2, {"b"});
+  s.poll();
+  CHECK(to(s, 2).empty());  // the batch waits for the first client
+  s.query(7, "2");
+  s.poll();
+  REQUIRE(to(s, 2).size() == 1);
+  REQUIRE(to(s, 7).size() == 1);
+  log_index const before = s.log.last();
+  s.propose(3, {"c"});
+  CHECK(s.log.last() == before);
+  SECTION("with the woken one") {
+    s.propose(4, {"d"});
+    CHECK(s.log.last().value == before.value + 2);
+  }
+  SECTION("but do not wait long for it") {
+    s.poll(milliseconds(1));
+    CHECK(s.log.last().value == before.value + 1);
+  }
+}
+
 TEST_CASE("who waits for an answer is told so after half of the time it would wait") {
   group s(1);
   s.lead();

@@ -14,6 +14,10 @@
 // wasted if clients send at a steady rate without waiting for answers. So if fewer than two thirds
 // of the answered clients send again during a long wait, the next eight waits are short. No wait
 // exceeds `batch_delay`.
+//
+// A client whose blocking query is held sends nothing more, so it is no longer awaited. If that
+// happens while others are queued, the clients probably take turns, as for a lock. From then on the
+// batcher also waits for those whose held query was answered, until one of them fails to send.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -23,6 +27,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/array_queue.hpp"
@@ -47,6 +52,14 @@ struct command_batch {
   std::span<collected_proposal const> proposals;
   payload entries;
 };
+
+namespace detail {
+struct waiter_changes {
+  std::size_t woken = 0;     ///< held queries that were answered
+  std::size_t held = 0;      ///< new queries that were held
+  bool has_watcher = false;  ///< a woken client waits again, without having sent a command
+};
+}  // namespace detail
 
 /// Counts proposals rather than entries, because the entries of one proposal arrive together.
 class batcher {
@@ -128,6 +141,7 @@ class batcher {
   /// Records that `proposals` proposals were appended to the log, ending at index `last`.
   void appended(std::size_t proposals, log_index last, instant now) noexcept {
     if (!under_way_) began_ = now;
+    if (std::exchange(awaits_woken_, false) && now >= until_) ignore_woken();
     under_way_ = true;
     last_ = last;
     count_under_way_ += proposals;
@@ -138,7 +152,27 @@ class batcher {
     under_way_ = false;
     expected_ = count_under_way_ + proposals_.size();
     until_ = now + std::min(delay_, choose_wait(now - began_));
-    count_under_way_ = 0;
+    count_under_way_ = uncounted_woken_ = 0;
+    if (batches_without_woken_ != 0) --batches_without_woken_;
+  }
+  void waiters_changed(detail::waiter_changes const& changes) noexcept {
+    if (changes.has_watcher) ignore_woken();
+    if (under_way_) return;
+    awaits_woken_ |= changes.woken != 0 && counts_woken_;
+    (counts_woken_ ? expected_ : uncounted_woken_) += changes.woken;
+    std::size_t const uncounted = std::min(changes.held, uncounted_woken_);
+    uncounted_woken_ -= uncounted;
+    std::size_t const gone = std::min(changes.held - uncounted, expected_);
+    expected_ -= gone;
+    counts_woken_ |= gone != 0 && !proposals_.empty() && batches_without_woken_ == 0;
+    min_count_after_long_wait_ -= std::min(gone, min_count_after_long_wait_);
+  }
+  /// While woken clients are awaited, a query is most likely that of the next waiter. The batch
+  /// need not wait for its read round.
+  void on_query() noexcept {
+    if (!awaits_woken_ || expected_ == 0) return;
+    --expected_;
+    ++uncounted_woken_;
   }
   /// Stops waiting for the batch in flight. Called on a leadership change or at shutdown.
   void give_up() noexcept {
@@ -169,6 +203,11 @@ class batcher {
   static constexpr duration least_wait = milliseconds(1);    // allows for clients under CPU load
   static constexpr duration client_time = microseconds(40);  // one answer plus the next request
 
+  void ignore_woken() noexcept {
+    counts_woken_ = false;
+    batches_without_woken_ = 64;
+  }
+
   duration choose_wait(duration took) noexcept {
     if (short_waits_ != 0) --short_waits_;
     if (count_under_way_ < min_count_after_long_wait_) short_waits_ = 8;
@@ -189,6 +228,10 @@ class batcher {
   std::size_t expected_ = 0;                   // queue length to wait for, until `until_`
   std::size_t min_count_after_long_wait_ = 0;  // proposals already queued + 2/3 of those answered
   std::uint32_t short_waits_ = 0;              // short waits left before retrying a long wait
+  std::size_t uncounted_woken_ = 0;
+  std::uint32_t batches_without_woken_ = 0;
+  bool counts_woken_ = false;
+  bool awaits_woken_ = false;  // for the next batch
   instant until_;
   instant began_;   // when the batch in flight was appended
   log_index last_;  // last index of the batch in flight

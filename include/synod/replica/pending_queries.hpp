@@ -28,6 +28,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/replica/answer.hpp"
+#include "synod/replica/batcher.hpp"
 #include "synod/replica/detail/flow_queues.hpp"
 #include "synod/replica/detail/keyed_queries.hpp"
 #include "synod/replica/detail/log_window.hpp"
@@ -112,7 +113,15 @@ class pending_queries {
       return is_answered;
     };
     auto const rerun = [&](requester const& who, std::span<std::byte const> question) {
-      if (answer_or_hold(who, question)) active_until_ = now + longest_hold_;
+      if (!answer_or_hold(who, question)) return;
+      active_until_ = now + longest_hold_;
+      ++changes_.woken;
+      last_woken_ = who.flow;
+    };
+    auto const run_first = [&](requester const& who, std::span<std::byte const> question) {
+      if (answer_or_hold(who, question)) return;
+      ++changes_.held;
+      changes_.has_watcher |= who.flow == last_woken_;
     };
     auto const run_or_defer = [&](auto const& run) {
       return [&](requester const& who, std::span<std::byte const> question) {
@@ -134,7 +143,7 @@ class pending_queries {
       });
     }
     if (!confirmed_.empty() && SYNOD_MUTANT(reads_before_applied, index_ <= applied, true)) {
-      take(confirmed_, run_or_defer(answer_or_hold));
+      take(confirmed_, run_or_defer(run_first));
       unconfirmed_periods_ = 0;
     }
     held_at_ = applied;
@@ -144,6 +153,8 @@ class pending_queries {
       held_until_ = now + longest_hold_;
     }
   }
+  /// Since the last call.
+  detail::waiter_changes take_waiter_changes() noexcept { return std::exchange(changes_, {}); }
   /// Whether `serve` has left queries for the next turn.
   bool has_backlog() const noexcept { return !backlog_.empty() || keyed_.has_woken(); }
   bool has_confirmed() const noexcept { return !confirmed_.empty(); }
@@ -336,6 +347,8 @@ class pending_queries {
   detail::flow_queues<deferred> backlog_;  // may run, but the budget was spent
   detail::keyed_queries keyed_;
   std::vector<ticket> cancelled_;
+  detail::waiter_changes changes_;
+  std::optional<flow_id> last_woken_;
   std::uint64_t keyed_overflows_ = 0;
   std::uint32_t unconfirmed_periods_ = 0;
   instant active_until_;

@@ -674,6 +674,13 @@ class replica {
         }
       }
       if constexpr (answers_questions) more |= serve_questions(now);
+      if constexpr (answers_questions && collects) {
+        if (auto const changes = queries_.take_waiter_changes();
+            changes.woken + changes.held != 0) {
+          batcher_.waiters_changed(changes);
+          more |= batcher_.ready(now);
+        }
+      }
       if constexpr (takes_snapshots) {
         if (snapshot_is_due() && applier_.saves_in_place()) take_snapshot_now();
       }
@@ -961,6 +968,7 @@ class replica {
     if (question.size() > queries_.max_bytes()) return refuse(who, refusal::too_large);
     bool const runs_here = who.is == requester::kind::client && reads_as_follower();
     if (!runs_here && forward_unless_leader(forwarded_type::query, who, 0, question, now)) return;
+    if constexpr (collects) batcher_.on_query();
     if (!queries_.add(who, question)) refuse(who, lack_of_room(who));
   }
 
