@@ -254,3 +254,21 @@ TEST_CASE("what is dropped gives its memory back, but for two spare chunks") {
   table.drop_through(table.last());
   CHECK(table.memory_bytes() <= 3 * mib);
 }
+
+TEST_CASE("a table that is compacted in large steps reuses its chunks") {
+  entry_table table;
+  auto const value = framed({65'536});
+  auto const append = [&](int count) {
+    for (int i = 0; i < count; ++i) table.append_framed(value.data(), 1);
+  };
+  append(450);
+  table.drop_through({150});
+  std::uint64_t const memory = table.memory_bytes();
+  for (std::uint64_t upto = 300; upto < 1'000; upto += 150) {
+    append(150);
+    CHECK(table.memory_bytes() == memory);
+    table.drop_through({upto});
+    CHECK(table.memory_bytes() == memory);
+    CHECK(table.bytes_of({upto + 1}, table.last()) == 300 * value.size());
+  }
+}

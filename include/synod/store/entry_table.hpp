@@ -5,12 +5,12 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/array_queue.hpp"
@@ -27,7 +27,7 @@ namespace synod::inline SYNOD_ABI {
 ///
 /// An entry stands in one chunk; one that is too large for a chunk has one of its own. What is
 /// there is never copied by what is appended. Memory follows what is held: at most twice the
-/// framed bytes and 4 more for each entry, and four chunks, two of which are spare. A table of
+/// framed bytes and 4 more for each entry, and four chunks. This includes spare ones. A table of
 /// steady size allocates no more.
 class entry_table {
  public:
@@ -64,14 +64,19 @@ class entry_table {
       older_.truncate(older_.size() - 1);
     }
     if (kept < newest_.last()) newest_.keep_through(kept);
+    trim_spares();
     give_back_if_empty();
   }
   /// Drops everything up to i, which is in the table.
   void drop_through(log_index i) noexcept {
+    if (i <= dropped_) return;
+    dropped_bytes_ = holding(i).end_of(i);
+    dropped_ = i;
     while (!older_.empty() && older_.front().last() <= i) {
       keep_spare(older_.front());
       older_.drop_front(1);
     }
+    trim_spares();
     if (!older_.empty() || i == newest_.before()) return;
     newest_.drop_through(i);
     give_back_if_empty();
@@ -83,11 +88,16 @@ class entry_table {
     for (std::size_t k = 0; k < older_.size(); ++k) keep_spare(older_[k]);
     older_.clear();
     newest_.begin_behind(i, 0);
+    dropped_ = i;
+    dropped_bytes_ = 0;
+    trim_spares();
   }
 
   /// Framed bytes of [first, last], which are in the table. O(log chunks).
   std::uint64_t bytes_of(log_index first, log_index last) const noexcept {
-    return holding(last).end_of(last) - holding(first).end_of(previous(first));
+    log_index const before = previous(first);
+    return holding(last).end_of(last) -
+           (before == dropped_ ? dropped_bytes_ : holding(first).end_of(before));
   }
   /// The bytes of [first, last], which are in the table; empty unless one chunk holds them all.
   /// O(log chunks), of the newest O(1).
@@ -114,6 +124,9 @@ class entry_table {
   }
 
  private:
+  static constexpr std::size_t min_spares = 2;
+  static constexpr std::size_t max_spares = 16;
+
   entry_chunk const& holding(log_index i) const noexcept {
     return i > newest_.before() ? newest_ : older_holding(i);
   }
@@ -129,6 +142,7 @@ class entry_table {
     SYNOD_EXPECTS(bytes <= UINT32_MAX, "log: an entry of 4 GiB or more");
     log_index const before = newest_.last();
     std::uint64_t const offset = newest_.end();
+    spares_.reserve(older_.empty() || chunk_bytes_ < usual_chunk_bytes ? min_spares : max_spares);
     if (newest_.empty()) {
       keep_spare(newest_);
     } else {
@@ -140,21 +154,24 @@ class entry_table {
   entry_chunk room_for(std::size_t bytes) {
     std::size_t const least = entry_chunk::capacity_for(bytes);
     if (least > chunk_bytes_) return entry_chunk(least);
-    for (entry_chunk& spare : spares_) {
-      if (spare.capacity() != 0) return std::move(spare);
+    while (!spares_.empty()) {
+      entry_chunk spare = std::move(spares_.back());
+      spares_.pop_back();
+      if (spare.capacity() != 0) return spare;  // the copy of an empty chunk has no memory
     }
     return entry_chunk(chunk_bytes_);
   }
   // Takes its memory away.
   void keep_spare(entry_chunk& gone) noexcept {
     entry_chunk freed = std::move(gone);
-    if (freed.capacity() != chunk_bytes_) return;
-    for (entry_chunk& spare : spares_) {
-      if (spare.capacity() == 0) {
-        spare = std::move(freed);
-        return;
-      }
-    }
+    if (freed.capacity() == chunk_bytes_ && spares_.size() < spares_.capacity())
+      spares_.push_back(std::move(freed));
+  }
+  // Keeps as many as the bound on memory allows, or a log that is compacted in large steps would
+  // write each entry to fresh pages.
+  void trim_spares() noexcept {
+    std::uint64_t const allowed = 2 * (newest_.end() - dropped_bytes_);
+    while (spares_.size() > min_spares && memory_bytes() > allowed) spares_.pop_back();
   }
   // Only a chunk of the usual size waits for entries.
   void give_back_if_empty() noexcept {
@@ -166,9 +183,12 @@ class entry_table {
   }
 
   entry_chunk newest_;
-  array_queue<entry_chunk> older_;     // oldest first; none is empty
-  std::array<entry_chunk, 2> spares_;  // of the usual size, or without memory
+  array_queue<entry_chunk> older_;   // oldest first; none is empty
+  std::vector<entry_chunk> spares_;  // of the usual size, or without memory
   std::size_t chunk_bytes_;
+  // Where the table begins, so that measuring a whole log reads no old chunk.
+  log_index dropped_;
+  std::uint64_t dropped_bytes_ = 0;
 };
 
 }  // namespace synod::inline SYNOD_ABI
