@@ -99,22 +99,26 @@ class group_outbox {
     if (!message.attached.bytes.empty() && queue.data_bytes >= max_data_bytes) return false;
     queue.data_bytes += message.attached.bytes.size();
     batches& all = queue.lanes[static_cast<std::size_t>(lane_of(message))];
-    if (all.empty() || all.back().size() >= batch_bytes) all.emplace_back().reserve(1024);
+    if (all.empty() || all.back().size() >= batch_bytes) all.push_back(new_batch());
     append_message(all.back(), message);
     return true;
   }
   /// Calls `send(node, lane, batch)`, which may add messages for the next flush.
   void flush(auto const& send) {
-    for (auto const& [node, queue] : std::exchange(queues_, {})) {
+    for (auto& [node, queue] : std::exchange(queues_, {})) {
       for (lane const which : {lane::control, lane::entries, lane::requests, lane::snapshots}) {
-        for (auto const& batch : queue.lanes[static_cast<std::size_t>(which)])
-          send(node, which, batch);
+        for (auto& batch : queue.lanes[static_cast<std::size_t>(which)]) {
+          send(node, which, std::as_const(batch));
+          if (spares_.size() < max_spares && batch.capacity() <= batch_bytes)
+            spares_.push_back(std::move(batch));
+        }
       }
     }
   }
 
  private:
   static constexpr std::size_t batch_bytes = std::size_t{256} << 10;  // plus one message
+  static constexpr std::size_t max_spares = 8;
   static constexpr std::size_t max_data_bytes = std::size_t{32} << 20;
 
   using batches = std::vector<std::vector<std::byte>>;
@@ -122,7 +126,17 @@ class group_outbox {
     std::array<batches, 4> lanes;
     std::size_t data_bytes = 0;
   };
+
+  std::vector<std::byte> new_batch() {
+    if (spares_.empty()) return {};
+    std::vector<std::byte> batch = std::move(spares_.back());
+    spares_.pop_back();
+    batch.clear();
+    return batch;
+  }
+
   std::map<node_id, peer_queue> queues_;
+  batches spares_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

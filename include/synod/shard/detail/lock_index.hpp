@@ -36,12 +36,13 @@ class lock_index {
   std::uint64_t blocker(lock_list locks, std::uint64_t ticket = last_ticket) const {
     std::uint64_t latest = 0;
     if (empty()) return latest;
+    bool const has_whole_shard = entries_.begin()->where == scope::whole_shard;
     for (lock_request const& lock : locks) {
       auto const check = [&](scope where, std::uint64_t key) {
         latest = std::max(latest, predecessor({where, true, key, ticket}));
         if (lock.is_exclusive) latest = std::max(latest, predecessor({where, false, key, ticket}));
       };
-      check(scope::whole_shard, 0);
+      if (has_whole_shard) check(scope::whole_shard, 0);
       check(lock.key ? scope::one_key : scope::some_key, lock.key.value_or(0));
     }
     return latest;

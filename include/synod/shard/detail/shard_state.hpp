@@ -80,9 +80,14 @@ class shard_state : public group_state {
                     std::span<std::byte> out) noexcept override {
     if (shard_versions::is_announcement(command))
       return machine_.apply_announcement(in, command, out);
-    auto request = decode<data_request>(command);
-    if (!request) return write_status(call_status::not_understood, out);
-    std::size_t const size = std::visit([&](auto& one) { return execute(in, one, out); }, *request);
+    std::size_t size = 0;
+    if (auto plain = locks_.empty() ? without_locks(command) : std::nullopt) {
+      size = execute(in, *plain, out);
+    } else {
+      auto request = decode<data_request>(command);
+      if (!request) return write_status(call_status::not_understood, out);
+      size = std::visit([&](auto& one) { return execute(in, one, out); }, *request);
+    }
     run_queued_expiry(in);
     return size;
   }
@@ -111,17 +116,9 @@ class shard_state : public group_state {
     machine_.era_began(in, begun);
   }
   void visit_limits(limit_visitor const& visit) override { machine_.visit_limits(visit); }
-  /// Reads a `plain_call` without allocating.
   std::size_t call_kind(byte_view command) const noexcept override {
-    byte_reader from{command};
-    std::uint8_t alternative = 0;
-    std::uint32_t shards = 0;
-    std::uint32_t locks = 0;
-    if (!from.get(alternative) || alternative != 0 || !from.get(shards) || !from.get(locks))
-      return kind_of_bytes(command);
-    for (lock_request lock; locks != 0 && from.get(lock);) --locks;
-    byte_view call;
-    return locks == 0 && from.get(call) ? kind_of_call(call) : 0;
+    auto const plain = without_locks(command);
+    return plain ? kind_of_call(plain->call) : kind_of_bytes(command);
   }
   /// Whatever ends a transaction is allowed, so that a full shard holds no locks.
   bool allowed_when_full(byte_view command) const override {
@@ -233,6 +230,19 @@ class shard_state : public group_state {
   static constexpr std::uint64_t all_waiters = 0;
 
   shard_config const& config() const noexcept { return machine_.config(); }
+
+  /// Reads a `plain_call` without allocating. Empty for other bytes.
+  static std::optional<plain_call> without_locks(byte_view command) noexcept {
+    byte_reader from{command};
+    std::uint8_t alternative = 0;
+    std::uint32_t locks = 0;
+    plain_call plain;
+    if (!from.get(alternative) || alternative != 0 || !from.get(plain.shards) || !from.get(locks))
+      return std::nullopt;
+    for (lock_request lock; locks != 0 && from.get(lock);) --locks;
+    if (locks != 0 || !from.get(plain.call) || !from.at_end()) return std::nullopt;
+    return plain;
+  }
 
   std::size_t read(plain_call const& request, output out) const {
     if (request.shards != config().shards) return write_status(call_status::wrong_shard, out);

@@ -46,12 +46,10 @@ class file_device : public log_device {
   explicit file_device(Writer to) : writer_(std::move(to)) {}
 
   void append(device_batch& batch) override {
-    entry_.resize(framed_bytes(batch.frames.size()));
-    frame_entry(batch.frames, entry_.data());
     log_index const index{batch.number};
     writer_.issue([&](wal::write_queue& to) {
       for (wal::snapshot_part& part : batch.parts) to.add(std::move(part));
-      to.records().add(wal::entries_record{{{index, {}}, index}, std::nullopt, entry_});
+      to.records().add_entry({index, {}}, batch.frames);
       if (batch.first_needed != 0) {
         log_index const first{batch.first_needed};
         log_index const base =
@@ -82,7 +80,6 @@ class file_device : public log_device {
   auto const& files() const noexcept { return writer_.files(); }
 
  private:
-  std::vector<std::byte> entry_;
   Writer writer_;
 };
 

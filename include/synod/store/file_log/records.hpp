@@ -16,6 +16,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/consensus/log.hpp"
+#include "synod/consensus/payload.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 
 namespace synod::inline SYNOD_ABI::wal {
@@ -91,6 +92,12 @@ class record_writer {
     r.who ? put_members(*r.who) : put_bytes({});  // no members are a zero, too
     put_bytes(r.bytes);
   }
+  /// An `entries_record` of one entry, whose content is not framed yet.
+  void add_entry(log_position at, std::span<std::byte const> content) {
+    put(record_kind::entries, at.index.value, at.ballot.value, at.index.value,
+        static_cast<std::uint64_t>(entry_kind::payload), 0, framed_bytes(content.size()));
+    frame_entry(content, extend(framed_bytes(content.size())));
+  }
   void add(base_record const& r) {
     synod::detail::wide_configuration const before =
         r.before ? *r.before : synod::detail::wide_configuration{};
@@ -125,9 +132,8 @@ class record_writer {
     }
   }
   void put_bytes(std::span<std::byte const> bytes) {
-    std::byte* const at = extend(8 + bytes.size());
-    synod::detail::put_number(at, bytes.size(), 8);
-    if (!bytes.empty()) std::memcpy(at + 8, bytes.data(), bytes.size());
+    synod::detail::put_number(extend(8), bytes.size(), 8);
+    to_->insert(to_->end(), bytes.begin(), bytes.end());
   }
   std::byte* extend(std::size_t n) {
     std::size_t const at = to_->size();
