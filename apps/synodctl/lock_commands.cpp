@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 #include "apps/synodctl/session.hpp"
+#include "synod/service/detail/status_report.hpp"
 
 namespace synodctl {
 
