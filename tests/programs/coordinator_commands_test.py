@@ -4,6 +4,7 @@
 import json
 import os
 import pty
+import re
 import select
 import shutil
 import signal
@@ -14,6 +15,10 @@ from coordinator_support import BIN, CoordinatorTest
 from server_support import PATIENCE, eventually
 
 ODD = '<img src=x onerror="document.title=1">\x1b[2J\n\u00e9'
+
+
+def process_state(pid):
+    return subprocess.run(["ps", "-o", "stat=", "-p", pid], capture_output=True, text=True, check=False).stdout.strip()[:1]
 
 
 class Data(CoordinatorTest):
@@ -134,8 +139,11 @@ class Locks(CoordinatorTest):
                 seen += os.read(keyboard, 4096)
             return seen
 
-        enter(b"synodctl lock m --ttl 1m -- sh -c 'echo run$((1+1)); read x; echo got $x'\n", b"run2")
+        started = enter(b"synodctl lock m --ttl 1m -- sh -c 'echo $$ run$((1+1)); read x; echo got $x'\n", b"run2")
+        command = re.search(rb"(\d+) run2", started)[1].decode()
         enter(b"\x1a", b"Stopped")
+        # The shell reports only on synodctl. Until the command has stopped too, its read can take the next key.
+        eventually(lambda: process_state(command) == "T")
         enter(b"fg\n", b"read x")
         enter(b"text\n", b"got text")
         enter(b"for i in 1 2; do synodctl lock m -- sh -c 'echo run$((1+2)); exec sleep 600'; done\n", b"run3")
@@ -151,8 +159,7 @@ class Locks(CoordinatorTest):
                 holder = self.hold(name, "sh", "-c", "trap '' TERM; setsid sleep 600 & echo $!; wait", ttl="2s")
                 child = holder.stdout.readline().strip()
                 disturb(holder)
-                eventually(lambda pid=child: subprocess.run(
-                    ["ps", "-o", "stat=", "-p", pid], capture_output=True, text=True, check=False).stdout.strip()[:1] in ("", "Z"))
+                eventually(lambda pid=child: process_state(pid) in ("", "Z"))
                 holder.kill()
                 if name != "cut off":
                     eventually(lambda: self.json("locks") == [])
