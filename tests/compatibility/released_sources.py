@@ -105,6 +105,26 @@ def missing_headers(tree: Path) -> list[str]:
     return [str(path) for path in paths if "detail" not in path.parts and not (ROOT / path).is_file()]
 
 
+def included_headers(include: Path, header: str, flags: tuple[str, ...]) -> set[str]:
+    """The public headers that `header` brings with it."""
+    compiler = shlex.split(os.environ.get("CXX") or "c++")
+    rule = subprocess.check_output([*compiler, "-std=c++20", "-MM", "-MG", "-I.", *flags, "-xc++", header],
+                                   cwd=include, text=True)
+    return {path for path in re.findall(r"synod/\S+\.hpp", rule) if "/detail/" not in path}
+
+
+def lost_includes(tree: Path) -> list[str]:
+    """A program may use any name that a top-level header made available."""
+    lost = []
+    for file in sorted((tree / "include/synod").glob("*.hpp")):
+        header = f"synod/{file.name}"
+        has_modes = "SYNOD_SEPARATE_COMPILATION" in file.read_text(encoding="utf-8")
+        for flags in [(), ("-DSYNOD_SEPARATE_COMPILATION",)] if has_modes else [()]:
+            paths = included_headers(tree / "include", header, flags) - included_headers(ROOT / "include", header, flags)
+            lost += [f"{' '.join((header, *flags))}: no longer includes {path}" for path in sorted(paths)]
+    return lost
+
+
 def apply_upgrade_steps(tree: Path) -> set[str]:
     """Apply each marked diff block: a -/+ pair replaces text, and a lone + adds a first line."""
     page = (ROOT / "docs/compatibility.md").read_text(encoding="utf-8")
@@ -194,6 +214,9 @@ def check_releases(scratch: Path, only: str, programs: bool) -> list[bool]:
         extract(commit, tree)
         for header in missing_headers(tree):
             print(f"FAILED {commit[:7]}:{header}: the include path no longer exists")
+            results.append(False)
+        for loss in lost_includes(tree) if commit == RELEASES[-1] else []:
+            print(f"FAILED {commit[:7]}:{loss}")
             results.append(False)
         units += [unit for unit in prepare_units(commit, tree, programs) if only in unit.label]
     with ThreadPoolExecutor(parallel_level()) as pool:

@@ -24,6 +24,7 @@
 #include "synod/adapters/asio/large_machine.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/cluster_member.hpp"
+#include "synod/replica/stall_watch.hpp"  // released programs get it from this header
 #include "synod/service/metrics.hpp"
 #include "synod/service/raft_on_any_log.hpp"
 
