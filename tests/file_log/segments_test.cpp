@@ -123,3 +123,17 @@ TEST_CASE("where the power failed at the beginning of a file, the log goes on in
     }
   }
 }
+
+TEST_CASE("file log: one unframed entry gives the same record as a framed one") {
+  log_position const at{log_index{7}, {3}};
+  for (std::size_t const size : {0u, 1u, 127u, 128u, 70'000u}) {
+    std::vector<std::byte> const content(size, std::byte{0x5a});
+    std::vector<std::byte> framed(framed_bytes(size));
+    frame_entry(content, framed.data());
+    std::vector<std::byte> expected;
+    wal::record_writer{expected}.add(wal::entries_record{{at, at.index}, std::nullopt, framed});
+    std::vector<std::byte> written;
+    wal::record_writer{written}.add_entry(at, content);
+    CHECK((written == expected));
+  }
+}
