@@ -20,10 +20,10 @@
 #include <thread>
 #include <vector>
 
+#include "benchmarks/loopback.hpp"
 #include "synod/client.hpp"
 #include "synod/service.hpp"
 #include "synod/tls.hpp"
-#include "tests/support/free_port.hpp"
 #include "tests/tls/authority.hpp"
 
 namespace {
@@ -56,12 +56,7 @@ struct store {
 class nodes {
  public:
   nodes(std::string const& directory, test::authority const* ca) {
-    auto const draw = [] { return "127.0.0.1:" + std::to_string(test::free_port()); };
-    std::string peers;
-    for (int id = 1; id <= 3; ++id) {
-      peers += (id == 1 ? "" : ",") + std::to_string(id) + "=" + draw();
-      clients_at_.push_back(draw());
-    }
+    std::string const peers = bench::draw_addresses(clients_at_);
     for (std::uint64_t id = 1; id <= 3; ++id) {
       service_options options;
       options.id = id;
