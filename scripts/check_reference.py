@@ -1,13 +1,14 @@
-"""Checks the front page of the API reference: check_reference.py SITE
+"""Checks the API reference: check_reference.py SITE
 
-Every link on it must resolve, every header that it names must exist, and it must lead to every
-module. Doxygen checks none of this. Called by ./dev docs on the built site.
+Every link must resolve. Every header that the front page names must exist, and it must lead to
+every module. Doxygen checks none of this. Called by ./dev docs on the built site.
 """
 
 import html
 import re
 import sys
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
@@ -20,6 +21,11 @@ def links_of(page: Path) -> list[str]:
     return [html.unescape(link) for link in found]
 
 
+@cache
+def anchors_of(page: Path) -> frozenset[str]:
+    return frozenset(re.findall(r'\sid="([^"]*)"', page.read_text(encoding="utf-8")))
+
+
 def is_dead(link: str, page: Path) -> bool:
     url = urlsplit(link)
     if url.scheme or url.netloc:
@@ -27,15 +33,16 @@ def is_dead(link: str, page: Path) -> bool:
     target = page.parent / unquote(url.path) if url.path else page
     if not target.is_file():
         return True
-    return bool(url.fragment) and f'id="{url.fragment}"' not in target.read_text(encoding="utf-8")
+    return bool(url.fragment) and url.fragment not in anchors_of(target)
 
 
 def problems(front_page: Path) -> Iterator[str]:
     source = (ROOT / SOURCE).read_text(encoding="utf-8")
     links = set(links_of(front_page))
-    for link in sorted(links):
-        if is_dead(link, front_page):
-            yield f"dead link to {link}"
+    for page in sorted(front_page.parent.glob("*.html")):
+        for link in sorted(set(links_of(page))):
+            if is_dead(link, page):
+                yield f"{page.name} has a dead link to {link}"
     # Doxygen prints an unresolved \ref as plain text, so it is not among the links.
     defined = set(re.findall(r"\\defgroup\s+(\w+)", source))
     for module in sorted(set(re.findall(r"\\ref\s+(\w+)", source)) - defined):

@@ -16,12 +16,15 @@
       <concepts title="Concepts"/>
       <enums title="Enumerations"/>
       <variables title="Constants"/>
+      <defines title="Macros"/>
     </memberdecl>
+    <detaileddescription title=""/>
     <memberdef>
       <typedefs title=""/>
       <functions title=""/>
       <enums title=""/>
       <variables title=""/>
+      <defines title=""/>
     </memberdef>
   </group>
 </doxygenlayout>
