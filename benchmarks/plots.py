@@ -19,6 +19,8 @@ def medians(report):
     found = {}
     for one in json.loads(pathlib.Path(report).read_text())["benchmarks"]:
         family, contender, argument = one["run_name"].split("/")[:3]
+        if argument.startswith("buckets:"):  # the bare functions would replace the placements of the same name and size
+            continue
         if one.get("aggregate_name", "median") == "median" and "cpu_time" in one:
             found[family, contender, int(argument.split(":")[1])] = one
     return found
