@@ -61,8 +61,9 @@ inline backup_info restore_backup(std::string const& path, service_options const
     checked::refuse("data", "a restore needs a directory, and no `open_log`");
   backup_info const verified = verify_backup(path);
   if (std::string const& source = verified.program; !source.empty() && source != program) {
-    checked::throw_backup_error(path, "this is a backup of '" + source + "', not of '" + program +
-                                          "'; see --etcd and --service of `synod-log restore`");
+    checked::throw_backup_error(
+        path, "this is a backup of '" + source + "', not of '" + program +
+                  "'; see --etcd, --coordinator and --service of `synod-log restore`");
   }
   auto const floor =
       detail::choose_era_floor(next_era, std::max(verified.era_bound, verified.index.value));
