@@ -10,25 +10,25 @@ synod-protocol-curves print; the two others are reports of `./dev bench ring` an
 import csv
 import json
 import pathlib
+import re
 import subprocess
 import sys
 
 
 def medians(report):
-    """{(family, contender, argument): the benchmark's medians}, of names family/contender/name:argument."""
+    """{(family, contender, name, argument): the benchmark's medians}, of names family/contender/name:argument."""
     found = {}
     for one in json.loads(pathlib.Path(report).read_text())["benchmarks"]:
-        family, contender, argument = one["run_name"].split("/")[:3]
-        if argument.startswith("buckets:"):  # the bare functions would replace the placements of the same name and size
-            continue
-        if one.get("aggregate_name", "median") == "median" and "cpu_time" in one:
-            found[family, contender, int(argument.split(":")[1])] = one
+        parts = re.match(r"([^/]+)/([^/]+)/(\w+):(\d+)", one["run_name"])
+        if parts and one.get("aggregate_name", "median") == "median" and "cpu_time" in one:
+            family, contender, name, x = parts.groups()
+            found[family, contender, name, int(x)] = one
     return found
 
 
 def rows_of(measured, family, value, argument="points"):
-    return [(contender, x, value(one)) for (of, contender, x), one in sorted(measured.items())
-            if of == family and f"/{argument}:" in one["run_name"]]
+    return [(contender, x, value(one)) for (of, contender, name, x), one in sorted(measured.items())
+            if of == family and name == argument]
 
 
 def in_ns(one):
@@ -42,7 +42,7 @@ def main(draw, curves, ring, placement, folder):
     of_placement = {key: one for key, one in of_placement.items()
                     if "%" not in key[1] and "capacity" not in key[1]}
     memory = [(contender, x, one["bytes_a_node"])
-              for (family, contender, x), one in sorted(of_placement.items())
+              for (family, contender, _, x), one in sorted(of_placement.items())
               if family == "owner" and "bytes_a_node" in one]
     def curve(name):
         return [row[1:] for row in drawn if row[0] == name]
