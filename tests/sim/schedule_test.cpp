@@ -74,7 +74,7 @@ TEST_CASE("a right machine has no schedule") {
 TEST_CASE("a schedule has the commands that matter, and no others") {
   std::string const text = schedule_of(mistake::in_state);
   INFO(text);
-  CHECK(count(text, "push{}") - count(text, " is told") == 4);  // as often as they were asked for
+  CHECK(count(text, "push{}") - count(text, " receives:") == 4);  // as often as they were asked for
   CHECK(count(text, " asks ") <= 4);
   CHECK(count(text, "pop{}") == 0);
   CHECK(count(text, "the invariant does not hold for {1000}") == 1);

@@ -333,7 +333,7 @@ class replica_clients {
     sim_call const& call = all_[n].call;
     history_.answered(operation, response, sim_->now());
     if constexpr (detail::tracks_coverage<Workload>) load_->coverage->responded(call, response);
-    sim_->note([&] { return name(n) + " is told: " + load_->text(call, response); });
+    sim_->note([&] { return name(n) + " receives: " + load_->text(call, response); });
   }
 
   void hear_plain(std::size_t n, answer const& what) {
