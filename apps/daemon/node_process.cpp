@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/daemon/node_process.hpp"
+#include <unistd.h>
+#include <cerrno>
 #include <csignal>
 #include <cstdlib>
 #include <string_view>
+#include <system_error>
 #include "apps/daemon/data_directory.hpp"
 #include "apps/daemon/failure.hpp"
 #include "apps/daemon/process.hpp"
@@ -33,6 +36,13 @@ std::shared_ptr<synod::adapters::encryption> open_tls(node_options const& option
   auto opened = files({true, [&out](std::string_view event) { out.warn(event); }}, wrong);
   if (!opened) throw failure{exit_command_line, "--tls-" + wrong};
   return opened;
+}
+
+// Only a warning: the directory may be created or mounted before the first backup.
+void check_backup_directory(std::string const& path, event_log& out) {
+  if (path.empty() || ::access((path + "/").c_str(), W_OK | X_OK) == 0) return;
+  std::string const reason = std::generic_category().message(errno);
+  out.warn(text_of("--backup-dir ", path, ": ", reason, "; backups will fail until this is fixed"));
 }
 
 synod::service_options service_options_of(node_options const& options) {
@@ -66,7 +76,9 @@ node_process::node_process(node_options const& options, event_log& out)
       max_clients_(fit_clients_into(descriptors_, options.max_clients, out)),
       tls_(open_tls(options, out)),
       stop_signals_(loop_, SIGTERM, SIGINT),
-      reload_signal_(loop_, SIGHUP) {}
+      reload_signal_(loop_, SIGHUP) {
+  check_backup_directory(options.backup_dir, out);
+}
 
 node_process::~node_process() { block_reload_signal(true); }
 

@@ -123,6 +123,17 @@ class Backups(ServerTest):
         server.wait_for("backup written")
         self.assertEqual(sorted(path.name for path in backups.iterdir()), ["a.backup", "link.backup"])
 
+    def test_an_unusable_backup_directory_is_reported_at_startup(self) -> None:
+        (self.folder / "file").touch(0o755)
+        self.assertIn("file: Not a directory", self.start("--backup-dir", self.folder / "file").log())
+        self.assertNotIn("--backup-dir", self.start("--backup-dir", self.folder).log())
+        late = self.folder / "late"
+        server = self.start("--backup-dir", late)
+        self.assertIn(f"--backup-dir {late}: No such file or directory", server.log())
+        late.mkdir()
+        eventually(server.is_writable)
+        self.assertEqual(server.call("SYNOD", "BACKUP", "a"), bytes(late / "a.backup"))
+
     def test_a_failed_system_call_never_leaves_a_partial_restore_that_opens(self) -> None:
         trace = ["strace", "-f", "-o", "trace"]
         if not shutil.which("strace") or self.tool("--help", under=trace).returncode != 0:
