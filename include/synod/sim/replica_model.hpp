@@ -469,7 +469,7 @@ class replica_model {
     if (tuning_.below(4) == 0) {
       sim_->count(sim_fault::transfer);
       sim_->note([&] {
-        return name(*at) + " transfers leadership to n" + std::to_string(somebody.value);
+        return name(*at) + " is asked to transfer leadership to n" + std::to_string(somebody.value);
       });
       sim_->call(*at, [&](process& p, instant now) { p.transfer_leadership(somebody, now); });
       return;
