@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // Services whose state is a database: restarts, new nodes, backups, upgrades and bad input.
 #include <atomic>
+#include <chrono>
 #include <filesystem>
 #include <future>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "examples/disk/sqlite_store.hpp"
@@ -250,4 +252,55 @@ TEST_CASE("commands do not outrun a full snapshot", "[commands_outrun_the_snapsh
   CHECK(has_stalled);
   backup.get();
   CHECK(running.call(large));
+}
+
+TEST_CASE("a node that is elected while it loads a snapshot commits once the load has ended",
+          "[load_forgets_held_commits]") {
+  struct stalling_store : file_store {
+    stalling_store(std::string const& directory, std::atomic<int>& shared)
+        : file_store(directory), phase(&shared) {}
+    void clear() override {
+      int armed = 1;
+      if (phase->compare_exchange_strong(armed, 2)) phase->wait(2);
+      file_store::clear();
+    }
+    std::atomic<int>* phase;  // 1: the next load stalls; 2: it does
+  };
+  site const at;
+  std::atomic<int> phase{0};
+  auto const start = [&](std::size_t id) {
+    service_tuning tuning;
+    tuning.keep_entries = 5;
+    tuning.catch_up_bytes = 1;
+    return std::make_unique<service<stalling_store>>(
+        at.options(id, 3), stalling_store{at.database(id), phase}, tuning);
+  };
+  auto first = start(1);
+  auto second = start(2);
+  REQUIRE(start(3)->call(put{"a", ""}));
+  outgrow_the_log(*first);
+  outgrow_the_log(*second);
+
+  phase = 1;
+  auto const loader = start(3);
+  auto const end_load = [](std::atomic<int>* stalled) {
+    *stalled = 3;
+    stalled->notify_all();
+  };
+  std::unique_ptr<std::atomic<int>, decltype(end_load)> load{&phase};
+  REQUIRE(eventually([&] { return phase == 2; }));
+
+  // Node 2 misses an entry, so only the loader can succeed node 1.
+  second.reset();
+  REQUIRE(first->call(append{"a", "x"}).value() == 1);
+  first.reset();
+  second = start(2);
+  REQUIRE(eventually([&] { return loader->metrics().who_leads.leads; }));
+  // Every acknowledgment is to arrive during the load.
+  std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  log_index const held = loader->metrics().committed;
+  load.reset();
+  // No call is made yet, since a query would cause further acknowledgments.
+  REQUIRE(eventually([&] { return loader->metrics().committed > held; }));
+  CHECK(second->call(append{"a", "y"}).value() == 2);
 }

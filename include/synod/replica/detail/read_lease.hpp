@@ -59,18 +59,20 @@ class read_lease {
   /// `inherited()` returns the logged duration; empty while a snapshot has yet to be restored.
   bool may_commit(ballot term, instant now, auto const& inherited) noexcept {
     if (term != term_) {
-      is_waiting_ = true;
       std::optional<duration> const span = inherited();
+      is_waiting_ |= !span;
       if (!span) return false;
       term_ = term;
       // Covers clocks that run up to 5% fast and 5% slow.
       std::uint64_t const margin = SYNOD_MUTANT(lease_ignores_drift, span->ns / 8, 0);
       commits_at_ = now + duration{SYNOD_MUTANT(successor_ignores_lease, span->ns + margin, 0)};
-      is_waiting_ = now < commits_at_;
+      is_waiting_ =
+          SYNOD_MUTANT(load_forgets_held_commits, is_waiting_, false) || now < commits_at_;
     }
     return now >= commits_at_;
   }
-  /// Whether a commit may have been held back.
+  /// Whether a commit may have been held back. Only `end_wait` clears this: no further
+  /// acknowledgment need arrive, so the caller must retry the commit.
   bool is_waiting() const noexcept { return is_waiting_; }
   void end_wait() noexcept { is_waiting_ = false; }
 
