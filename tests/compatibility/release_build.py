@@ -1,17 +1,36 @@
 # SPDX-License-Identifier: BSL-1.0
-"""Builds programs, unoptimised, from the sources of released commits. Honours CXX."""
+"""Builds programs, unoptimised, from the sources of released commits.
 
+Honours CXX. Runs two compilers at a time, or one if CMAKE_BUILD_PARALLEL_LEVEL is 1.
+"""
+
+import hashlib
 import os
+import re
 import shlex
 import subprocess
+import tempfile
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 FIXTURES = Path(__file__).resolve().parent / "fixtures"
 LIBRARIES = ("-pthread", "-lrocksdb", "-lssl", "-lcrypto", "-lcrypt")
+LAST_RELEASE = "1a226ec5"
+
+
+def in_parallel(*jobs: Callable[[], Path]) -> list[Path]:
+    level = int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or 2)
+    with ThreadPoolExecutor(min(level, 2)) as pool:
+        return list(pool.map(lambda job: job(), jobs))
+
+
+def lua(what: str) -> list[str]:
+    return subprocess.check_output(["pkg-config", what, "lua5.1"], text=True).split()
 
 
 class Release:
-    """The sources of one commit. Whatever exists in its directory is not built again."""
+    """The sources of one commit, and what has been built from them."""
 
     folders: tuple[str, ...] = ("include", "examples")
 
@@ -21,15 +40,28 @@ class Release:
         if not self.root.exists():
             command = ["git", "archive", commit, *self.folders]
             archive = subprocess.check_output(command, cwd=FIXTURES.parents[2])
-            self.root.mkdir(parents=True)
-            subprocess.run(["tar", "-x"], input=archive, cwd=self.root, check=True)
+            work.mkdir(parents=True, exist_ok=True)
+            with tempfile.TemporaryDirectory(dir=work) as scratch:
+                (partial := Path(scratch) / commit).mkdir()
+                subprocess.run(["tar", "-x"], input=archive, cwd=partial, check=True)
+                partial.rename(self.root)
 
     def compile(self, name: str, *arguments: str | Path) -> Path:
-        if not (self.root / name).exists():
-            command = shlex.split(os.environ.get("CXX", "c++"))
-            command += ["-std=c++20", "-Iinclude", "-I.", *self.flags, *map(str, arguments)]
-            subprocess.run([*command, "-o", name], cwd=self.root, check=True)
-        return self.root / name
+        """Does nothing if the same command has completed with the same files among its arguments."""
+        command = shlex.split(os.environ.get("CXX") or "c++")
+        command += ["-std=c++20", "-O0", "-w", "-Iinclude", "-I.", *self.flags, *map(str, arguments)]
+        inputs = hashlib.sha256(shlex.join(command).encode())
+        for file in (each for each in arguments if isinstance(each, Path)):
+            inputs.update(file.read_bytes())
+        output, stamp = self.root / name, self.root / f"{name}.inputs"
+        if not (output.exists() and stamp.exists() and stamp.read_text() == inputs.hexdigest()):
+            stamp.unlink(missing_ok=True)
+            with tempfile.TemporaryDirectory(dir=self.root) as scratch:
+                partial = Path(scratch) / name
+                subprocess.run([*command, "-o", partial], cwd=self.root, check=True)
+                partial.replace(output)
+            stamp.write_text(inputs.hexdigest())
+        return output
 
     def server(self) -> Path:
         return self.compile("server", *sorted(self.root.glob("examples/server/*.cpp")), *LIBRARIES)
@@ -46,31 +78,79 @@ class ReleaseWithApps(Release):
 
     folders = (*Release.folders, "apps")
     separate = "-DSYNOD_SEPARATE_COMPILATION"
+    daemon_files = ("apps/text/*.cpp", "apps/tool/*.cpp", "apps/daemon/*.cpp")
 
-    def unit(self, name: str, patterns: list[str], *flags: str) -> Path:
-        """Compiles the files as one translation unit, as the release's CMake does."""
+    def includes(self, patterns: Sequence[str]) -> str:
         sources = [path for pattern in patterns for path in sorted(self.root.glob(pattern))]
-        text = "".join(f'#include "{path.relative_to(self.root)}"\n' for path in sources)
-        (self.root / f"{name}.cpp").write_text(text, encoding="utf-8")
-        return self.compile(f"{name}.o", "-c", f"{name}.cpp", *flags)
+        return "".join(f'#include "{path.relative_to(self.root)}"\n' for path in sources)
 
-    def node(self, kind: str) -> Path:
-        return self.unit(f"{kind}-node", [f"include/synod/{kind}_implementation.hpp"], self.separate)
+    def object_of(self, name: str, text: str, *flags: str) -> Path:
+        (source := self.root / f"{name}.cpp").write_text(text, encoding="utf-8")
+        return self.compile(f"{name}.o", "-c", source, *flags)
+
+    def unit(self, name: str, patterns: Sequence[str], *flags: str) -> Path:
+        """Compiles the files as one translation unit, as the release's CMake does."""
+        return self.object_of(name, self.includes(patterns), *flags)
+
+    def nodes(self) -> Path:
+        """The nodes and clients of plain and of sharded services, which share much of their code."""
+        return self.unit("nodes", ["include/synod/*_implementation.hpp"], self.separate)
 
     def daemon(self) -> Path:
-        return self.unit("daemon", ["apps/text/*.cpp", "apps/tool/*.cpp", "apps/daemon/*.cpp"])
+        return self.unit("daemon", self.daemon_files)
 
     def server(self) -> Path:
-        lua = subprocess.check_output(["pkg-config", "--cflags", "--libs", "lua5.1"], text=True)
-        main = self.unit("server", ["apps/server/*.cpp"], *lua.split())
-        return self.compile("synod-server", main, self.daemon(), *LIBRARIES, *lua.split())
+        parts = in_parallel(lambda: self.unit("server", ["apps/server/*.cpp"], *lua("--cflags")), self.daemon)
+        return self.compile("synod-server", *parts, *LIBRARIES, *lua("--libs"))
 
     def etcd(self) -> Path:
         subprocess.run(["protoc", "--cpp_out=.", "-Iapps/etcd", "etcd.proto"], cwd=self.root, check=True)
-        parts = [self.unit("messages", ["etcd.pb.cc"]), self.daemon(), self.node("service")]
-        parts.append(self.unit("etcd", ["apps/etcd/*.cpp"], self.separate))
+        parts = in_parallel(
+            self.nodes,
+            lambda: self.unit("etcd", ["apps/etcd/*.cpp"], self.separate),
+            lambda: self.unit("messages", ["etcd.pb.cc"]),
+            self.daemon,
+        )
         return self.compile("synod-etcd", *parts, *LIBRARIES, "-lprotobuf", "-lnghttp2")
 
+    def writer_main(self, name: str) -> Path:
+        return self.compile(f"{name}.o", "-c", FIXTURES / f"{name}.cpp", self.separate)
+
     def writer(self, name: str) -> Path:
-        nodes = [self.node("service"), self.node("sharded")]
-        return self.compile(name, self.separate, FIXTURES / f"{name}.cpp", *nodes, "-pthread")
+        return self.compile(name, *in_parallel(self.nodes, lambda: self.writer_main(name)), "-pthread")
+
+    def small_server(self) -> Path:
+        """Without RocksDB, Paxos and Zab, and in one translation unit, so that it compiles sooner."""
+        protocols = "apps/server/make_service.cpp"
+        only_raft = re.sub(r"(?m)^.*(paxos|zab).*\n", "", (self.root / protocols).read_text(encoding="utf-8"))
+        text = self.includes([*self.daemon_files, "apps/server/*.cpp"]).replace(f'#include "{protocols}"', only_raft)
+        whole = self.object_of("small-server", text, "-DSYNOD_SERVER_WITHOUT_ROCKSDB", *lua("--cflags"))
+        libraries = [each for each in LIBRARIES if each != "-lrocksdb"]
+        return self.compile("small-server", whole, *libraries, *lua("--libs"))
+
+    def upgrade_programs(self) -> tuple[Path, Path]:
+        """fixtures/upgrade_roles.cpp and a server."""
+        _, server, _ = in_parallel(self.nodes, self.small_server, lambda: self.writer_main("upgrade_roles"))
+        return self.writer("upgrade_roles"), server
+
+
+class ReleaseWithCoordinator(ReleaseWithApps):
+    """1a226ec5 or later: it has synod-coordinator, synodctl and machines on disk."""
+
+    folders = (*ReleaseWithApps.folders, "tests/disk/file_store.hpp")
+
+    def program(self, name: str) -> Path:
+        """By the name of its CMake target."""
+        if name == "synod-upgrade-roles":
+            return self.writer("upgrade_roles")
+        if name in ("synod-server", "synod-etcd"):
+            return self.server() if name == "synod-server" else self.etcd()
+        folder = {"synod-coordinator": "coordinator", "synod-proxy": "proxy"}.get(name, name)
+        parts = in_parallel(
+            self.nodes,
+            lambda: self.unit(folder, [f"apps/{folder}/*.cpp"], self.separate),
+            lambda: self.unit("table", ["apps/table/*.cpp"]),
+            self.daemon,
+        )
+        # With clang, synod/admin.hpp of 1a226ec5 repeats a vtable of the implementation headers.
+        return self.compile(name, *parts, *LIBRARIES, "-Wl,--allow-multiple-definition")
