@@ -4,7 +4,7 @@
 import sys
 from pathlib import Path
 
-from server_process import free_ports
+from server_process import EAGER_SNAPSHOTS, free_ports, write_until_snapshot
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "programs"))
 
@@ -39,9 +39,10 @@ def write_etcd(program: Path, out: Path) -> None:
     node = Member(out, 1, f"1=127.0.0.1:{free_ports(1)[0]}")
     node.program, node.log_file, node.options = program, out / "output-1", ("--backup-dir", out)
     try:
-        node.start()
+        node.start(*EAGER_SNAPSHOTS)
         fill(node, 1, "snapshot")
-        node.stop()  # takes a snapshot
+        write_until_snapshot(node.endpoint, lambda: node.call("/kv/deleterange", key=b64("absent" * 100)))
+        node.stop()
         node.start()
         fill(node, 2, "log")
         node.call("/synod/backup", name="etcd")

@@ -4,15 +4,18 @@
 
 import argparse
 import os
+import shutil
 import subprocess
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
+from coordinator_fixtures import write_coordinator
 from etcd_fixtures import write_etcd
+from output_fixtures import record_output
 from record_handshakes import record_handshakes
-from release_build import FIXTURES, Release, ReleaseWithApps
-from server_fixtures import write_cluster, write_node, write_with_batches
+from release_build import FIXTURES, Release, ReleaseWithApps, ReleaseWithCoordinator
+from server_fixtures import write_cluster, write_node, write_restored, write_with_batches
 from server_process import free_ports
 
 
@@ -20,9 +23,44 @@ def peer_entries(count: int) -> list[str]:
     return [f"{node}=127.0.0.1:{port}" for node, port in enumerate(free_ports(count), 1)]
 
 
-def write_sharded(release: Release, out: Path) -> None:
+def write_sharded(release: Release, out: Path, partial: bool = False) -> None:
     *initial, added = peer_entries(4)
     release.run("write_sharded", out, ",".join(initial), added)
+    if partial:
+        with tempfile.TemporaryDirectory() as scratch:
+            copy = shutil.copytree(out, Path(scratch) / "copy")
+            release.run("write_sharded", copy, ",".join([*initial, added]))
+            for name in ("partial.backup", "from-partial"):
+                shutil.move(copy / name, out)
+
+
+def writers_of(release: ReleaseWithCoordinator) -> dict[str, Callable[[Path], None]]:
+    """The archives of 1a226ec5 or a later release, without the commit in their names."""
+
+    def handshakes(kind: str, out: Path) -> None:
+        record_handshakes(release.writer("handshake_roles"), kind, out, protocol=9)
+
+    def coordinator(out: Path) -> None:
+        programs = release.program("synod-coordinator"), release.program("synodctl")
+        write_coordinator(*programs, release.writer("write_coordination"), out)
+
+    return {
+        "server": lambda out: write_with_batches(release.server(), out, "files", 3),
+        "server-rocksdb": lambda out: write_with_batches(release.server(), out, "rocksdb", 1),
+        "server-paxos": lambda out: write_with_batches(release.server(), out, "files", 1, "--protocol", "paxos"),
+        "server-zab": lambda out: write_with_batches(release.server(), out, "files", 1, "--protocol", "zab"),
+        "server-restored": lambda out: write_restored(release.server(), release.program("synod-log"), out),
+        "etcd": lambda out: write_etcd(release.etcd(), out),
+        "coordination": lambda out: release.run("write_coordination", out, ",".join(peer_entries(3))),
+        "coordinator": coordinator,
+        "service": lambda out: release.run("write_service", out),
+        "disk-machine": lambda out: release.run("write_disk", out),
+        "register": lambda out: release.run("write_register", out),
+        "sharded": lambda out: write_sharded(release, out, partial=True),
+        "handshakes": lambda out: handshakes("plain", out),
+        "sharded-handshakes": lambda out: handshakes("sharded", out),
+        "output": lambda out: record_output(release.program, out),  # starts from `coordinator`
+    }
 
 
 def make_sparse(file: Path) -> None:
@@ -65,6 +103,8 @@ def main() -> None:
         "cf587d5-handshakes": lambda out: record_handshakes(third.writer("handshake_roles"), "plain", out),
         "cf587d5-sharded-handshakes": lambda out: record_handshakes(third.writer("handshake_roles"), "sharded", out),
     }
+    fourth = ReleaseWithCoordinator(work, "1a226ec5")
+    writers |= {f"1a226ec5-{name}": write for name, write in writers_of(fourth).items()}
     for name, write in writers.items():
         target = FIXTURES / f"{name}.tar.gz"
         if target.exists():

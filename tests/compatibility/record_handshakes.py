@@ -20,7 +20,7 @@ from server_process import TIMEOUT_SECONDS, free_ports
 HEADER_BYTES, ALIVE = 24, 4
 Process = subprocess.Popen[str]
 # The frames that the dialer and the acceptor send: in a handshake, with a client's first query.
-PEER_FRAMES = {"plain": (3, 2), "sharded": (2, 2)}
+PEER_FRAMES = {("plain", 8): (3, 2), ("sharded", 8): (2, 2), ("plain", 9): (3, 2), ("sharded", 9): (3, 3)}
 CLIENT_FRAMES = {"plain": (2, 2), "sharded": (3, 4)}
 REJECTION_FRAMES = (1, 1)
 
@@ -60,8 +60,8 @@ def relay(listener: socket.socket, port: int, counts: tuple[int, int]) -> str:
 
 
 class Recorder:
-    def __init__(self, program: Path, kind: str, out: Path) -> None:
-        self.program, self.kind, self.out = program, kind, out
+    def __init__(self, program: Path, kind: str, out: Path, protocol: int) -> None:
+        self.program, self.kind, self.out, self.protocol = program, kind, out, protocol
 
     @contextmanager
     def process(self, cluster: str, *words: object) -> Iterator[Process]:
@@ -109,7 +109,7 @@ class Recorder:
                 with self.node(dialer, peers, first.with_name("empty"), cluster="stranger"):
                     return relay(listener, theirs, REJECTION_FRAMES)
             with self.node(dialer, peers, first):
-                return relay(listener, theirs, PEER_FRAMES[self.kind])
+                return relay(listener, theirs, PEER_FRAMES[self.kind, self.protocol])
 
     def client(self, cluster: str, counts: tuple[int, int]) -> str:
         peers, clients = free_ports(2)
@@ -134,8 +134,9 @@ def execute_command(node: Process) -> None:
     expect_line(node, "done")
 
 
-def record_handshakes(program: Path, kind: str, out: Path) -> None:
-    recorder = Recorder(program, kind, out)
+def record_handshakes(program: Path, kind: str, out: Path, protocol: int = 8) -> None:
+    """`protocol` is the program's."""
+    recorder = Recorder(program, kind, out, protocol)
     recorder.bootstrap("pair-1", "pair-2")
     recorder.bootstrap("single")
     transcripts = {

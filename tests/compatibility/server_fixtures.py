@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: BSL-1.0
 """Fills the data directories of synod-server that stored_data.py checks."""
 
+import shutil
 import socket
+import subprocess
 from pathlib import Path
 
 from server_process import TIMEOUT_SECONDS, Node, cluster, start_all, wait_until
 
 DAY_SECONDS = 86_400
+YEAR_9999 = 253_402_300_799
+MIB = 1 << 20
 
 
 def write_keys(node: Node, prefix: str) -> None:
@@ -77,10 +81,10 @@ def write_batches(node: Node, prefix: str) -> None:
         wait_until(lambda: node.call("GET", f"{prefix}:batch") == "50.5", "the transaction")
 
 
-def write_with_batches(server: Path, out: Path, store: str, size: int) -> None:
+def write_with_batches(server: Path, out: Path, store: str, size: int, *options: str) -> None:
     """Nodes of cf587d5 or later that are killed, and a backup."""
     with cluster(server, out, size) as nodes:
-        start_all(nodes, "--keep-entries", "2", "--store", store, "--backup-dir", str(out))
+        start_all(nodes, "--keep-entries", "2", "--store", store, "--backup-dir", str(out), *options)
         first = nodes[0]
         wait_until(lambda: first.status("cluster_id").strip("0") != "", "the cluster ID")
         (out / "cluster-id").write_text(first.status("cluster_id"))
@@ -93,3 +97,34 @@ def write_with_batches(server: Path, out: Path, store: str, size: int) -> None:
         write_batches(first, "log")
         write_later_commands(first)
         first.call("SYNOD", "BACKUP", "server")
+
+
+def write_protocol_9_commands(node: Node, prefix: str) -> None:
+    """A far expiry date, portable `math` and a transaction in parts."""
+    node.call("SET", f"{prefix}:far", "x", "EXAT", YEAR_9999)
+    node.call("EVAL", "redis.call('SET', KEYS[1], string.format('%.17g', math.sin(1)))", 1, f"{prefix}:math")
+    with socket.create_connection(("127.0.0.1", node.port), TIMEOUT_SECONDS) as connection:
+        key = f"{prefix}:parts"
+        write = f"*3\r\n$3\r\nSET\r\n${len(key)}\r\n{key}\r\n${MIB // 2}\r\n{'x' * (MIB // 2)}\r\n"
+        connection.sendall(f"MULTI\r\n{write * 3}SET {key} last\r\nEXEC\r\n".encode())
+        wait_until(lambda: node.call("GET", key) == "last", "the transaction")
+
+
+def write_restored(server: Path, log_tool: Path, out: Path) -> None:
+    """Two nodes of 1a226ec5 or later that are killed. One began an era from a backup, and the other joined it."""
+    write_with_batches(server, out, "files", 1)
+    with cluster(server, out, 2) as nodes:
+        first, second = nodes
+        shutil.rmtree(first.data)
+        backup, own_entry = out / "server.backup", first.peers.split(",")[0]
+        subprocess.run([log_tool, "restore", "--cluster", "fixture", backup, first.data, own_entry], check=True)
+        backup.unlink()
+        first.command[first.command.index(first.peers)] = own_entry
+        start_all([first], "--keep-entries", "2")
+        start_all([second], "--keep-entries", "2", "--join")
+        wait_until(lambda: first.status("members") == "voters 1 2", "the second voter")
+        (out / "cluster-id").write_text(first.status("cluster_id"))
+        write_protocol_9_commands(first, "snapshot")
+        second.call("DBSIZE")  # returns once the node has caught up
+        second.take_snapshot()  # node 1 keeps the era and the members in its log
+        write_protocol_9_commands(first, "log")
