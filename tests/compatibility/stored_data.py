@@ -12,10 +12,12 @@ import unittest
 from contextlib import ExitStack
 from pathlib import Path
 
+from server_fixtures import YEAR_9999
 from server_process import Node, Reply, cluster, start_all, wait_until
 
 FIXTURES = Path(__file__).resolve().parent / "fixtures"
-FAST_ELECTIONS = ("--election-timeout-ms", "400", "--heartbeat-ms", "40")
+FAST_ELECTIONS = ("--election-timeout-ms", "400", "--heartbeat-ms", "40", "--request-timeout-ms", "60000")
+RELEASES = ("cf587d5", "1a226ec5")  # those whose archives have the same contents
 EXIT_COMMAND_LINE, EXIT_DATA = 2, 3
 VALUES: dict[str, Reply] = {
     "binary": "".join(map(chr, range(256))),
@@ -70,10 +72,10 @@ class FixtureCase(unittest.TestCase):
         self.assertEqual(node.call("GET", f"{prefix}:batch"), "50.5")
         self.assertEqual(node.call("EVALSHA", str(node.call("GET", f"{prefix}:script")), 0), prefix)
 
-    def check_opens(self, nodes: list[Node], later_commands: bool = False, batches: bool = False) -> None:
+    def check_opens(self, nodes: list[Node], *options: str, later_commands: bool = False, batches: bool = False) -> None:
         """Checks the first start, a restart after a crash, and one from a new snapshot."""
         for start in (1, 2, 3):
-            start_all(nodes, *FAST_ELECTIONS)
+            start_all(nodes, *FAST_ELECTIONS, *options)
             self.assertEqual(nodes[0].call("INCR", "starts"), start)
             for node in nodes:
                 self.check_keys(node, "snapshot")
@@ -89,11 +91,13 @@ class FixtureCase(unittest.TestCase):
             for node in nodes:
                 node.kill()
 
-    def check_cf587d5(self, nodes: list[Node]) -> None:
-        self.check_opens(nodes, later_commands=True, batches=True)
-        start_all(nodes, *FAST_ELECTIONS)
+    def check_with_batches(self, nodes: list[Node], *options: str) -> None:
+        self.check_opens(nodes, *options, later_commands=True, batches=True)
+        start_all(nodes, *FAST_ELECTIONS, *options)
         for node in nodes:
             self.assertEqual(node.status("cluster_id"), (node.data.parent / "cluster-id").read_text())
+        for node in nodes:
+            node.kill()
 
     def check_rejected(self, node: Node, text: str, *options: str, code: int = EXIT_DATA) -> None:
         before = file_hashes(node.data)
@@ -120,11 +124,41 @@ class EveryBuild(FixtureCase):
         start_all([node])
         self.assertEqual(node.status("cluster_id"), (node.data.parent / "cluster-id").read_text())
 
-    def test_cf587d5_cluster(self) -> None:
-        self.check_cf587d5(self.unpack("cf587d5-server", 3))
+    def test_released_clusters(self) -> None:
+        for release in RELEASES:
+            with self.subTest(release):
+                self.check_with_batches(self.unpack(f"{release}-server", 3))
 
-    def test_cf587d5_backup(self) -> None:
-        [node] = self.unpack("cf587d5-server")
+    def test_paxos_and_zab(self) -> None:
+        for protocol in ("paxos", "zab"):
+            with self.subTest(protocol):
+                self.check_with_batches(self.unpack(f"1a226ec5-server-{protocol}"), "--protocol", protocol)
+
+    def test_era_and_joined_node(self) -> None:
+        nodes = self.unpack("1a226ec5-server-restored", 2)
+        for start in (1, 2):
+            start_all(nodes, *FAST_ELECTIONS)
+            self.assertEqual(nodes[1].call("INCR", "starts"), start)
+            for node in nodes:
+                for prefix in ("snapshot", "log"):
+                    self.check_values(node, prefix)
+                    self.check_batches(node, prefix)
+                    self.assertEqual(node.call("EXPIRETIME", f"{prefix}:far"), YEAR_9999)
+                    self.assertEqual(node.call("GET", f"{prefix}:math"), "0.8414709848078965")
+                    self.assertEqual(node.call("GET", f"{prefix}:parts"), "last")
+                self.assertEqual(node.status("members"), "voters 1 2")
+                self.assertEqual(node.status("cluster_id"), node.data.with_name("cluster-id").read_text())
+                # The era's floor is a time in microseconds.
+                self.assertGreater(int(str(node.call("SYNOD", "SESSION", "OPEN", 1000))), 10**15)
+            for node in nodes:
+                node.kill()
+
+    def test_released_backups(self) -> None:
+        for release in RELEASES:
+            with self.subTest(release):
+                self.check_backup(*self.unpack(f"{release}-server"))
+
+    def check_backup(self, node: Node) -> None:
         shutil.rmtree(node.data)
         restore = [self.programs / "synod-log", "restore", "--cluster", "fixture"]
         backup = node.data.with_name("server.backup")
@@ -158,8 +192,10 @@ class WithRocksDB(FixtureCase):
     def test_format_2(self) -> None:
         self.check_opens(self.unpack("server-rocksdb-2"), later_commands=True)
 
-    def test_cf587d5(self) -> None:
-        self.check_cf587d5(self.unpack("cf587d5-server-rocksdb"))
+    def test_releases(self) -> None:
+        for release in RELEASES:
+            with self.subTest(release):
+                self.check_with_batches(self.unpack(f"{release}-server-rocksdb"))
 
     def test_format_1_cluster(self) -> None:
         self.check_opens(self.unpack("cluster-rocksdb-1", 3))

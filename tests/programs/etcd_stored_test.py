@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSL-1.0
-"""The directory and the backup that cf587d5 wrote in tests/compatibility/etcd_fixtures.py."""
+"""The directories and the backups that releases wrote in tests/compatibility/etcd_fixtures.py."""
 
 import base64
 import subprocess
@@ -30,8 +30,10 @@ def stored_keys(node: Member, revision: int = 0) -> dict[str, tuple[object, ...]
 
 
 class Stored(EtcdTest):
+    release = "1a226ec5"
+
     def unpack(self) -> Member:
-        archive = ROOT / "tests/compatibility/fixtures/cf587d5-etcd.tar.gz"
+        archive = ROOT / f"tests/compatibility/fixtures/{self.release}-etcd.tar.gz"
         subprocess.run(["tar", "-xzf", archive], cwd=self.folder, check=True)
         return self.member()
 
@@ -74,3 +76,7 @@ class Stored(EtcdTest):
         node.start()
         self.check_contents(node)
         self.assertGreater(int(node.put("written", "value")["header"]["revision"]), REVISION)
+
+
+class StoredByCf587d5(Stored):
+    release = "cf587d5"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The directory of a typed service, as an earlier release wrote it.
+// The directories of a typed service, as earlier releases wrote them.
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -13,7 +13,8 @@
 
 TEST_CASE("a typed service restores the snapshot and the log of an earlier release") {
   using ::fixture::delivery;
-  synod::test::stored_fixture const here("service-1");
+  synod::test::stored_fixture const here(
+      GENERATE(as<char const*>{}, "service-1", "1a226ec5-service"));
   {
     std::string why;
     auto const log = synod::adapters::open_data(here.log(), {"synod", {1}, 0, {}}, why);

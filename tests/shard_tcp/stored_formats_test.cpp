@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The directories and the backup that cf587d5 and 0.2.0 wrote in
-// compatibility/fixtures/write_sharded.cpp.
+// The directories and the backups of compatibility/fixtures/write_sharded.cpp.
 #include <cstdint>
 #include <filesystem>
 #include <memory>
@@ -115,7 +114,7 @@ synod::sharded_options node_options(std::uint64_t id, std::string const& peers,
 
 TEST_CASE("a sharded cluster continues from its directories") {
   synod::test::stored_fixture const stored{
-      GENERATE(as<char const*>{}, "cf587d5-sharded", "sharded-protocol-9")};
+      GENERATE(as<char const*>{}, "cf587d5-sharded", "sharded-protocol-9", "1a226ec5-sharded")};
   REQUIRE(std::filesystem::exists(stored / "1/group-snapshot-1"));
   std::string const peers = peer_list(4);
   // Without node 1, shards 1 and 3 need the replicas that were moved to node 4.
@@ -138,7 +137,7 @@ TEST_CASE("a sharded cluster continues from its directories") {
 
 TEST_CASE("a stored sharded backup is restored") {
   synod::test::stored_fixture const stored{
-      GENERATE(as<char const*>{}, "cf587d5-sharded", "sharded-protocol-9")};
+      GENERATE(as<char const*>{}, "cf587d5-sharded", "sharded-protocol-9", "1a226ec5-sharded")};
   synod::sharded_options options = node_options(1, peer_list(1), stored / "restored");
   options.replicas = 1;
   for (int const start : {1, 2}) {
@@ -148,6 +147,24 @@ TEST_CASE("a stored sharded backup is restored") {
     write_everywhere(node, start);
     for (std::uint32_t shard = 0; shard < shard_count; ++shard)
       CHECK(revision_of(node, shard) >= stored_revisions[shard] + start);
+  }
+}
+
+TEST_CASE("a stored partial backup is restored, and a node that has restored it continues") {
+  synod::test::stored_fixture const stored{"1a226ec5-sharded"};
+  constexpr std::uint32_t missing = 2;
+  descriptions expected = stored_keys();
+  std::erase_if(expected, [](std::string const& each) { return each.starts_with("2 "); });
+  for (std::string const data : {"restored", "from-partial"}) {
+    synod::sharded_options options = node_options(1, peer_list(1), stored / data);
+    options.replicas = 1;
+    store_node node{options};
+    if (data == "restored") {
+      CHECK(synod::restore(node, stored / "partial.backup").missing_shards == std::vector{missing});
+    }
+    CHECK(keys_of(node) == expected);
+    write_everywhere(node, 1);
+    CHECK(revision_of(node, missing) > 1'000'000'000'000'000);  // in an era
   }
 }
 // NOLINTEND(bugprone-chained-comparison)

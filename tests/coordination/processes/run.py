@@ -2,6 +2,7 @@
 """run.py PROGRAM: locks, queues and the store on processes that are killed and frozen."""
 
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -16,13 +17,18 @@ sys.path.insert(0, str(TESTS / "cluster"))
 from harness.processes import free_ports  # noqa: E402
 
 PROGRAM = sys.argv.pop(1)
-# Each is one more than the last that the fixture cf587d5-coordination has used.
+# Each is one more than the last that the fixtures COMMIT-coordination have used.
 NEXT_NUMBERS = {"token": 11, "revision": 18, "offset": 8, "epoch": 5, "counter": 7, "registry": 13}
 
 
 def stored(role):
     """What a role of stored_state.hpp prints for the fixture cf587d5-coordination."""
     return pathlib.Path(__file__).with_name(f"stored_{role}.txt").read_text()
+
+
+def without_lease_ids(text):
+    """The generated ones differ between the fixtures."""
+    return re.sub(r"(?<=lease )\d{10,}", "ID", text)
 
 
 def numbers(text):
@@ -130,13 +136,23 @@ class Coordination(unittest.TestCase):
             "value 3600000 s 2 address 1 1 1 1 \n",
         )
 
+    def check_stored(self, release, role, servers=""):
+        comparable = str if release == "cf587d5" else without_lease_ids
+        self.assertEqual(comparable(self.output(role, servers=servers)), comparable(stored(role)))
+
     def test_a_cluster_of_cf587d5_continues(self):
-        self.unpack("cf587d5-coordination")
+        self.check_cluster("cf587d5")
+
+    def test_a_cluster_of_1a226ec5_continues(self):
+        self.check_cluster("1a226ec5")
+
+    def check_cluster(self, release):
+        self.unpack(f"{release}-coordination")
         self.start_cluster()
         for server in self.servers.split(","):
             for role in ("contents", "history"):
-                self.assertEqual(self.output(role, servers=server), stored(role))
-        self.assertEqual(self.output("resume"), stored("resume"))
+                self.check_stored(release, role, server)
+        self.check_stored(release, "resume")
 
         before = self.output("contents"), self.output("history")
         # The first restart follows a crash. Before the second, the nodes take snapshots.
@@ -148,17 +164,29 @@ class Coordination(unittest.TestCase):
             self.assertEqual((self.output("contents"), self.output("history")), before)
 
     def test_the_numbers_of_cf587d5_continue(self):
-        self.unpack("cf587d5-coordination")
+        self.check_numbers("cf587d5")
+
+    def test_the_numbers_of_1a226ec5_continue(self):
+        self.check_numbers("1a226ec5")
+
+    def check_numbers(self, release):
+        self.unpack(f"{release}-coordination")
         self.start_cluster()
         self.assertEqual(numbers(self.output("numbers")), NEXT_NUMBERS)
 
     def test_a_backup_of_cf587d5_is_restored(self):
-        self.unpack("cf587d5-coordination")
+        self.check_backup("cf587d5")
+
+    def test_a_backup_of_1a226ec5_is_restored(self):
+        self.check_backup("1a226ec5")
+
+    def check_backup(self, release):
+        self.unpack(f"{release}-coordination")
         peers, self.servers = (f"127.0.0.1:{port}" for port in free_ports(2))
         backup, data = f"{self.data}/coordination.backup", f"{self.data}/restored"
         subprocess.run([PROGRAM, "restore", "7", f"7={peers}", backup, data], check=True)
         self.spawn("node", "7", f"7={peers}", self.servers, data)
-        self.assertEqual(self.output("contents"), stored("contents"))
+        self.check_stored(release, "contents")
         for name, value in numbers(self.output("numbers")).items():
             self.assertGreaterEqual(value, NEXT_NUMBERS[name], name)
 
