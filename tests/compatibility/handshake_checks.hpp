@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
-// Today's nodes and clients against the recorded handshakes of cf587d5.
+// Today's nodes and clients against the recorded handshakes of a release.
 #pragma once
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,11 +17,19 @@
 
 namespace synod::test::released {
 
-/// `Service` mirrors one kind in fixtures/handshake_roles.cpp. It has `kind`, `archive`, the types
-/// `node` and `client`, `options(nodes)`, `command(node)` and `start_query(client)`.
+/// Call it from a test case, which then runs once for each release.
+inline release each_release() {
+  return releases[GENERATE(range(std::size_t{0}, std::size(releases)))];
+}
+
+/// `Service` mirrors one kind in fixtures/handshake_roles.cpp. It has `kind`, `archive` (what
+/// follows the commit in its name), the types `node` and `client`, `options(nodes)`,
+/// `command(node)` and `start_query(client)`.
 template <class Service>
 class handshake_checks {
  public:
+  explicit handshake_checks(release recorded) : release_(recorded) {}
+
   void check_peer(std::uint64_t dialer, std::uint64_t acceptor, side tested) {
     auto const name = std::to_string(dialer) + "-dials-" + std::to_string(acceptor);
     typename Service::node const node{
@@ -70,7 +79,7 @@ class handshake_checks {
 
  private:
   transcript load(std::string const& name) const {
-    return {Service::kind, stored_ / (name + ".txt")};
+    return {release_, Service::kind, stored_ / (name + ".txt")};
   }
 
   void replay(transcript const& recorded, side tested, std::function<bool()> const& has_effect) {
@@ -90,7 +99,8 @@ class handshake_checks {
 
   /// A sharded client may dial the addresses in a directory, and the recorded port is not ours.
   void redirect_directory(std::string& whole) const {
-    if (!frame_summary::of(whole, Service::kind, side::acceptor).starts_with("directory")) return;
+    if (!frame_summary::of(whole, release_, Service::kind, side::acceptor).starts_with("directory"))
+      return;
     std::string const own = loopback_address(listener_port_);
     std::size_t const at = whole.rfind("127.0.0.1:");
     REQUIRE((whole.size() - at == own.size()));
@@ -126,7 +136,8 @@ class handshake_checks {
     };
   }
 
-  stored_fixture stored_{Service::archive};
+  release release_;
+  stored_fixture stored_{std::string{release_.commit} + Service::archive};
   std::uint16_t port_ = free_port();  // of the tested node
   std::uint16_t listener_port_ = free_port();
   frame_socket listener_ = frame_socket::listening(listener_port_);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// Reads handshake frames as cf587d5 does. It does not use the library's types, so that it stays the
-// same when they change. Do not adapt it to a new protocol.
+// Reads handshake frames as a release does. It does not use the library's types, so that it stays
+// the same when they change. Do not adapt it to a protocol that has not been released.
 #pragma once
 
 #include <cstddef>
@@ -17,21 +17,29 @@ namespace synod::test::released {
 enum class service_kind : std::uint8_t { plain, sharded };
 enum class side : std::uint8_t { dialer, acceptor };
 
-/// Describes what cf587d5 depends on in a frame. It omits random values and whatever cf587d5 lets
-/// later versions vary: protocol numbers within its range, and trailing bytes where it skips them.
+struct release {
+  char const* commit;
+  std::uint64_t protocol;
+};
+inline constexpr release releases[] = {{"cf587d5", 8}, {"1a226ec5", 9}};
+
+/// Describes what a release depends on in a frame. It omits random values and whatever the release
+/// lets later versions vary: protocol numbers within its range, and trailing bytes where it skips
+/// them.
 class frame_summary {
  public:
-  /// Throws `std::runtime_error` if cf587d5 cannot read the frame.
-  static std::string of(std::string_view whole, service_kind kind, side sender) {
+  /// Throws `std::runtime_error` if `reader` cannot read the frame.
+  static std::string of(std::string_view whole, release reader, service_kind kind, side sender) {
     require(static_cast<bool>(read_frame(1, std::as_bytes(std::span{whole}), whole.size())),
             "a valid frame of version 1");
-    frame_summary summary{whole.substr(frame_overhead)};
+    frame_summary summary{whole.substr(frame_overhead), reader.protocol};
     summary.payload(kind, sender);
     return summary.text_;
   }
 
  private:
-  explicit frame_summary(std::string_view bytes) : rest_(bytes) {}
+  frame_summary(std::string_view bytes, std::uint64_t protocol)
+      : rest_(bytes), protocol_(protocol) {}
 
   void payload(service_kind kind, side sender) {
     bool const is_plain = kind == service_kind::plain;
@@ -49,7 +57,7 @@ class frame_summary {
 
   void hello() {
     add("hello");
-    require(number(4) >= 8, "protocol 8 or later");
+    require(number(4) >= protocol_, "its own protocol or a later one");
     add("cluster=" + text());
     std::uint64_t const node = show("node", 8);
     show("boot", 8);
@@ -60,8 +68,8 @@ class frame_summary {
     std::string const protocol = text();
     add("protocol=" + protocol);
     show("to", 8);
-    require(number(4) <= 8, "support for protocol 8");
-    if (protocol == "sharded raft") return shard_hello();
+    require(number(4) <= protocol_, "support for its protocol");
+    if (protocol == "sharded raft") return shard_hello(node);
     node != 0 ? history_claim() : show_bytes("calls", rest_);
   }
   void rejection() {
@@ -86,6 +94,14 @@ class frame_summary {
     for (auto disks = number(1); disks > 0; --disks) show("node", 8), show("disk", 8);
     add("founders=" + std::string{take(number(1))});
     take(number(1) * 40);  // the marks of other nodes
+    if (protocol_ >= 9) generation();
+  }
+  void generation() {
+    if (rest_.empty()) return add("generation=0 applies-for=0 logs-no-members=0 members=");
+    show("generation", 8);
+    show("applies-for", 8);
+    show("logs-no-members", 1);
+    add("members=" + text());
   }
   void forwarded() {
     constexpr std::uint64_t response = 2, history = 8;
@@ -108,7 +124,7 @@ class frame_summary {
 
   // --- sharded services ---
 
-  void shard_hello() {
+  void shard_hello(std::uint64_t node) {
     require(number(4) >= 1, "sharding protocol 1 or later");
     require(number(4) <= 1, "support for sharding protocol 1");
     show("machine", 8);
@@ -117,17 +133,53 @@ class frame_summary {
     show("limits", 8);
     show("origin", 8);
     add(number(8) != 0 ? "has a map" : "has no map");
+    if (protocol_ < 9 || rest_.empty()) return;
+    if (node != 0) return history_hello();
+    add("calls");  // a later client may have more
+    for (auto lists = number(4); lists > 0; --lists) skip_layouts(number(4));
+  }
+  void history_hello() {
+    show("upgraded", 1);
+    show("max-sessions", 4);
+    show_bytes("transaction-limits", take(28));
+    show("bootstrapped", 1);
   }
   void notice() {
-    switch (number(1)) {
+    std::uint64_t const type = number(1);
+    require(type <= (protocol_ >= 9 ? 7U : 4U), "a known notice");
+    switch (type) {
       case 0: introduction(); break;
       case 1: add("progress"), take(16); break;
       case 2: add("map-request"), show("known", 8); break;
       case 3: add("map-response"), shard_map(); break;
       case 4: directory(); break;
-      default: require(false, "a known notice");
+      case 5: add("space"), take(16); break;
+      case 6: machine_notice(); break;
+      default: add("bootstrap"), take(17);
     }
     end();
+  }
+  /// A later node may have more calls and members. It compares them with the recorded ones itself.
+  void machine_notice() {
+    add("machine");
+    program();
+    if (show("has-history", 1) == 0) return;
+    show_bytes("original", program());
+    show_bytes("required", program());
+  }
+  std::string_view program() {
+    std::string_view const start = rest_;
+    number(8);  // signature
+    for (auto versions = number(4); versions > 0; --versions) {
+      number(4);        // rules
+      skip_layouts(1);  // state
+      skip_layouts(number(4));
+    }
+    take(number(4) * 2);  // transactional calls
+    return start.substr(0, start.size() - rest_.size());
+  }
+  void skip_layouts(std::uint64_t count) {
+    for (; count > 0; --count) number(1), take(number(4) * 4);
   }
   void introduction() {
     add("introduction");
@@ -175,7 +227,7 @@ class frame_summary {
   // --- the codec ---
 
   static void require(bool holds, char const* what) {
-    if (!holds) throw std::runtime_error(std::string{"cf587d5 requires "} + what);
+    if (!holds) throw std::runtime_error(std::string{"the release requires "} + what);
   }
   void end() const { require(rest_.empty(), "that no bytes follow"); }
   std::string_view take(std::uint64_t bytes) {
@@ -208,6 +260,7 @@ class frame_summary {
   }
 
   std::string_view rest_;
+  std::uint64_t protocol_;
   std::string text_;
 };
 

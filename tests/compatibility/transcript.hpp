@@ -29,7 +29,8 @@ class transcript {
   };
   std::vector<step> steps;
 
-  transcript(service_kind kind, std::string const& path) : kind_(kind) {
+  transcript(release recorded, service_kind kind, std::string const& path)
+      : release_(recorded), kind_(kind) {
     std::ifstream file{path};
     for (std::string sender, hex; file >> sender >> hex;) {
       steps.push_back({sender == "dialer" ? side::dialer : side::acceptor, {}});
@@ -63,7 +64,7 @@ class transcript {
     for (auto const& [sender, frame] : steps) {
       if (sender != tested) {
         link.send(frame);
-      } else if (!expect(link, tested, frame_summary::of(frame, kind_, sender))) {
+      } else if (!expect(link, tested, frame_summary::of(frame, release_, kind_, sender))) {
         return false;
       }
     }
@@ -73,7 +74,7 @@ class transcript {
   /// False if the connection has closed or timed out.
   bool expect(frame_socket const& link, side tested, std::string const& recorded) const {
     for (auto const end = deadline(); auto const whole = link.receive();) {
-      std::string const received = frame_summary::of(*whole, kind_, tested);
+      std::string const received = frame_summary::of(*whole, release_, kind_, tested);
       if (received.starts_with("rejection reason=10 ")) return false;  // no hello in time
       bool const is_unsolicited = received == "alive" || received.starts_with("directory");
       if (received != recorded && is_unsolicited && clock::now() < end) continue;
@@ -97,6 +98,7 @@ class transcript {
     return true;
   }
 
+  release release_;
   service_kind kind_;
 };
 

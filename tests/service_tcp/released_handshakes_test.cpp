@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Handshakes with the recorded nodes and clients of cf587d5.
+// Handshakes with the recorded nodes and clients of each release.
 #include <cstdint>
 
 #include "synod/client.hpp"
@@ -14,7 +14,7 @@ using released::side;
 
 struct plain_service {
   static constexpr auto kind = released::service_kind::plain;
-  static constexpr char const* archive = "cf587d5-handshakes";
+  static constexpr char const* archive = "-handshakes";
   using node = synod::service<::fixture::inventory>;
   using client = synod::client<::fixture::inventory>;
 
@@ -28,19 +28,27 @@ using plain_checks = released::handshake_checks<plain_service>;
 
 }  // namespace
 
-TEST_CASE("cf587d5: a node dials and accepts a released peer") {
-  plain_checks{}.check_peer(1, 2, GENERATE(side::dialer, side::acceptor));
+TEST_CASE("a node dials and accepts a released peer") {
+  auto const release = released::each_release();
+  INFO(release.commit);
+  plain_checks{release}.check_peer(1, 2, GENERATE(side::dialer, side::acceptor));
 }
 
-TEST_CASE("cf587d5: a node and a released peer understand each other's rejection") {
-  plain_checks{}.check_rejected_peer(GENERATE(side::dialer, side::acceptor));
+TEST_CASE("a node and a released peer understand each other's rejection") {
+  auto const release = released::each_release();
+  INFO(release.commit);
+  plain_checks{release}.check_rejected_peer(GENERATE(side::dialer, side::acceptor));
 }
 
-TEST_CASE("cf587d5: a node rejects and serves released clients") {
-  plain_checks{}.check_client_port();
+TEST_CASE("a node rejects and serves released clients") {
+  auto const release = released::each_release();
+  INFO(release.commit);
+  plain_checks{release}.check_client_port();
 }
 
-TEST_CASE("cf587d5: a client queries a released node, and reports its rejection") {
-  plain_checks{}.check_client();
-  plain_checks{}.check_rejected_client();
+TEST_CASE("a client queries a released node, and reports its rejection") {
+  auto const release = released::each_release();
+  INFO(release.commit);
+  plain_checks{release}.check_client();
+  plain_checks{release}.check_rejected_client();
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Handshakes with the recorded sharded nodes and clients of cf587d5.
+// Handshakes with the recorded sharded nodes and clients of each release.
 #include <cstdint>
 
 #include "synod/coordination/store_machine.hpp"
@@ -16,7 +16,7 @@ using released::side;
 
 struct sharded_store_service {
   static constexpr auto kind = released::service_kind::sharded;
-  static constexpr char const* archive = "cf587d5-sharded-handshakes";
+  static constexpr char const* archive = "-sharded-handshakes";
   using machine = synod::with_leases<synod::coordination::store_machine>;
   using node = synod::sharded_service<machine>;
   using client = synod::sharded_client<machine>;
@@ -37,21 +37,29 @@ using sharded_checks = released::handshake_checks<sharded_store_service>;
 
 }  // namespace
 
-TEST_CASE("cf587d5: a sharded node dials and accepts a released peer") {
+TEST_CASE("a sharded node dials and accepts a released peer") {
+  auto const release = released::each_release();
+  INFO(release.commit);
   side const tested = GENERATE(side::dialer, side::acceptor);
-  sharded_checks{}.check_peer(1, 2, tested);
-  sharded_checks{}.check_peer(2, 1, tested);
+  sharded_checks{release}.check_peer(1, 2, tested);
+  sharded_checks{release}.check_peer(2, 1, tested);
 }
 
-TEST_CASE("cf587d5: a sharded node and a released peer understand each other's rejection") {
-  sharded_checks{}.check_rejected_peer(GENERATE(side::dialer, side::acceptor));
+TEST_CASE("a sharded node and a released peer understand each other's rejection") {
+  auto const release = released::each_release();
+  INFO(release.commit);
+  sharded_checks{release}.check_rejected_peer(GENERATE(side::dialer, side::acceptor));
 }
 
-TEST_CASE("cf587d5: a sharded node rejects and serves released clients") {
-  sharded_checks{}.check_client_port();
+TEST_CASE("a sharded node rejects and serves released clients") {
+  auto const release = released::each_release();
+  INFO(release.commit);
+  sharded_checks{release}.check_client_port();
 }
 
-TEST_CASE("cf587d5: a sharded client queries a released node, and reports its rejection") {
-  sharded_checks{}.check_client();
-  sharded_checks{}.check_rejected_client();
+TEST_CASE("a sharded client queries a released node, and reports its rejection") {
+  auto const release = released::each_release();
+  INFO(release.commit);
+  sharded_checks{release}.check_client();
+  sharded_checks{release}.check_rejected_client();
 }
