@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: BSL-1.0
-"""rolling_upgrade.py WORK BIN: upgrades clusters of cf587d5 node by node, under load.
+"""Upgrades clusters of a release node by node, under load, with one rollback.
 
-WORK keeps the programs that this script builds; BIN has today's synod-server.
+Builds only the release's programs; see release_build.py. Further arguments go to unittest.
 """
 
+import argparse
 import contextlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -13,16 +15,19 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from release_build import ReleaseWithApps
-from server_process import cluster, free_ports, start_all, wait_until
+from release_build import FIXTURES, LAST_RELEASE, ReleaseWithApps, ReleaseWithCoordinator
+from server_process import cluster, free_addresses, http_text, start_all, wait_until
 
-WORK, BIN = Path(sys.argv.pop(1)).resolve(), Path(sys.argv.pop(1)).resolve()
-OLD = ReleaseWithApps(WORK, "cf587d5")
+RELEASES = {"cf587d5": ReleaseWithApps, "1a226ec5": ReleaseWithCoordinator}
 STEPS = [(0, "new"), (0, "old"), (0, "new"), (1, "new"), (2, "new")]  # with one rollback
+WRITES_PER_STEP = 50
+# The protocol from which limits can be set, and a deleted topic continues its offsets.
+LIMITS_PROTOCOL = 9
 
 
-def git(*words):
-    return subprocess.check_output(["git", *words], text=True).strip()
+def protocol_of(tree):
+    header = (tree / "include/synod/base/protocol_version.hpp").read_text()
+    return int(re.search(r" protocol_version = (\d+);", header)[1])
 
 
 def ask(client, line):
@@ -40,10 +45,11 @@ def load(*writers):
         while not stop.is_set():
             if (result := write()) is not None:
                 into.append(result)
+            else:
+                stop.wait(0.02)
 
     def progress():
-        for each in results:
-            goal = len(each) + 200
+        for each, goal in [(each, len(each) + WRITES_PER_STEP) for each in results]:
             wait_until(lambda each=each, goal=goal: len(each) > goal, "more writes")
 
     with ThreadPoolExecutor(len(writers)) as pool:
@@ -56,8 +62,19 @@ def load(*writers):
 
 
 class Upgrade(unittest.TestCase):
+    # Each by "old" and "new".
+    roles: dict[str, Path]
+    servers: dict[str, Path]
+    protocols: dict[str, int]
+
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def tearDown(self):
+        self.assertNotRegex(self.output(), "Sanitizer|runtime error:")
+
+    def output(self):
+        return "".join(file.read_text() for file in sorted(self.folder.glob("output*")))
 
     def spawn(self, *words):
         with (self.folder / "output").open("a") as output:
@@ -68,41 +85,64 @@ class Upgrade(unittest.TestCase):
         return process
 
     def upgrade_service(self, kind):
-        today = ReleaseWithApps(WORK, git("stash", "create") or git("rev-parse", "HEAD"))
-        programs = {"old": OLD.writer("upgrade_roles"), "new": today.writer("upgrade_roles")}
-        addresses = [f"127.0.0.1:{port}" for port in free_ports(6)]
+        addresses = free_addresses(9)
+        clients, status = addresses[:3], addresses[6:]
         peers = ",".join(f"{n + 1}={addresses[n + 3]}" for n in range(3))
         nodes = {}
 
         def restart(n, version, max_names=4):
             if n in nodes:
-                self.assertIsNone(nodes[n].poll(), (self.folder / "output").read_text())
+                self.assertIsNone(nodes[n].poll(), self.output())
                 nodes[n].kill()
                 nodes[n].wait()
-            nodes[n] = self.spawn(programs[version], kind, addresses[n], n + 1, peers, self.folder / str(n), max_names)
+            data = self.folder / str(n)
+            nodes[n] = self.spawn(self.roles[version], kind, clients[n], n + 1, peers, data, max_names, status[n])
+
+        def wait_for_protocol(version):
+            line = f"\nsynod_protocol_version {self.protocols[version]}\n"
+            for address in status if kind == "plain" else ():  # a sharded node has no such metric
+                wait_until(lambda address=address: line in http_text(address, "/metrics"), line.strip())
+
+        def wait_for_limits():
+            wait_until(lambda: ask(admin, "limit 4") == "done", "a protocol with limits")
+
+        def recreate_topic(client):
+            self.assertEqual(ask(client, "delete a3"), "done")
+            return int(ask(client, "produce a3"))
 
         for n in range(3):
             restart(n, "old")
-        old, new, admin = (self.spawn(programs[v], kind, ",".join(addresses[:3])) for v in ("old", "new", "new"))
+        old, new, admin = (self.spawn(self.roles[v], kind, ",".join(clients)) for v in ("old", "new", "new"))
+        had_limits = self.protocols["old"] >= LIMITS_PROTOCOL
+        if had_limits:
+            wait_for_limits()
         # Topics with the same first letter are in one shard.
         for topic in ("a1", "a2", "a3", "a4"):
             self.assertEqual(ask(admin, f"produce {topic}"), "1")
         self.assertIn("too many", ask(admin, "produce a5"))
+        offset = 1
         with load(lambda: ask(old, "produce a1"), lambda: ask(new, "produce a2")) as (results, progress):
             for n, version in STEPS:
                 progress()
-                self.assertIn("some node does not know", ask(admin, "limit 9"))
-                self.assertEqual([ask(admin, f"{verb} a3") for verb in ("delete", "produce")], ["done", "1"])
+                wait_for_protocol("old")
+                if had_limits:
+                    wait_for_limits()
+                    offset += 1
+                else:
+                    self.assertIn("some node does not know", ask(admin, "limit 9"))
+                self.assertEqual(recreate_topic(admin), offset)
                 restart(n, version)
-            wait_until(lambda: ask(admin, "limit 4") == "done", "the new protocol")
+            wait_for_protocol("new")
+            wait_for_limits()
             for n, max_names in enumerate((1, 9, 2)):
+                progress()
                 restart(n, "new", max_names)
                 warning = f"is 4 in the cluster; this node's initial value {max_names}"
-                wait_until(lambda text=warning: text in (self.folder / "output").read_text(), "a warning")
-                progress()
+                wait_until(lambda text=warning: text in self.output(), "a warning")
+            progress()
         for offsets in results:
             self.assertEqual(offsets, [str(n + 2) for n in range(len(offsets))])
-        self.assertEqual([ask(old, f"{verb} a3") for verb in ("delete", "produce")], ["done", "2"])
+        self.assertEqual(recreate_topic(old), offset + 1)
         self.assertIn("too many", ask(old, "produce a5"))
         self.assertEqual([ask(admin, "limit 5"), ask(old, "produce a5")], ["done", "1"])
         self.assertEqual([node.poll() for node in nodes.values()], [None] * 3)
@@ -114,22 +154,28 @@ class Upgrade(unittest.TestCase):
         self.upgrade_service("sharded")
 
     def test_server(self):
-        programs = {"old": OLD.server(), "new": BIN / "synod-server"}
-        nodes = self.enterContext(cluster(programs["old"], self.folder, 3))
-        start_all(nodes)
+        nodes = self.enterContext(cluster(self.servers["old"], self.folder, 3))
+        options = ("--request-timeout-ms", "60000")
+        start_all(nodes, *options)
 
         def increment(node):
             with contextlib.suppress(OSError, RuntimeError):
                 return node.call("EVAL", "return redis.call('INCR', 'n')", 0)
             return None
 
+        def wait_for_protocol(version):
+            wanted = str(self.protocols[version])
+            wait_until(lambda: all(node.status("protocol_version") == wanted for node in nodes), f"protocol {wanted}")
+
         with load(*(lambda node=node: increment(node) for node in nodes)) as (results, progress):
             for n, version in STEPS:
                 progress()
-                self.assertEqual(nodes[n].status("protocol_version"), "8")
+                wait_for_protocol("old")
                 nodes[n].stop()
-                nodes[n].command[0] = str(programs[version])
-                start_all([nodes[n]])
+                self.assertEqual(nodes[n].process.returncode, 0, self.output())
+                nodes[n].command[0] = str(self.servers[version])
+                start_all([nodes[n]], *options)
+            wait_for_protocol("new")
             progress()
         for values in results:
             self.assertEqual(values, sorted(values))
@@ -137,7 +183,24 @@ class Upgrade(unittest.TestCase):
         self.assertEqual(len(values), len(set(values)))
         for node in nodes:
             self.assertGreaterEqual(int(node.call("GET", "n")), max(values))
-            self.assertEqual(node.status("protocol_version"), "9")
 
 
-unittest.main()
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--from", dest="release", choices=RELEASES, default=LAST_RELEASE, help="default: %(default)s")
+    parser.add_argument("work", type=Path, help="keeps the release's programs")
+    parser.add_argument("bin", type=Path, help="has today's synod-server and synod-upgrade-roles")
+    arguments, rest = parser.parse_known_args()
+    roles, server = (arguments.bin.resolve() / name for name in ("synod-upgrade-roles", "synod-server"))
+    for program in (roles, server):
+        if not program.is_file():
+            parser.error(f"{program} is missing; build the target {program.name}")
+    release = RELEASES[arguments.release](arguments.work.resolve(), arguments.release)
+    old_roles, old_server = release.upgrade_programs()
+    Upgrade.roles, Upgrade.servers = {"old": old_roles, "new": roles}, {"old": old_server, "new": server}
+    Upgrade.protocols = {"old": protocol_of(release.root), "new": protocol_of(FIXTURES.parents[2])}
+    unittest.main(argv=[sys.argv[0], *rest])
+
+
+if __name__ == "__main__":
+    main()
