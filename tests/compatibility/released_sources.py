@@ -3,12 +3,15 @@
 
 Sources come from git history. Those of a2ea8f8 get the edits of docs/compatibility.md and no others.
 A translation unit that is identical in several releases, with its local includes, is compiled once.
+With --changed, only those of the last release are compiled that differ from today's, which the build compiles.
 Honours CXX, CXXFLAGS, LDFLAGS and CMAKE_BUILD_PARALLEL_LEVEL (default 2).
-Needs the headers of all optional components, and for --programs also protoc and pkg-config.
+Needs the headers of all optional components and of SQLite, protoc and grpc_cpp_plugin, and for --programs pkg-config.
 Exit status: 0 compatible, 1 incompatible, 2 the check could not run.
 """
 
 import argparse
+import filecmp
+import functools
 import os
 import re
 import shlex
@@ -24,7 +27,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 FIRST = "a2ea8f8c5bb4919a62007e2d256593fd05174512"
 SECOND = "4904d4de0d9a7f30f86d7fab33fa0a9b6e510f0d"
-RELEASES = (FIRST, SECOND, "cf587d5fbc04cb9320eaa5fb37551ff99e67a269")
+THIRD = "cf587d5fbc04cb9320eaa5fb37551ff99e67a269"
+RELEASES = (FIRST, SECOND, THIRD, "1a226ec516e5cf44012bb1b816c08e588a046587")
 # Short programs of the first release that depend on aliases. These are also linked and run.
 RUN = (
     "examples/embedded.cpp",
@@ -40,16 +44,38 @@ SEPARATE = (
     "examples/docs/service.cpp",
     "examples/docs/sharding.cpp",
     "examples/docs/tls.cpp",
+    "apps/coordinator.cpp",
     "apps/etcd.cpp",
+    "apps/synodctl.cpp",
 )
 # Folders of examples/, later of apps/, that CMake builds as one translation unit each.
-PROGRAMS = ("daemon", "etcd", "server", "proxy", "synod-log", "synod-quorum", "synod-ring")
-FOLDERS = ("examples", "examples/custom_policies", "examples/docs", "test_package", "apps")
+PROGRAMS = ("coordinator", "daemon", "etcd", "server", "proxy", "synod-log", "synod-quorum", "synod-ring", "synodctl")
+FOLDERS = (
+    "examples",
+    "examples/custom_policies",
+    "examples/disk",
+    "examples/docs",
+    "examples/grpc",
+    "examples/locks",
+    "test_package",
+    "apps",
+)
+# Headers that protoc writes, and their sources.
+GENERATED = {
+    "etcd.pb.h": "apps/etcd/etcd.proto",
+    "bank.pb.h": "examples/grpc/bank.proto",
+    "bank.grpc.pb.h": "examples/grpc/bank.proto",
+}
 LAUNCHER = ["ccache"] if shutil.which("ccache") and "ccache" not in os.environ.get("CXX", "") else []
 
 
 class SetupError(Exception):
     """The check cannot run."""
+
+
+def short(commit: str) -> str:
+    """As the docs and the fixtures name it."""
+    return commit[: 7 if commit in (FIRST, SECOND, THIRD) else 8]
 
 
 @dataclass(frozen=True)
@@ -61,7 +87,7 @@ class Unit:
 
     @property
     def label(self) -> str:
-        return f"{self.commit[:7]}:{self.name}"
+        return f"{short(self.commit)}:{self.name}"
 
     @property
     def runs(self) -> bool:
@@ -85,6 +111,13 @@ class Unit:
                 pending += [file.parent / name.decode(), self.tree / name.decode()]
         return frozenset((file.relative_to(self.tree), text) for file, text in found.items())
 
+    def differs_from_today(self) -> bool:
+        """What this script has generated counts through the files that it is generated from."""
+        paths = {Path(GENERATED.get(str(path), path)) for path, _ in self.inputs()}
+        if (self.tree / self.name).with_suffix("").is_dir() and Path(self.name).stem in PROGRAMS:
+            paths.remove(Path(self.name))
+        return not all((ROOT / path).is_file() and filecmp.cmp(ROOT / path, self.tree / path, False) for path in paths)
+
 
 def extract(commit: str, tree: Path) -> None:
     command = ["git", "-C", str(ROOT), "archive", commit, "examples", "include", "test_package"]
@@ -93,7 +126,7 @@ def extract(commit: str, tree: Path) -> None:
     archive = subprocess.run(command, capture_output=True, check=False)
     if archive.returncode != 0:
         raise SetupError(
-            f"cannot read release {commit[:7]} from git history; use a full clone or run "
+            f"cannot read release {short(commit)} from git history; use a full clone or run "
             f"'git fetch --unshallow' ({archive.stderr.decode().strip()})"
         )
     tree.mkdir()
@@ -105,6 +138,7 @@ def missing_headers(tree: Path) -> list[str]:
     return [str(path) for path in paths if "detail" not in path.parts and not (ROOT / path).is_file()]
 
 
+@functools.cache
 def included_headers(include: Path, header: str, flags: tuple[str, ...]) -> set[str]:
     """The public headers that `header` brings with it."""
     compiler = shlex.split(os.environ.get("CXX") or "c++")
@@ -151,8 +185,17 @@ def write_program_units(tree: Path) -> None:
         subprocess.run(["protoc", f"--cpp_out={tree}", "etcd.proto"], cwd=parent / "etcd", check=True)
 
 
+def write_grpc_headers(tree: Path) -> None:
+    if not (plugin := shutil.which("grpc_cpp_plugin")):
+        raise SetupError("examples/grpc needs grpc_cpp_plugin")
+    outputs = [f"--cpp_out={tree}", f"--grpc_out={tree}", f"--plugin=protoc-gen-grpc={plugin}"]
+    subprocess.run(["protoc", *outputs, "bank.proto"], cwd=tree / "examples/grpc", check=True)
+
+
 def prepare_units(commit: str, tree: Path, programs: bool) -> list[Unit]:
     edited: set[str] = set()
+    if (tree / "examples/grpc").is_dir():
+        write_grpc_headers(tree)
     if commit == FIRST:
         edited = apply_upgrade_steps(tree)
     elif programs:
@@ -166,7 +209,7 @@ def without_duplicates(units: list[Unit]) -> list[Unit]:
     distinct: dict[frozenset[tuple[Path, bytes]], Unit] = {}
     for unit in units:
         if (earliest := distinct.setdefault(unit.inputs(), unit)) is not unit:
-            print(f"skipped {unit.label} (identical in {earliest.commit[:7]})")
+            print(f"covered {unit.label} (identical in {short(earliest.commit)})")
     return list(distinct.values())
 
 
@@ -205,20 +248,31 @@ def parallel_level() -> int:
     return int(text)
 
 
-def check_releases(scratch: Path, only: str, programs: bool) -> list[bool]:
+def check_includes(commit: str, tree: Path) -> bool:
+    problems = [f"{header}: the include path no longer exists" for header in missing_headers(tree)]
+    problems += lost_includes(tree) if commit in RELEASES[-2:] else []
+    for problem in problems:
+        print(f"FAILED {short(commit)}:{problem}")
+    if not problems:
+        print(f"exist {short(commit)}:include paths", flush=True)
+    return not problems
+
+
+def check_releases(scratch: Path, only: str, programs: bool, changed: bool) -> list[bool]:
     results = []
     units = []
     (scratch / "current").symlink_to(ROOT / "include")  # a relative path lets clones share ccache's results
     for commit in RELEASES:
-        tree = scratch / commit[:7]
+        tree = scratch / short(commit)
         extract(commit, tree)
-        for header in missing_headers(tree):
-            print(f"FAILED {commit[:7]}:{header}: the include path no longer exists")
-            results.append(False)
-        for loss in lost_includes(tree) if commit == RELEASES[-1] else []:
-            print(f"FAILED {commit[:7]}:{loss}")
-            results.append(False)
-        units += [unit for unit in prepare_units(commit, tree, programs) if only in unit.label]
+        results.append(check_includes(commit, tree))
+        if not changed or commit == RELEASES[-1]:
+            units += [unit for unit in prepare_units(commit, tree, programs) if only in unit.label]
+    if not units:
+        raise SetupError(f"no unit matches '{only}'")
+    if changed:
+        count, units = len(units), [unit for unit in units if unit.differs_from_today()]
+        print(f"{len(units)} of the {count} units of {short(RELEASES[-1])} differ from today's", flush=True)
     with ThreadPoolExecutor(parallel_level()) as pool:
         return results + list(pool.map(check_unit, without_duplicates(units)))
 
@@ -227,12 +281,11 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("only", nargs="?", default="", help="compile only units whose COMMIT:PATH contains this")
     parser.add_argument("--programs", action="store_true", help="also compile the released servers, proxy and tools")
+    parser.add_argument("--changed", action="store_true", help="compile only the last release's units that have changed")
     options = parser.parse_args()
     try:
         with tempfile.TemporaryDirectory(prefix="synod-release-") as scratch:
-            results = check_releases(Path(scratch).resolve(), options.only, options.programs)
-        if not results:
-            raise SetupError(f"no unit matches '{options.only}'")
+            results = check_releases(Path(scratch).resolve(), options.only, options.programs, options.changed)
     except (SetupError, OSError, subprocess.CalledProcessError) as error:
         print(f"released_sources: {error}", file=sys.stderr)
         return 2
