@@ -24,12 +24,15 @@ class loop_scheduler final : public synod::detail::scheduler,
 
   instant now() const override { return from_chrono(std::chrono::steady_clock::now()); }
   bool can_block() const override { return !loop_.get_executor().running_in_this_thread(); }
-  synod::detail::process_identity identity() const override;
+  synod::detail::process_identity identity() const override { return current_identity(); }
   /// In the loop's thread.
   void stop();
 
  private:
+  // All virtual functions are inline: clang would emit a strong vtable beside the definition of the
+  // first other one, which each implementation header has.
   void on_earlier_timer() override { arm_in_loop(); }
+  synod::detail::process_identity current_identity() const;
   void arm_in_loop();
   void arm();
 

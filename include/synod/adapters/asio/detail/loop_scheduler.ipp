@@ -26,7 +26,7 @@ SYNOD_INLINE loop_scheduler::loop_scheduler(boost::asio::io_context& loop)
 #endif
 }
 
-SYNOD_INLINE synod::detail::process_identity loop_scheduler::identity() const {
+SYNOD_INLINE synod::detail::process_identity loop_scheduler::current_identity() const {
   auto const since_epoch = std::chrono::system_clock::now().time_since_epoch();
   return {identity_.host, identity_.process + "[" + std::to_string(::getpid()) + "]",
           static_cast<std::uint64_t>(since_epoch / std::chrono::milliseconds(1))};
