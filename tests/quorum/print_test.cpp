@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // What people read of a vote.
 #include <array>
+#include <ostream>
 #include <sstream>
 #include <string>
 
@@ -19,6 +20,12 @@ std::string printed(T const& value) {
   out << value;
   return out.str();
 }
+
+// Test frameworks ask this, and fall back to a placeholder.
+template <class T>
+concept is_printable = requires(std::ostream& out, T const& value) { out << value; };
+static_assert(is_printable<joint<majority, majority>> && !is_printable<truth_table>);
+static_assert(!is_printable<joint<majority, truth_table>> && !is_printable<witnessed<truth_table>>);
 
 }  // namespace
 

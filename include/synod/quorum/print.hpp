@@ -132,12 +132,14 @@ Stream& operator<<(Stream& out, byzantine_system<Kind> const& system) {
 }
 /// `majority of 3 and majority of 4, 4 members in all`
 template <text_stream Stream, class Old, class New, class Set>
+  requires requires(Stream& out, Old const& one, New const& other) { out << one, out << other; }
 Stream& operator<<(Stream& out, joint<Old, New, Set> const& both) {
   out << both.old_half() << " and " << both.new_half() << ", ";
   return out << std::uint64_t{both.size()} << " members in all", out;
 }
 /// `majority of 3, stored by {0, 1}`
 template <text_stream Stream, class System, class Set>
+  requires requires(Stream& out, System const& plain) { out << plain; }
 Stream& operator<<(Stream& out, witnessed<System, Set> const& system) {
   return out << system.plain() << ", stored by " << system.storing(), out;
 }
