@@ -13,6 +13,7 @@
 #include "synod/service/go_on_alone.hpp"
 #include "tests/adapters_asio/peers.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/counter.hpp"
 #include "tests/support/eventually.hpp"
 #include "tests/support/log_script.hpp"
 
@@ -20,18 +21,9 @@ using namespace synod;
 
 namespace {
 
-struct add {
-  std::string padding;
-  std::uint64_t amount = 0;
-};
-struct total {};
-struct counter {
-  using calls = synod::calls<add, total>;
-  std::uint64_t sum = 0;
-
-  std::uint64_t apply(add const& a) { return sum += a.amount; }
-  std::uint64_t query(total const&) const { return sum; }
-};
+using test::counting::add;
+using test::counting::counter;
+using test::counting::total;
 
 /// The options of three nodes, each with a directory.
 struct three_directories {
@@ -69,7 +61,7 @@ TEST_CASE("what was done is on disk, through snapshots and new files", "[service
     for (std::uint64_t amount = 1; amount <= 500; amount += 50) {
       std::vector<std::future<reply<std::uint64_t>>> sent;
       for (std::uint64_t i = 0; i < 50; ++i) {  // 10 MB at each start
-        sent.push_back(nodes[i % 3]->submit(add{std::string(20'000, 'x'), amount + i}));
+        sent.push_back(nodes[i % 3]->submit(add{amount + i, std::string(20'000, 'x')}));
         expected += amount + i;
       }
       for (auto& each : sent) REQUIRE(each.get().done());
@@ -99,9 +91,7 @@ TEST_CASE("a node on an old copy of its directory stops, and starts only as a se
   std::uint64_t const later_starts = id;
   three_directories const three;
   service<counter> const other{three.of(3 - id)};
-  auto const run_and_count = [&] {
-    return service<counter>{three.of(id)}.call(add{"", 1}).value();
-  };
+  auto const run_and_count = [&] { return service<counter>{three.of(id)}.call(add{1}).value(); };
   run_and_count();
   service_options copy = three.of(id);
   copy.data += "-copy";

@@ -12,18 +12,14 @@
 #include "synod/service.hpp"
 #include "tests/adapters_asio/peers.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/counter.hpp"
 #include "tests/support/descriptor_limit.hpp"
 
 using namespace synod;
 
 namespace {
 
-struct increment {};
-struct counter {
-  using calls = synod::calls<increment>;
-  int sum = 0;
-  int apply(increment const&) { return ++sum; }
-};
+using test::counting::counter;
 
 struct signalled_machine {
   bool operator==(signalled_machine const&) const = default;
@@ -55,7 +51,6 @@ struct embedded {
 
 }  // namespace
 
-#if !defined(SYNOD_TESTS_SANITIZED)  // UBSan needs free descriptors to check virtual calls
 TEST_CASE_METHOD(embedded, "clients cannot take a node's last descriptors") {
   service<counter> const node{io, options};
   peers::stranger extra{io, port};
@@ -77,7 +72,6 @@ TEST_CASE_METHOD(embedded, "status pages and clients report a shortage as local"
   CHECK(reports("cannot dial " + options.clients + ": local resource shortage"));
   CHECK(events.find("no response from") == std::string::npos);
 }
-#endif
 
 TEST_CASE_METHOD(embedded, "control characters in options are escaped in errors and events") {
   options.status = "\xc3\xa4\n\x1b[2J\xc2\x85";

@@ -17,6 +17,7 @@
 #include "synod/tls.hpp"
 #include "tests/service_tcp/three_nodes.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/counter.hpp"
 #include "tests/support/time_limit.hpp"
 #include "tests/tls/authority.hpp"
 
@@ -26,16 +27,9 @@ using synod::test::scratch;
 
 namespace {
 
-struct add {
-  int amount = 0;
-};
-struct total {};
-struct counter {
-  using calls = synod::calls<add, total>;
-  int sum = 0;
-  int apply(add const& a) { return sum += a.amount; }
-  int query(total const&) const { return sum; }
-};
+using test::counting::add;
+using test::counting::counter;
+using test::counting::total;
 
 /// The lines that a service or a client says, each with a moment to come.
 class lines {
@@ -123,7 +117,7 @@ TEST_CASE("three nodes and a client speak TLS, also after a node has ended and c
   options.call_timeout = test::hang_guard();
   options.events = {};
   client<counter> outside{options};
-  int sum = 0;
+  std::uint64_t sum = 0;
   for (int round = 0; round < 6; ++round) {
     for (int i = 0; i < 50; ++i) {
       auto const said = i % 2 == 0 ? outside.call(add{1}) : nodes[0]->call(add{1});
