@@ -3,15 +3,18 @@ if(NOT CMAKE_RUNTIME_OUTPUT_DIRECTORY)
   set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/examples") # a released path
 endif()
 
+# A program is one unit: most of the time of each file goes into headers that all of them include.
+set(CMAKE_UNITY_BUILD ON)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+
 # The demo is a folder, and too long for a test.
 file(GLOB demo CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/demo/*.cpp")
 add_executable(synod-demo ${demo} text/escape.cpp text/lines.cpp text/utf8.cpp tool/files.cpp tool/keys.cpp)
 target_link_libraries(synod-demo PRIVATE synod::synod)
 target_include_directories(synod-demo PRIVATE "${PROJECT_SOURCE_DIR}")
-
-# From here on a program is one unit: most of the time of each file goes into headers that all of them include.
-set(CMAKE_UNITY_BUILD ON)
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+set_target_properties(synod-demo PROPERTIES SYNOD_OWN_CODE ON)
+# Their local names conflict with those of other files.
+set_source_files_properties(demo/report.cpp demo/serve.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 set(without_rocksdb $<$<NOT:$<TARGET_EXISTS:synod::rocksdb>>:SYNOD_SERVER_WITHOUT_ROCKSDB>)
 
@@ -50,7 +53,6 @@ endif()
 if(CLI11_FOUND AND TARGET synod::asio)
   file(GLOB sharded_demo CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/demo/sharded/*.cpp")
   set(demo_parts demo/page.cpp demo/process.cpp demo/resp.cpp demo/screen.cpp)
-  set_source_files_properties(${demo_parts} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   add_executable(synod-sharded-demo EXCLUDE_FROM_ALL ${sharded_demo} ${demo_parts})
   target_link_libraries(synod-sharded-demo PRIVATE synod-library-sharded synod-tool-parts)
 endif()
@@ -98,7 +100,7 @@ if(NOT SYNOD_MISSING_etcd_server)
     COMMAND protobuf::protoc "--cpp_out=${generated}" etcd.proto
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/etcd" DEPENDS etcd/etcd.proto protobuf::protoc VERBATIM)
   add_library(synod-etcd-messages STATIC "${generated}/etcd.pb.cc")
-  set_target_properties(synod-etcd-messages PROPERTIES UNITY_BUILD OFF EXPORT_COMPILE_COMMANDS OFF)
+  set_target_properties(synod-etcd-messages PROPERTIES UNITY_BUILD OFF EXPORT_COMPILE_COMMANDS OFF SYNOD_OWN_CODE ON)
   target_compile_features(synod-etcd-messages PUBLIC cxx_std_20)
   target_compile_options(synod-etcd-messages PRIVATE -w)
   target_include_directories(synod-etcd-messages SYSTEM PUBLIC "${generated}")

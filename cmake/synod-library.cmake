@@ -5,6 +5,15 @@
 # the parts that they use.
 set(library_dir "${PROJECT_BINARY_DIR}/library")
 
+if(SYNOD_SHARED_CODE) # which has that code already
+  foreach(part client node sharded local_cluster coordination coordination_rules coordination_handles)
+    add_library(synod-library-${part} INTERFACE)
+    target_link_libraries(synod-library-${part} INTERFACE synod::asio)
+  endforeach()
+  add_library(synod::compiled ALIAS synod-library-node)
+  return()
+endif()
+
 # What the library is compiled with.
 add_library(synod-library-flags INTERFACE)
 target_link_libraries(synod-library-flags INTERFACE synod::asio)

@@ -5,6 +5,10 @@ function(synod_example name file) # and the components that it needs
   add_executable(${name} ${file})
   target_link_libraries(${name} PRIVATE synod::synod ${ARGN})
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}")
+  if(name MATCHES "-(balance|bounded_loads|contract|elect|errors|index|linearizability|load_balancing|paxos|placements|\
+quorum_expressions|quorums|reflection|replica|resilience|ring|ring_layouts|rings|typed_rings)$")
+    set_target_properties(${name} PROPERTIES SYNOD_OWN_CODE ON)
+  endif()
   add_test(NAME examples.${name} COMMAND ${name})
   set_tests_properties(examples.${name} PROPERTIES TIMEOUT 120)
 endfunction()
@@ -60,6 +64,8 @@ endif()
 if(TARGET synod::asio AND TARGET gRPC::grpc_cpp_plugin AND TARGET protobuf::protoc) # SYNOD_WITH_ETCD finds them
   add_subdirectory(grpc)
   target_compile_options(synod-example-grpc PRIVATE $<$<CONFIG:>:-O0>)
+  set_source_files_properties("${CMAKE_CURRENT_BINARY_DIR}/grpc/bank.pb.cc" "${CMAKE_CURRENT_BINARY_DIR}/grpc/bank.grpc.pb.cc"
+    TARGET_DIRECTORY synod-example-grpc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
   add_test(NAME examples.synod-example-grpc COMMAND sh -c
     "rm -rf grpc/data && '$<TARGET_FILE:synod-example-grpc>' grpc/data")
   set_tests_properties(examples.synod-example-grpc PROPERTIES TIMEOUT 120)
@@ -67,11 +73,12 @@ endif()
 
 find_package(Python3 QUIET COMPONENTS Interpreter)
 if(TARGET synod::asio AND Python3_FOUND AND SYNOD_BUILD_TESTS AND "heavy" IN_LIST SYNOD_TESTS)
-  set(folder "${PROJECT_SOURCE_DIR}/tests/coordination/processes")
-  add_executable(synod-coordination-roles "${folder}/roles.cpp")
+  add_executable(synod-coordination-roles "${PROJECT_SOURCE_DIR}/tests/coordination/processes/roles.cpp")
+  synod_program_alias(synod-test-coordination.processes synod-coordination-roles) # what `./dev test --all -R` builds
   target_link_libraries(synod-coordination-roles PRIVATE synod::compiled)
   add_test(NAME coordination.processes
-    COMMAND Python3::Interpreter -B "${folder}/run.py" $<TARGET_FILE:synod-coordination-roles>)
+    COMMAND Python3::Interpreter -B "${PROJECT_SOURCE_DIR}/tests/coordination/processes/run.py"
+      $<TARGET_FILE:synod-coordination-roles>)
   set_tests_properties(coordination.processes PROPERTIES TIMEOUT 400)
 endif()
 
@@ -105,6 +112,9 @@ foreach(snippet IN LISTS snippets)
     synod_example(synod-docs-${name} ${snippet} synod::${CMAKE_MATCH_1})
   endif()
 endforeach()
+if(TARGET synod-docs-service AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang") # Boost 1.74 does not detect its coroutines
+  target_compile_definitions(synod-docs-service PRIVATE BOOST_ASIO_HAS_CO_AWAIT=1 BOOST_ASIO_HAS_STD_COROUTINE=1)
+endif()
 get_directory_property(long_ones TESTS)
 list(REMOVE_ITEM long_ones ${tests_before})
 set_property(TEST ${long_ones} APPEND PROPERTY LABELS extra) # what only ./dev test --all runs

@@ -9,6 +9,8 @@ ninja         | ninja-build           | ninja
 compiler      | g++                   | has_compiler
 clang         | clang                 | has_clang
 clang-19      | clang-19              | clang++-19
+libc++        | libc++-19-dev         | /usr/lib/llvm-19/include/c++/v1/format
+lld           | lld                   | ld.lld
 clang-format  | clang-format-19       | clang-format-19
 clang-tidy    | clang-tidy-19         | clang-tidy-19
 shellcheck    | shellcheck            | shellcheck
@@ -44,6 +46,7 @@ curl          | curl                  | curl
 systemd       | systemd               | systemd-analyze
 strace        | strace                | strace
 faketime      | faketime              | faketime
+eatmydata     | libeatmydata1         | /usr/lib/*/libeatmydata.so
 iproute2      | iproute2              | ip
 etcd          | etcd-server           | etcd
 etcdctl       | etcd-client           | etcdctl
@@ -113,10 +116,27 @@ libraries_found_by_cmake() { # empty without CMake or a compiler
   rm -rf "$folder"
 }
 
+apt_get() { # argument...: waits for the locks of other package managers; apt's own option covers only one of them
+  local call=(env DEBIAN_FRONTEND=noninteractive LC_ALL=C apt-get "$@") errors status end=$((SECONDS + 1800)) holder=''
+  if [[ $(id -u) -ne 0 ]]; then call=(sudo "${call[@]}"); fi
+  while true; do
+    status=0
+    { errors=$("${call[@]}" 2>&1 >&3 3>&- </dev/null) || status=$?; } 3>&1
+    if [[ $status -eq 0 || $SECONDS -ge $end ]]; then break; fi
+    grep -qE 'Could not get lock|lock was locked by another process' <<<"$errors" || break
+    if [[ -z $holder ]]; then
+      holder=$(grep -m 1 ' lock ' <<<"$errors")
+      echo "dev: waiting up to 30 minutes for another package manager: ${holder#E: }" >&2
+    fi
+    sleep 2
+  done
+  if [[ -n $errors ]]; then echo "$errors" >&2; fi
+  return $status
+}
+
 apt_install() { # package...
-  local as_root=(env DEBIAN_FRONTEND=noninteractive) packages=() package version=19
-  if [[ $(id -u) -ne 0 ]]; then as_root=(sudo "${as_root[@]}"); fi
-  "${as_root[@]}" apt-get update -qq </dev/null || echo "dev: apt-get update failed; trying anyway" >&2
+  local packages=() package version=19
+  apt_get update -qq || echo "dev: apt-get update failed; trying anyway" >&2
   for package in "$@"; do
     if [[ $package == clang ]]; then # the oldest supported one, where the distribution has it
       if apt-get install --simulate clang-16 >/dev/null 2>&1; then version=16; fi
@@ -126,7 +146,7 @@ apt_install() { # package...
     fi
   done
   echo "dev: not installed yet; running: apt-get install ${packages[*]}"
-  "${as_root[@]}" apt-get install -qq -y --no-install-recommends "${packages[@]}" </dev/null ||
+  apt_get install -qq -y --no-install-recommends "${packages[@]}" ||
     { echo "dev: that installation failed" >&2; exit 1; }
 }
 

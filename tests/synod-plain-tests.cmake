@@ -9,6 +9,7 @@ foreach(program IN LISTS programs)
   add_executable(synod-no-exceptions-${name} ${program})
   target_link_libraries(synod-no-exceptions-${name} PRIVATE synod::synod)
   target_compile_options(synod-no-exceptions-${name} PRIVATE ${without_exceptions})
+  set_target_properties(synod-no-exceptions-${name} PROPERTIES SYNOD_OWN_CODE ON)
   target_include_directories(synod-no-exceptions-${name} PRIVATE "${PROJECT_SOURCE_DIR}")
   add_test(NAME no_exceptions.${name} COMMAND synod-no-exceptions-${name})
   set_tests_properties(no_exceptions.${name} PROPERTIES TIMEOUT 120)
@@ -44,23 +45,26 @@ target_compile_options(synod-all-headers PRIVATE ${without_exceptions})
 add_executable(synod-two-units "${CMAKE_CURRENT_BINARY_DIR}/two_units/main.cpp")
 target_link_libraries(synod-two-units PRIVATE synod-all-headers)
 target_link_options(synod-two-units PRIVATE $<TARGET_OBJECTS:synod-all-headers>) # the same unit once more
+set_target_properties(synod-all-headers synod-two-units PROPERTIES SYNOD_OWN_CODE ON)
 add_test(NAME two_units COMMAND synod-two-units)
 
 # What users do with rings, compiled for the plain instruction set and for AVX2, in one program: it
 # runs, and the disassembly shows that no function can be taken for its namesake. Without
 # optimisation there are most functions to be taken for one.
 find_package(Python3 COMPONENTS Interpreter)
-if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64" AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   foreach(level 0 2)
     foreach(unit plain avx2)
       add_library(synod-two-isas-${level}-${unit} OBJECT two_isas/unit.cpp)
       target_link_libraries(synod-two-isas-${level}-${unit} PRIVATE synod::synod)
       target_compile_definitions(synod-two-isas-${level}-${unit} PRIVATE UNIT=${unit})
-      target_compile_options(synod-two-isas-${level}-${unit} PRIVATE -O${level})
+      target_compile_options(synod-two-isas-${level}-${unit} PRIVATE -O${level} -fno-sanitize=all)
+      set_target_properties(synod-two-isas-${level}-${unit} PROPERTIES SYNOD_OWN_CODE ON)
     endforeach()
     target_compile_options(synod-two-isas-${level}-avx2 PRIVATE -mavx2)
     add_executable(synod-two-isas-${level} two_isas/main.cpp
       $<TARGET_OBJECTS:synod-two-isas-${level}-plain> $<TARGET_OBJECTS:synod-two-isas-${level}-avx2>)
+    set_target_properties(synod-two-isas-${level} PROPERTIES SYNOD_OWN_CODE ON)
     add_test(NAME two_isas.${level} COMMAND synod-two-isas-${level})
     if(Python3_FOUND AND CMAKE_OBJDUMP)
       add_test(NAME two_isas.${level}.disassembly
@@ -75,7 +79,8 @@ endif()
 if(LINUX)
   add_library(synod-hidden-library SHARED hidden_visibility/library.cpp)
   add_executable(synod-hidden-visibility hidden_visibility/main.cpp)
-  set_target_properties(synod-hidden-library synod-hidden-visibility PROPERTIES CXX_VISIBILITY_PRESET hidden)
+  set_target_properties(synod-hidden-library synod-hidden-visibility PROPERTIES
+    CXX_VISIBILITY_PRESET hidden SYNOD_OWN_CODE ON)
   target_link_libraries(synod-hidden-library PUBLIC synod::synod)
   target_link_libraries(synod-hidden-visibility PRIVATE synod-hidden-library)
   add_test(NAME hidden_visibility COMMAND synod-hidden-visibility)
@@ -83,19 +88,23 @@ endif()
 
 # Readers of a ring beside a writer, watched by the thread sanitizer, where the compiler has it.
 include(CheckCXXSourceCompiles)
-set(CMAKE_REQUIRED_FLAGS -fsanitize=thread)
+set(thread_sanitizer -fno-sanitize=all -fsanitize=thread)
+list(JOIN thread_sanitizer " " CMAKE_REQUIRED_FLAGS)
 check_cxx_source_compiles("int main() {}" SYNOD_HAS_THREAD_SANITIZER)
 unset(CMAKE_REQUIRED_FLAGS)
-if(SYNOD_HAS_THREAD_SANITIZER AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+if(SYNOD_HAS_THREAD_SANITIZER)
   foreach(part ring holder kv)
     add_executable(synod-${part}-threads threads/${part}.cpp)
     target_link_libraries(synod-${part}-threads PRIVATE synod::synod)
-    target_compile_options(synod-${part}-threads PRIVATE -fsanitize=thread)
-    target_link_options(synod-${part}-threads PRIVATE -fsanitize=thread)
+    target_compile_options(synod-${part}-threads PRIVATE ${thread_sanitizer})
+    target_link_options(synod-${part}-threads PRIVATE ${thread_sanitizer})
+    set_target_properties(synod-${part}-threads PROPERTIES SYNOD_OWN_CODE ON)
     add_test(NAME threads.${part} COMMAND synod-${part}-threads)
     set_tests_properties(threads.${part} PROPERTIES TIMEOUT 120)
   endforeach()
   target_compile_options(synod-holder-threads PRIVATE -O0)
+else()
+  message(STATUS "synod: leaving out tests/threads; the compiler has no thread sanitizer")
 endif()
 
 # A service under bad input, many threads and kill -9: watched by the sanitizers of the build, or else by the
@@ -105,7 +114,7 @@ if(TARGET synod::asio)
   target_link_libraries(synod-service-threads PRIVATE synod::asio)
   target_include_directories(synod-service-threads PRIVATE "${PROJECT_SOURCE_DIR}")
   target_compile_options(synod-service-threads PRIVATE -O0)
-  if(TARGET synod-ring-threads) # g++ warns of the fences in Boost.Asio
+  if(TARGET synod-ring-threads AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize") # g++ warns of the fences in Boost.Asio
     target_compile_options(synod-service-threads PRIVATE -fsanitize=thread $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
     target_link_options(synod-service-threads PRIVATE -fsanitize=thread)
   endif()
@@ -120,7 +129,7 @@ add_test(NAME format
     "-DINCLUDES=$<TARGET_PROPERTY:synod-two-units,INCLUDE_DIRECTORIES>"
     "-DOUT=${CMAKE_CURRENT_BINARY_DIR}/format"
     -P "${CMAKE_CURRENT_SOURCE_DIR}/format/check.cmake")
-set_tests_properties(format PROPERTIES TIMEOUT 300 SKIP_REGULAR_EXPRESSION "skipped: no compiler")
+set_tests_properties(format PROPERTIES TIMEOUT 300 SKIP_REGULAR_EXPRESSION "SKIPPED: ")
 
 # Every tests/must_not_compile/*.cpp, see the README there.
 file(GLOB refused CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/must_not_compile/*.cpp")

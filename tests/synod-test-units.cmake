@@ -1,6 +1,13 @@
 # Many files in one unit. Nearly all of a test's compile time goes into headers and templates that the other
 # files of its program want as well, and a unit compiles each of those once.
 
+# Shares the precompiled Catch2, unless the build has another precompiled header or gRPC's compiler flags invalidate it.
+function(synod_precompile_catch target)
+  if(NOT SYNOD_SHARED_CODE AND NOT target MATCHES "^synod-test-backends")
+    target_precompile_headers(${target} REUSE_FROM synod-test-main)
+  endif()
+endfunction()
+
 # synod_test_unit(<target> <unit>): adds a translation unit unless it exists. In it all headers
 # come first and every file is in a namespace of its own, so that no name meets another file's.
 function(synod_test_unit target unit)
@@ -49,10 +56,10 @@ function(synod_test_files_alone target)
     file(GENERATE OUTPUT "${examples}" CONTENT "$<JOIN:$<TARGET_PROPERTY:${target},UNIT_EXAMPLES>,\n>\n")
     add_executable(${name} EXCLUDE_FROM_ALL "${file}" "${examples}")
     get_target_property(libraries ${target} LINK_LIBRARIES)
+    get_target_property(has_own_code ${target} SYNOD_OWN_CODE)
     target_link_libraries(${name} PRIVATE ${libraries})
-    if(NOT target STREQUAL "synod-test-backends")
-      target_precompile_headers(${name} REUSE_FROM synod-test-main)
-    endif()
+    set_target_properties(${name} PROPERTIES SYNOD_OWN_CODE "${has_own_code}")
+    synod_precompile_catch(${name})
   endforeach()
 endfunction()
 

@@ -146,7 +146,6 @@ TEST_CASE("a slow lookup delays neither other lookups nor shutdown") {
   }
 }
 
-#if !defined(SYNOD_TESTS_SANITIZED)  // UBSan needs free descriptors to check virtual calls
 TEST_CASE_METHOD(two_hosts, "a descriptor shortage is reported once, as local, and is survived") {
   peers::node const one(io, identity(1), where, first);
   peers::node const two(io, identity(2), where, second);
@@ -163,4 +162,3 @@ TEST_CASE_METHOD(two_hosts, "a descriptor shortage is reported once, as local, a
   CHECK(first.count("?2") == 0);
   CHECK(connects());
 }
-#endif

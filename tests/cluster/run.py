@@ -56,7 +56,7 @@ def options_of(arguments):
     parser.add_argument("--jobs", type=int, default=0, help="runs side by side (default: as many as cores, "
                         "at most 4); one without namespaces")
     parser.add_argument("--only", default="", help="names of cases, or beginnings of them, with commas")
-    parser.add_argument("--short", action="store_true", help="few faults a case: what CI runs")
+    parser.add_argument("--short", action="store_true", help="few faults a case, and no upgrade: what CI runs")
     parser.add_argument("--seed", type=int, default=None, help="of the first run; later ones count on")
     parser.add_argument("--seconds", type=int, default=0, help="in all: past them no case is begun, "
                         "and that is a failure (default: no bound)")
@@ -122,6 +122,8 @@ def run_mutants(options):
 def run_all(options):
     chosen = [name for name in CASES
               if not options.only or any(name.startswith(one) for one in options.only.split(","))]
+    if options.short and not options.only:
+        chosen.remove("upgrade")  # from 0.1.1; CI runs `./dev compatibility upgrade`, from the last release
     if not chosen:
         complain(f"no case is called '{options.only}'; --list names them")
         return 2

@@ -22,6 +22,8 @@ function(synod_compatibility_test name)
   add_test(NAME compatibility.${name} COMMAND Python3::Interpreter -B ${arg_RUN} --bin $<TARGET_FILE_DIR:${program}>
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
   set_tests_properties(compatibility.${name} PROPERTIES TIMEOUT 600 LABELS programs)
+  add_custom_target(synod-test-compatibility.${name}) # what `./dev test --all -R` builds for it
+  add_dependencies(synod-test-compatibility.${name} ${arg_PROGRAMS})
 endfunction()
 
 if(NOT TARGET synod::rocksdb)

@@ -42,7 +42,6 @@ struct starved_log {
 
 }  // namespace
 
-#if !defined(SYNOD_TESTS_SANITIZED)  // UBSan needs free descriptors to check virtual calls
 TEST_CASE_METHOD(starved_log, "snapshots are written and read without a free descriptor") {
   descriptor_limit const limit{256};
   for (int round = 0; round < 8; ++round) {  // more than there are spares
@@ -79,7 +78,6 @@ TEST_CASE("the wait for a descriptor ends with the system's error") {
   CHECK((opened == -1));
   CHECK((cause == EMFILE));
 }
-#endif
 
 #if defined(__GLIBC__)
 TEST_CASE_METHOD(starved_log, "a log grows when no thread can start") {

@@ -29,8 +29,8 @@ TEST_CASE("states of machines print by name", "[print]") {
   CHECK(shown(session_status::no_session) == "no_session");
   CHECK(shown(session_verb::keep_alive) == "keep_alive");
   CHECK(shown(kv_status::not_a_number) == "not_a_number");
-  CHECK(shown(kv_verb::remaining) == "remaining");
-  CHECK(shown(kv_verb::count) == "count");
+  CHECK(shown(machine::kv_verb::remaining) == "remaining");
+  CHECK(shown(machine::kv_verb::count) == "count");
   CHECK(shown(counter_status::overflow) == "overflow");
 }
 

@@ -15,9 +15,14 @@ foreach(module IN LISTS modules)
   string(REPLACE all server program synod-${CMAKE_MATCH_2}) # the server has the most dependencies
   cmake_path(GET module FILENAME file)
   if(TARGET ${program})
-    add_test(NAME ${name} COMMAND Python3::Interpreter -B -m unittest discover -s "${CMAKE_CURRENT_SOURCE_DIR}"
-      -p "${file}" WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+    add_test(NAME ${name} COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/run_module.py" "${file}"
+      WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
     set_tests_properties(${name} PROPERTIES TIMEOUT 300 LABELS programs
       ENVIRONMENT "SYNOD_BIN=$<TARGET_FILE_DIR:${program}>;SYNOD_BUILD=${PROJECT_BINARY_DIR}")
+    add_custom_target(synod-test-${name}) # what `./dev test --all -R` builds for it
+    add_dependencies(synod-test-${name} ${program})
+    if(NOT program MATCHES "^synod-(proxy|quorum|ring)$")
+      add_dependencies(synod-test-${name} synod-programs synod-docs-file_log synod-empty-log)
+    endif()
   endif()
 endforeach()

@@ -107,8 +107,6 @@ class Descriptors(ProxyTest):
         self.served_client()  # takes the descriptor of a pooled connection
 
     def test_unexpected_shortage_is_not_blamed_on_the_backend(self) -> None:
-        if b"__ubsan_handle" in Path(PROXY).read_bytes():
-            self.skipTest("UBSan needs free descriptors")
         for mode, status in (([], b"503"), (["--tcp"], b"")):
             self.start(*mode)
             limits = resource.prlimit(self.process.pid, resource.RLIMIT_NOFILE)

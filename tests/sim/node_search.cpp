@@ -63,7 +63,7 @@ constexpr char const* script_mutants[] = {
     "lagging_peers_fence_reused_ids",  "joiners_elect_obsolete_nodes",
     "older_joiners_lead_early",        "older_joiners_elect_obsolete_nodes"};
 
-constexpr std::string_view required_coverage[] = {"bootstrap: all",
+constexpr std::string_view must_be_exercised[] = {"bootstrap: all",
                                                   "bootstrap: differing initial states",
                                                   "bootstrap: majority",
                                                   "bootstrap: never, after the first start",
@@ -169,7 +169,7 @@ int main(int argc, char** argv) {
   });
   if (asked->mutant != nullptr) mutant::chosen = mutant::id(asked->mutant);
   std::vector<std::string> coverage = fault_set::required_coverage();
-  coverage.insert(coverage.end(), std::begin(required_coverage), std::end(required_coverage));
+  coverage.insert(coverage.end(), std::begin(must_be_exercised), std::end(must_be_exercised));
   test::seeds::simulator const nodes{run, print_verdict, run_scripts, coverage};
   if (asked->seed) return nodes.show(*asked->seed);
   if (!asked->hunts_mutants) return nodes.search_seeds(asked->first, asked->seeds.value_or(1000));

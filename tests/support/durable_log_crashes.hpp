@@ -330,12 +330,10 @@ TEST_CASE("chdir, symbolic links, lost+found and a lack of descriptors do not fa
   std::this_thread::sleep_for(std::chrono::milliseconds(1400));
   CHECK(relative.write());
   CHECK(relative.log.available_bytes());
-#ifndef SYNOD_TESTS_SANITIZED  // UBSan needs a pipe to check a dynamic type
   ::rlimit const none{0, limit.rlim_max};
   ::setrlimit(RLIMIT_NOFILE, &none);
   std::this_thread::sleep_for(std::chrono::milliseconds(1400));
   ::setrlimit(RLIMIT_NOFILE, &limit);
-#endif
   CHECK(linked.write());
 }
 

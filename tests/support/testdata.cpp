@@ -2,9 +2,11 @@
 #include "tests/support/testdata.hpp"
 
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <iterator>
+#include <stdexcept>
 
 namespace synod::test {
 
@@ -15,10 +17,12 @@ std::optional<std::string> testdata(std::string_view relative) {
   if (std::ifstream file(path, std::ios::binary); file) {
     return std::string(std::istreambuf_iterator<char>(file), {});
   }
+  if (std::filesystem::exists(folder)) throw std::runtime_error("cannot read " + path);
   static bool said = false;
   if (!said) {
     said = true;
-    std::cerr << "SKIPPED: what needs the reference vectors: no " << path << '\n';
+    std::cerr
+        << "SKIPPED: the reference vectors are absent; SYNOD_TESTDATA can name their folder\n";
   }
   return std::nullopt;
 }

@@ -1,6 +1,7 @@
 # Each <tool>.transcript is what a user may type and what the tool <tool> says to it.
 add_executable(synod-transcripts transcripts.cpp)
 target_compile_features(synod-transcripts PRIVATE cxx_std_20)
+set_target_properties(synod-transcripts PROPERTIES SYNOD_OWN_CODE ON)
 
 file(GLOB transcripts CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.transcript")
 foreach(transcript IN LISTS transcripts)
@@ -15,5 +16,5 @@ if(TARGET synod-log) # for tests/programs/log_text_test.py
   add_executable(synod-empty-log empty_log.cpp)
   target_link_libraries(synod-empty-log PRIVATE synod::synod)
   get_target_property(folder synod-log RUNTIME_OUTPUT_DIRECTORY)
-  set_target_properties(synod-empty-log PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${folder}")
+  set_target_properties(synod-empty-log PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${folder}" SYNOD_OWN_CODE ON)
 endif()

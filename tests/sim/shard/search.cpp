@@ -40,7 +40,7 @@ constexpr char const* mutants[] = {
     "wiped_disk_is_admitted",    "reverted_disk_votes",         "stray_shards_keep_serving",
     "mesh_admits_lost_node",     "shard_recovery_begins_no_era"};
 
-std::vector<std::string> required_coverage() {
+std::vector<std::string> must_be_exercised() {
   std::vector<std::string> all{"bootstrap: all",
                                "bootstrap: majority",
                                "change: rejected",
@@ -185,7 +185,7 @@ int main(int argc, char** argv) {
   set_contract_handler([](contract_violation const& broken) noexcept {
     print_verdict(current_seed, broken.error.what);
   });
-  test::seeds::simulator const shards{run, print_verdict, run_scripts, required_coverage()};
+  test::seeds::simulator const shards{run, print_verdict, run_scripts, must_be_exercised()};
   if (asked->mutant != nullptr) mutant::chosen = mutant::id(asked->mutant);
   if (asked->seed) return shards.show(*asked->seed);
   if (!asked->hunts_mutants) return shards.search_seeds(asked->first, asked->seeds.value_or(1000));

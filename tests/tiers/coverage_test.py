@@ -1,0 +1,71 @@
+"""Every check in the repository belongs to a tier."""
+
+import ast
+import re
+import subprocess
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+# The commands of ./dev that check nothing, or only combine legs.
+NOT_CHECKS = {"build", "coverage", "format", "help", "plots", "release-check", "search"}
+# Scripts that write fixtures.
+GENERATORS = {"generate_fixtures.py", "record_layouts.py", "redis_commands.py", "write_etcd_fixture.py"}
+
+
+def files(*patterns):
+    return [path for pattern in patterns for path in sorted(ROOT.glob(pattern)) if path.is_file()]
+
+
+def text(*patterns):
+    return "\n".join(path.read_text(encoding="utf-8") for path in files(*patterns))
+
+
+def legs(tier):
+    return set(subprocess.check_output(["bash", ROOT / ".ci" / tier, "--list"], text=True).split())
+
+
+class Tiers(unittest.TestCase):
+    def assert_subset(self, found, expected):
+        self.assertTrue(found)
+        self.assertEqual(found - expected, set())
+
+    def test_every_mutant_is_run(self):
+        defined = re.findall(r"SYNOD_MUTANT\(\s*(\w+)", text("include/**/*pp", "apps/**/*pp"))
+        lists = text("tests/synod-mutants.cmake", "tests/sim/mutants.cpp", "tests/sim/node_search.cpp",
+                     "tests/sim/shard/search.cpp", "tests/cluster/run.py")
+        self.assert_subset(set(defined), set(re.findall(r"\w+", lists)))
+
+    def test_every_hidden_case_is_long_or_a_worker(self):
+        cases = re.findall(r'TEST_CASE\w*\([^"]*"([^"]*)",\s*"[^"]*(\[(?:\.|!hide)[^"]*?\])', text("tests/**/*pp"))
+        self.assert_subset({tag for name, tag in cases if not name.startswith("worker: ")}, {"[.long]", "[.search]"})
+
+    def test_every_dev_command_is_run(self):
+        commands = set(re.findall(r"^cmd_([\w-]+)\(\)", text("dev", "scripts/*.sh"), re.MULTILINE))
+        run = set(re.findall(r'(?:\./dev|\{sanitized\[@\]\}") ([\w-]+)', text(".ci/run", ".ci/release-check")))
+        self.assert_subset(commands, run | NOT_CHECKS)
+
+    def test_every_platform_and_third_party_suite_has_a_leg(self):
+        table = next(node.value for node in ast.parse(text("tests/portability/run.py")).body
+                     if isinstance(node, ast.AnnAssign) and node.target.id == "ROWS")
+        expected = {f"portability-{key.value}" for key in table.keys}
+        expected |= {f"etcd-{name}" for name in re.findall(r"^prepare_etcd_(\w+)", text("scripts/etcd.sh"), re.MULTILINE)}
+        expected |= {f"backends-{path.stem.removesuffix('_test')}" for path in files("tests/backends/servers/*_test.cpp")}
+        self.assert_subset(expected, legs("release-check"))
+
+    def test_every_test_script_has_a_caller(self):
+        callers = text("dev", "scripts/*.sh", ".ci/run", ".ci/release-check", "examples/CMakeLists.txt",
+                       "tests/**/CMakeLists.txt", "tests/*.cmake")
+        is_script = re.compile(r"\A#!|^if __name__|^(sys\.exit|unittest\.main)\(", re.MULTILINE)
+        scripts = [path for path in files("tests/*", "tests/**/*.py", "tests/*/*") if path.suffix in ("", ".py")
+                   and path.name not in GENERATORS and is_script.search(path.read_text(encoding="utf-8"))]
+        self.assertTrue(scripts)
+        for script in scripts:
+            local = text(f"{script.parent.relative_to(ROOT)}/CMakeLists.txt")
+            is_found = script.name.endswith("_test.py") and "*_test.py" in local
+            with self.subTest(script=script):
+                self.assertTrue(is_found or script.name in local or str(script.relative_to(ROOT / "tests")) in callers)
+
+
+if __name__ == "__main__":
+    unittest.main()
