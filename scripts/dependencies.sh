@@ -12,7 +12,7 @@ clang-19      | clang-19              | clang++-19
 libc++        | libc++-19-dev         | /usr/lib/llvm-19/include/c++/v1/format
 lld           | lld                   | ld.lld
 clang-format  | clang-format-19       | clang-format-19
-clang-tidy    | clang-tidy-19         | clang-tidy-19
+clang-tidy    | clang-tidy-22         | clang-tidy-22
 shellcheck    | shellcheck            | shellcheck
 boost         | libboost-dev          | /usr/include/boost/hana/version.hpp | Boost::headers
 xxhash        | libxxhash-dev         | /usr/include/xxhash.h               | xxHash::xxhash

@@ -19,12 +19,10 @@ from pathlib import Path
 
 BASELINE = "4904d4de0d9a7f30f86d7fab33fa0a9b6e510f0d"
 WORK = Path("build/lint")
-FILES_PER_UNIT = 50
-# Programs that link the compiled library. Without the library's code, clang-tidy has far less to visit.
-SEPARATE = ("apps/coordinator/", "apps/demo/sharded/", "apps/etcd/", "apps/synodctl/",
-            "benchmarks/coordination/", "benchmarks/overload/",
-            "benchmarks/sharding/", "benchmarks/snapshot.cpp", "examples/grpc/", "tests/backends/",
-            "tests/sim/shard/search.cpp")
+FILES_PER_UNIT = 100
+# clang-tidy 22 does not visit system headers. Outside the library, that is what ours are declared to be, and their
+# definitions are left out: otherwise each translation unit would check the whole library again.
+WITHOUT_LIBRARY = ("--extra-arg=--system-header-prefix=synod/", "--extra-arg=-DSYNOD_SEPARATE_COMPILATION")
 PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "synod/clang-tidy")
 FLAGS = ["-std=c++20", f"-I{Path.cwd()}/include", f"-I{Path.cwd()}", *shlex.split(os.environ.get("CXXFLAGS", "")),
          "-isystem/usr/include/lua5.1", f"-isystem{Path.cwd() / WORK}",
@@ -89,7 +87,7 @@ def batches(files: Sequence[Path]) -> list[list[Path]]:
 
 
 def unit_text(files: Sequence[Path]) -> str:
-    includes, bodies, folders = [], [], {file.parent for file in files}
+    includes, bodies = [], []
     for number, file in enumerate(files):
         if len(files) > 1 and self_contained(file):
             for name in re.findall(r'^#include [<"](.+?)[>"]', file.read_text(), re.MULTILINE):
@@ -98,17 +96,21 @@ def unit_text(files: Sequence[Path]) -> str:
             bodies.append(f'namespace file{number} {{\n#include "{file}"\n}}')
         else:
             includes.append(f'#include "{file}"')
-    mode = ["#define SYNOD_SEPARATE_COMPILATION"] if str(files[-1]).startswith(SEPARATE) and len(folders) == 1 else []
-    return "\n".join([*mode, *includes, *bodies, ""])
+    return "\n".join(["// NOLINTBEGIN: in this generated file only", *dict.fromkeys(includes), *bodies, "// NOLINTEND", ""])
+
+
+def tidy_together(files: Sequence[Path], *options: str) -> str:
+    with tempfile.TemporaryDirectory(dir=WORK) as folder:
+        unit = Path(folder, "unit.cpp")
+        unit.write_text(unit_text(files))
+        return clang_tidy(unit, *options)
 
 
 def tidy(files: Sequence[Path]) -> str:
     """Reports on these files only. A batch that does not compile as one unit is split."""
     only = json.dumps([{"name": str(file)} for file in files])
-    with tempfile.TemporaryDirectory(dir=WORK) as folder:
-        unit = Path(folder, "unit.cpp")
-        unit.write_text(unit_text(files))
-        findings = clang_tidy(unit, "--header-filter=.*", f"--line-filter={only}", "--extra-arg=-DSYNOD_VALID")
+    mode = () if files[0].parts[0] == "include" else WITHOUT_LIBRARY
+    findings = tidy_together(files, "--header-filter=.*", f"--line-filter={only}", "--extra-arg=-DSYNOD_VALID", *mode)
     if "clang-diagnostic-error" in findings and len(files) > 1:
         cause = next(line for line in findings.splitlines() if "clang-diagnostic-error" in line)
         print(f"lint: splitting a batch of {len(files)} files: {cause}", flush=True)
@@ -118,11 +120,11 @@ def tidy(files: Sequence[Path]) -> str:
 
 def digest(unit: Path, options: Sequence[str]) -> str | None:
     """Covers the linter, its configuration, and every file that the unit includes."""
-    rule = subprocess.run(["clang++-19", "-M", "-DSYNOD_VALID", *FLAGS, unit], capture_output=True, text=True, check=False)
+    rule = subprocess.run(["clang++-22", "-M", "-DSYNOD_VALID", *FLAGS, unit], capture_output=True, text=True, check=False)
     inputs = [Path(name) for name in rule.stdout.replace("\\\n", " ").split()[1:]]
     if rule.returncode or not all(file.is_file() for file in inputs):
         return None
-    total = hashlib.sha256(subprocess.check_output(["clang-tidy-19", "--version"]))
+    total = hashlib.sha256(subprocess.check_output(["clang-tidy-22", "--version"]))
     total.update(repr([FLAGS, options]).replace(str(Path.cwd()), "").encode())
     for file in [*map(Path, git("ls-files", "*.clang-tidy")), *inputs]:
         total.update(hashlib.sha256(file.read_bytes()).digest())
@@ -134,7 +136,7 @@ def clang_tidy(unit: Path, *options: str) -> str:
     key = digest(unit, options)
     if key and (PASSED / key).exists():
         return ""
-    findings = run(["clang-tidy-19", "--quiet", "-p", str(WORK), *options], [unit])
+    findings = run(["clang-tidy-22", "--quiet", "-p", str(WORK), *options], [unit])
     if key and not findings and key == digest(unit, options):
         PASSED.mkdir(parents=True, exist_ok=True)
         (PASSED / key).touch()
@@ -143,10 +145,8 @@ def clang_tidy(unit: Path, *options: str) -> str:
 
 def entry_points(old: set[str]) -> list[Path]:
     """The top-level headers and the short programs, which are checked with everything they include."""
-    unit = WORK / "main_headers.cpp"
-    unit.write_text("".join(f'#include "synod/{file.name}"\n' for file in sorted(Path("include/synod").glob("*.hpp"))))
-    programs = [file for folder in ("examples", "test_package") for file in Path(folder).glob("*.cpp")]
-    return [unit, *(file for file in programs if str(file) in old)]
+    programs = [file for folder in ("examples", "test_package") for file in sorted(Path(folder).glob("*.cpp"))]
+    return [*sorted(Path("include/synod").glob("*.hpp")), *(file for file in programs if str(file) in old)]
 
 
 def generate_messages() -> None:
@@ -178,8 +178,8 @@ def main(named: list[str]) -> int:
     mypy = ["build/venv/bin/mypy", "--strict", "--follow-imports=silent", "--scripts-are-modules",
             f"--cache-dir={WORK}/mypy"]
     with ThreadPoolExecutor(int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or 2)) as pool:
-        jobs = [pool.submit(tidy, batch) for batch in batches(cpp)]
-        jobs += [pool.submit(clang_tidy, unit) for unit in ([] if named else entry_points(old))]
+        jobs = [] if named else [pool.submit(tidy_together, entry_points(old))]
+        jobs += [pool.submit(tidy, batch) for batch in batches(cpp)]
         jobs.append(pool.submit(run, ["build/venv/bin/ruff", "check", "--output-format=concise"], python))
         jobs.append(pool.submit(run, ["shellcheck", "--external-sources", "--format=gcc"], shell))
         for folder in {file.parent for file in typed}:  # scripts in different folders may share a name
