@@ -10,6 +10,7 @@ import etcd_http2 as h2
 from etcd_fixture import b64
 from etcd_http2 import PUT, RANGE, TXN, field, framed, message
 from etcd_transport_test import OK, TransportTest
+from tool_case import is_sanitized
 
 TOO_MANY = (8, "etcdserver: too many requests")
 TIMED_OUT = (14, "etcdserver: request timed out")
@@ -36,8 +37,9 @@ class Flood(TransportTest):
         return int(json.loads(self.node.http("/v3/kv/range", body)[1]).get("count", 0))
 
     def test_other_connections_and_its_own_reads_overtake_it(self) -> None:
-        greedy = self.serve_keys()
-        streams = [greedy.start(TXN, slow_put(f"w{i}", 100)) for i in range(600)]
+        greedy = self.serve_keys("--request-timeout-ms=120000")
+        compares = 4 if is_sanitized("synod-etcd") else 100  # a few milliseconds either way
+        streams = [greedy.start(TXN, slow_put(f"w{i}", compares)) for i in range(600)]
         self.assertEqual(greedy.call(RANGE, message(b"k0.0")).status, OK)
         self.assertEqual(self.client().call(PUT, message(b"a", b"v")).status, OK)
         self.assertLess(self.written(), 400)

@@ -135,7 +135,7 @@ class Backups(ServerTest):
         self.assertEqual(server.call("SYNOD", "BACKUP", "a"), bytes(late / "a.backup"))
 
     def test_a_failed_system_call_never_leaves_a_partial_restore_that_opens(self) -> None:
-        trace = ["strace", "-f", "-o", "trace"]
+        trace = ["strace", "-E", "LSAN_OPTIONS=detect_leaks=0", "-f", "-o", "trace"]  # LSan needs ptrace itself
         if not shutil.which("strace") or self.tool("--help", under=trace).returncode != 0:
             self.skipTest("strace does not work here")
         restore = ("restore", self.fixture(), "data", "1=127.0.0.1:1", "--era-floor", "1000000")

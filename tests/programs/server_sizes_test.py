@@ -6,6 +6,7 @@ import threading
 import time
 
 from server_support import ROOT, Server, ServerTest, eventually, free_ports
+from tool_case import is_sanitized
 
 PATIENT = ("--request-timeout-ms", "25000")
 YEAR_9999 = 253_402_300_799
@@ -24,14 +25,16 @@ def transact(client, commands):
 class Sizes(ServerTest):
     def test_a_large_transaction_on_a_follower(self):
         leader, follower, _ = self.start_cluster(*PATIENT)
-        writes = [("SET", f"key:{i}", f"value:{i}") for i in range(100_000)]
+        count, repeats = (5_000, 40) if is_sanitized("synod-server") else (100_000, 1)  # about 2 MiB either way
+        writes = [("SET", f"key:{i}", f"value:{i}" * repeats) for i in range(count)]
         with follower.connect() as client:
             client.call("WATCH", "guard")
             leader.call("SET", "guard", 1)
             self.assertIsNone(transact(client, writes))
             self.assertEqual(leader.call("DBSIZE"), 1)
-            self.assertTrue(transact(client, writes) == ["OK"] * len(writes))
-        self.assertEqual(leader.call("DBSIZE"), 100_001)
+            responses = transact(client, writes)
+            self.assertTrue(responses == ["OK"] * len(writes), str(responses)[:200])
+        self.assertEqual(leader.call("DBSIZE"), count + 1)
 
     def test_long_responses_keep_their_order(self):
         nodes = self.start_cluster("--max-response-mib", "20", *PATIENT)

@@ -12,6 +12,10 @@ ROOT = Path(__file__).resolve().parents[2]
 BIN = Path(os.environ.get("SYNOD_BIN", ROOT / "build/release/examples")).resolve()
 
 
+def is_sanitized(program: str) -> bool:
+    return b"san_init" in (BIN / program).read_bytes()
+
+
 def saved_forms(text: str) -> dict[str, bytes]:
     """The same lines as various editors save them."""
     crlf = text.replace("\n", "\r\n")
@@ -56,7 +60,7 @@ class ToolCase(unittest.TestCase):
         self.assertFalse(done.stdout)
 
     def rejects_within(self, mebibytes: int, message: str, *words: str) -> None:
-        if b"san_init" in (BIN / self.program).read_bytes():
+        if is_sanitized(self.program):
             self.skipTest("sanitizers cannot run under an address space limit")
         limit = (mebibytes << 20, mebibytes << 20)
         self.rejects(message, *words, preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, limit))
