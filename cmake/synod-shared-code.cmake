@@ -27,6 +27,13 @@ if(CLI11_FOUND)
   list(APPEND shared_libraries CLI11::CLI11)
 endif()
 
+# Optimized code runs ten times as fast under the sanitizers, and with the simple back end takes twice as long to compile.
+# That pays for the shared code, and for the targets that spend minutes in their own. The precompiled header is not
+# optimized; clang would reject it only because __OPTIMIZE__ differs.
+set(optimized_flags "-O1 -mllvm -fast-isel -mllvm -optimize-regalloc=false -Xclang -fno-validate-pch")
+set(optimized_targets synod-test-machines synod-test-quorums synod-test-rings synod-sim synod-judge
+  synod-no-exceptions-ring_memory)
+
 file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/shared_code.cpp" CONTENT "")
 add_library(synod-shared-code STATIC "${PROJECT_BINARY_DIR}/shared_code.cpp")
 target_compile_definitions(synod-shared-code PUBLIC $<$<BOOL:${SYNOD_TESTS_MUTANTS}>:SYNOD_MUTANTS=1>)
@@ -34,6 +41,8 @@ target_link_libraries(synod-shared-code PUBLIC ${shared_libraries})
 target_include_directories(synod-shared-code PUBLIC "${PROJECT_SOURCE_DIR}")
 target_precompile_headers(synod-shared-code PRIVATE ${shared_headers})
 target_compile_options(synod-shared-code PRIVATE -fpch-codegen "SHELL:-Xclang -building-pch-with-obj")
+
+set_source_files_properties("${PROJECT_BINARY_DIR}/shared_code.cpp" PROPERTIES COMPILE_FLAGS "${optimized_flags}")
 
 include(CheckLinkerFlag)
 check_linker_flag(CXX -fuse-ld=lld SYNOD_HAS_LLD)
@@ -44,6 +53,9 @@ function(synod_share_code directory)
   get_directory_property(targets DIRECTORY "${directory}" BUILDSYSTEM_TARGETS)
   list(REMOVE_ITEM targets synod-shared-code)
   foreach(target IN LISTS targets)
+    if(target IN_LIST optimized_targets)
+      target_compile_options(${target} PRIVATE "SHELL:${optimized_flags}")
+    endif()
     get_target_property(type ${target} TYPE)
     get_target_property(has_own_code ${target} SYNOD_OWN_CODE)
     if(has_own_code OR NOT type MATCHES "^(EXECUTABLE|STATIC_LIBRARY|OBJECT_LIBRARY)$")
