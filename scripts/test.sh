@@ -8,7 +8,9 @@ with_sanitizer_reports() { # command...: also fails on a report from a process w
   local reports status=0
   reports=$(mktemp -d)
   chmod 1777 "$reports" # some tests run programs as another user
-  local options=log_path=$reports/report:allow_addr2line=1:print_stacktrace=1
+  local options=log_path=$reports/report:print_stacktrace=1 symbolizer
+  # Debian's runtimes look only for the symbolizer of their own version.
+  if symbolizer=$(type -P llvm-symbolizer || type -P addr2line); then options+=:external_symbolizer_path=$symbolizer; fi
   ASAN_OPTIONS=$options:${ASAN_OPTIONS-} UBSAN_OPTIONS=$options:${UBSAN_OPTIONS-} \
     TSAN_OPTIONS=$options:${TSAN_OPTIONS-} "$@" || status=$?
   if grep -qs '^SUMMARY: ' "$reports"/*; then
