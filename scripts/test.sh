@@ -90,7 +90,8 @@ selects_tests() { # ctest option...
 
 report_left_out() {
   local modules
-  modules=$(test_names dev --label-regex module --label-exclude quick | sed 's/\..*//' | sort -u | paste -sd ' ' -)
+  modules=$(test_names dev --label-regex module | grep -vxF "$(test_names dev --label-regex quick)" |
+    sed 's/\..*//' | sort -u | paste -sd ' ' -)
   echo "dev: left out the modules $modules; the longest cases; and the tests of programs, examples and" \
     "compilation. ./dev test --all runs every test." | fold -sw 100
 }

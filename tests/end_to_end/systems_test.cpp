@@ -83,7 +83,9 @@ TEST_CASE("a service loses its leader, restarts, and keeps every write") {
 }
 
 TEST_CASE("transfers between shards are atomic, without a node and after a restart") {
-  cluster<synod::sharded_service<sharded_accounts>, synod::sharded_options> nodes{{.shards = 8}};
+  synod::sharded_options options;
+  options.shards = 8;
+  cluster<synod::sharded_service<sharded_accounts>, synod::sharded_options> nodes{options};
   synod::sharded_client<sharded_accounts> bank{nodes.client()};
   auto const transfer = [&](std::string const& to, std::int64_t amount) {
     return bank.transact(synod::on("ann", banking::debit{"ann", amount}),
