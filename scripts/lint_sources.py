@@ -111,7 +111,7 @@ def tidy_together(files: Sequence[Path], *options: str) -> str:
 def tidy(files: Sequence[Path]) -> str:
     """Reports on these files only. A batch that does not compile as one unit is split."""
     only = json.dumps([{"name": str(file)} for file in files])
-    mode = () if files[0].parts[0] == "include" else WITHOUT_LIBRARY
+    mode = () if str(files[0]).startswith(("include/", "tests/consumers/")) else WITHOUT_LIBRARY  # those check the mode
     findings = tidy_together(files, "--header-filter=.*", f"--line-filter={only}", "--extra-arg=-DSYNOD_VALID", *mode)
     if "clang-diagnostic-error" in findings and len(files) > 1:
         cause = next(line for line in findings.splitlines() if "clang-diagnostic-error" in line)
