@@ -28,7 +28,9 @@ older_server() { # builds release 0.1.1; false, and says why, where it cannot
 rolling_upgrade() { # [--from COMMIT]
   need server rocksdb python git
   build "${programs_preset:?}" synod-server synod-upgrade-roles
-  with_sanitizer_reports python3 -B tests/compatibility/rolling_upgrade.py "$@" build/releases \
+  local compiler=${CXX:-c++}
+  if [[ $programs_preset == ?san ]]; then compiler=$(scripts/find-clang); fi # which builds the release sooner
+  CXX=$compiler with_sanitizer_reports python3 -B tests/compatibility/rolling_upgrade.py "$@" build/releases \
     "build/$programs_preset/examples"
 }
 
