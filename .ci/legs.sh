@@ -3,9 +3,10 @@
 # Each leg has a log and a result file in $logs. A leg passes if it exits with 0 and reports only allowed skips.
 source .ci/skips.sh
 
-side_by_side() { # function function
-  "$1" &
-  "$2"
+side_by_side() { # function...
+  local other
+  for other in "${@:2}"; do "$other" & done
+  "$1"
   wait
 }
 
@@ -51,7 +52,7 @@ is_valid() { true; } # whether the result of the leg that has just ended counts
 # shellcheck disable=SC2317 # `legs` calls these
 leg_names() (
   leg() { echo "$1"; }
-  side_by_side() { "$1" && "$2"; }
+  side_by_side() { for each in "$@"; do "$each"; done; }
   legs
 )
 

@@ -50,11 +50,13 @@ test_files() { # file... [Catch2 option...]: compiles each test file alone, and 
 need_for_tests() { # preset
   local parts=(tests)
   if [[ $1 != dev ]]; then
-    parts+=(python chromium procps openssl-tool redis redis-server backends synod-etcd etcd etcdctl strace systemd
-      clang-19 libc++)
+    parts+=(python chromium procps openssl-tool redis redis-server backends synod-etcd etcd etcdctl)
   fi
   if [[ $1 == release ]]; then parts+=(benchmark); fi
   need "${parts[@]}"
+  if [[ $1 != dev ]] && ! (need strace systemd clang-19 libc++); then
+    echo "dev: continuing; the tests that need these will report a skip" >&2
+  fi
 }
 
 test_names() { # preset [ctest option...]

@@ -10,6 +10,7 @@
 #include "synod/sim/simulate_disk.hpp"
 #include "tests/disk/file_store.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/repetitions.hpp"
 
 using synod::test::draw_call;
 using synod::test::file_store;
@@ -45,7 +46,8 @@ struct ticker {
 TEST_CASE("a machine on disk holds under kills, power failures, partitions and pauses",
           "[database_overtakes_the_log][load_precedes_the_snapshot][stub_precedes_the_sync][stale_"
           "reads_ignore_the_index]") {
-  synod::disk_report const report = simulate_file_store(seeds(150), flaw::none, always);
+  synod::disk_report const report =
+      simulate_file_store(seeds(synod::test::repetitions(150)), flaw::none, always);
   INFO(report.text());
   REQUIRE(report);
   for (char const* what : {"snapshots installed", "power failures", "kills", "queries"})

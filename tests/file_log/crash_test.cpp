@@ -3,6 +3,7 @@
 #include <set>
 
 #include "tests/file_log/simulated_disk.hpp"
+#include "tests/support/repetitions.hpp"
 
 using namespace synod;
 using namespace synod::test;
@@ -12,12 +13,12 @@ namespace {
 /// Opens the log with each beginning and each end of that write on the disk. Gives how often all
 /// deeds were there.
 int tear_at_every_byte(recorded_run const& run, disk_content const& before,
-                       disk_operation const& write) {
+                       disk_operation const& write, std::size_t stride = 1) {
   std::span<std::byte const> const bytes{write.bytes};
   std::size_t length = bytes.size();
   while (length != 0 && bytes[length - 1] == std::byte{}) --length;
   int whole = 0;
-  for (std::size_t cut = 0; cut <= length; ++cut) {
+  for (std::size_t cut = 0; cut <= length; cut += stride) {
     for (bool const first : {true, false}) {
       INFO("cut at byte " << cut << " of " << bytes.size() << ", first " << first);
       simulated_disk after;
@@ -167,7 +168,7 @@ TEST_CASE("every write of a run, torn at every byte", "[O-REC][heavy]") {
     if (k >= run.begins && o.does == disk_operation::what::write) {
       INFO("operation " << k << ", in " << o.name);
       (o.name.starts_with("snapshot-") ? snapshots : segments).insert(o.name);
-      tear_at_every_byte(run, crashed.content(fate::all, draw), o);
+      tear_at_every_byte(run, crashed.content(fate::all, draw), o, 5 / repetitions(5));
     }
     crashed.follow(o);
   }

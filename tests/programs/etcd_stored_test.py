@@ -57,7 +57,7 @@ class Stored(EtcdTest):
         node = self.unpack()
         node.data = self.folder / "data"
         alarm = {"memberID": "7", "alarm": "NOSPACE"}
-        # The second start follows a crash, and the third has a new snapshot.
+        # The second start follows a crash, and the third an orderly stop.
         for start, end in enumerate((node.kill, node.stop, node.kill), 1):
             node.start()
             self.check_contents(node)

@@ -6,10 +6,6 @@
 #define SYNOD_MUTANTS 1
 #endif
 
-#ifndef SYNOD_MUTANTS  // for tools that read this file without its build flags
-#define SYNOD_MUTANTS 1
-#endif
-
 #include <charconv>
 #include <cstdint>
 #include <iomanip>
