@@ -290,11 +290,13 @@ TEST_CASE("a node that is elected while it loads a snapshot commits once the loa
   std::unique_ptr<std::atomic<int>, decltype(end_load)> load{&phase};
   REQUIRE(eventually([&] { return phase == 2; }));
 
-  // Node 2 misses an entry, so only the loader can succeed node 1.
+  // The follower misses an entry, so only the loader can succeed the leader.
+  std::size_t const follower = first->metrics().who_leads.leads ? 2 : 1;
+  if (follower == 1) std::swap(first, second);
   second.reset();
   REQUIRE(first->call(append{"a", "x"}).value() == 1);
   first.reset();
-  second = start(2);
+  second = start(follower);
   REQUIRE(eventually([&] { return loader->metrics().who_leads.leads; }));
   // Every acknowledgment is to arrive during the load.
   std::this_thread::sleep_for(std::chrono::milliseconds(500));
