@@ -4,26 +4,40 @@
 source .ci/skips.sh
 
 side_by_side() { # function...
-  local other
-  for other in "${@:2}"; do "$other" & done
-  "$1"
+  local lane lanes=()
+  trap 'kill "${lanes[@]}" 2>/dev/null; wait; exit 130' INT TERM HUP
+  for lane in "$@"; do
+    "$lane" &
+    lanes+=($!)
+  done
   wait
+  trap - INT TERM HUP
+}
+
+stop_group() { # process group: asks it to end, and after five seconds kills it
+  kill -- "-$1" 2>/dev/null || return 0
+  for _ in {1..50}; do
+    kill -0 -- "-$1" 2>/dev/null || return 0
+    sleep 0.1
+  done
+  kill -KILL -- "-$1" 2>/dev/null
 }
 
 leg() { # name command...
-  local name=$1 log=$logs/$1.log begin=$SECONDS status=0 forbidden
+  local name=$1 log=$logs/$1.log begin=$SECONDS status=0 group forbidden
   shift
   if [[ $selected != '  ' && $selected != *" $name "* ]]; then return; fi
   if is_done "$name"; then return; fi
   echo "== $name: $*"
-  echo failed >"$logs/$name.result" # unless it runs to its end
-  timeout --kill-after=10 "$leg_limit" "$@" >"$log" 2>&1 &
-  # timeout leaves the terminal's process group, so Ctrl-C does not reach it.
-  trap 'kill $! 2>/dev/null; wait; exit 130' INT TERM
-  wait $! || status=$?
-  trap - INT TERM
+  echo failed >"$logs/$name.result" || exit 2 # unless it runs to its end
+  timeout --kill-after=10 "$leg_limit" "$@" >"$log" 2>&1 9>&- &
+  group=$! # timeout starts a process group, which the terminal's signals do not reach
+  trap 'kill $group 2>/dev/null; stop_group $group; exit 130' INT TERM HUP
+  wait $group || status=$?
+  stop_group $group
+  trap - INT TERM HUP
   if [[ $status -eq 124 ]]; then echo "error: the leg did not end within $leg_limit s" >>"$log"; fi
-  forbidden=$(skips_in "$log" | without_allowed_skips)
+  forbidden=$(skips_in "$log" | without_allowed_skips "$name")
   if [[ $status -eq 0 && -z $forbidden ]] && is_valid; then
     echo "passed in $((SECONDS - begin)) s" >"$logs/$name.result"
     echo "PASS $name ($((SECONDS - begin)) s)"
@@ -59,7 +73,10 @@ leg_names() (
 select_legs() { # [--list | name...]
   local name names
   names=$(leg_names)
-  if [[ ${1-} == --list ]]; then
+  if [[ ${1-} == --help || ${1-} == -h ]]; then
+    sed -n '2,3s/^# //p' ".ci/${0##*/}"
+    exit
+  elif [[ ${1-} == --list ]]; then
     echo "$names"
     exit
   fi
@@ -88,8 +105,13 @@ summarize() {
   [[ $failed -eq 0 ]]
 }
 
+lock_checkout() { # until the caller exits: the tiers share their build folders
+  mkdir -p build && exec 9<build || exit 2
+  flock --nonblock 9 || { echo "another run of the checks is using this checkout" >&2; exit 2; }
+}
+
 run_legs() { # log directory, seconds after which a leg fails
   logs=$1 leg_limit=$2
-  mkdir -p "$logs"
+  mkdir -p "$logs" || exit 2
   legs
 }

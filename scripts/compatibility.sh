@@ -26,7 +26,7 @@ older_server() { # builds release 0.1.1; false, and says why, where it cannot
 }
 
 rolling_upgrade() { # [--from COMMIT]
-  need server rocksdb python git
+  need server rocksdb python git pkg-config
   build "${programs_preset:?}" synod-server synod-upgrade-roles
   local compiler=${CXX:-c++}
   if [[ $programs_preset == ?san ]]; then compiler=$(scripts/find-clang); fi # which builds the release sooner
@@ -46,7 +46,7 @@ cmd_compatibility() {
       data)
         need server rocksdb python
         build "$programs_preset" synod-server synod-log
-        python3 -B tests/compatibility/stored_data.py --bin "build/$programs_preset/examples"
+        with_sanitizer_reports python3 -B tests/compatibility/stored_data.py --bin "build/$programs_preset/examples"
         ;;
       upgrade) rolling_upgrade ;;
       older-upgrade) rolling_upgrade --from cf587d5 ;;

@@ -8,16 +8,19 @@ with_sanitizer_reports() { # command...: also fails on a report from a process w
   local reports status=0
   reports=$(mktemp -d)
   chmod 1777 "$reports" # some tests run programs as another user
-  local options=log_path=$reports/report:print_stacktrace=1 symbolizer
+  local options="log_path='$reports/report':print_stacktrace=1" symbolizer
   # Debian's runtimes look only for the symbolizer of their own version.
-  if symbolizer=$(type -P llvm-symbolizer || type -P addr2line); then options+=:external_symbolizer_path=$symbolizer; fi
+  if symbolizer=$(type -P llvm-symbolizer || type -P addr2line); then options+=":external_symbolizer_path='$symbolizer'"; fi
   ASAN_OPTIONS=$options:${ASAN_OPTIONS-} UBSAN_OPTIONS=$options:${UBSAN_OPTIONS-} \
     TSAN_OPTIONS=$options:${TSAN_OPTIONS-} "$@" || status=$?
-  if grep -qs '^SUMMARY: ' "$reports"/*; then
-    grep -l '^SUMMARY: ' "$reports"/* | head -n 5 | xargs head -n 60
+  # A process that a test kills may leave only the beginning of its report.
+  local beginning='^SUMMARY: |(ERROR|WARNING): [A-Za-z]+Sanitizer: |runtime error: |CHECK failed' report
+  if grep -qsE "$beginning" "$reports"/*; then
+    grep -lE "$beginning" "$reports"/* | sed -n 1,5p | while IFS= read -r report; do head -n 60 "$report"; done
     echo "error: the sanitizers reported the above; all reports are in $reports"
     return 1
   fi
+  if [[ $status -ne 0 ]]; then head -n 20 "$reports"/* 2>/dev/null || true; fi
   rm -rf "$reports"
   return $status
 }
@@ -43,7 +46,7 @@ test_files() { # file... [Catch2 option...]: compiles each test file alone, and 
   configure "$preset" "-DSYNOD_TEST_FILES=$(IFS=';' && echo "${files[*]}")"
   compile "$preset" "${programs[@]}"
   for file in "${programs[@]}"; do
-    (cd "$(folder_of "$preset")/tests" && "./$file" "$@" </dev/null)
+    (cd "$(folder_of "$preset")/tests" && with_sanitizer_reports "./$file" "$@" </dev/null)
   done
 }
 
@@ -94,8 +97,8 @@ report_left_out() {
   local modules
   modules=$(test_names dev --label-regex module | grep -vxF "$(test_names dev --label-regex quick)" |
     sed 's/\..*//' | sort -u | paste -sd ' ' -)
-  echo "dev: left out the modules $modules; the longest cases; and the tests of programs, examples and" \
-    "compilation. ./dev test --all runs every test." | fold -sw 100
+  echo "dev: left out the modules $modules; the heavy cases; and the tests of programs, examples and" \
+    "compilation. ./dev test --all runs them." | fold -sw 100
 }
 
 cmd_test() {
@@ -121,12 +124,13 @@ cmd_test() {
   configure "$preset"
   read -ra targets <<<"$(selected_programs "$preset" "$@")"
   compile "$preset" ${targets[@]+"${targets[@]}"}
-  local log=$folder/Testing/Temporary/LastTest.log
+  local log=$folder/Testing/Temporary/LastTest.log left_out=''
+  if $is_quick; then left_out=$(report_left_out); fi # now, because listing the tests overwrites the log
   rm -f "$log"
   with_sanitizer_reports ctest --preset "$preset" "$@" </dev/null || status=$?
   # CTest hides the output of tests that pass.
   if [[ -f $log ]]; then skips_in "build/$preset.configure.log" "$log"; fi
-  if $is_quick; then report_left_out; fi
+  if $is_quick; then echo "$left_out"; fi
   return $status
 }
 

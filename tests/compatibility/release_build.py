@@ -39,7 +39,10 @@ class Release:
         self.flags = flags
         if not self.root.exists():
             command = ["git", "archive", commit, *self.folders]
-            archive = subprocess.check_output(command, cwd=FIXTURES.parents[2])
+            try:
+                archive = subprocess.check_output(command, cwd=FIXTURES.parents[2])
+            except subprocess.CalledProcessError:
+                raise SystemExit(f"cannot read release {commit} from git history; use a full clone") from None
             work.mkdir(parents=True, exist_ok=True)
             with tempfile.TemporaryDirectory(dir=work) as scratch:
                 (partial := Path(scratch) / commit).mkdir()

@@ -71,6 +71,12 @@ def environment(toolchain: Toolchain, *flags: str) -> dict[str, str]:
     }
 
 
+def ctest(folder: str, *options: str, **chosen: str) -> None:
+    """Also prints the skips, which CTest hides for tests that pass."""
+    run("ctest", "--test-dir", folder, *options, "--output-on-failure", "--no-tests=error", **chosen)
+    run("bash", "-c", 'source .ci/skips.sh && skips_in "$0"', f"{folder}/Testing/Temporary/LastTest.log")
+
+
 def whole_project(name: str, toolchain: Toolchain, *options: str) -> None:
     """Builds the programs and the tests of library and programs, and runs the tests."""
     Checks(name, toolchain).all_headers("-std=c++26")
@@ -79,7 +85,7 @@ def whole_project(name: str, toolchain: Toolchain, *options: str) -> None:
         "-DSYNOD_BUILD_EXAMPLES=ON", "-DSYNOD_BUILD_BENCHMARKS=OFF", "-DSYNOD_TESTS=modules;programs", *options, **chosen)
     jobs = str(os.cpu_count())
     run("cmake", "--build", folder, "--parallel", jobs, "--", "-k", "0", **chosen)
-    run("ctest", "--test-dir", folder, "--parallel", jobs, "--output-on-failure", "--no-tests=error", **chosen)
+    ctest(folder, "--parallel", jobs, **chosen)
 
 
 def newest_clang() -> None:
@@ -100,7 +106,7 @@ def newest_etcd() -> None:
         "-DSYNOD_WITH_ROCKSDB=OFF", "-DSYNOD_TESTS=modules;programs", *enabled, **chosen)
     run("ninja", "-C", folder, f"-j{os.cpu_count()}", "-k0", "synod-etcd", "synod-log", "synod-test-backends", **chosen)
     for tests in ("^backends", "^programs.etcd"):
-        run("ctest", "--test-dir", folder, "-R", tests, "-j2", "--output-on-failure", "--no-tests=error", **chosen)
+        ctest(folder, "-R", tests, "-j2", **chosen)
 
 
 def packages() -> None:

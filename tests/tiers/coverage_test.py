@@ -45,6 +45,31 @@ class Tiers(unittest.TestCase):
         run = set(re.findall(r'(?:\./dev|\{sanitized\[@\]\}") ([\w-]+)', text(".ci/run", ".ci/release-check")))
         self.assert_subset(commands, run | NOT_CHECKS)
 
+    def test_every_mode_of_a_command_is_run(self):
+        modes = {"run": ["test", "ASAN test --all", "ASAN test --cluster --short", "ASAN compatibility upgrade",
+                         "ASAN demo", "ASAN demo --sharded"],
+                 "release-check": ["test --all --label-exclude mutants", "test --all --label-regex mutants",
+                                   "test --all --build-config long", "test --cluster --protocol",
+                                   "test --cluster --mutants", "TSAN test --all", "TSAN test --cluster",
+                                   "sim --seeds", "sim --nodes --seeds", "sim --nodes --mutants",
+                                   "sim --shards --seeds", "sim --shards --mutants", "sim --shards --zone-loss",
+                                   "compatibility sources", "compatibility older-upgrade", "bench overload"]}
+        for tier, expected in modes.items():
+            script = text(f".ci/{tier}").replace('"${sanitized[@]}"', "./dev ASAN")
+            script = script.replace("env SYNOD_PRESET=tsan ./dev", "./dev TSAN")
+            for mode in expected:
+                self.assertRegex(script, rf"leg \S+ \./dev {mode}\s")
+
+    def test_every_benchmark_is_built(self):
+        optional = re.findall(r"\^\(([\w|-]+)\)\$", text("scripts/bench.sh"))
+        built = re.search(r"synod-bench-\{(.*)\}", text(".ci/release-check"))[1].split(",")
+        # The other three run the programs that the fault tests build.
+        self.assert_subset(set("|".join(optional).split("|")), {*built, "cluster", "etcd", "overload"})
+
+    def test_cmake_reports_what_it_leaves_out_as_a_skip(self):
+        messages = re.findall(r'message\(STATUS "(.*)', text("tests/**/CMakeLists.txt", "tests/*.cmake"))
+        self.assertEqual([each for each in messages if not each.startswith("synod: leaving out ")], [])
+
     def test_every_platform_and_third_party_suite_has_a_leg(self):
         table = next(node.value for node in ast.parse(text("tests/portability/run.py")).body
                      if isinstance(node, ast.AnnAssign) and node.target.id == "ROWS")

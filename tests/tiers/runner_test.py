@@ -1,12 +1,23 @@
 """The runners of .ci, on a repository whose ./dev is a script of the test."""
 
+import os
 import shutil
+import signal
 import subprocess
 import tempfile
+import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
 ROOT = Path(__file__).resolve().parents[2]
+
+
+def is_running(pid):
+    try:
+        return ") Z " not in Path(f"/proc/{pid}/stat").read_text()
+    except OSError:
+        return False
 
 
 class Runner(unittest.TestCase):
@@ -40,6 +51,55 @@ class Runner(unittest.TestCase):
         done = subprocess.run(["bash", f".ci/{name}", *legs], cwd=self.folder, capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
+
+    def start_waiting(self, *legs):
+        """Returns the runner, and the process of each leg once all have begun."""
+        (pids := self.folder / "build/pids").write_text("")
+        self.dev_does("echo $$ >>build/pids; exec sleep 300")
+        runner = self.enterContext(subprocess.Popen(["bash", ".ci/run", *legs], cwd=self.folder, stdout=subprocess.DEVNULL))
+        self.addCleanup(runner.terminate)
+        while len(pids.read_text().split()) < len(legs):
+            self.assertIsNone(runner.poll())
+            time.sleep(0.05)
+        time.sleep(0.2)
+        return runner, pids.read_text().split()
+
+    def test_a_signal_ends_every_leg(self):
+        for each in (signal.SIGTERM, signal.SIGHUP):
+            if signal.getsignal(each) == signal.SIG_IGN:
+                self.addCleanup(signal.signal, each, signal.signal(each, signal.SIG_DFL))
+            runner, pids = self.start_waiting("asan", "lint", "docs")
+            runner.send_signal(each)
+            self.assertEqual(runner.wait(60), 130)
+            self.assertEqual(list(filter(is_running, pids)), [])
+
+    def test_a_leg_leaves_no_process_behind(self):
+        self.dev_does("trap '' TERM; sleep 300 & echo $! >build/pid")
+        self.tier(0, "run", "test")
+        time.sleep(0.2)
+        self.assertFalse(is_running((self.folder / "build/pid").read_text().strip()))
+
+    def test_two_runs_do_not_share_a_checkout(self):
+        self.start_waiting("test")
+        self.assertIn("another run", self.tier(2, "run", "test"))
+        self.assertIn("another run", self.tier(2, "release-check", "demo"))
+
+    def test_a_result_that_cannot_be_removed_does_not_count(self):
+        (self.folder / "build/ci/test.result").mkdir(parents=True)
+        self.assertNotIn("passed", self.tier(2, "run", "test"))
+
+    def test_the_environment_does_not_select_the_build(self):
+        self.enterContext(mock.patch.dict(os.environ, SYNOD_PRESET="asan", SYNOD_ETCD="other", CXX="other"))
+        self.dev_does('[ -z "$SYNOD_PRESET" ]')
+        self.tier(0, "run", "test")
+        self.dev_does('[ -z "$SYNOD_PRESET$SYNOD_ETCD$CXX" ]')
+        self.tier(0, "release-check", "demo")
+
+    def test_a_skip_can_be_allowed_for_some_legs(self):
+        self.dev_does("echo 'SKIPPED: no disk here'")
+        (self.folder / ".ci/allowed-skips").write_text("no disk | It has none. | d*\n")
+        self.tier(0, "run", "docs")
+        self.tier(1, "run", "test")
 
     def test_the_last_line_counts_legs(self):
         others = len(self.tier(0, "run", "--list").split()) - 2
