@@ -18,6 +18,14 @@ TEST_CASE("of equal histories the highest id leads", "[Z1]") {
   CHECK(g.role(3) == role::leader);
 }
 
+TEST_CASE("the fingerprint covers the round of an election") {
+  zab_group g(3);
+  g.tick(1);
+  auto const in_first_round = g[1].fingerprint();
+  g.tick(1);
+  CHECK(g[1].fingerprint() != in_first_round);
+}
+
 TEST_CASE("the most recent history leads, whoever looks first", "[Z1]") {
   zab_group g(3);
   g.elect(3);

@@ -125,7 +125,8 @@ class phase_one {
 
   /// What counts of it while the node is a candidate.
   template <class Visitor>
-  void visit(Visitor& visitor) const {
+  void visit(Visitor& visitor, role as = role::candidate) const {
+    if (as != role::candidate) return;
     visitor("the log that holds the most", most_);
     visitor("its node", std::optional{holder_});
     visitor("is taken over", std::uint64_t{is_taking_over_});

@@ -284,7 +284,7 @@ class core {
   std::uint64_t fingerprint() const noexcept {
     fingerprint_visitor visitor;
     visit(s_, visitor);
-    if (s_.role == role::candidate) elections_.visit(visitor);
+    elections_.visit(visitor, s_.role);
     return visitor.value();
   }
 

@@ -204,7 +204,7 @@ struct elections {
       message_type::append;                     ///< no other message carries entries
   static constexpr bool tells_members = false;  ///< whether vote requests carry the membership
 
-  static void visit(auto&) noexcept {}
+  static void visit(auto&, role = role::candidate) noexcept {}
   friend constexpr bool operator==(elections, elections) = default;
 };
 

@@ -146,8 +146,18 @@ class basic_discovery {
   /// The leader hands over to this node, whom the others need not look for.
   void on_timeout_now(auto& node) const noexcept { begin_epoch(node, true); }
 
+  /// A follower's last election decides how it answers the next one.
   template <class Visitor>
-  void visit(Visitor&) const noexcept {}
+  void visit(Visitor& visitor, role = role::candidate) const {
+    auto const visit_one = [&](char const* what, preference const& one) {
+      visitor(what, one.history);
+      visitor(what, one.leader);
+    };
+    visitor("election round", round_);
+    visit_one("own preference", mine_);
+    for (preference const& theirs : heard_) visit_one("preference heard", theirs);
+    visitor("next epoch", epoch_);
+  }
   friend constexpr bool operator==(basic_discovery const&, basic_discovery const&) = default;
 
  private:
