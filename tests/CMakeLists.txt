@@ -99,7 +99,7 @@ set(parts_of_end_to_end node sharded coordination)
 set(parts_of_service local_cluster coordination_handles)
 set(parts_of_service_tcp node)
 set(parts_of_shard sharded coordination_handles)
-set(parts_of_shard_tcp sharded coordination_handles)
+set(parts_of_shard_tcp node sharded coordination_handles)
 set(parts_of_tls node)
 # Files that share a further translation unit of their program, so that a change recompiles less.
 if(NOT SYNOD_SHARED_CODE) # which favors the time of a whole build

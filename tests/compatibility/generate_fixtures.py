@@ -34,6 +34,17 @@ def write_sharded(release: Release, out: Path, partial: bool = False) -> None:
                 shutil.move(copy / name, out)
 
 
+def write_forced(release: ReleaseWithCoordinator, out: Path) -> None:
+    """Node 2, which has every shard, after a forced recovery; and one of the nodes that it gave up."""
+    tool = release.program("synod-log")
+    *initial, added = peer_entries(4)
+    release.run("write_sharded", out, ",".join(initial), added)
+    subprocess.run([tool, "alone", out / "2", initial[1].removeprefix("2=")], check=True)
+    (out / "store.backup").unlink()
+    for name in ("3", "4"):
+        shutil.rmtree(out / name)
+
+
 def writers_of(release: ReleaseWithCoordinator) -> dict[str, Callable[[Path], None]]:
     """The archives of 1a226ec5 or a later release, without the commit in their names."""
 
@@ -57,6 +68,8 @@ def writers_of(release: ReleaseWithCoordinator) -> dict[str, Callable[[Path], No
         "disk-machine": lambda out: release.run("write_disk", out),
         "register": lambda out: release.run("write_register", out),
         "sharded": lambda out: write_sharded(release, out, partial=True),
+        "sharded-forced": lambda out: write_forced(release, out),
+        "diverged": lambda out: release.run("write_diverged", out, ",".join(peer_entries(3))),
         "handshakes": lambda out: handshakes("plain", out),
         "sharded-handshakes": lambda out: handshakes("sharded", out),
         "output": lambda out: record_output(release.program, out),  # starts from `coordinator`

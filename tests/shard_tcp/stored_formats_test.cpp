@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// The directories and the backups of compatibility/fixtures/write_sharded.cpp.
+// The directories and the backups of compatibility/fixtures/write_sharded.cpp and
+// write_diverged.cpp.
 #include <cstdint>
 #include <filesystem>
 #include <memory>
@@ -7,8 +8,11 @@
 #include <vector>
 
 #include "synod/adapters/files/sharded_backup.hpp"
+#include "synod/service.hpp"
 #include "synod/shard/store.hpp"
 #include "synod/sharded_service.hpp"
+#include "tests/compatibility/fixtures/inventory.hpp"
+#include "tests/support/eventually.hpp"
 #include "tests/support/free_port.hpp"
 #include "tests/support/stored_fixture.hpp"
 
@@ -166,5 +170,43 @@ TEST_CASE("a stored partial backup is restored, and a node that has restored it 
     write_everywhere(node, 1);
     CHECK(revision_of(node, missing) > 1'000'000'000'000'000);  // in an era
   }
+}
+
+TEST_CASE("a node continues after a stored forced recovery, and rejects a node that it gave up") {
+  synod::test::stored_fixture const stored{"1a226ec5-sharded-forced"};
+  std::string const peers = peer_list(4);
+  store_node survivor{node_options(2, peers, stored / "2")};
+  CHECK(keys_of(survivor) == stored_keys());
+  write_everywhere(survivor, 1);
+  CHECK(revision_of(survivor, 0) > 1'000'000'000'000'000);  // in an era
+  store_node const lost{node_options(1, peers, stored / "1")};
+  REQUIRE(synod::test::eventually([&] { return !lost.failure().empty(); }));
+  INFO(lost.failure());
+  CHECK(lost.failure().find("forced recovery") != std::string::npos);
+  CHECK(survivor.failure().empty());
+}
+
+TEST_CASE("a stored node whose state has diverged does not serve") {
+  synod::test::stored_fixture const stored{"1a226ec5-diverged"};
+  auto const check = [&]<class Node>(std::string const& kind, auto options) {
+    options.peers = peer_list(3);
+    options.events = {};
+    for (options.id = 1; options.id <= 3; ++options.id) {
+      options.data = stored / (kind + "-" + std::to_string(options.id));
+      if (std::filesystem::exists(options.data)) break;
+    }
+    std::string failure;
+    try {
+      Node const node{options};
+      synod::test::eventually([&] { return !(failure = node.failure()).empty(); });
+    } catch (synod::service_error const& rejected) {
+      failure = rejected.what();
+    }
+    INFO(kind << ": " << failure);
+    CHECK(failure.find("state diverged at or before index") != std::string::npos);
+  };
+  check.operator()<synod::service<::fixture::inventory>>("plain", synod::service_options{});
+  check.operator()<synod::sharded_service<::fixture::inventory>>(
+      "sharded", synod::sharded_options{.shards = 1});
 }
 // NOLINTEND(bugprone-chained-comparison)
