@@ -32,7 +32,7 @@ endif()
 # optimized; clang would reject it only because __OPTIMIZE__ differs.
 set(optimized_flags "-O1 -mllvm -fast-isel -mllvm -optimize-regalloc=false -Xclang -fno-validate-pch")
 set(optimized_targets synod-test-machines synod-test-quorums synod-test-rings synod-sim synod-judge
-  synod-no-exceptions-ring_memory)
+  synod-no-exceptions-ring_memory synod-no-exceptions-machine_kv_memory)
 
 file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/shared_code.cpp" CONTENT "")
 add_library(synod-shared-code STATIC "${PROJECT_BINARY_DIR}/shared_code.cpp")

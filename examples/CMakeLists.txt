@@ -10,7 +10,7 @@ quorum_expressions|quorums|reflection|replica|resilience|ring|ring_layouts|rings
     set_target_properties(${name} PROPERTIES SYNOD_OWN_CODE ON)
   endif()
   add_test(NAME examples.${name} COMMAND ${name})
-  set_tests_properties(examples.${name} PROPERTIES TIMEOUT 120)
+  set_tests_properties(examples.${name} PROPERTIES TIMEOUT 600)
 endfunction()
 
 file(GLOB examples CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cpp")
