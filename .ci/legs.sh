@@ -107,7 +107,9 @@ summarize() {
 
 lock_checkout() { # until the caller exits: the tiers share their build folders
   mkdir -p build && exec 9<build || exit 2
-  flock --nonblock 9 || { echo "another run of the checks is using this checkout" >&2; exit 2; }
+  flock --nonblock 9 && return
+  if [[ $? -eq 1 ]]; then echo "another run of the checks is using this checkout" >&2; fi
+  exit 2
 }
 
 run_legs() { # log directory, seconds after which a leg fails

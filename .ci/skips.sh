@@ -11,7 +11,7 @@ skips_in() { # log...: also what CMake, CTest and unittest report in their own w
 
 without_allowed_skips() { # leg: a filter
   local part reason legs parts=()
-  while IFS='|' read -r part reason legs; do
+  while IFS='|' read -r part reason legs || [[ -n $part ]]; do
     part=${part%"${part##*[! ]}"} legs=${legs// /}
     # shellcheck disable=SC2053 # a pattern
     if [[ $part == [!#]* && $reason == *[!\ ]* && $1 == ${legs:-*} ]]; then parts+=(-e "$part"); fi

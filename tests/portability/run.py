@@ -104,7 +104,8 @@ def newest_etcd() -> None:
     enabled = [f"-DSYNOD_{name}=ON" for name in ("WITH_ETCD", "WITH_REDIS", "BUILD_ETCD_SERVER")]
     run("cmake", "-G", "Ninja", "-B", folder, "-DCMAKE_BUILD_TYPE=None", "-DSYNOD_BUILD_BENCHMARKS=OFF",
         "-DSYNOD_WITH_ROCKSDB=OFF", "-DSYNOD_TESTS=modules;programs", *enabled, **chosen)
-    run("ninja", "-C", folder, f"-j{os.cpu_count()}", "-k0", "synod-etcd", "synod-log", "synod-test-backends", **chosen)
+    run("ninja", "-C", folder, f"-j{os.cpu_count()}", "-k0", "synod-etcd", "synod-server", "synod-log",
+        "synod-test-backends", **chosen)
     for tests in ("^backends", "^programs.etcd"):
         ctest(folder, "-R", tests, "-j2", **chosen)
 

@@ -1,6 +1,8 @@
 """Every check in the repository belongs to a tier."""
 
 import ast
+import fnmatch
+import functools
 import re
 import subprocess
 import unittest
@@ -21,6 +23,7 @@ def text(*patterns):
     return "\n".join(path.read_text(encoding="utf-8") for path in files(*patterns))
 
 
+@functools.cache
 def legs(tier):
     return set(subprocess.check_output(["bash", ROOT / ".ci" / tier, "--list"], text=True).split())
 
@@ -59,6 +62,21 @@ class Tiers(unittest.TestCase):
             script = script.replace("env SYNOD_PRESET=tsan ./dev", "./dev TSAN")
             for mode in expected:
                 self.assertRegex(script, rf"leg \S+ \./dev {mode}\s")
+
+    def test_the_legs_are_those_of_the_readme(self):
+        _, ci, release = re.split(r"^## (?:CI|Release check)$", text(".ci/README.md"), flags=re.MULTILINE)
+        for tier, section in (("run", ci), ("release-check", release)):
+            patterns = re.findall(r"`(.+?)`", " ".join(re.findall(r"^\| (`.+?) \|", section, re.MULTILINE)))
+            matches = {pattern: fnmatch.filter(legs(tier), pattern) for pattern in patterns}
+            self.assertEqual([pattern for pattern in patterns if not matches[pattern]], [])
+            self.assertEqual(legs(tier) - set().union(*matches.values()), set())
+
+    def test_every_way_to_consume_and_every_algorithm_benchmark_has_a_leg(self):
+        ways = {f"consumer-{way}" for way in re.findall(r"^way_([\w-]+)\(", text("tests/consumers/run"), re.MULTILINE)}
+        self.assert_subset(ways - {"consumer-separate"}, legs("run"))
+        self.assert_subset(ways - {"consumer-copy", "consumer-pkg-config"}, legs("release-check"))
+        topics = re.search(r"local names=\((.*)\)", text("scripts/bench.sh"))[1].split()
+        self.assert_subset({f"bench-{topic}" for topic in topics}, legs("release-check"))
 
     def test_every_benchmark_is_built(self):
         optional = re.findall(r"\^\(([\w|-]+)\)\$", text("scripts/bench.sh"))
