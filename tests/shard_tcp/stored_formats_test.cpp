@@ -207,6 +207,6 @@ TEST_CASE("a stored node whose state has diverged does not serve") {
   };
   check.operator()<synod::service<::fixture::inventory>>("plain", synod::service_options{});
   check.operator()<synod::sharded_service<::fixture::inventory>>(
-      "sharded", synod::sharded_options{.shards = 1});
+      "sharded", synod::sharded_options{.peers = {}, .shards = 1});
 }
 // NOLINTEND(bugprone-chained-comparison)
