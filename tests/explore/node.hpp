@@ -84,7 +84,8 @@ class node {
   void receive(packet const& arrived, effects& out) {
     std::optional<entry_run> const run = core_type::payload_of(arrived.content);
     auto const entries = static_cast<std::uint32_t>(run ? run->length() : 0);
-    step(received{arrived.from, arrived.content, entries, entries * framed_bytes(0)}, out, entries);
+    step(received<raft::message>{arrived.from, arrived.content, entries, entries * framed_bytes(0)},
+         out, entries);
   }
   void propose_one(effects& out) { step(propose{{}, 1, framed_bytes(0)}, out, 1); }
   /// The read must see `committed`, which is also its ticket.
