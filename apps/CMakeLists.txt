@@ -7,6 +7,11 @@ endif()
 set(CMAKE_UNITY_BUILD ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 
+# Ninja starts targets in the order of their definition, and this file takes longest. The rest of the server is below.
+if(NOT SYNOD_MISSING_server)
+  add_executable(synod-server server/make_service.cpp)
+endif()
+
 # The demo is a folder, and too long for a test.
 file(GLOB demo CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/demo/*.cpp")
 add_executable(synod-demo ${demo} text/escape.cpp text/lines.cpp text/utf8.cpp tool/files.cpp tool/keys.cpp)
@@ -88,7 +93,6 @@ if(NOT SYNOD_MISSING_server)
   target_link_libraries(synod-server-main PUBLIC synod-daemon synod-server-libraries)
   add_custom_target(synod-server-parts) # its earlier name
   add_dependencies(synod-server-parts synod-server-main)
-  add_executable(synod-server server/make_service.cpp)
   target_link_libraries(synod-server PRIVATE synod-server-main)
 else()
   message(STATUS "synod: leaving out synod-server; missing: ${SYNOD_MISSING_server}")
