@@ -124,16 +124,18 @@ class shard_state : public group_state {
   bool allowed_when_full(byte_view command) const override {
     auto const request = decode<data_request>(command);
     if (!request) return true;
-    if (auto const* const plain = std::get_if<plain_call>(&*request)) {
-      return is_allowed_when_full(config().calls, plain->call) ||
-             machine_.user().allows_when_full(plain->call);
-    }
+    auto const is_allowed = [this](byte_view call) {
+      return is_allowed_when_full(config().calls, call) || machine_.user().allows_when_full(call);
+    };
+    if (auto const* const plain = std::get_if<plain_call>(&*request))
+      return is_allowed(plain->call);
     auto const* const step = std::get_if<transaction_step>(&*request);
-    if (step == nullptr) return !std::holds_alternative<write_image>(*request);
+    // A shard in use stores no image, and tells a repeated restore that it has been restored.
+    if (step == nullptr)
+      return !std::holds_alternative<write_image>(*request) || machine_.data().is_used;
     return std::all_of(step->operations.begin(), step->operations.end(), [&](auto const& one) {
       bool const is_command = one.what == action::prepare || one.what == action::apply;
-      return is_command ? is_allowed_when_full(config().calls, one.call)
-                        : one.what != action::capture;
+      return is_command ? is_allowed(one.call) : one.what != action::capture;
     });
   }
   bool is_administrative(byte_view bytes) const override {
