@@ -451,6 +451,8 @@ set(SYNOD_HEADERS
   synod/node/detail/group_turn.hpp
   synod/node/detail/compat/join_barrier.hpp
   synod/node/detail/compat/member_peers.hpp
+  synod/node/detail/large_snapshots.hpp
+  synod/node/detail/leadership_yield.hpp
   synod/node/detail/member_registry.hpp
   synod/node/detail/member_table.hpp
   synod/node/detail/node_budget.hpp
@@ -465,25 +467,9 @@ set(SYNOD_HEADERS
   synod/replica/log_retention.hpp
   synod/service/detail/divergence_note.hpp
   synod/sim/detail/client_connection.hpp
-  synod/sim/detail/fault_set.hpp
   synod/sim/detail/machine_coverage.hpp
-  synod/sim/detail/node_call_oracle.hpp
-  synod/sim/detail/node_client.hpp
-  synod/sim/detail/node_deployment.hpp
   synod/sim/detail/node_disk.hpp
-  synod/sim/detail/node_facts.hpp
-  synod/sim/detail/node_group.hpp
-  synod/sim/detail/node_identity_oracle.hpp
-  synod/sim/detail/node_machine.hpp
   synod/sim/detail/node_network.hpp
-  synod/sim/detail/node_number_oracle.hpp
-  synod/sim/detail/node_operator.hpp
-  synod/sim/detail/node_process.hpp
-  synod/sim/detail/node_progress_oracle.hpp
-  synod/sim/detail/node_recovery.hpp
-  synod/sim/detail/node_service.hpp
-  synod/sim/detail/node_service_host.hpp
-  synod/sim/detail/node_simulation.hpp
   synod/sim/detail/node_world.hpp
   synod/sim/detail/response_oracle.hpp
   synod/sim/detail/service_cluster.hpp
@@ -730,7 +716,9 @@ set(SYNOD_HEADERS
   synod/sharded_cluster.hpp
   synod/sim/detail/shard_hosts.hpp
   synod/sim/detail/shard_process.hpp
+  synod/sim/detail/simulated_background.hpp
   synod/sim/detail/simulated_driver.hpp
+  synod/sim/detail/simulated_member.hpp
   synod/sim/detail/stated_costs.hpp
   synod/coordination/detail/name_turns.hpp
   synod/coordination/detail/store_claim.hpp
@@ -970,11 +958,11 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/sockets.hpp
   synod/adapters/asio/detail/status_http.hpp
   synod/adapters/asio/detail/tcp_connector.hpp
+  synod/adapters/asio/detail/thread_background.hpp
   synod/adapters/asio/detail/watch_forks.hpp
   synod/adapters/asio/detail/node_runner.hpp
   synod/adapters/asio/detail/tcp_network.hpp
   synod/adapters/asio/detail/background_hasher.hpp
-  synod/adapters/asio/detail/background_snapshots.hpp
   synod/adapters/asio/detail/backup_runner.hpp
   synod/adapters/asio/detail/backup_taker.hpp
   synod/adapters/asio/detail/loop_bridge.hpp

@@ -23,8 +23,7 @@ list(FILTER plain_headers INCLUDE REGEX "\\.hpp$")
 set(need_exceptions
   resilient_caller adapters/detail/backup_file adapters/files/restore node/checked_options
   node/detail/cluster_member node/detail/replica_group
-  sim/detail/node_group sim/detail/node_operator sim/detail/node_service_host sim/detail/node_simulation
-  sim/detail/node_deployment sim/detail/node_recovery
+  sim/detail/simulated_background sim/detail/simulated_member
   adapters/files/sharded_backup sharded_cluster sim/detail/shard_hosts sim/detail/shard_process
   shard/detail/checked_options shard/detail/node_network shard/detail/shard_client shard/detail/running_node
   shard/detail/shard_node shard/detail/node_health sim/detail/key_check

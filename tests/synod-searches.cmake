@@ -7,7 +7,7 @@ add_executable(synod-time-to-find EXCLUDE_FROM_ALL sim/time_to_find.cpp)
 target_compile_definitions(synod-mutants PRIVATE SYNOD_MUTANTS=1)
 target_compile_definitions(synod-time-to-find PRIVATE SYNOD_MUTANTS=1)
 # Whole nodes: ./dev sim --nodes. One program serves seeds and mutants, at -O1 to compile sooner.
-add_executable(synod-node-sim EXCLUDE_FROM_ALL sim/node_protocols.cpp sim/node_search.cpp)
+add_executable(synod-node-sim EXCLUDE_FROM_ALL sim/node/protocols.cpp sim/node/typed_services.cpp sim/node/search.cpp)
 target_compile_definitions(synod-node-sim PRIVATE SYNOD_MUTANTS=1)
 # Sharded services, likewise: ./dev sim --shards.
 add_executable(synod-shard-sim EXCLUDE_FROM_ALL sim/shard/search.cpp)

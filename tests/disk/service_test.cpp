@@ -254,8 +254,8 @@ TEST_CASE("commands do not outrun a full snapshot", "[commands_outrun_the_snapsh
   CHECK(running.call(large));
 }
 
-TEST_CASE("a node that is elected while it loads a snapshot commits once the load has ended",
-          "[load_forgets_held_commits]") {
+TEST_CASE("a node that is elected while it loads a snapshot hands over to a voter that is ready",
+          "[loading_node_leads]") {
   struct stalling_store : file_store {
     stalling_store(std::string const& directory, std::atomic<int>& shared)
         : file_store(directory), phase(&shared) {}
@@ -297,12 +297,9 @@ TEST_CASE("a node that is elected while it loads a snapshot commits once the loa
   REQUIRE(first->call(append{"a", "x"}).value() == 1);
   first.reset();
   second = start(follower);
-  REQUIRE(eventually([&] { return loader->metrics().who_leads.leads; }));
-  // Every acknowledgment is to arrive during the load.
-  std::this_thread::sleep_for(std::chrono::milliseconds(500));
-  log_index const held = loader->metrics().committed;
-  load.reset();
-  // No call is made yet, since a query would cause further acknowledgments.
-  REQUIRE(eventually([&] { return loader->metrics().committed > held; }));
+  REQUIRE(eventually([&] { return second->metrics().who_leads.leads; }));
   CHECK(second->call(append{"a", "y"}).value() == 2);
+  CHECK(phase == 2);
+  load.reset();
+  CHECK(loader->call(append{"a", "z"}).value() == 3);
 }

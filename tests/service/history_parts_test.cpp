@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The join barrier and the shared marks. tests/sim/node_scenarios.hpp runs them in whole nodes.
+// The join barrier and the shared marks. tests/sim/node/scenarios.hpp runs them in whole nodes.
 #include <cstddef>
 #include <cstdint>
 #include <memory>

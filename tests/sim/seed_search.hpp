@@ -18,6 +18,7 @@
 
 #include "synod/base/mutant.hpp"
 #include "synod/sim/detail/node_world.hpp"
+#include "tests/sim/search_coverage.hpp"
 
 namespace synod::test::seeds {
 
@@ -76,7 +77,7 @@ struct simulator {
   run_result (*run)(std::uint64_t seed, trace_sink const&);
   void (*print_verdict)(std::uint64_t seed, std::string const&);
   std::uint64_t (*run_scripts)();  ///< returns how many failed
-  std::vector<std::string> required_coverage;
+  coverage_goals goals;
 
   int show(std::uint64_t seed) const {
     run_result const outcome = run(seed, print_trace);
@@ -88,30 +89,27 @@ struct simulator {
   int search_seeds(std::uint64_t first, std::uint64_t seeds) const {
     constexpr std::uint64_t max_violations = 30;
     run_result total;
+    search_coverage coverage{goals};
     std::uint64_t violations = run_scripts();
     std::uint64_t done = 0;
     for (; done < seeds && violations < max_violations; ++done) {
       run_result const outcome = run(first + done, {});
       for (auto const& [what, count] : outcome.counts) total.counts[what] += count;
+      coverage.add(outcome);
       total.hash = mix64(total.hash + outcome.hash);
       if (outcome.violation.empty()) continue;
       ++violations;
       print_verdict(first + done, outcome.violation);
     }
     print_counts(total);
+    bool const is_covered = coverage.report(std::cout);
     std::cout << done << " seeds, " << violations << " violations\n";
     if (violations != 0) return 1;
     if (mutant::chosen != 0 && mutant::reached == 0) {
       std::cout << "never exercised: the mutant\n";
       return 3;
     }
-    int status = 0;
-    for (std::string_view const what : required_coverage) {
-      if (total.counts.contains(what)) continue;
-      std::cout << "never exercised: " << what << '\n';
-      status = 3;
-    }
-    return status;
+    return is_covered ? 0 : 3;
   }
 
   /// A seed counts only if it passes without the mutant, and its violation contains `symptom`.

@@ -35,7 +35,7 @@ class Tiers(unittest.TestCase):
 
     def test_every_mutant_is_run(self):
         defined = re.findall(r"SYNOD_MUTANT\(\s*(\w+)", text("include/**/*pp", "apps/**/*pp"))
-        lists = text("tests/synod-mutants.cmake", "tests/sim/mutants.cpp", "tests/sim/node_search.cpp",
+        lists = text("tests/synod-mutants.cmake", "tests/sim/mutants.cpp", "tests/sim/node/search.cpp",
                      "tests/sim/shard/search.cpp", "tests/cluster/run.py")
         self.assert_subset(set(defined), set(re.findall(r"\w+", lists)))
 

@@ -32,9 +32,10 @@ struct progress {
   std::uint8_t chunk_elapsed = 0;  ///< heartbeats since a chunk of a snapshot was sent
   std::uint8_t chunk_timeout = 5;  ///< heartbeats until an unanswered chunk is presumed lost
   bool has_replied = false;        ///< replied to this leader, with no disconnect since
+  bool is_lagging = false;         ///< its last reply said that it cannot apply new entries yet
 
   static constexpr progress after(log_index last) noexcept {
-    return {{}, next(last), replication_state::probe, false, 0, 0, 5, false};
+    return {{}, next(last), replication_state::probe, false, 0, 0, 5, false, false};
   }
 
   constexpr std::uint64_t in_flight() const noexcept {

@@ -295,6 +295,7 @@ inline void handle_append_reply(auto& node, std::size_t place, auto const& reply
   auto& s = node.state;
   progress& peer = s.peers[place];
   log_index const match = reply.position.index;
+  peer.is_lagging = reply.total != 0;
   if (peer.state == replication_state::snapshot) {
     if (!reply.yes || match < node.host.storage().base().index) return;
     if (SYNOD_MUTANT(OM12, match > s.log.last_index(),

@@ -76,6 +76,7 @@ void visit(state<System, N> const& s, Visitor& visitor) {
       visitor("reads confirmed", std::uint64_t{s.peers[place].confirmed});
       visitor("heartbeats since a chunk", std::uint64_t{s.peers[place].chunk_elapsed});
       visitor("heartbeats to a repetition", std::uint64_t{s.peers[place].chunk_timeout});
+      if (s.peers[place].is_lagging) visitor("is lagging", std::uint64_t{1});
     }
     visitor("successor", s.successor);
     if (s.successor != node_id{}) visitor("chose it", std::uint64_t{s.chose_successor});

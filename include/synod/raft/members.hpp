@@ -109,11 +109,13 @@ bool has_live_quorum(state<System, N> const& s, basic_membership<N> const& next,
 
 /// Whether all committed entries have been sent to this member, so that it is at most
 /// `max_in_flight` behind a quorum. (Under load, no follower has been sent the whole log.) The
-/// member must also have acknowledged an entry: with an empty log it cannot vote.
+/// member must also have acknowledged an entry: with an empty log it cannot vote. And it must be
+/// able to apply what it has.
 template <class System, std::size_t N>
 bool has_caught_up(state<System, N> const& s, std::size_t place) noexcept {
   progress const& peer = s.peers[place];
   return peer.state == replication_state::replicate && peer.match_index != log_index{} &&
+         !peer.is_lagging &&
          peer.next_index > SYNOD_MUTANT(full_windows_are_behind, s.commit, s.log.last_index());
 }
 /// Whether all `joining` members have caught up.
@@ -159,7 +161,8 @@ inline void continue_change(auto& node) noexcept {
   if (SYNOD_MUTANT(leads_from_outside, votes_in(*next, s.options.self), true)) {
     return configure(node, *next);
   }
-  start_transfer(s, {}, node.now);
+  if (best_successor(s, node.now, s.options.election_timeout) != node_id{})
+    start_transfer(s, {}, node.now);
 }
 
 /// If the next configuration is ready, schedules an immediate heartbeat to append it. The current

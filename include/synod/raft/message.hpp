@@ -62,6 +62,7 @@ static_assert(!is_reply(message_type::vote) && is_reply(message_type::vote_reply
 /// | append_reply   | if yes, position: the log matches up to this index                          |
 /// |                | if not, position: the logs agree at most up to here; number: the index of   |
 /// |                | the rejected append's position                                              |
+/// |                | total: set to 1 by a host that is loading, or far behind in applying        |
 /// | snapshot       | position: its last entry (lastIncludedIndex, lastIncludedTerm); who: its    |
 /// |                | members                                                                     |
 /// |                | number, count: offset and size of this chunk; total: snapshot size (bytes)  |

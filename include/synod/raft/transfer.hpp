@@ -18,19 +18,19 @@
 #include "synod/raft/step_context.hpp"
 #include "synod/raft/vote.hpp"
 
-namespace synod::inline SYNOD_ABI::raft {
+namespace synod::inline SYNOD_ABI::detail {
 
-/// Returns the voter with the highest match index among the peers that stay in the group and last
-/// replied at most `within` ago, or 0 if there is none. Ties go to the lowest place (member index).
 template <class System, std::size_t N>
-node_id best_successor(state<System, N> const& s, instant now, duration within) noexcept {
+node_id longest_log(raft::state<System, N> const& s, instant now, duration within,
+                    bool may_lag) noexcept {
   node_id best;
   log_index best_match;
   for (std::size_t place = 0; place < s.member_count(); ++place) {
     group_member const& one = s.in_force.who.members[place];
     bool const is_there =
         SYNOD_MUTANT(hands_over_to_the_dead, now - s.last_contact[place] <= within, true);
-    bool const may_lead = one.incoming && !one.retiring && one.node != s.options.self;
+    bool const may_lead = one.incoming && !one.retiring && one.node != s.options.self &&
+                          (may_lag || !s.peers[place].is_lagging);
     if (may_lead && is_there && (best == node_id{} || s.peers[place].match_index > best_match)) {
       best = one.node;
       best_match = s.peers[place].match_index;
@@ -39,17 +39,41 @@ node_id best_successor(state<System, N> const& s, instant now, duration within) 
   return best;
 }
 
+/// The report of a lagging successor may be a heartbeat old, so it gets two to change it.
+template <class System, std::size_t N>
+void replace_lagging_successor(raft::state<System, N>& s, instant now,
+                               int heartbeats_sent) noexcept {
+  if (!s.peers[s.in_force.who.place_of(s.successor)].is_lagging) return;
+  node_id const other =
+      s.chose_successor ? longest_log(s, now, s.options.election_timeout, false) : node_id{};
+  if (other != node_id{} || heartbeats_sent >= 2) s.successor = other;
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+namespace synod::inline SYNOD_ABI::raft {
+
+/// Returns the voter with the highest match index among the peers that stay in the group, can apply
+/// entries and last replied at most `within` ago, or 0 if there is none. Ties go to the lowest
+/// place (member index).
+template <class System, std::size_t N>
+node_id best_successor(state<System, N> const& s, instant now, duration within) noexcept {
+  return detail::longest_log(s, now, within, false);
+}
+
 // --- sending the request ---
 
 /// The leader aborts a transfer that has not completed after this many heartbeats.
 inline constexpr std::uint8_t max_transfer_heartbeats = 10;
 
 /// Starts a transfer to `to`, during which the leader refuses proposals. If `to` is 0, uses
-/// `best_successor`; if that finds no voter, no transfer starts.
+/// `best_successor`, or else waits briefly for a lagging voter. Without either, none starts.
 template <class System, std::size_t N>
 void start_transfer(state<System, N>& s, node_id to, instant now) noexcept {
   s.chose_successor = to == node_id{};
   s.successor = s.chose_successor ? best_successor(s, now, s.options.election_timeout) : to;
+  if (s.successor == node_id{})
+    s.successor = detail::longest_log(s, now, s.options.election_timeout, true);
   s.transfer_heartbeats_left = max_transfer_heartbeats;
 }
 
@@ -58,7 +82,7 @@ bool successor_has_all(state<System, N> const& s) noexcept {
   progress const& peer = s.peers[s.in_force.who.place_of(s.successor)];
   bool const has_all =
       peer.state != replication_state::snapshot && peer.match_index == s.log.last_index();
-  return SYNOD_MUTANT(hands_over_early, has_all, true);
+  return SYNOD_MUTANT(hands_over_early, has_all, true) && !peer.is_lagging;
 }
 
 /// Replaces a successor that has not replied for more than two heartbeats with a voter that has, if
@@ -80,7 +104,9 @@ inline void continue_transfer(auto& node) noexcept {
     s.successor = {};
     return;
   }
-  --s.transfer_heartbeats_left;
+  detail::replace_lagging_successor(s, node.now,
+                                    max_transfer_heartbeats - s.transfer_heartbeats_left--);
+  if (s.successor == node_id{}) return;
   if (SYNOD_MUTANT(waits_for_silent_successors, s.chose_successor, false)) {
     replace_silent_successor(s, node.now);
   }

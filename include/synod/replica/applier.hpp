@@ -68,6 +68,16 @@ class applier {
     }
     return false;
   }
+  /// A recovery of a log without an initial state has made the constructor's argument part of the
+  /// history. Until a snapshot has it, a restart with another argument would change the results.
+  bool awaits_first_snapshot([[maybe_unused]] Store const& store) const noexcept {
+    if constexpr (detail::keeps_history<Machine> && takes_snapshots) {
+      auto const& history = Machine::history_access::of(machine_);
+      return SYNOD_MUTANT(recovery_serves_unsaved_state, history.era_floor != 0, false) &&
+             history.initial_hash == 0 && logs_history_ && store.base().index == log_index{};
+    }
+    return false;
+  }
   waiting_list<requester>& waiting() noexcept { return waiting_; }
   detail::pending_work& pending() noexcept { return pending_; }
 

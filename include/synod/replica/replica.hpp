@@ -166,7 +166,7 @@ class replica {
                    flow_id flow = {}) noexcept
     requires answers_questions
   {
-    if (!is_running() || applied() < log().base().index || applier_.awaits_initial_state() ||
+    if (!is_running() || applied() < log().base().index || has_unrecorded_state() ||
         SYNOD_MUTANT(stale_reads_ignore_the_index, context_index(applied()) < min_index, false))
       return query_until_cancelled(id, question, now, flow);
     detail::no_reentry const in(busy_);
@@ -574,6 +574,9 @@ class replica {
   }
 
   bool is_running() const noexcept { return host_.is_running(); }
+  bool has_unrecorded_state() const noexcept {
+    return applier_.awaits_initial_state() || applier_.awaits_first_snapshot(log());
+  }
   turn_budget* budget() const noexcept { return detail::budget_of(*handler_); }
   bool is_budget_spent() const noexcept { return budget() != nullptr && budget()->is_spent(); }
 
@@ -746,6 +749,7 @@ class replica {
         settle(now);
         if (history_.blocks_commands(machine())) return refuse(who, refusal::full);
       }
+      if (applier_.awaits_first_snapshot(log())) return refuse(who, refusal::full);
     }
     if constexpr (paces) {
       if (budget() != nullptr &&
@@ -990,7 +994,7 @@ class replica {
     run_queries(now);
     queries_.release(now, [&](requester const& who) { tell(who, no_answer()); });
     queries_.release_if_stale([&](requester const& who) { refuse(who, refusal::not_leader); });
-    if (!queries_.wants_round() || (leads_ && applier_.awaits_initial_state())) return false;
+    if (!queries_.wants_round() || (leads_ && has_unrecorded_state())) return false;
     // Another round would raise the index that the confirmed queries wait for, again and again.
     if (SYNOD_MUTANT(reads_chase_the_backlog, leads_ && backlog_ != 0, false) &&
         queries_.has_confirmed())

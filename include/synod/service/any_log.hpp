@@ -125,6 +125,11 @@ class any_log : public completes_writes, public detail::narrow_reads<any_log> {
       log.kept_bytes_ = offset + bytes.size();
       log.store_->keep_snapshot(info, bytes, offset);
     }
+    void keep_snapshot(detail::wide_snapshot_info const& info, std::span<std::byte const> bytes,
+                       std::uint64_t offset, detail::replaces_same_index) const noexcept {
+      log.store_->replace_snapshot(info, bytes, offset);
+    }
+    bool can_replace_snapshot() const noexcept { return log.store_->can_replace_snapshot(); }
     auto snapshot() const noexcept { return log.store_->snapshot(); }
   };
   wide_access<any_log> wide() noexcept { return {*this}; }
@@ -151,6 +156,9 @@ class any_log : public completes_writes, public detail::narrow_reads<any_log> {
     virtual std::optional<payload> read(entry_run const&) const noexcept = 0;
     virtual void keep_snapshot(detail::wide_snapshot_info const&, std::span<std::byte const>,
                                std::uint64_t) noexcept = 0;
+    virtual bool can_replace_snapshot() const noexcept = 0;
+    virtual void replace_snapshot(detail::wide_snapshot_info const&, std::span<std::byte const>,
+                                  std::uint64_t) noexcept = 0;
     virtual std::optional<detail::wide_snapshot_info> snapshot() const noexcept = 0;
     virtual std::optional<std::span<std::byte const>> read_snapshot(
         snapshot_chunk const&) const noexcept = 0;
@@ -212,6 +220,16 @@ class any_log : public completes_writes, public detail::narrow_reads<any_log> {
     void keep_snapshot(detail::wide_snapshot_info const& info, std::span<std::byte const> bytes,
                        std::uint64_t offset) noexcept override {
       store->keep_snapshot(info, bytes, offset);
+    }
+    static constexpr bool can_replace = requires(Store& one, detail::wide_snapshot_info info) {
+      one.keep_snapshot(info, std::span<std::byte const>{}, 0, detail::replaces_same_index{});
+    };
+    bool can_replace_snapshot() const noexcept override { return can_replace; }
+    void replace_snapshot([[maybe_unused]] detail::wide_snapshot_info const& info,
+                          [[maybe_unused]] std::span<std::byte const> bytes,
+                          [[maybe_unused]] std::uint64_t offset) noexcept override {
+      if constexpr (can_replace)
+        store->keep_snapshot(info, bytes, offset, detail::replaces_same_index{});
     }
     std::optional<detail::wide_snapshot_info> snapshot() const noexcept override {
       return store->snapshot();

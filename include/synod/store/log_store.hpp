@@ -58,6 +58,12 @@ concept log_store =
       { same.read(which) } noexcept -> std::same_as<std::optional<payload>>;
     };
 
+namespace detail {
+/// As a last argument of `keep_snapshot`: also replaces a snapshot of the same index, as a disk
+/// machine's records replace its stub. Optional for a store.
+struct replaces_same_index {};
+}  // namespace detail
+
 /// A store that keeps snapshots. `keep_snapshot(info, bytes, offset)` takes one of this node's own
 /// machine over, or a part of it: they follow each other, and the first one of another snapshot
 /// gives up what is not complete. With the last part it is made durable; `snapshot()` shows it from

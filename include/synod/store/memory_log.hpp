@@ -137,6 +137,11 @@ class sized_memory_log : public completes_writes {
   void keep_snapshot(snapshot_info const& info, std::span<std::byte const> bytes,
                      std::uint64_t offset = 0) noexcept {
     if (snapshot_ && info.at.index <= snapshot_->at.index) return;
+    keep_snapshot(info, bytes, offset, {});
+  }
+  void keep_snapshot(snapshot_info const& info, std::span<std::byte const> bytes,
+                     std::uint64_t offset, synod::detail::replaces_same_index) noexcept {
+    if (auto const newest = snapshot(); newest && info.at.index < newest->at.index) return;
     SYNOD_EXPECTS(log_.holds(info.at), "memory_log: a snapshot of what is not in the log");
     if (offset == 0) own_.clear();
     SYNOD_EXPECTS(offset == own_.size() && bytes.size() <= info.bytes - offset,

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <string_view>
 
-#include "synod/sim/detail/fault_set.hpp"
 #include "synod/sim/detail/shard_hosts.hpp"
+#include "tests/sim/fault_set.hpp"
 #include "tests/sim/shard/workload.hpp"
 
 namespace synod::test::shard_sim {

@@ -16,8 +16,9 @@
 #include <vector>
 
 #include "synod/shard/detail/node_network.hpp"
-#include "synod/sim/detail/node_facts.hpp"
 #include "synod/sim/detail/shard_hosts.hpp"
+#include "tests/sim/node/facts.hpp"
+#include "tests/sim/shard/consensus_tap.hpp"
 #include "tests/sim/shard/verdict.hpp"
 
 namespace synod::test::shard_sim {
@@ -43,6 +44,7 @@ class identity_oracle final : private detail::node_sim::wire_tap {
     volume* of = nullptr;
     bool is_wiped = false;
     bool is_reverted = false;
+    bool is_outdated = false;  ///< the original has written since the copy
     bool is_stray = false;
     bool is_fenced = false;
     bool is_admitted = false;
@@ -56,6 +58,7 @@ class identity_oracle final : private detail::node_sim::wire_tap {
     std::size_t node() const { return of->node; }
     std::string name() const { return "node " + std::to_string(node()); }
     bool is_damaged() const { return is_wiped || is_reverted; }
+    bool has_lost_state() const { return is_reverted && is_outdated; }
   };
 
   /// `hosts` need not be constructed yet.
@@ -76,7 +79,11 @@ class identity_oracle final : private detail::node_sim::wire_tap {
     run.started_at = world_.now();
     runs_[id] = &run;
     process.watch(run, *this);
-    if (run.copy->is_reverted && options.replicas == 1) note_unwitnessed_loss();
+    // A sole replica sends no message that could show the harm.
+    if (run.copy->has_lost_state() && options.replicas == 1) {
+      note_unwitnessed_loss();
+      world_.has_broken_consensus = true;
+    }
   }
   void on_wipe(std::size_t id) { insert_disk(id).is_wiped = has_damage_ = true; }
   disk_facts& on_copy(std::size_t id) {
@@ -91,7 +98,8 @@ class identity_oracle final : private detail::node_sim::wire_tap {
   bool is_of_current_disk(disk_facts const& copy) const {
     return disks_.at(copy.node()) == copy.original;
   }
-  void on_revert(disk_facts& copy) {
+  void on_revert(disk_facts& copy, bool is_outdated) {
+    copy.is_outdated = is_outdated || copy.original->is_outdated;
     std::erase(copies_, &copy);
     disks_[copy.node()] = &copy;
     has_damage_ = true;
@@ -106,6 +114,7 @@ class identity_oracle final : private detail::node_sim::wire_tap {
 
   static constexpr std::size_t first_stray = 50;
   std::set<std::size_t> destroyed;
+  bool may_revert = true;  ///< cleared to save time
 
   // --- checks ---
 
@@ -221,6 +230,7 @@ class identity_oracle final : private detail::node_sim::wire_tap {
     bool const is_notice = frame.kind == frame_kind::ready;
     if (is_notice && precedes_introduction(frame.body)) return;
     if (!is_link_open || frame.kind == frame_kind::hello) return;
+    if (frame.kind == frame_kind::message && may_revert) observe_consensus(frame);
     if (!is_notice && copies_.empty() && !world_.has_second_history) return;
     auto& to = static_cast<run_facts&>(frame.to);
     auto const& from = static_cast<run_facts&>(frame.from);
@@ -239,6 +249,14 @@ class identity_oracle final : private detail::node_sim::wire_tap {
           !is_witness(to, *copy))
         copy->witnesses.push_back(&to);
     }
+  }
+  void observe_consensus(tapped_frame const& frame) {
+    disk_facts const& from = *static_cast<run_facts&>(frame.from).copy;
+    if (from.is_stray) return;
+    consensus_.observe(frame.body, from.node(), &frame.from, from.has_lost_state());
+    if (has_unwitnessed_loss_ && consensus_.is_broken() &&
+        !std::exchange(world_.has_broken_consensus, true))
+      world_.trace("the loss has broken a rule of consensus");
   }
   static bool precedes_introduction(std::span<std::byte const> body) {
     auto const notice = decode<detail::sharding::mesh_notice>(body);
@@ -272,7 +290,7 @@ class identity_oracle final : private detail::node_sim::wire_tap {
       world_.fail("fencing: " + ours.name() + " lost state, yet connects to its witness");
     learn(ours, theirs, sent);
     theirs.is_admitted = theirs.of->is_known = true;
-    if (ours.is_reverted || theirs.is_reverted) note_unwitnessed_loss();
+    if (ours.has_lost_state() || theirs.has_lost_state()) note_unwitnessed_loss();
   }
   /// An admission can be one-sided, so a history is what one disk knows.
   void learn(disk_facts& ours, disk_facts const& theirs, instant sent) {
@@ -300,7 +318,7 @@ class identity_oracle final : private detail::node_sim::wire_tap {
     });
   }
   void note_unwitnessed_loss() {
-    if (!std::exchange(world_.has_unwitnessed_loss, true))
+    if (!std::exchange(has_unwitnessed_loss_, true))
       world_.count("seen: a loss that no peer could know");
   }
 
@@ -351,6 +369,9 @@ class identity_oracle final : private detail::node_sim::wire_tap {
   bool exposes_loss(run_facts const& peer, disk_facts const& disk) const {
     // Between two bootstraps, a node that knows all initial disks only rejects the other side.
     if (has_two_bootstraps(disk.node()) || knows_another(disk, *peer.copy)) return false;
+    // A node rejects one that is not in its map before they compare disks.
+    shard_map const* const own = hosts_->at(disk.node()).process->node->network().map();
+    if (own != nullptr && own->find({peer.copy->node()}) == nullptr) return false;
     return knows_another(*peer.copy, disk) || is_witness(peer, disk);
   }
   bool exposes_stray(std::size_t peer, std::size_t stray) const {
@@ -407,6 +428,8 @@ class identity_oracle final : private detail::node_sim::wire_tap {
   std::set<std::size_t> given_up_;
   bool was_connected_ = false;  // before the frame that is being handled
   bool has_damage_ = false;
+  bool has_unwitnessed_loss_ = false;
+  consensus_tap consensus_;
 };
 
 }  // namespace synod::test::shard_sim

@@ -42,6 +42,11 @@ struct ledger {
   bool has_unpaired_hook = false;
   std::uint64_t initial_variant = 0;  ///< all replicas must adopt the same
 
+  static constexpr std::int64_t probe_amount = 100;
+  bool allowed_when_full(change_account const& change) const {
+    return change.amount == probe_amount;
+  }
+
   /// Responds with the state before the change.
   fallible<account_state> apply(change_account const& change) {
     auto before = vote(change);

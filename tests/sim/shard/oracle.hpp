@@ -87,7 +87,7 @@ class cluster_oracle {
   bool expect_deposits(std::string const& when, workload& work, sharded<ledger>& bank) {
     return expect_done("a deposit " + when, work.accounts(),
                        [&](std::uint32_t account, workload::continuation const& then) {
-                         work.issue(bank, {{account, 100}}, {}, then);
+                         work.issue(bank, {{account, ledger::probe_amount}}, {}, then);
                        });
   }
   void check_history(workload& work, sharded<ledger>& bank) {

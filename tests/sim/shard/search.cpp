@@ -31,18 +31,39 @@ constexpr char const* usage =
     "    100 nodes with 4096 shards lose one of four zones\n"
     "Exit: 0 passed, 1 a violation or a surviving mutant, 2 usage, 3 something was not exercised\n";
 
-constexpr char const* mutants[] = {
-    "txn_ignores_locks",         "txn_query_ignores_locks",     "txn_prepared_times_out",
-    "txn_forgets_outcome_early", "txn_resolve_does_not_fence",  "txn_commits_without_record",
-    "txn_skips_read_validation", "txn_unknown_is_aborted",      "txn_snapshot_drops_locks",
-    "txn_expiry_ignores_locks",  "sleep_stops_replicated_time", "follower_deletes_unknown_replica",
-    "move_reuses_generation",    "tombstone_is_ignored",        "shard_initial_state_is_local",
-    "wiped_disk_is_admitted",    "reverted_disk_votes",         "stray_shards_keep_serving",
-    "mesh_admits_lost_node",     "shard_recovery_begins_no_era"};
+constexpr char const* mutants[] = {"txn_ignores_locks",
+                                   "txn_query_ignores_locks",
+                                   "txn_prepared_times_out",
+                                   "txn_forgets_outcome_early",
+                                   "txn_resolve_does_not_fence",
+                                   "txn_commits_without_record",
+                                   "txn_skips_read_validation",
+                                   "txn_unknown_is_aborted",
+                                   "txn_snapshot_drops_locks",
+                                   "txn_expiry_ignores_locks",
+                                   "sleep_stops_replicated_time",
+                                   "follower_deletes_unknown_replica",
+                                   "move_reuses_generation",
+                                   "tombstone_is_ignored",
+                                   "shard_initial_state_is_local",
+                                   "wiped_disk_is_admitted",
+                                   "reverted_disk_votes",
+                                   "stray_shards_keep_serving",
+                                   "mesh_admits_lost_node",
+                                   "shard_recovery_begins_no_era",
+                                   "shared_log_discards_needed_batch"};
 
 std::vector<std::string> must_be_exercised() {
-  std::vector<std::string> all{"bootstrap: all",
-                               "bootstrap: majority",
+  std::vector<std::string> all{"healing: no calls",
+                               "healing: only reads",
+                               "healing: only writes",
+                               "seen: a backup",
+                               "seen: a restore",
+                               "seen: a failed snapshot",
+                               "seen: a snapshot saved in the background",
+                               "seen: progress beside lasting faults",
+                               "seen: unsynced writes lost",
+                               name_of(call_status::over_quota),
                                "change: rejected",
                                "change: replace a fenced node",
                                "done: audit",
@@ -80,13 +101,19 @@ std::vector<std::string> must_be_exercised() {
                                name_of(call_status::disk_full),
                                name_of(call_status::shard_unavailable),
                                name_of(call_status::timed_out)};
-  for (std::string const& each : fault_set::required_coverage()) all.push_back(each);
   for (std::size_t i = 0; i < step_names.size(); ++i) {
     all.emplace_back("crash: leader, after ").append(step_names[i]);
     if (i >= client_steps) continue;
     for (char const* crash : {"leader, during ", "client, before ", "client, during "})
       all.emplace_back("crash: ").append(crash).append(step_names[i]);
   }
+  return all;
+}
+
+test::seeds::coverage_goals goals() {
+  test::seeds::coverage_goals all{detail::node_sim::feature_names<shard_features>(),
+                                  fault_set::required_coverage(), must_be_exercised()};
+  all.faults.insert(all.faults.end(), {"fault: interrupted backup", "fault: interrupted restore"});
   return all;
 }
 
@@ -185,7 +212,7 @@ int main(int argc, char** argv) {
   set_contract_handler([](contract_violation const& broken) noexcept {
     print_verdict(current_seed, broken.error.what);
   });
-  test::seeds::simulator const shards{run, print_verdict, run_scripts, must_be_exercised()};
+  test::seeds::simulator const shards{run, print_verdict, run_scripts, goals()};
   if (asked->mutant != nullptr) mutant::chosen = mutant::id(asked->mutant);
   if (asked->seed) return shards.show(*asked->seed);
   if (!asked->hunts_mutants) return shards.search_seeds(asked->first, asked->seeds.value_or(1000));

@@ -12,7 +12,9 @@
 #include <vector>
 
 #include "synod/sharded_cluster.hpp"
+#include "tests/sim/shard/backup.hpp"
 #include "tests/sim/shard/commit_faults.hpp"
+#include "tests/sim/shard/healing.hpp"
 #include "tests/sim/shard/sharded_target.hpp"
 
 namespace synod::test::shard_sim {
@@ -40,11 +42,20 @@ class seeded_run final : private state_observer {
     target_.begin(plan);
     aimed_.begin();
     for (std::size_t n = 2 + world_.below(3); n > 0; --n) start_user();
-    world_.pass(plan.span);
+    instant const end = world_.now() + plan.span;
+    while (features_.has_backup && !backup_.has_backup() && !world_.is_over()) {
+      world_.pass(world_.up_to(end - world_.now()));
+      if (world_.now() >= end) break;
+      backup_.take(admin_);
+      if (world_.now() >= end) break;
+    }
+    if (world_.now() < end) world_.pass(end - world_.now());
     operator_.drop_plans();
     target_.heal();
+    if (!identity_.has_damage() && identity_.destroyed.empty()) check_early_progress();
     await_fencing();
-    if (settle()) oracle_.check_history(work_, admin_);
+    if (settle() && backup_.has_backup()) backup_.restore(setup_);
+    if (!world_.is_decided()) oracle_.check_history(work_, admin_);
     if (!world_.is_decided() && identity_.has_damage())
       world_.count("seen: progress after the loss of a disk");
     if (!world_.is_decided() && !era_floors_.empty()) check_eras();
@@ -62,27 +73,18 @@ class seeded_run final : private state_observer {
   };
 
   shard_hosts_setup random_setup() {
-    sharded_cluster_options shape;
-    shape.nodes = 3 + world_.below(3);
-    shape.shards = static_cast<std::uint32_t>(2 + world_.below(3));
-    if (world_.one_in(6))
-      shape.replicas = static_cast<std::uint32_t>(1 + world_.below(shape.nodes));
-    if (!shape.replicas && world_.one_in(3)) shape.zones = 3;
-    shape.configure = [this](sharded_options& options) { randomize(options); };
-    shard_hosts_setup setup = hosts_setup(shape, ledger{});
-    world_.trace(std::to_string(shape.nodes) + " nodes, " + std::to_string(shape.shards) +
-                 " shards, " + std::to_string(setup.options.replicas) + " replicas");
-    setup.latency = world_.up_to(milliseconds(15));
-    if (world_.one_in(3)) setup.fragment_bytes = 128;
+    shard_hosts_setup setup = draw_setup(world_, features_);
     setup.on_start = [this](shard_process& process, sharded_options const& options) {
       identity_.on_start(process, options);
     };
-    setup.make_state = [this](group_id shard, std::uint32_t shards) {
+    setup.make_state = [this, limits = setup.options.transactions](group_id shard,
+                                                                   std::uint32_t shards) {
       // Before and after, since a replica that should not exist is soon deleted again.
       if (is_sampling_) oracle_.sample();
       world_.after({}, [this] { oracle_.sample(); });
-      return std::make_unique<tapped_state>(*shard_factory(random_initial_state())(shard, shards),
-                                            shard, static_cast<state_observer&>(*this));
+      return std::make_unique<tapped_state>(
+          *shard_factory(random_initial_state(), limits)(shard, shards), shard,
+          static_cast<state_observer&>(*this));
     };
     return setup;
   }
@@ -93,20 +95,6 @@ class seeded_run final : private state_observer {
     world_.count("fault: another initial state");
     initial.initial_variant = world_.bits();
     return initial;
-  }
-  void randomize(sharded_options& options) {
-    options.election_timeout = milliseconds(500 + world_.below(500));
-    if (world_.one_in(4)) options.bootstrap = bootstrap_policy::all;
-    world_.count(options.bootstrap == bootstrap_policy::all ? "bootstrap: all"
-                                                            : "bootstrap: majority");
-    options.sleep_after = milliseconds(20 + world_.below(600));
-    options.snapshot_entries = 4 + world_.below(60);
-    options.abandon_after = milliseconds(100 + world_.below(2000));
-    options.max_moves = static_cast<std::uint32_t>(1 + world_.below(4));
-    if (world_.one_in(4)) options.max_log_bytes = 2000;
-    options.max_snapshot_transfers = static_cast<std::uint32_t>(1 + world_.below(3));
-    if (world_.is_traced())
-      options.events = [this](std::string_view event) { world_.trace(std::string{event}); };
   }
 
   /// A remote client, or code that runs inside a node.
@@ -152,6 +140,24 @@ class seeded_run final : private state_observer {
     world_.after(milliseconds(50), [this] { sample(); });
   }
 
+  void check_early_progress() {
+    if (world_.one_in(3)) early_.outlast_a_fault(target_);
+    std::size_t const calls = world_.below(3);
+    calls == 2 ? world_.count("healing: no calls") : early_.serve_only(calls == 0);
+  }
+  /// One late call, through a node that reports ready.
+  bool ready_node_serves() {
+    shard_hosts::slot const& node =
+        hosts_.at(operator_.members()[world_.below(operator_.members().size())]);
+    if (!node.runs() || !node.process->node->unready().empty()) return true;
+    std::optional<std::int64_t> change;
+    if (world_.one_in(2)) change = ledger::probe_amount;
+    bank_client& bank = inside_node_.emplace(node.process->calls());
+    return oracle_.expect_done("a call at a node that is ready", 1,
+                               [&](std::uint32_t, workload::continuation const& then) {
+                                 work_.issue(bank, {{0, change}}, {}, then);
+                               });
+  }
   void await_fencing() {
     instant const limit = world_.now() + seconds(60);
     if (world_.has_second_history) world_.pass(seconds(3));  // so that the two meet
@@ -191,7 +197,7 @@ class seeded_run final : private state_observer {
     auto const links_are_live = [this, until = world_.now() + duration{2 * client_silence.ns}] {
       return world_.now() < until ? "a client may not have noticed a power loss" : "";
     };
-    return oracle_.await(seconds(90), is_repaired) &&
+    return oracle_.await(seconds(90), is_repaired) && ready_node_serves() &&
            oracle_.expect_done("wait_until_balanced", 1, balance) &&
            oracle_.await(seconds(1), members_match) && oracle_.await(seconds(5), links_are_live) &&
            oracle_.expect_deposits("after healing", work_, admin_);
@@ -235,13 +241,18 @@ class seeded_run final : private state_observer {
   bool is_sampling_ = false;
   shard_world world_;
   identity_oracle identity_{world_, &hosts_};
-  shard_hosts hosts_{world_, random_setup()};
+  shard_features features_ = detail::node_sim::draw_features<shard_features>(world_);
+  shard_hosts_setup setup_ = random_setup();
+  shard_hosts hosts_{world_, setup_};
   workload work_{world_, hosts_.shards(), static_cast<std::uint32_t>(1 + world_.below(3))};
   cluster_oracle oracle_{world_, hosts_, &identity_};
   bank_client admin_{hosts_.start_client().calls()};
   cluster_operator operator_{world_, hosts_, identity_, oracle_, admin_};
   sharded_target target_{world_, hosts_, identity_, oracle_, operator_};
   commit_faults aimed_{world_, hosts_, target_.faults()};
+  early_progress early_{world_, hosts_, oracle_, work_, admin_};
+  backup_check backup_{world_, work_};
+  std::optional<bank_client> inside_node_;
   std::vector<std::unique_ptr<user>> users_;
   std::map<std::pair<group_id, log_index>, std::uint64_t> states_;
   std::map<group_id, log_index> era_floors_;  // of the groups that were forced

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/sim/detail/fault_set.hpp"
+#include "tests/sim/fault_set.hpp"
 #include "tests/sim/shard/identity_oracle.hpp"
 #include "tests/sim/shard/operator.hpp"
 #include "tests/sim/shard/recovery.hpp"
@@ -33,11 +33,34 @@ class sharded_target final : private detail::node_sim::fault_target {
 
   void begin(detail::node_sim::fault_plan const& plan) {
     plan_ = plan;
+    identity_.may_revert = plan.loses_disks;
     for (auto const& [id, node] : hosts_.nodes()) node.disk->set_sync_delay(sync_delay_);
     faults_.begin(plan);
   }
+  /// Makes one fault of a running node last until the next `heal`.
+  void hinder(std::size_t id) {
+    instant const never = world_.now() + hours(1);
+    std::size_t const how = world_.below(4);
+    world_.trace("node " + std::to_string(id) + ": lasting fault " + std::to_string(how));
+    identity_.on_delay(id);
+    hosts_.at(id).process->background.stalls_until = never;
+    hindered_ = id;
+    if (how == 1) stop(id, static_cast<process_end>(world_.below(2)));
+    if (how == 2) hosts_.at(id).disk->set_sync_delay(seconds(70));
+    if (how != 3) return;
+    for (auto const& peers : {existing_nodes(), clients_}) {
+      for (std::size_t const peer : peers)
+        hosts_.net().between(id, peer).cut_until = hosts_.net().between(peer, id).cut_until = never;
+    }
+  }
   void heal() {
     faults_.heal();
+    if (hindered_ != 0) {
+      hosts_.at(hindered_).process->background.stalls_until = {};
+      // A sync that is under way cannot be shortened.
+      if (hosts_.at(hindered_).disk->awaited_write() != 0) stop(hindered_, process_end::crash);
+      hindered_ = 0;
+    }
     for (std::size_t const id : existing_nodes()) {
       hosts_.at(id).disk->set_sync_delay(sync_delay_);
       free_space(id);
@@ -87,7 +110,7 @@ class sharded_target final : private detail::node_sim::fault_target {
     hosts_.kill(id, how != process_end::power_loss);
   }
   void start(std::size_t id) override {
-    if (hosts_.at(id).runs() || is_gone(id)) return;
+    if (hosts_.at(id).runs() || is_gone(id) || id == hindered_) return;
     stop(id, process_end::crash);
     // The disk was full when the last process ended.
     if (hosts_.at(id).disk->failure().code != errc::ok) hosts_.at(id).disk->crash(0);
@@ -105,6 +128,27 @@ class sharded_target final : private detail::node_sim::fault_target {
   detail::node_sim::simulated_driver& clock_to_skew(std::size_t id) override {
     identity_.on_delay(id);
     return *hosts_.at(id).process;
+  }
+  detail::node_sim::simulated_driver& process_of(std::size_t id) override {
+    return *hosts_.at(id).process;
+  }
+  std::uint64_t memory_bytes(std::size_t id) override {
+    std::uint64_t sum = 0;
+    memory_storage& disk = *hosts_.at(id).disk;
+    for (group_id const group : disk.groups()) {
+      group_log const& log = disk.open(group, disk.replica_of(group));
+      if (log.base().index < log.last()) sum += log.bytes_of(next(log.base().index), log.last());
+      if (auto const held = log.snapshot()) sum += held->bytes;
+    }
+    return sum / 4;  // to the scale of a plain node
+  }
+  void hand_over(std::size_t id, std::size_t to) override {
+    hosted_groups& groups = hosts_.at(id).groups();
+    for (group_id const group : groups.groups()) {
+      if (groups.leads(group))
+        groups.transfer_leadership(group,
+                                   to == 0 ? node_id{} : oracle_.map().replica_on(group, {to}));
+    }
   }
   void reset_links(std::size_t id, std::size_t peer) override {
     hosts_.at(id).process->reset_links_to(peer);
@@ -147,9 +191,9 @@ class sharded_target final : private detail::node_sim::fault_target {
     });
   }
   void wipe_disk(std::size_t id) override {
-    if (is_gone(id) || is_recovered_) return;
+    if (is_gone(id) || is_recovered_ || !may_lose_a_disk()) return;
     sharded_options& options = hosts_.at(id).options;
-    replace_disk(id, std::make_unique<memory_storage>(world_.bits() | 1));
+    replace_disk(id, hosts_.empty_disk());
     if (world_.one_in(8)) options.joins = true;  // but under its old ID
     if (switches_to_never_) options.bootstrap = bootstrap_policy::never;
     faults_.record(id, options.joins ? "fault: wiped disk, with --join" : "fault: wiped disk");
@@ -165,13 +209,30 @@ class sharded_target final : private detail::node_sim::fault_target {
     std::size_t const number = copies_.size();
     copies_.push_back(hosts_.at(id).disk->copy());
     world_.after(world_.up_to(seconds(5)), [this, id, number, &facts] {
-      if (!faults_.is_active() || is_gone(id) || is_recovered_ ||
+      if (!faults_.is_active() || is_gone(id) || is_recovered_ || !may_lose_a_disk() ||
           !identity_.is_of_current_disk(facts))
         return;
       faults_.record(id, "fault: reverted disk");
+      stop(id, process_end::crash);
+      bool const is_outdated = differ(*hosts_.at(id).disk, *copies_[number]);
       replace_disk(id, std::move(copies_[number]));
-      identity_.on_revert(facts);
+      identity_.on_revert(facts, is_outdated);
     });
+  }
+  /// A group that has lost a majority makes no progress, so most runs lose one disk only.
+  bool may_lose_a_disk() const {
+    return loses_many_disks_ || (!identity_.has_damage() && identity_.destroyed.empty());
+  }
+  /// In an entry, a term or a vote.
+  static bool differ(memory_storage& one, memory_storage& other) {
+    auto const has_changed = [&](group_id group) {
+      node_id const replica = one.replica_of(group);
+      if (replica != other.replica_of(group)) return true;
+      group_log const& ours = one.open(group, replica);
+      group_log const& theirs = other.open(group, replica);
+      return ours.last() != theirs.last() || ours.hard() != theirs.hard();
+    };
+    return one.groups() != other.groups() || std::ranges::any_of(one.groups(), has_changed);
   }
   void replace_disk(std::size_t id, std::unique_ptr<memory_storage> disk) {
     stop(id, process_end::crash);
@@ -209,7 +270,7 @@ class sharded_target final : private detail::node_sim::fault_target {
     world_.after(delay, [this] {
       if (!faults_.is_active() || identity_.has_damage() || !identity_.destroyed.empty()) return;
       shard_map const& map = oracle_.map();
-      bool const is_stable = !operator_.is_busy() && map.moves.empty() && operator_.matches(map);
+      bool const is_stable = !operator_.is_busy() && operator_.matches(map);
       auto prepared = is_stable ? prepare_recovery(world_, hosts_, map) : std::nullopt;
       prepared ? recover(*prepared) : recover_after(milliseconds(300));
     });
@@ -245,7 +306,9 @@ class sharded_target final : private detail::node_sim::fault_target {
   fault_set faults_{world_, hosts_.net(), *this};
   duration sync_delay_ = world_.up_to(milliseconds(10));
   bool switches_to_never_ = world_.one_in(6);
+  bool loses_many_disks_ = world_.one_in(3);
   detail::node_sim::fault_plan plan_;
+  std::size_t hindered_ = 0;
   bool is_recovered_ = false;
   std::size_t late_ = 0;
   std::vector<std::size_t> clients_;

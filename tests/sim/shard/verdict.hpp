@@ -15,7 +15,7 @@ class shard_world : public detail::sharding::blocking_world {
 
   /// For guarantees that assume one history, and that no voter forgets. `fail` has no exemptions.
   void violate(std::string const& what) {
-    if (!has_unwitnessed_loss && !has_second_history) return fail(what);
+    if (!has_broken_consensus && !has_second_history) return fail(what);
     if (!std::exchange(is_harmed_, true)) trace("harm: " + what);
     // Two histories must still stay apart, so that run continues.
     if (!has_second_history) exempt("exempt: harm by a loss that no peer could know");
@@ -25,7 +25,9 @@ class shard_world : public detail::sharding::blocking_world {
     if (is_harmed_) exempt("exempt: harm by a second bootstrap");
   }
 
-  bool has_unwitnessed_loss = false;
+  /// After a loss that no peer could know, two leaders shared a term, or a leader lacked or
+  /// overruled a committed entry.
+  bool has_broken_consensus = false;
   bool has_second_history = false;
 
  private:

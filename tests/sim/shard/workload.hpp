@@ -87,19 +87,28 @@ class workload {
   }
   /// Reads all accounts with `query_all`.
   void audit(sharded<ledger>& bank, call_options const& options, continuation const& then) {
+    std::uint32_t const id = begin_audit();
+    bank.query_all(read_shard{}, options,
+                   [=, this](reply<std::vector<ledger::account_table>> const& response) {
+                     if (response) record_audit(id, *response);
+                     end(id, "audit", response.status(), then);
+                   });
+  }
+  std::uint32_t begin_audit() {
     access_list all;
     all.reserve(accounts());
     for (std::uint32_t account = 0; account < accounts(); ++account) all.push_back({account});
-    std::uint32_t const id = begin(all);
-    bank.query_all(read_shard{}, options,
-                   [=, this](reply<std::vector<ledger::account_table>> const& response) {
-                     if (response) {
-                       auto tables = *response;
-                       for (account_access& each : history_[id].accesses)
-                         each.seen = tables[each.account % tables.size()][each.account];
-                     }
-                     end(id, "audit", response.status(), then);
-                   });
+    return begin(all);
+  }
+  void record_audit(std::uint32_t id, std::vector<ledger::account_table> tables) {
+    for (account_access& each : history_[id].accesses)
+      each.seen = tables[each.account % tables.size()][each.account];
+    history_[id].outcome = ending::done;
+  }
+  /// It counts as not done until `record_audit`.
+  void end_backup(std::uint32_t id) {
+    history_[id].returned = ++clock_;
+    history_[id].outcome = ending::not_done;
   }
   void issue_random(sharded<ledger>& bank, call_options const& options, continuation const& then) {
     std::size_t const choice = world_.below(12);
@@ -150,7 +159,7 @@ class workload {
       return std::ranges::count(last[each.account].writers, id) == 0;
     };
     if (one.outcome == ending::done && one.accesses[0].change && is_missing(one.accesses[0]))
-      world_.count("exempt: a write that a forced recovery lost");
+      world_.count("seen: a write that a forced recovery lost");
     std::erase_if(one.accesses, is_missing);
     for (account_access& each : one.accesses) each.seen.reset();
     one.outcome = ending::unknown;
@@ -180,6 +189,14 @@ class workload {
         count(world_, "done: ", kind);
         break;
       case call_status::unknown: break;
+      case call_status::over_quota:
+      case call_status::too_many_transactions:
+        if (!world_.outcome().counts.contains(
+                status == call_status::over_quota ? "feature: quota" : "feature: tiny limits"))
+          world_.violate(std::string{"a limit that was not lowered: "} + name_of(status));
+        one.outcome = ending::not_done;
+        world_.count(name_of(status));
+        break;
       case call_status::disk_full:
         if (!world_.outcome().counts.contains("fault: nearly full disk") &&
             !world_.outcome().counts.contains("fault: full disk"))

@@ -18,7 +18,6 @@
 #include "synod/adapters/asio/asio_transport.hpp"
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/background_hasher.hpp"
-#include "synod/adapters/asio/detail/background_snapshots.hpp"
 #include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/large_machine.hpp"
@@ -89,7 +88,7 @@ class replica_host : private detail::runner_owner,
       [[maybe_unused]] detail::snapshot_target<Machine>& target) override {
     if constexpr (member::takes_snapshots) {
       if (!like_) return nullptr;
-      return std::make_unique<detail::background_snapshots<Machine>>(
+      return std::make_unique<detail::background_snapshots<Machine, detail::thread_background>>(
           runner->loop(), target, *std::exchange(like_, std::nullopt));
     }
     return nullptr;

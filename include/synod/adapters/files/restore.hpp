@@ -80,14 +80,9 @@ inline backup_info restore_backup(std::string const& path, service_options const
     if (outcome.code == errc::ok) return;
     checked::throw_backup_error(options.data, log.failure() ? log.last_error() : outcome.what);
   };
-  log.put_note(wal::restoring_note, "1");
   auto const read = [&](auto const& write) { return checked::read_backup(path, write); };
-  backup_info info = detail::fill_from_backup(log, self, read, check);
-  log.put_note(protocol_note, info.protocol);
-  check(go_on_alone(log, self, to_text(nodes.front().at), adapters::random_bits(), next_era));
-  log.committed({max_index});  // all of it, so that the old list of nodes is never acted on
-  check(adapters::write_note(log, wal::restoring_note, ""));
-  return info;
+  return detail::restore_into(log, self, to_text(nodes.front().at), adapters::random_bits(),
+                              next_era, read, check);
 }
 
 }  // namespace synod::inline SYNOD_ABI

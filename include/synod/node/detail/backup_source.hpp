@@ -13,7 +13,9 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/machine/sessions.hpp"
+#include "synod/node/detail/disk_state.hpp"
 #include "synod/service/any_log.hpp"
 #include "synod/service/metrics.hpp"
 #include "synod/service/outstanding_calls.hpp"
@@ -39,9 +41,18 @@ class backup_barrier final : private reply_handler {
         bytes);
   }
   bool is_pending() const noexcept { return is_pending_; }
-  /// Why this node may still lack acknowledged writes; null once it has applied them all.
-  char const* obstacle(service_metrics const& now, std::uint64_t index_offset) const noexcept {
+  /// Why this node cannot be copied yet; null once it has applied all acknowledged writes.
+  template <class Sessions>
+  char const* obstacle(service_metrics const& now, Sessions const& state,
+                       any_log const& log) const noexcept {
+    using history = typename Sessions::history_access;
+    std::uint64_t const index_offset = history::of(state).index_offset;
     if (!index_) return "no leader with a quorum responded in time";
+    // A restore would replay those entries from its own initial state.
+    if (SYNOD_MUTANT(backup_outruns_the_snapshot,
+                     log.base().index < history::last_unrepeatable(state), false) &&
+        synod::detail::disk_of(state) == nullptr)
+      return "the snapshot that follows a recovery or an upgrade is not saved yet";
     if (*index_ != log_index{})
       return now.applied.value + index_offset < index_->value ? "this node is too far behind"
                                                               : nullptr;

@@ -38,6 +38,7 @@ class catch_up_watch {
       if (chunk && chunk->at.index > node.applied()) {
         commit_ = std::max(commit_, chunk->at.index);
         phase_ = SYNOD_MUTANT(stays_ready_when_behind, phase::snapshot, phase_);
+        is_far_behind_ = true;
       }
     }
     if constexpr (requires { message.commit; }) {
@@ -45,6 +46,7 @@ class catch_up_watch {
       commit_ = std::max(commit_, message.commit);
       if (!knows_commit()) {
         phase_ = phase::behind;
+        is_far_behind_ = is_far_behind_ || node.core().commit() < commit_;
         take_sample(now);
       }
     }
@@ -53,7 +55,17 @@ class catch_up_watch {
   void turn(auto& node, instant now) noexcept {
     retention_.turn(node, now);
     if (!node.core().leadership().leader) phase_ = phase::no_leader;
+    if (node.core().leadership().leads) is_far_behind_ = has_inherited_backlog(node);
     measure(node, now);
+  }
+  /// Whether new entries would wait behind a snapshot that is loading, or behind a long backlog.
+  bool is_lagging(auto const& node) const noexcept {
+    if (node.applied() < node.log().base().index) return true;
+    if (!is_far_behind_) return false;
+    // The entries of the backlog may still be on their way.
+    leadership const known = node.core().leadership();
+    return node.applied() < node.core().commit() ||
+           (known.leader && !known.leads && node.applied() < commit_);
   }
   bool is_ready(auto const& node) const noexcept {
     leadership const known = node.core().leadership();
@@ -74,7 +86,14 @@ class catch_up_watch {
   enum class phase : std::uint8_t { no_leader, snapshot, behind, current };
 
   static constexpr duration ready_lag = milliseconds(100);
+  static constexpr duration caught_up_lag = milliseconds(500);
   static constexpr duration unready_lag = seconds(3);
+
+  static bool has_inherited_backlog([[maybe_unused]] auto const& node) noexcept {
+    if constexpr (requires { node.core().observe().term_start; })
+      return node.applied() < node.core().observe().term_start;
+    return false;
+  }
 
   /// Snapshot chunks do not carry the leader's commit index.
   bool knows_commit() const noexcept { return phase_ == phase::behind || phase_ == phase::current; }
@@ -87,9 +106,11 @@ class catch_up_watch {
     duration const lag = now - sampled_at_;
     if (node.applied() >= sample_) {
       if (lag <= ready_lag || node.applied() >= commit_) phase_ = phase::current;
+      if (lag <= caught_up_lag || node.applied() >= commit_) is_far_behind_ = false;
       take_sample(now);
     } else if (SYNOD_MUTANT(stays_ready_when_behind, lag > unready_lag, false)) {
       phase_ = phase::behind;
+      is_far_behind_ = true;
     }
   }
 
@@ -98,6 +119,7 @@ class catch_up_watch {
   log_index commit_;  // the highest index known to be committed
   log_index sample_;  // `commit_` as of `sampled_at_`
   instant sampled_at_;
+  bool is_far_behind_ = true;  // unlike the phase, it outlasts the leader
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

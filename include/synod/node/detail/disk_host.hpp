@@ -103,6 +103,8 @@ class disk_host final : public disk_state {
   error settle(log_index applied, sessions const& state, instant now) noexcept override {
     now_ = now;
     applied_ = applied;
+    std::uint64_t const scanned = database.scanned_bytes;
+    if (std::exchange(last_scanned_, scanned) != scanned || !writes_full_at_) scanned_at_ = now;
     if (commits_at_ && now >= *commits_at_) {
       commits_at_.reset();
       checkpoint(applied, state);
@@ -142,6 +144,10 @@ class disk_host final : public disk_state {
            throttle_.holds_while_sending(logged_after(throttle_.snapshot()), now_);
   }
 
+  bool is_stalled() const noexcept override {
+    return writes_full_at_ && now_ - scanned_at_ > scan_patience && holds_proposals();
+  }
+
   void pin_snapshot(bool is_pinned) noexcept override { is_pinned_ = is_pinned; }
   void cancel_scans() noexcept override { database.cancels_scans = true; }
   void close() noexcept override { database.close(); }
@@ -150,6 +156,7 @@ class disk_host final : public disk_state {
   class disk_worker;
 
   static constexpr duration commit_interval = milliseconds(100);
+  static constexpr duration scan_patience = seconds(5);
   static constexpr std::uint64_t max_uncommitted_bytes = std::uint64_t{2} << 20;
   static constexpr std::uint64_t entry_cost = 256;
   /// Longer than a core waits before it repeats a chunk, with the default heartbeat.
@@ -245,7 +252,9 @@ class disk_host final : public disk_state {
   log_index applied_;
   log_index committed_;
   log_index inspected_;  // the snapshot that `is_full_` describes
+  std::uint64_t last_scanned_ = 0;
   instant now_;
+  instant scanned_at_;
   instant keeps_full_until_;
   std::optional<instant> commits_at_;
   std::optional<log_index> writes_full_at_;

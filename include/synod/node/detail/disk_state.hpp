@@ -53,7 +53,7 @@ class disk_state : public std::enable_shared_from_this<disk_state> {
   virtual error settle(log_index applied, sessions const& state, instant now) noexcept = 0;
   virtual std::optional<instant> next_deadline() const noexcept = 0;
   virtual bool needs_worker() noexcept = 0;
-  /// Whether the leader should log any entry: a log takes only one snapshot for each index.
+  /// Whether the leader should log any entry: some logs take only one snapshot for each index.
   virtual bool take_need_for_entry() noexcept = 0;
 
   /// Whether the log's snapshot is a full one. If not, one will be taken.
@@ -62,6 +62,8 @@ class disk_state : public std::enable_shared_from_this<disk_state> {
   virtual void on_chunk(snapshot_chunk const& chunk) noexcept = 0;
   /// Whether commands have outrun a full snapshot that is being written or sent.
   virtual bool holds_proposals() const noexcept = 0;
+  /// Whether it holds them for a scan that has stopped advancing.
+  virtual bool is_stalled() const noexcept = 0;
   /// While set, no stub is taken.
   virtual void pin_snapshot(bool is_pinned) noexcept = 0;
 

@@ -37,7 +37,7 @@ class disk_host::disk_worker final : public worker, private target {
   /// Begins a stub, for the compactor. The driver's worker calls it too, for a full snapshot.
   bool begin_snapshot() override {
     if (!is_starting_full_ && is_busy()) return false;
-    if (!replica_.begin_snapshot()) return false;
+    if (!replacing_ && !replica_.begin_snapshot()) return false;
     host_.checkpoint(host_.applied_, machine());
     if (is_starting_full_) {
       host_.writes_full_at_ = host_.applied_;
@@ -62,7 +62,13 @@ class disk_host::disk_worker final : public worker, private target {
     if (!stub_.empty()) return add_stub();
     if (loader_) return continue_load();
     if (auto const whole = replica_.snapshot_to_restore()) return begin_load(*whole);
-    if (host_.has_full_snapshot()) host_.wants_full_ = false;
+    if (replacing_) host_.inspected_ = {};
+    if (host_.has_full_snapshot()) {
+      host_.wants_full_ = false;
+    } else if (replacing_ && replacing_->is_written() && holds(replacing_->stub)) {
+      return;  // the log shows it once it is durable
+    }
+    replacing_.reset();
     if (host_.wants_full_) return begin_full();
     if (replica_.snapshot_due() || replica_.snapshot_needs_retry() || host_.is_full_unneeded())
       begin_snapshot();
@@ -70,11 +76,24 @@ class disk_host::disk_worker final : public worker, private target {
 
   /// A backup's pin would otherwise make the compactor ask in every turn.
   bool is_busy() override {
-    return !stub_.empty() || loader_ || host_.wants_full_ || host_.is_pinned_ ||
+    return !stub_.empty() || loader_ || replacing_ || host_.wants_full_ || host_.is_pinned_ ||
            (inner_ && inner_->is_busy());
   }
 
  private:
+  /// A full snapshot at the index of the log's stub. The replica does not know of it.
+  struct replacement {
+    wide_snapshot_info stub;
+    std::uint64_t offset = 0;
+    std::uint64_t total = 1;
+
+    bool is_written() const noexcept { return offset == total; }
+  };
+
+  bool holds(wide_snapshot_info const& snapshot) const {
+    auto const held = host_.log_->wide().snapshot();
+    return held && held->at == snapshot.at;
+  }
   void run(std::function<void()> const& job) { inner_ ? inner_->start_job(job) : job(); }
 
   void add_stub() {
@@ -85,8 +104,13 @@ class disk_host::disk_worker final : public worker, private target {
   void begin_full() {
     auto const held = host_.log_->wide().snapshot();
     if (held && held->at.index == host_.applied_) {
-      host_.needs_entry_ = std::exchange(asked_at_, host_.applied_) != host_.applied_;
-      return;
+      // A later index needs a commit, and that may need the follower which waits for this snapshot.
+      if (SYNOD_MUTANT(full_snapshot_needs_a_commit, !host_.log_->wide().can_replace_snapshot(),
+                       true)) {
+        host_.needs_entry_ = std::exchange(asked_at_, host_.applied_) != host_.applied_;
+        return;
+      }
+      replacing_ = replacement{*held};
     }
     is_starting_full_ = true;
     if (inner_) {
@@ -95,7 +119,7 @@ class disk_host::disk_worker final : public worker, private target {
       host_.database.attempt("scan", [this] {
         auto view = machine().freeze();
         stream_snapshot(view, [this](auto bytes, std::uint64_t total) {
-          return replica_.add_to_snapshot(bytes, total);
+          return add_to_snapshot(bytes, total);
         });
       });
     }
@@ -138,7 +162,13 @@ class disk_host::disk_worker final : public worker, private target {
   bool snapshot_due() const override { return false; }
   bool snapshot_needs_retry() const override { return false; }
   bool add_to_snapshot(std::span<std::byte const> bytes, std::uint64_t total) override {
-    return replica_.add_to_snapshot(bytes, total);
+    if (!replacing_) return replica_.add_to_snapshot(bytes, total);
+    if (!holds(replacing_->stub)) return false;
+    wide_snapshot_info whole = replacing_->stub;
+    whole.bytes = replacing_->total = total;
+    host_.log_->wide().keep_snapshot(whole, bytes, replacing_->offset, replaces_same_index{});
+    replacing_->offset += bytes.size();
+    return true;
   }
   void give_up_snapshot() override { replica_.give_up_snapshot(); }
   std::size_t unwritten_snapshot_parts() const override {
@@ -160,6 +190,7 @@ class disk_host::disk_worker final : public worker, private target {
   std::vector<std::byte> stub_;  // waits for the sync
   std::optional<disk_loader> loader_;
   std::optional<result<sessions>> loaded_;
+  std::optional<replacement> replacing_;
   log_index asked_at_;
   bool is_starting_full_ = false;
   std::unique_ptr<worker> inner_;  // last, so that its jobs end first

@@ -31,6 +31,8 @@ struct space_usage {
   std::uint64_t cost_per_byte = 1;    ///< of `saves_within`, which also charges for elements
   std::uint64_t suspected_bytes = 0;  ///< what the last probe expects of the next snapshot
   std::uint64_t in_flight = 0;
+  std::uint64_t sent_bytes = 0;  ///< of the snapshot, summed over the followers that receive it
+  instant transfer_stalls_at;
 
   std::uint64_t bytes() const noexcept { return reported.value_or(saved.bytes); }
   /// An estimate.
@@ -245,14 +247,30 @@ class group_space {
     bool const is_over_quota = quota_room(group) == 0;
     if (is_over_quota ? over_quota_.insert(group.id()).second : over_quota_.erase(group.id()) != 0)
       measure_at_ = {};
-    if constexpr (requires { group.replica().core().sends_snapshot(); })
-      used.saved.is_being_sent = group.replica().core().sends_snapshot();
+    if (SYNOD_MUTANT(quota_restarts_transfers, has_live_transfer(group, now), false)) return;
     // Sessions make a snapshot larger than the state, so the last test can hold right after one.
     bool const is_outdated =
         !used.reported ? used.saved.is_outdated(quota_, is_over_quota || slack_ == 0, now)
                        : used.saved.unsaved != 0 && slack_ == 0 && used.saved.has_paused(1, now) &&
                              *used.reported < used.saved.bytes / 8 * 7;
     if (is_outdated && has_room_for_snapshot(group)) compactor_.request(group.id());
+  }
+  /// A new snapshot would restart it. Meanwhile all unsaved bytes count against the quota.
+  static bool has_live_transfer([[maybe_unused]] Group& group, [[maybe_unused]] instant now) {
+    if constexpr (requires { group.replica().core().sends_snapshot(); }) {
+      space_usage& used = group.space;
+      used.saved.is_being_sent = group.replica().core().sends_snapshot();
+      auto const& state = group.replica().core().observe();
+      std::uint64_t sent = 0;
+      for (std::size_t place = 0; place < state.member_count(); ++place) {
+        progress const& peer = state.peers[place];
+        if (peer.state == replication_state::snapshot && peer.has_replied)
+          sent += 1 + peer.snapshot_offset();
+      }
+      if (std::exchange(used.sent_bytes, sent) < sent) used.transfer_stalls_at = now + seconds(15);
+      return used.saved.is_being_sent && sent != 0 && now < used.transfer_stalls_at;
+    }
+    return false;
   }
   /// 0 unless this node has room and a peer has none.
   node_id full_peer() const {

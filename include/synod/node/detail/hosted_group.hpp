@@ -10,15 +10,19 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <type_traits>
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/node/detail/catch_up_watch.hpp"
 #include "synod/node/detail/disk_state.hpp"
 #include "synod/node/detail/group_host.hpp"
+#include "synod/node/detail/leadership_yield.hpp"
 #include "synod/node/detail/snapshot_streams.hpp"
+#include "synod/raft/snapshot.hpp"
 #include "synod/replica/replica.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -47,6 +51,13 @@ class hosted_group {
       if constexpr (takes_chunks) {
         if (message.type == raft::message_type::snapshot)
           return group->send_chunks(to, message, entries);
+        if (message.type == raft::message_type::append && group->awaits_compaction(to, message))
+          return false;
+        if (message.type == raft::message_type::append_reply && group->is_lagging()) {
+          auto marked = message;
+          marked.total = 1;
+          return group->transmit(to, marked, entries);
+        }
       }
       return group->transmit(to, message, entries);
     }
@@ -106,7 +117,10 @@ class hosted_group {
       return group.disk->resume(state, group.log(), group.max_held_bytes_);
     }
     bool has_older_peers() const { return group.has_older_peers(); }
-    bool may_campaign(Core const& core) const noexcept { return group.may_campaign(core); }
+    bool may_campaign(Core const& core) const noexcept {
+      return !(group.is_lagging() && group.yield_.skips_election(group.now())) &&
+             group.may_campaign(core);
+    }
   };
 
  public:
@@ -136,13 +150,19 @@ class hosted_group {
   log_type const& log() const noexcept { return store_; }
   bool leads() const noexcept { return replica_->core().leadership().leads; }
   std::optional<node_id> leader() const noexcept { return replica_->core().leadership().leader; }
+  /// Such a replica is not promoted, and leads only until another can.
+  bool is_lagging() const noexcept {
+    if (SYNOD_MUTANT(loading_node_leads, !replica_, true)) return false;
+    return catch_up_.is_lagging(*replica_) || (disk && disk->is_stalled());
+  }
   /// In place of `transmit`, for a chunk of a snapshot.
   bool send_chunks(node_id to, auto const& request, payload bytes) noexcept {
     auto const send = [&](auto const& chunk, payload part) {
       return self().transmit(to, chunk, part);
     };
     link_lanes const* const link = self().link_to(to);
-    if (disk && (link == nullptr || !disk->request_full_snapshot())) return false;
+    if (disk && link == nullptr) return false;
+    if (disk && !disk->request_full_snapshot()) return awaits_full_snapshot_.insert(to), false;
     if (disk) disk->on_chunk(raft::chunk_in(request));
     if (link == nullptr || !link->is_paced()) return send(request, bytes);
     streams_.send(to, request, bytes, *link, store_, send);
@@ -194,10 +214,16 @@ class hosted_group {
   void settle(instant now, std::uint64_t spare_disk) noexcept {
     catch_up_.set_spare_disk(spare_disk);
     catch_up_.turn(*replica_, now);
+    if (is_lagging()) {
+      yield_.turn(*replica_, host->settings.election_timeout, self().now());
+    } else {
+      yield_ = {};
+    }
     if constexpr (may_be_on_disk) {
       if (!disk) return;
       error const failure = disk->settle(replica_->applied(), replica_->machine(), now);
       if (failure.code != errc::ok) return replica_->stop(failure, now);
+      if constexpr (takes_chunks) send_full_snapshots();
       if (disk->take_need_for_entry()) propose_unanswered(framed_marker(0), now);
     }
   }
@@ -277,11 +303,48 @@ class hosted_group {
 
   Self& self() noexcept { return static_cast<Self&>(*this); }
 
+  /// A new member must get a snapshot instead of entries that it would replay differently, even
+  /// while that snapshot is still being saved.
+  bool awaits_compaction([[maybe_unused]] node_id to,
+                         [[maybe_unused]] auto const& append) const noexcept {
+    if constexpr (takes_snapshots && synod::detail::keeps_history<Machine> &&
+                  requires { replica_->core().observe().all_vote; }) {
+      auto const& state = replica_->core().observe();
+      if (state.all_vote || append.count == 0 || !replica_->settings().logs_initial_state)
+        return false;
+      log_index const last = Machine::history_access::last_unrepeatable(replica_->machine());
+      return SYNOD_MUTANT(newcomers_outrun_the_snapshot, append.position.index < last, false) &&
+             !raft::votes_in(state.in_force.who, to);
+    }
+    return false;
+  }
+  /// As soon as there is one. By the core's next attempt, a stub may have replaced it.
+  void send_full_snapshots() noexcept {
+    if (SYNOD_MUTANT(full_snapshot_waits_for_the_core, !leads(), true))
+      awaits_full_snapshot_.clear();
+    if (awaits_full_snapshot_.empty() || !disk->request_full_snapshot()) return;
+    auto const whole = store_.snapshot();
+    snapshot_chunk const first = raft::chunk_at(0, *whole, replica_->settings().max_batch_bytes);
+    typename Core::message request;
+    request.type = raft::message_type::snapshot;
+    request.term = replica_->core().leadership().ballot;
+    request.position = first.at;
+    request.count = first.count;
+    request.total = first.total;
+    request.who = whole->who;
+    for (node_id const to : std::exchange(awaits_full_snapshot_, {})) {
+      if (auto const bytes = store_.read_snapshot(first))
+        send_chunks(to, request, payload{*bytes, 0});
+    }
+  }
+
   group_id id_;
   std::uint64_t max_held_bytes_ = 0;
   log_type& store_;
   std::optional<events> events_;
   snapshot_streams streams_;
+  std::set<node_id> awaits_full_snapshot_;
+  leadership_yield yield_;
   std::unique_ptr<snapshot_target<Machine>> target_;
   std::unique_ptr<snapshot_worker> worker_;
 };

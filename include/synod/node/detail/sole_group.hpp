@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/node/detail/history_watch.hpp"
 #include "synod/node/detail/hosted_group.hpp"
 #include "synod/service/any_log.hpp"
@@ -89,7 +90,13 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
     what.type = forwarded_type::state_check;
     return member_.transport_->protocol_of(to) < state_check_version || transmit(to, what, bytes);
   }
-  static bool has_replica_on(node_id) noexcept { return true; }
+  bool has_replica_on([[maybe_unused]] node_id node) const noexcept {
+    if constexpr (reconfigurable<Core>) {
+      return SYNOD_MUTANT(former_members_block_writes,
+                          this->replica().core().members().who.find(node) != nullptr, true);
+    }
+    return true;
+  }
   void settle(instant at, std::uint64_t slack) noexcept {
     base::settle(at, std::min(slack, spare_disk));
   }

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: BSL-1.0
-// Copies the contents of a backup into an empty log.
+// Turns an empty log into the first node of a new cluster, with the contents of a backup.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/raft/hard_state.hpp"
 #include "synod/service/any_log.hpp"
+#include "synod/service/go_on_alone.hpp"
 #include "synod/store/backup_info.hpp"
+#include "synod/store/file_log/recovery.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -28,6 +31,20 @@ backup_info fill_from_backup(any_log& log, node_id self, auto const& read, auto 
     check(log.sync());  // limits memory
     while (log.poll({})) continue;
   });
+}
+
+/// Until it returns, the log is marked so that it does not open again.
+backup_info restore_into(any_log& log, node_id self, std::string_view address,
+                         std::uint64_t entropy, era_options const& next_era, auto const& read,
+                         auto const& check) {
+  if (SYNOD_MUTANT(partial_restore_opens, true, false)) log.put_note(wal::restoring_note, "1");
+  backup_info info = fill_from_backup(log, self, read, check);
+  log.put_note(protocol_note, info.protocol);
+  check(go_on_alone(log, self, address, entropy, next_era));
+  log.committed({max_index});  // all of it, so that the old list of nodes is never acted on
+  log.put_note(wal::restoring_note, "");
+  check(log.sync());
+  return info;
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -205,7 +205,9 @@ class shard_replica final
   static constexpr bool keeps_log_in_memory = true;
   static node_id node_of(node_id member) noexcept { return sharding::node_of(member); }
   /// The backup of a full shard is above the quota.
-  bool has_quota() const noexcept { return id() != metadata_group && !state().is_restoring(); }
+  bool has_quota() const noexcept {
+    return id() != metadata_group && !state().is_restoring() && !state().awaits_restore();
+  }
   bool has_replica_on(node_id node) const noexcept {
     return std::ranges::any_of(members().members,
                                [&](group_member const& one) { return node_of(one.node) == node; });
@@ -301,11 +303,12 @@ class shard_replica final
     auto const& s = raft_state();
     log_index const last = s.log.last_index();
     if (s.commit != last || s.writes.outstanding() != 0 || !s.reads.waiting.empty() ||
-        s.successor != node_id{})
+        s.successor != node_id{} || is_lagging())
       return false;
     for (std::size_t place = 0; place < s.member_count(); ++place) {
       if (place == s.own_place() || !is_up(members().members[place].node)) continue;
-      if (!s.peers[place].has_replied || s.peers[place].match_index != last) return false;
+      progress const& peer = s.peers[place];
+      if (!peer.has_replied || peer.is_lagging || peer.match_index != last) return false;
     }
     if (!s.all_vote && raft::next_configuration(s, clock_.read(now))) return false;
     return !replica_->core().is_cut_off([this](node_id member) { return is_up(member); });

@@ -24,8 +24,9 @@
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
-/// Runs one sync at a time, which covers what was flushed before it began.
-class memory_device final : public log_device {
+/// Runs one sync at a time, which covers what was flushed before it began. A simulation may derive
+/// one that keeps the batches elsewhere.
+class memory_device : public log_device {
  public:
   void append(device_batch& batch) override {
     failed_ = failed_ || is_full_;
@@ -74,20 +75,20 @@ class memory_device final : public log_device {
   void set_full(bool is_full) noexcept { is_full_ = is_full; }
   void fail() noexcept { failed_ = true; }
   /// A healthy device with what this one has synced.
-  std::unique_ptr<memory_device> copy() const {
+  virtual std::unique_ptr<memory_device> copy() const {
     auto other = std::make_unique<memory_device>();
     other->synced_ = synced_;
     other->files_ = files_;
     other->durable_ = other->syncing_ = other->flushed_ = durable_;
     return other;
   }
-  void crash(std::uint64_t seed) {
+  virtual void crash(std::uint64_t seed) {
     persist(durable_ + splitmix64(seed).below(unsynced_.size() + 1));
     unsynced_.clear();
     flushed_ = syncing_ = durable_;
     failed_ = false;
   }
-  log_replay replay() const {
+  virtual log_replay replay() {
     log_replay stored;
     std::uint64_t number = durable_ - synced_.size();
     bool valid = true;
@@ -97,14 +98,14 @@ class memory_device final : public log_device {
     SYNOD_EXPECTS(valid && stored.finish().code == errc::ok, "memory_storage: the log is invalid");
     return stored;
   }
-  std::set<std::uint64_t> files() const {
+  virtual std::set<std::uint64_t> files() const {
     std::set<std::uint64_t> ids;
     for (auto const& file : files_) ids.insert(file.first);
     return ids;
   }
 
- private:
-  void persist(std::uint64_t upto) {
+ protected:
+  virtual void persist(std::uint64_t upto) {
     for (; !failed_ && durable_ < upto; unsynced_.pop_front()) {
       device_batch& batch = unsynced_.front();
       for (auto const& part : batch.parts) {
@@ -139,16 +140,17 @@ class memory_storage final : public shared_storage {
       : memory_storage(std::make_unique<memory_device>(), id) {
     set_sync_delay(sync_delay);
   }
-  memory_storage(std::unique_ptr<memory_device> contents, std::uint64_t id)
-      : shared_storage(
-            std::move(contents), id,
-            {.batch_bytes = 1, .inline_snapshot_bytes = 1024, .slack_bytes = 16u << 10}) {
+  memory_storage(std::unique_ptr<memory_device> contents, std::uint64_t id,
+                 shared_log_limits const& limits = {.batch_bytes = 1,
+                                                    .inline_snapshot_bytes = 1024,
+                                                    .slack_bytes = 16u << 10})
+      : shared_storage(std::move(contents), id, limits), chosen_(limits) {
     reopen();
   }
 
   /// What a volume snapshot taken now would restore.
   std::unique_ptr<memory_storage> copy() {
-    return std::make_unique<memory_storage>(disk().copy(), disk_id());
+    return std::make_unique<memory_storage>(disk().copy(), disk_id(), chosen_);
   }
   /// Loses a suffix of the unsynced writes and reopens the disk. Destroys every `group_log`.
   void crash(std::uint64_t seed) {
@@ -165,7 +167,12 @@ class memory_storage final : public shared_storage {
 
  private:
   memory_device& disk() noexcept { return static_cast<memory_device&>(device()); }
-  void reopen() { (void)start(disk().replay(), disk().files()); }
+  void reopen() {
+    log_replay stored = disk().replay();
+    (void)start(std::move(stored), disk().files());
+  }
+
+  shared_log_limits chosen_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -74,6 +74,9 @@ class network {
   /// For later endpoints. With a small one, ordinary messages are fragmented and overtaken.
   std::size_t fragment_bytes = adapters::peer_options{}.fragment_bytes;
 
+  /// The CPU time that a new connection takes at each end, as a TLS handshake does.
+  duration handshake_cost = {};
+
   /// Valid until the next call.
   route& between(std::size_t from, std::size_t to) {
     if (routes_.size() <= from) routes_.resize(from + 1);
@@ -229,7 +232,7 @@ class network {
     }
 
     /// Its links wait for this host's CPU. The driver outlives the run.
-    endpoint& runs_on(simulated_driver const& driver) noexcept {
+    endpoint& runs_on(simulated_driver& driver) noexcept {
       driver_ = &driver;
       return *this;
     }
@@ -304,12 +307,15 @@ class network {
       outgoing.other_ = &incoming;
       incoming.other_ = &outgoing;
       incoming.address = "host" + std::to_string(host_);
+      for (simulated_driver* const each : {driver_, remote.driver_}) {
+        if (each != nullptr && net_.handshake_cost != duration{}) each->pause(net_.handshake_cost);
+      }
       remote.events_.on_accepted(incoming);
       events_.on_dialled(node, outgoing);
     }
 
     network& net_;
-    simulated_driver const* driver_ = nullptr;
+    simulated_driver* driver_ = nullptr;
     member_run* run_ = nullptr;
     wire_tap* tap_ = nullptr;
     adapters::peer_options options_;

@@ -60,8 +60,10 @@ class world {
     now_ = end;
   }
   /// Runs the next event, if one is due by `end`.
-  bool step(instant end) {
-    if (is_over_ || queue_.empty() || end < queue_.top().at) return false;
+  bool step(instant end) { return !is_over_ && step_regardless(end); }
+  /// Also once the run has its result, so that a blocking operation can end.
+  bool step_regardless(instant end) {
+    if (queue_.empty() || end < queue_.top().at) return false;
     event const due = queue_.top();
     queue_.pop();
     now_ = due.at;

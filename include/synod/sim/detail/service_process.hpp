@@ -15,79 +15,25 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/consensus/log_protocol.hpp"
-#include "synod/node/detail/cluster_member.hpp"
 #include "synod/node/detail/replica_group.hpp"
 #include "synod/raft/core.hpp"
-#include "synod/replica/frozen_snapshot.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/service/outstanding_calls.hpp"
 #include "synod/service/raft_on_any_log.hpp"
 #include "synod/sim/detail/node_network.hpp"
 #include "synod/sim/detail/node_world.hpp"
-#include "synod/sim/detail/simulated_driver.hpp"
+#include "synod/sim/detail/simulated_member.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
-
-template <class Machine>
-class delayed_worker final : public adapters::detail::snapshot_worker {
- public:
-  delayed_worker(adapters::detail::node_driver& driver,
-                 adapters::detail::snapshot_target<Machine>& target)
-      : driver_(driver), target_(target) {}
-
-  bool begin_snapshot() override {
-    if (!target_.begin_snapshot()) return false;
-    view_.emplace(target_.machine().freeze());
-    return true;
-  }
-  void serve() override {
-    if (!view_ || !is_lucky()) return;
-    stream_snapshot(*view_, [this](auto bytes, std::uint64_t total) {
-      return target_.add_to_snapshot(bytes, total);
-    });
-    view_.reset();
-  }
-  bool is_busy() override { return view_.has_value(); }
-
-  void start_job(std::function<void()> const& job) override { job_ = job; }
-  bool has_job() override {
-    if (job_ && is_lucky()) std::exchange(job_, nullptr)();
-    return job_ != nullptr;
-  }
-
- private:
-  bool is_lucky() { return driver_.random_bits() % 8 == 0; }
-
-  adapters::detail::node_driver& driver_;
-  adapters::detail::snapshot_target<Machine>& target_;
-  std::optional<decltype(std::declval<Machine const&>().freeze())> view_;
-  std::function<void()> job_;
-};
-
-template <class Machine, class Owner, log_protocol Core>
-class member_with_worker : public adapters::detail::cluster_member<Machine, Owner, Core> {
- public:
-  member_with_worker(adapters::detail::cluster_node& host, adapters::replica_host_options chosen,
-                     Owner& owner)
-      : member_with_worker::cluster_member(host, std::move(chosen), owner),
-        driver_(host.driver()) {}
-
- private:
-  std::unique_ptr<adapters::detail::snapshot_worker> make_worker(
-      adapters::detail::snapshot_target<Machine>& target) override {
-    return std::make_unique<delayed_worker<Machine>>(driver_, target);
-  }
-
-  adapters::detail::node_driver& driver_;
-};
 
 /// A computer, which outlives the processes on it.
 class service_computer final : public simulated_driver {
  public:
   service_computer(world& sim, network& net, std::size_t id)
-      : simulated_driver(sim, sim.up_to(hours(1))), net_(net), id_(id) {}
+      : simulated_driver(sim, sim.up_to(hours(1))), net_(net), id_(id) {
+    background.longest_job = milliseconds(200);
+  }
 
-  adapters::detail::cluster_node& node() noexcept { return node_; }
   network::endpoint* endpoint = nullptr;  ///< of the latest process
 
  private:
@@ -105,12 +51,12 @@ class service_computer final : public simulated_driver {
 class service_process final : private adapters::detail::group_observer {
  public:
   using group_type = adapters::detail::replica_group<any_typed_machine, raft::core<raft_on_any_log>,
-                                                     member_with_worker>;
+                                                     simulated_member>;
 
   /// Throws `service_error`.
   service_process(world& sim, service_computer& host, service_options const& options,
                   service_tuning const& tuning, any_typed_machine initial)
-      : group(host.node(), options, tuning, calls, *this), sim_(sim), host_(host), id_(options.id) {
+      : group(host, options, tuning, calls, *this), sim_(sim), host_(host), id_(options.id) {
     auto state = group.make_machine(std::move(initial));
     std::string unused;
     group.open(options.open_log({}, unused));
@@ -139,7 +85,7 @@ class service_process final : private adapters::detail::group_observer {
   world& sim_;
   service_computer& host_;
   std::uint64_t id_;
-  adapters::detail::cluster_node::alarm alarm_{host_.node(), [this] { turn(); }};
+  adapters::detail::cluster_node::alarm alarm_{host_.alarms(), [this] { turn(); }};
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim

@@ -34,6 +34,8 @@ struct shard_hosts_setup {
   std::size_t fragment_bytes = adapters::peer_options{}.fragment_bytes;
   /// Called before the process makes its node.
   std::function<void(shard_process&, sharded_options const&)> on_start = {};
+  std::function<shard_workers(shard_process&)> make_workers = {};  ///< empty: no background work
+  std::function<std::unique_ptr<memory_storage>()> make_disk = {};
 };
 
 /// A node's host is its ID. Clients run on the hosts after `max_node_id`.
@@ -78,6 +80,11 @@ class shard_hosts {
     return setup_.zones == 0 ? "" : "/zone=z" + std::to_string((id - 1) % setup_.zones + 1);
   }
 
+  std::unique_ptr<memory_storage> empty_disk() const {
+    return setup_.make_disk ? setup_.make_disk()
+                            : std::make_unique<memory_storage>(world_.bits() | 1);
+  }
+
   /// If this returns false, the slot has a `failure`.
   bool start(std::size_t id, duration clock_offset = {}) {
     slot& one = at(id);
@@ -87,7 +94,8 @@ class shard_hosts {
     if (setup_.on_start) setup_.on_start(process, one.options);
     process.node =
         make_shard_node({process.alarms(), process, *one.disk, setup_.machine, setup_.make_state,
-                         [&one](service_error const& why) { one.failure = why; }},
+                         [&one](service_error const& why) { one.failure = why; },
+                         setup_.make_workers ? setup_.make_workers(process) : shard_workers{}},
                         one.options);
     one.failure = process.node->start();
     return one.runs();
@@ -172,7 +180,7 @@ class shard_hosts {
     one.options.id = id;
     one.options.clients = "127.0.0.1:" + std::to_string(client_ports + id);
     one.options.events = events_of("node " + name);
-    one.disk = std::make_unique<memory_storage>(world_.bits() | 1);
+    one.disk = empty_disk();
     return one;
   }
   template <class Item>

@@ -32,7 +32,7 @@ class blocking_world : public node_sim::world {
   void run_until(bool const& is_done) {
     running_scope const scope{is_running_};
     instant const limit = now() + hours(1);
-    while (!is_done && step(limit)) {
+    while (!is_done && step_regardless(limit)) {
     }
     SYNOD_EXPECTS(is_done,
                   "an operation has blocked for an hour of virtual time; it probably waits for "
@@ -64,7 +64,6 @@ class shard_process final : public node_sim::simulated_driver, public scheduler 
   bool can_block() const override { return !world_.is_running(); }
   void run_until(bool const& is_done) override { world_.run_until(is_done); }
 
-  adapters::detail::cluster_node& alarms() noexcept { return node_; }
   std::size_t host() const noexcept { return host_; }
   bool is_alive() const noexcept { return is_alive_; }
   shard_calls& calls() { return node ? node->calls() : client->calls(); }

@@ -17,6 +17,13 @@
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
+/// How a host's threads and child processes fare.
+struct background_conditions {
+  duration longest_job = milliseconds(20);
+  instant stalls_until = {};  ///< no job ends before
+  instant fails_until = {};   ///< until then none starts, and a saver dies
+};
+
 /// Must live as long as the world runs.
 class simulated_driver : public adapters::detail::node_driver {
  public:
@@ -25,6 +32,12 @@ class simulated_driver : public adapters::detail::node_driver {
   /// What each entry or query takes; empty: no time. Meanwhile the host's other events wait.
   std::function<duration()> step_cost;
   instant const& busy_until() const noexcept { return busy_until_; }
+
+  background_conditions background;
+  /// A larger machine is saved and loaded in the background, from the next start on.
+  std::uint64_t snapshot_in_place_bytes = ~std::uint64_t{0};
+  adapters::detail::cluster_node& alarms() noexcept { return node_; }
+  world& sim() const noexcept { return sim_; }
 
   /// The process is stopped for so long.
   void pause(duration span) noexcept { busy_until_ = true_time() + span; }

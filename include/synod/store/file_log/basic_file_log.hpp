@@ -170,6 +170,11 @@ class basic_file_log : public completes_writes {
                      std::uint64_t offset = 0) noexcept {
     auto const newest = snapshot();
     if (newest && info.at.index <= newest->at.index) return;
+    keep_snapshot(info, bytes, offset, {});
+  }
+  void keep_snapshot(snapshot_info const& info, std::span<std::byte const> bytes,
+                     std::uint64_t offset, synod::detail::replaces_same_index) noexcept {
+    if (auto const newest = snapshot(); newest && info.at.index < newest->at.index) return;
     if (failure_ || writer_.failed()) return;
     SYNOD_EXPECTS(bytes.size() <= info.bytes - offset, "file_log: a snapshot of another length");
     SYNOD_EXPECTS(log_.holds(info.at), "file_log: a snapshot of what is not in the log");

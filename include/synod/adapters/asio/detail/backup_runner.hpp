@@ -148,7 +148,7 @@ class backup_runner final : public backup_taker {
       pause();
       on_loop(path, [&] {
         if (barrier_.is_pending()) return;
-        obstacle = barrier_.obstacle(node_.current_metrics(), index_offset());
+        obstacle = barrier_.obstacle(node_.current_metrics(), node_.state(), node_.log());
         if (obstacle != nullptr && now() >= deadline) throw_backup_error(path, obstacle);
       });
     }

@@ -18,15 +18,16 @@
 #include <utility>
 
 #include "synod/adapters/asio/detail/background_hasher.hpp"
-#include "synod/adapters/asio/detail/background_snapshots.hpp"
 #include "synod/adapters/asio/detail/background_worker.hpp"
 #include "synod/adapters/asio/detail/blocked_signals.hpp"
 #include "synod/adapters/asio/detail/forked_child.hpp"
 #include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/adapters/asio/detail/sharded_host.hpp"
+#include "synod/adapters/asio/detail/thread_background.hpp"
 #include "synod/adapters/asio/status_pages.hpp"
 #include "synod/adapters/files/shared_log.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/large_snapshots.hpp"
 #include "synod/node/detail/status_text.hpp"
 #include "synod/shard/detail/node_network.hpp"
 #include "synod/shard/detail/running_node.hpp"
@@ -108,8 +109,8 @@ class sharded_node_host final : public sharded_node_base {
              [this] { return fork(); }},
             [] { return std::make_unique<background_hasher<sharding::group_machine>>(); },
             [this](snapshot_target<group_sessions>& target, group_sessions like) {
-              return std::make_unique<background_snapshots<group_sessions>>(loop_, target,
-                                                                            std::move(like));
+              return std::make_unique<background_snapshots<group_sessions, thread_background>>(
+                  loop_, target, std::move(like));
             }};
   }
   void run_in_background(task work, task then) {

@@ -35,8 +35,9 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 struct outgoing_snapshot {
   std::uint64_t id = 0;
   synod::detail::wide_snapshot_info info;
-  std::deque<std::vector<std::byte>> parts;  ///< each with frame_overhead bytes of room before it
-  std::uint64_t offset = 0;                  ///< of the first of them
+  std::deque<std::vector<std::byte>> parts;    ///< each with frame_overhead bytes of room before it
+  std::uint64_t offset = 0;                    ///< of the first of them
+  std::optional<std::uint64_t> replaces = {};  ///< the ID of a snapshot of the same index
 };
 
 /// Batches reach the disk in the order issued, each with one sync, one at a time; one of several

@@ -92,6 +92,7 @@ class snapshot_shelf {
       packed_ = {};
       packed_.id = next_id_++;
       packed_.info = info;
+      if (info_ && info_->at.index == info.at.index) packed_.replaces = parts_.id;
     }
     for (std::uint64_t at = offset; !bytes.empty();) {
       std::size_t const filled = static_cast<std::size_t>(at % part_bytes_);
@@ -112,7 +113,8 @@ class snapshot_shelf {
   outgoing_snapshot take_packed() { return std::exchange(packed_, {}); }
   /// One of these is on disk, and is the snapshot there unless a newer one came in.
   void adopt(std::optional<outgoing_snapshot> const& kept) {
-    if (!kept || (info_ && kept->info.at.index <= info_->at.index)) return;
+    if (!kept || (info_ && kept->info.at.index <= info_->at.index && kept->replaces != parts_.id))
+      return;
     info_ = kept->info;
     parts_ = {kept->id, {}};
     for (std::uint64_t end = 0; end < info_->bytes;) {

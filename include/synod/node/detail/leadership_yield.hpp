@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: BSL-1.0
+// Keeps leadership away from a replica that cannot apply new entries (docs/operations.md).
+#pragma once
+
+#include <optional>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/ids.hpp"
+#include "synod/base/time.hpp"
+#include "synod/consensus/log_protocol.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// A lagging follower sits out one election. It may have the only log that can win, so it runs in
+/// the next, and then hands over to a voter that is ready.
+class leadership_yield {
+ public:
+  /// For a replica that is lagging.
+  bool skips_election(instant now) const noexcept { return !campaigns_at_ || now < *campaigns_at_; }
+
+  /// After each turn in which the replica was lagging.
+  template <class Replica>
+  void turn(Replica& node, duration election_timeout, instant now) noexcept {
+    leadership const known = node.core().leadership();
+    if (known.leader) {
+      campaigns_at_.reset();
+    } else if (!campaigns_at_) {
+      campaigns_at_ = now + election_timeout;
+    }
+    if (!known.leads) return transfers_at_.reset();
+    // Most backlogs are applied sooner than another node could take over.
+    bool const is_loading = node.applied() < node.log().base().index;
+    if (!transfers_at_) transfers_at_ = is_loading ? now : now + election_timeout;
+    if (now >= *transfers_at_ && hand_over(node, now))
+      transfers_at_ = now + duration{2 * election_timeout.ns};
+  }
+
+ private:
+  template <class Replica>
+  static bool hand_over([[maybe_unused]] Replica& node, [[maybe_unused]] instant now) noexcept {
+    if constexpr (reconfigurable<typename Replica::core_type>) {
+      for (group_member const& one : node.core().members().who.members) {
+        if (!one.incoming || one.retiring || one.node == node.core().leadership().leader ||
+            !node.core().keeps_up(one.node, now))
+          continue;
+        node.transfer_leadership(one.node, now);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  std::optional<instant> campaigns_at_;
+  std::optional<instant> transfers_at_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: BSL-1.0
+// synod-node-sim: searches seeds of the node simulation for a violation, or traces one.
+#ifndef SYNOD_MUTANTS  // for tools that read this file without its build flags
+#define SYNOD_MUTANTS 1
+#endif
+
+#include <cstdint>
+#include <iostream>
+#include <iterator>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "synod/base/contract.hpp"
+#include "synod/base/mutant.hpp"
+#include "tests/sim/node/lagging_scripts.hpp"
+#include "tests/sim/node/protocols.hpp"
+#include "tests/sim/node/scenarios.hpp"
+#include "tests/sim/node/simulation.hpp"
+#include "tests/sim/seed_search.hpp"
+
+namespace {
+
+using namespace synod;
+using namespace synod::detail::node_sim;
+
+constexpr char const* usage =
+    "synod-node-sim [--seeds N] [--first S] [--mutant NAME]\n"
+    "    runs the scripts and N seeds from S on (default: 1000 from 0)\n"
+    "synod-node-sim --seed K [--mutant NAME]\n"
+    "    runs one seed and prints its trace\n"
+    "synod-node-sim --mutants [--seeds N] [--first S] [--mutant NAME]\n"
+    "    each mutant, or the named one, must be found within N seeds (default: 50000)\n"
+    "Exit: 0 passed, 1 a violation or a surviving mutant, 2 usage, 3 something was not exercised\n";
+
+constexpr char const* mutants[] = {
+    "histories_mix",           "second_history_keeps_serving", "reverted_disk_votes",
+    "the_removed_ask_to_join", "forgets_disks_of_newcomers",   "old_copies_start_again",
+    "appends_when_cut_off",    "newcomers_bridge_clusters",    "empty_node_takes_any_id",
+    "calls_forget_attempts",   "session_executes_again"};
+
+struct mutant_with_symptom {
+  char const* name;
+  char const* symptom;
+};
+/// These must cause a particular violation.
+constexpr mutant_with_symptom history_mutants[] = {
+    {"initial_state_is_ignored", "changes its outcome"},
+    {"recovery_begins_no_era", "after a restore"},
+    {"recovery_begins_no_era", "after a forced recovery"},
+    {"era_repeats_indexes", "`context::index`"},
+    {"era_repeats_indexes", "the session ID"},
+    {"era_skips_hooks", "the counter"},
+    {"load_forgets_held_commits", "progress"},
+    {"loading_node_leads", "liveness"},
+    {"partial_restore_opens", ""},
+    {"recovery_serves_unsaved_state", "changes its outcome"},
+    {"full_snapshot_needs_a_commit", ""},
+    {"backup_outruns_the_snapshot", ""},
+    {"quota_restarts_transfers", "progress"},
+    {"newcomers_outrun_the_snapshot", ""},
+    {"full_snapshot_waits_for_the_core", "progress"},
+    {"successor_ignores_lease", "misses a write"},
+    {"era_keeps_sessions", "both the lost history and the new era"}};
+
+/// These must fail a script.
+constexpr char const* script_mutants[] = {"reused_ids_lead_early",
+                                          "recovered_joiner_never_leads",
+                                          "newcomers_keep_stray_disks",
+                                          "zab_ignores_the_veto",
+                                          "cluster_id_without_confirmation",
+                                          "bootstrap_trusts_hearsay",
+                                          "marks_die_with_their_witness",
+                                          "leaders_leave_no_mark",
+                                          "truncation_removes_nodes",
+                                          "stale_links_keep_disks",
+                                          "lagging_peers_fence_reused_ids",
+                                          "joiners_elect_obsolete_nodes",
+                                          "older_joiners_lead_early",
+                                          "older_joiners_elect_obsolete_nodes",
+                                          "loading_node_leads",
+                                          "load_forgets_held_commits",
+                                          "former_members_block_writes"};
+
+constexpr std::string_view must_be_exercised[] = {"bootstrap: all",
+                                                  "bootstrap: differing initial states",
+                                                  "bootstrap: majority",
+                                                  "bootstrap: never, after the first start",
+                                                  "calls: done",
+                                                  "calls: done across a recovery",
+                                                  "calls: done, ordered",
+                                                  "calls: not done",
+                                                  "calls: unknown",
+                                                  "change: a removed ID joins again",
+
+                                                  "change: set_limit",
+
+                                                  "fault: restore of the same backup",
+
+                                                  "healing: no calls",
+                                                  "healing: only reads",
+                                                  "healing: only writes",
+                                                  "seen: a failed snapshot",
+                                                  "seen: a lock is granted",
+                                                  "seen: a node ends during a load",
+                                                  "seen: a partial restore does not open",
+                                                  "seen: a recovery repairs lost disks",
+                                                  "seen: a snapshot saved in the background",
+                                                  "seen: a write rejected by the quota",
+                                                  "seen: progress beside lasting faults",
+                                                  "seen: `never` rejects an empty disk",
+                                                  "seen: a backup",
+                                                  "seen: a cluster with an ID outlasts a stray",
+                                                  "seen: a command at a leader without a quorum",
+                                                  "seen: a command under a changed limit",
+                                                  "seen: a fenced disk does not start",
+                                                  "seen: a joined node adopts the initial state",
+                                                  "seen: a joined node serves",
+                                                  "seen: a loss that no peer could know",
+                                                  "seen: a lost command ends as unknown",
+                                                  "seen: a member adopts the initial state",
+                                                  "seen: a node joins a recovered cluster",
+                                                  "seen: a provisional history stops",
+                                                  "seen: a recovered node serves",
+                                                  "seen: a restore with a snapshot",
+                                                  "seen: a restore without a snapshot",
+                                                  "seen: a snapshot installed",
+                                                  "seen: a wiped node joins as a new member",
+                                                  "seen: a write rejected by the disk reserve",
+                                                  "seen: an initial state of several chunks",
+                                                  "seen: fenced after losing acknowledged state",
+                                                  "seen: fenced on a wiped disk",
+                                                  "seen: fenced without --join",
+                                                  "seen: forced recovery rejects a non-member",
+                                                  "seen: numbers rise across a recovery",
+                                                  "seen: progress after healing",
+                                                  "seen: stopped by a full disk",
+                                                  "seen: stopped by its removal",
+                                                  "seen: two histories",
+                                                  "seen: unsynced writes lost"};
+
+std::uint64_t current_seed = 0;  // for the contract handler
+
+test::seeds::coverage_goals goals() {
+  test::seeds::coverage_goals all{feature_names<plain_features>(),
+                                  fault_set::required_coverage(),
+                                  {std::begin(must_be_exercised), std::end(must_be_exercised)}};
+  for (auto const* kinds : {&test::node_protocols, &test::typed_services}) {
+    for (service_kind const& each : *kinds) all.features.emplace_back(each.feature);
+  }
+  all.features.insert(all.features.end(),
+                      {"feature: one node", "feature: two nodes", "feature: three nodes",
+                       "feature: four nodes", "feature: five nodes", "feature: two groups"});
+  all.faults.insert(
+      all.faults.end(),
+      {"change: upgrade", "fault: restart with another initial state", "fault: restore",
+       "fault: interrupted backup", "fault: interrupted restore", "fault: interrupted recovery"});
+  // A database begins empty, and needs protocol 9.
+  all.impossible = {{"feature: disk machine", "change: upgrade"},
+                    {"feature: disk machine", "fault: restart with another initial state"}};
+  return all;
+}
+
+service_kind const* current_kind = nullptr;
+
+run_result run(std::uint64_t seed, trace_sink const& trace) {
+  current_seed = seed;
+  current_kind = &(seed % 6 < 3 ? test::node_protocols : test::typed_services)[seed % 3];
+  return node_simulation{*current_kind, seed, trace}.run();
+}
+void print_verdict(std::uint64_t seed, std::string const& what) {
+  std::cout << "seed " << seed << " (" << current_kind->name << "): " << what << '\n' << std::flush;
+}
+
+/// Runs each script up to its first failure. Returns how many failed.
+std::uint64_t run_each(std::span<test::node_scenario const> scripts, std::uint64_t seeds) {
+  std::uint64_t failures = 0;
+  for (test::node_scenario const& script : scripts) {
+    for (current_seed = 0; current_seed < seeds; ++current_seed) {
+      world scripted{current_seed, {}};
+      std::uint32_t const version =
+          current_seed < seeds / 2 ? protocol_version : history_version - 1;
+      current_kind = &test::node_protocols[current_seed % 3];
+      script.run(scripted, *current_kind, version);
+      if (!scripted.is_over()) continue;
+      std::string const& violation = scripted.outcome().violation;
+      std::cout << "script \"" << script.name << "\", ";
+      print_verdict(current_seed, violation.empty() ? "no verdict" : violation);
+      ++failures;
+      break;
+    }
+  }
+  return failures;
+}
+std::uint64_t run_scripts() {
+  return run_each(test::node_scenarios, 24) + run_each(test::lagging_scenarios, 6);
+}
+bool fails_a_script(char const* name) {
+  std::cout << name << ": ";
+  mutant::chosen = mutant::id(name);
+  bool const is_found = run_scripts() != 0;
+  mutant::chosen = 0;
+  if (!is_found) std::cout << "SURVIVED\n";
+  return is_found;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  auto const asked = test::seeds::parse(argc, argv);
+  if (!asked) {
+    std::cerr << usage;
+    return 2;
+  }
+  set_contract_handler([](contract_violation const& broken) noexcept {
+    print_verdict(current_seed, broken.error.what);
+  });
+  if (asked->mutant != nullptr) mutant::chosen = mutant::id(asked->mutant);
+  test::seeds::simulator const nodes{run, print_verdict, run_scripts, goals()};
+  if (asked->seed) return nodes.show(*asked->seed);
+  if (!asked->hunts_mutants) return nodes.search_seeds(asked->first, asked->seeds.value_or(1000));
+  std::uint64_t const seeds = asked->seeds.value_or(50'000);
+  if (asked->mutant != nullptr)
+    return nodes.find_mutant(asked->mutant, asked->first, seeds) ? 0 : 1;
+  int status = run_scripts() == 0 ? 0 : 1;
+  for (char const* name : script_mutants) {
+    if (!fails_a_script(name)) status = 1;
+  }
+  for (auto const& [name, symptom] : history_mutants) {
+    if (!nodes.find_mutant(name, asked->first, seeds, symptom)) status = 1;
+  }
+  for (char const* name : mutants) {
+    if (!nodes.find_mutant(name, asked->first, seeds)) status = 1;
+  }
+  return status;
+}

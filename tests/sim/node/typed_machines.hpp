@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: BSL-1.0
+// The hash chain as a typed machine, as one on disk, and beside the coordination machines.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "synod/coordination/lock_machine.hpp"
+#include "synod/machine/disk_machine.hpp"
+#include "synod/machine/typed_machine.hpp"
+#include "tests/sim/node/database.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::node_sim {
+
+struct append_token {
+  std::uint64_t token = 0;
+};
+struct append_token_when_full {
+  static constexpr bool allowed_when_full = true;
+  std::uint64_t token = 0;
+};
+struct read_state {};
+
+struct typed_chain {
+  using calls = synod::calls<append_token, append_token_when_full, read_state>;
+
+  std::string record = chain_record({});
+  std::uint64_t limit = 1;
+  std::string padding{};
+
+  static typed_chain from(chain_arguments const& initial) {
+    return {chain_record({.origin = initial.origin, .hash = initial.origin}), initial.limit,
+            std::string(4096 * initial.padding_pages, 'p')};
+  }
+  chain_state state() const { return chain_database::state_in(record); }
+
+  std::string apply(context const& in, append_token const& call) {
+    chain_state next = state();
+    append_to_chain(next, call.token, in.index, limit);
+    return record = chain_record(next);
+  }
+  std::string apply(context const& in, append_token_when_full const& call) {
+    return apply(in, append_token{call.token});
+  }
+  std::string query(read_state const&) const { return chain_record(state()); }
+  void era_began(context const&, era const& begun) {
+    chain_state next = state();
+    begin_era(next, begun);
+    record = chain_record(next);
+  }
+  void visit_limits(limit_visitor const& visit) { visit(chain_machine::limit_name, limit); }
+};
+
+struct coordinated_chain {
+  using calls = calls_with_parts<>;
+  static constexpr bool snapshot_by_copy = true;
+
+  part<lease_table> leases{};
+  part<coordination::lock_machine> locks{};
+  part<typed_chain> chain{};
+};
+
+class disk_chain final : public disk_machine {
+ public:
+  using calls = typed_chain::calls;
+
+  disk_chain(chain_database& files, chain_machine::observer const& on_apply)
+      : files_(&files), on_apply_(&on_apply), open_{files.commits.back().record} {}
+
+  chain_state state() const { return open_.state(); }
+
+  std::string apply(context const& in, append_token const& call) {
+    std::string response = open_.apply(in, call);
+    (*on_apply_)(state());
+    return response;
+  }
+  std::string apply(context const& in, append_token_when_full const& call) {
+    return apply(in, append_token{call.token});
+  }
+  std::string query(read_state const& call) const { return open_.query(call); }
+  void era_began(context const& in, era const& begun) { open_.era_began(in, begun); }
+
+  std::string checkpoint() override { return files_->commits.back().checkpoint; }
+  void commit(std::string_view checkpoint) override {
+    files_->commits.push_back({std::string{checkpoint}, open_.record});
+  }
+  void sync() override { files_->sync(); }
+  std::unique_ptr<disk_view> freeze() override {
+    return std::make_unique<view>(files_->commits.back().record);
+  }
+  void clear() override { open_.record.clear(); }
+  void load(std::string_view, std::string_view value) override { open_.record = value; }
+  std::uint64_t size_bytes() override { return open_.record.size() + 4 * state().length; }
+
+ private:
+  struct view final : disk_view {
+    explicit view(std::string frozen) : record(std::move(frozen)) {}
+    void scan(visitor const& visit) override {
+      if (!record.empty()) visit("chain", record);
+    }
+    std::string record;
+  };
+
+  chain_database* files_;
+  chain_machine::observer const* on_apply_;
+  typed_chain open_;  // the transaction
+};
+
+template <class Machine, class Call>
+std::vector<std::byte> bytes_of_call(Call const& call) {
+  std::vector<std::byte> bytes(typed_machine<Machine>::call_size(call));
+  typed_machine<Machine>::encode_call(call, bytes).value();
+  return bytes;
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail::node_sim
