@@ -15,6 +15,14 @@ cmd_sim() {
   "build/$programs_preset/tests/$program" "$@"
 }
 
+cmd_soak() {
+  need server python openssl-tool
+  local folder=build/${programs_preset:?}
+  build "$programs_preset" synod-soak-node synodctl synod-judge
+  with_sanitizer_reports python3 -B tests/soak/run.py --node "$folder/tests/soak/synod-soak-node" \
+    --synodctl "$folder/examples/synodctl" --judge "$folder/tests/synod-judge" "$@"
+}
+
 cmd_mutants() {
   need library
   build release synod-mutants
@@ -48,7 +56,7 @@ cmd_fuzz() {
 cmd_search() {
   if [[ $# -gt 0 ]]; then echo "search: takes no options; sim, mutants and fuzz do" >&2; exit 2; fi
   ./dev sim --seeds 5000
-  ./dev sim --nodes --seeds 50000
+  ./dev sim --nodes --seeds 100000
   ./dev sim --nodes --mutants
   ./dev sim --shards --seeds 20000
   ./dev sim --shards --mutants
