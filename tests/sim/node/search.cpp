@@ -52,7 +52,7 @@ constexpr mutant_with_symptom history_mutants[] = {
     {"era_repeats_indexes", "`context::index`"},
     {"era_repeats_indexes", "the session ID"},
     {"era_skips_hooks", "the counter"},
-    {"load_forgets_held_commits", "progress"},
+    {"loading_leader_forgets_commits", "progress"},
     {"loading_node_leads", "liveness"},
     {"partial_restore_opens", ""},
     {"recovery_serves_unsaved_state", "changes its outcome"},

@@ -153,6 +153,7 @@ class hosted_group {
   /// Such a replica is not promoted, and leads only until another can.
   bool is_lagging() const noexcept {
     if (SYNOD_MUTANT(loading_node_leads, !replica_, true)) return false;
+    if (SYNOD_MUTANT(loading_leader_forgets_commits, false, true)) return false;
     return catch_up_.is_lagging(*replica_) || (disk && disk->is_stalled());
   }
   /// In place of `transmit`, for a chunk of a snapshot.

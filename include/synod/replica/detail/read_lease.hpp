@@ -66,6 +66,7 @@ class read_lease {
       // Covers clocks that run up to 5% fast and 5% slow.
       std::uint64_t const margin = SYNOD_MUTANT(lease_ignores_drift, span->ns / 8, 0);
       commits_at_ = now + duration{SYNOD_MUTANT(successor_ignores_lease, span->ns + margin, 0)};
+      if (SYNOD_MUTANT(loading_leader_forgets_commits, false, true)) is_waiting_ = false;
       is_waiting_ =
           SYNOD_MUTANT(load_forgets_held_commits, is_waiting_, false) || now < commits_at_;
     }
