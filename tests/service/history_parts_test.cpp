@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: BSL-1.0
 // The join barrier and the shared marks. tests/sim/node/scenarios.hpp runs them in whole nodes.
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <span>
 
+#include "synod/machine/sessions.hpp"
+#include "synod/node/detail/backup_source.hpp"
 #include "synod/node/detail/compat/join_barrier.hpp"
 #include "synod/node/detail/history_claim.hpp"
 #include "synod/sim/detail/node_disk.hpp"
+#include "tests/sim/node/machine.hpp"
 #include "tests/support/catch.hpp"
 
 namespace {
@@ -29,6 +33,37 @@ TEST_CASE("an empty node joins only once the leader's probe is committed",
   CHECK(parts::join_barrier{log}.is_ahead_of({{20}, {4}}));
   probe.term = {3};
   CHECK_FALSE(parts::join_barrier{log}.accepts(probe));
+}
+
+struct unsaveable {
+  static std::size_t apply(synod::log_index, std::span<std::byte const>,
+                           std::span<std::byte>) noexcept {
+    return 0;
+  }
+  static std::uint64_t fingerprint() noexcept { return 0; }
+  friend bool operator==(unsaveable, unsaveable) = default;
+};
+
+template <class Machine>
+bool backup_waits_after_recovery() {
+  namespace machine = synod::machine;
+  auto state = machine::sessions<Machine>::make({}, Machine{}).value();
+  std::array<std::byte, 64> response{};
+  auto const apply = [&](std::uint64_t index, auto const& command) {
+    auto const framed = machine::framed_command(command);
+    state.apply({index}, synod::payload_reader{{framed, 1}}.next(), response);
+  };
+  apply(2, machine::session_protocol{synod::history_version});
+  apply(3, machine::detail::session_era{1000});
+  REQUIRE(state.era_floor() == 1000);
+  synod::any_log const log{
+      std::make_shared<synod::detail::node_sim::node_disk>(1U, synod::duration{})};
+  return parts::is_replay_unrecorded(state, log);
+}
+
+TEST_CASE("a backup waits for the snapshot after a recovery, unless the machine takes none") {
+  CHECK(backup_waits_after_recovery<synod::detail::node_sim::chain_machine>());
+  CHECK_FALSE(backup_waits_after_recovery<unsaveable>());
 }
 
 TEST_CASE("shared marks keep the highest of each disk, and drop the lowest at the limit") {

@@ -56,6 +56,7 @@ class drawn_values {
 
 constexpr char const* by_operator = "the simulated operator varies it";
 constexpr char const* by_driver = "only the Asio driver uses it; ./dev soak or tests/service_tcp";
+constexpr char const* by_router = "`call_router` rejects such calls before they reach the node";
 constexpr char const* only_text = "no decision depends on its value";
 
 reasons common_reasons() {
@@ -93,14 +94,14 @@ TEST_CASE("the node simulation draws every option of a plain service", "[sim]") 
   fixed.insert({{"replaces", by_operator},
                 {"bootstrap", by_operator},
                 {"open_log", "always the file log"},
-                {"max_calls", by_driver}});
+                {"max_calls", by_router}});
   service.check(fixed);
   tuning.check({{"limits", "part of the initial state, which the operator varies"},
                 {"sessions", "its members are listed"},
                 {"seed", "drawn for each start"},
                 {"waits_for_session", "it gives up exactly-once execution, which is checked"},
                 {"max_call_bytes", "all calls are small"},
-                {"max_waiting_bytes", by_driver},
+                {"max_waiting_bytes", by_router},
                 {"more_metrics", by_driver},
                 {"about", only_text},
                 {"reports", only_text},

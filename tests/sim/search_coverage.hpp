@@ -36,12 +36,15 @@ class search_coverage {
     ++runs_;
     bool has_no_verdict = false;
     bool skips_progress = false;
+    bool is_repaired = false;
     for (auto const& each : run.counts) {
       seen_.insert(each.first);
       has_no_verdict = has_no_verdict || each.first.starts_with("exempt: ");
       skips_progress = skips_progress || each.first.starts_with("exempt from progress: ");
+      is_repaired = is_repaired || each.first.starts_with("repaired: ");
     }
     without_verdict_ += has_no_verdict ? 1U : 0U;
+    repaired_ += is_repaired ? 1U : 0U;
     without_progress_ += skips_progress ? 1U : 0U;
     for (std::string_view const feature : goals_.features) {
       if (!run.counts.contains(feature)) continue;
@@ -72,6 +75,7 @@ class search_coverage {
     };
     limit(without_verdict_, 1, "end without a verdict");
     limit(without_progress_, 5, "skip the progress check");
+    limit(repaired_, 25, "make progress only after a forced recovery");
     return is_enough;
   }
 
@@ -103,6 +107,7 @@ class search_coverage {
   std::uint64_t runs_ = 0;
   std::uint64_t without_verdict_ = 0;
   std::uint64_t without_progress_ = 0;
+  std::uint64_t repaired_ = 0;
 };
 
 }  // namespace synod::test::seeds

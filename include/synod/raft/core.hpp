@@ -122,6 +122,8 @@ class core {
       send_heartbeats(node);
     } else if (may_campaign(node)) {
       elections_.begin(node);
+    } else if (s_.role == role::follower && s_.quick_elections != 0 && !s_.writes.full()) {
+      postpone_failover(s_, now);
     } else {
       forget_leader(s_, now);
     }

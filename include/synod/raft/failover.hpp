@@ -55,6 +55,13 @@ void plan_quick_retry(state<System, N>& s, instant now) noexcept {
   --s.quick_elections;
 }
 
+/// In a fail-over, waits for the host's veto to end. Turns are longer, since such hosts are busy.
+template <class System, std::size_t N>
+void postpone_failover(state<System, N>& s, instant now) noexcept {
+  s.deadline = now + duration{s.options.election_timeout.ns / 32 * (4 + s.own_place())};
+  --s.quick_elections;
+}
+
 /// In a fail-over, cuts a candidate's election time-out to an eighth, which leaves the voters time
 /// to persist their votes.
 template <class System, std::size_t N>

@@ -233,10 +233,10 @@ class simulated_group : public group_facts {
     };
     setup.clients = client_address_of(disk.node);
     setup.on_session = [this](log_index session) { calls_->session_opened(session); };
-    setup.on_failure = [this, &run](std::string const& why, failure_kind kind) {
+    setup.on_failure = [this, &run](std::string const& why, failure_kind cause) {
       trace(run.disk->node, "stopped: " + why);
       run.has_failed = true;
-      identity_.stopped(run, why, kind);
+      identity_.stopped(run, why, cause);
       sim.after({}, [this, &run] { end(run, ending::orderly); });
     };
     return setup;

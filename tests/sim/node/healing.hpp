@@ -25,7 +25,7 @@ class progress_check {
     if (why.empty() && can_progress(group)) return true;
     if (why.empty() && round_ > 2) {
       if (!service_.repair()) return true;
-      sim_.count("seen: a recovery repairs lost disks");
+      sim_.count("repaired: lost disks need a forced recovery");
       round_ = 0;
     }
     if (round_ == max_rounds) group.violate_consensus(why);

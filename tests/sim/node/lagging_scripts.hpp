@@ -80,8 +80,58 @@ class lagging_scripts : public script_base {
     replace_first_node();
     await("the replacement", [&] { return group_.slots[1].disk->is_removed; });
   }
+  /// A follower has had a backlog of several seconds for one second.
+  void shut_down_beside_slow_node() {
+    leader_ = bootstrap({1, 2, 3});
+    lagging_ = leader_ == 1 ? 2 : 1;  // the first among equal logs
+    ready_ = 6 - leader_ - lagging_;
+    build_backlog({lagging_});
+    running(leader_).hand_over({});
+    expect_other_leader();
+  }
+  /// Nobody is ready to campaign, and the fail-over must not wait for an election timeout.
+  void kill_leader_of_slow_nodes() {
+    group_.initial_members = 3;
+    for (std::size_t const id : {1U, 2U, 3U}) {
+      install(id, {1, 2, 3}, false).options.election_timeout = seconds(5);
+      group_.start(id);
+    }
+    write(1);
+    leader_ = leads(1) ? 1 : leads(2) ? 2 : 3;
+    std::vector const others{after(leader_), after(after(leader_))};
+    sim_.run_for(seconds(5));  // a new node refuses votes for one timeout
+    build_backlog(others);
+    kill(leader_);
+    sim_.run_for(seconds(4));
+    if (!leads(others[0]) && !leads(others[1])) sim_.fail("the fail-over waits for a timeout");
+  }
+  /// Small commands add up to more than the quota leaves, while the state stays the same.
+  void write_during_slow_transfer() {
+    net_.fragment_bytes = 128;
+    group_.initial_members = 3;
+    for (std::size_t const id : {1U, 2U, 3U}) {
+      service_options& options = install(id, {1, 2, 3}, false).options;
+      options.quota_bytes = 4000;
+      options.snapshot_bytes_per_second = 100;
+      if (id != 3) group_.start(id);
+    }
+    fill_log(1, false);
+    group_.start(3);
+    std::uint64_t const before = running(1).view().state.length;
+    for (int i = 0; i < 400 && running(3).view().snapshots_installed == 0; ++i) call_and_pause(1);
+    if (running(3).view().snapshots_installed == 0) sim_.fail("the transfer does not end");
+    if (running(1).view().state.length < before + 40) sim_.fail("the transfer holds up writes");
+  }
 
  private:
+  void build_backlog(std::vector<std::size_t> const& slow) {
+    for (std::size_t const id : slow) hosts_[id].step_cost = [] { return milliseconds(30); };
+    for (int i = 0; i < 150; ++i) {
+      group_.call(leader_, delivery::at_most_once, false);
+      sim_.run_for(milliseconds(1));
+    }
+    sim_.run_for(seconds(1));
+  }
   /// Afterwards `lagging_` has the whole log, and its load does not end.
   bool begin_load(std::size_t preferred = 0) {
     leader_ = bootstrap({1, 2, 3});
@@ -119,7 +169,7 @@ class lagging_scripts : public script_base {
 
   void expect_other_leader() {
     for (instant const end = sim_.now() + seconds(4); !sim_.is_over() && sim_.now() < end;) {
-      if (leads(lagging_)) sim_.fail("a loading node leads");
+      if (leads(lagging_)) sim_.fail("a node that cannot apply leads");
       sim_.run_for(milliseconds(1));
     }
     write(ready_);
@@ -149,6 +199,11 @@ inline constexpr node_scenario lagging_scenarios[] = {
     {"priority of a loading node", run_lagging<&lagging_scripts::prefer_loader>},
     {"election that only a loading node can win", run_lagging<&lagging_scripts::elect_loader>},
     {"election among loading nodes", run_lagging<&lagging_scripts::elect_one_of_two_loaders>},
+    {"shutdown beside a node that is far behind",
+     run_lagging<&lagging_scripts::shut_down_beside_slow_node>},
+    {"fail-over among nodes that are far behind",
+     run_lagging<&lagging_scripts::kill_leader_of_slow_nodes>},
+    {"slow transfer with a quota", run_lagging<&lagging_scripts::write_during_slow_transfer>},
     {"replacement by a loading node", run_lagging<&lagging_scripts::replace_by_loader>},
     {"replacement by a node that is far behind",
      run_lagging<&lagging_scripts::replace_by_slow_node>}};

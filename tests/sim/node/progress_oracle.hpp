@@ -45,6 +45,13 @@ inline bool can_progress(group_facts const& facts) {
       return false;
     if (!has_majority(view.members, [&](std::size_t id) { return is_healthy(facts.slots[id]); }))
       return false;
+    // Protocol 8 lets an empty disk take over a voter's ID, and its first disk's peers reject it.
+    for (auto const& [id, known] : slot.disk->admitted) {
+      node_slot const& other = facts.slots[id];
+      if (other.is_up() && other.disk != known && other.disk->replaces_wiped &&
+          other.disk->joined_older_programs)
+        return false;
+    }
     has_member = true;
   }
   return has_member;

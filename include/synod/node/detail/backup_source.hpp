@@ -23,6 +23,19 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
+/// Whether the log begins with entries that a restore would replay from its own initial state, and
+/// that a snapshot is about to replace. A database has no initial state.
+template <class Sessions>
+bool is_replay_unrecorded([[maybe_unused]] Sessions const& state,
+                          [[maybe_unused]] any_log const& log) noexcept {
+  if constexpr (saveable<Sessions>) {
+    log_index const last = Sessions::history_access::last_unrepeatable(state);
+    return SYNOD_MUTANT(backup_outruns_the_snapshot, log.base().index < last, false) &&
+           synod::detail::disk_of(state) == nullptr;
+  }
+  return false;
+}
+
 /// Finds an index above every write acknowledged so far, at any node. It opens a short session,
 /// whose ID gives its log index; leaders of every protocol version support that.
 class backup_barrier final : private reply_handler {
@@ -48,10 +61,7 @@ class backup_barrier final : private reply_handler {
     using history = typename Sessions::history_access;
     std::uint64_t const index_offset = history::of(state).index_offset;
     if (!index_) return "no leader with a quorum responded in time";
-    // A restore would replay those entries from its own initial state.
-    if (SYNOD_MUTANT(backup_outruns_the_snapshot,
-                     log.base().index < history::last_unrepeatable(state), false) &&
-        synod::detail::disk_of(state) == nullptr)
+    if (is_replay_unrecorded(state, log))
       return "the snapshot that follows a recovery or an upgrade is not saved yet";
     if (*index_ != log_index{})
       return now.applied.value + index_offset < index_->value ? "this node is too far behind"

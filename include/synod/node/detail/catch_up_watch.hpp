@@ -108,9 +108,9 @@ class catch_up_watch {
       if (lag <= ready_lag || node.applied() >= commit_) phase_ = phase::current;
       if (lag <= caught_up_lag || node.applied() >= commit_) is_far_behind_ = false;
       take_sample(now);
-    } else if (SYNOD_MUTANT(stays_ready_when_behind, lag > unready_lag, false)) {
-      phase_ = phase::behind;
-      is_far_behind_ = true;
+    } else {
+      is_far_behind_ = is_far_behind_ || lag > caught_up_lag;
+      if (SYNOD_MUTANT(stays_ready_when_behind, lag > unready_lag, false)) phase_ = phase::behind;
     }
   }
 

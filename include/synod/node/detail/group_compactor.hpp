@@ -38,6 +38,12 @@ class group_compactor {
     due_.insert(id);
     requested_.insert(id);
   }
+  /// Counts the bytes of a snapshot soon, without keeping it.
+  void request_size(group_id id) {
+    if (busy_ == id) return;
+    due_.insert(id);
+    to_measure_.insert(id);
+  }
   /// Begins one now. False as `replica::take_snapshot`, or if the group's worker is busy.
   bool take_snapshot([[maybe_unused]] Group& group, [[maybe_unused]] instant now) {
     if constexpr (Group::takes_snapshots) {
@@ -62,6 +68,7 @@ class group_compactor {
     total_ -= group.logged.bytes;
     due_.erase(group.id());
     requested_.erase(group.id());
+    to_measure_.erase(group.id());
     if (busy_ == group.id()) busy_.reset();
   }
 
@@ -111,7 +118,9 @@ class group_compactor {
   }
   void serve(Group& group, instant now) {
     bool const is_due = requested_.erase(group.id()) != 0 || group.replica().snapshot_due();
+    bool const needs_size = to_measure_.erase(group.id()) != 0 && !is_due;
     if (needs_worker(group)) return continue_work(group);
+    if (needs_size) return group.measure_state() ? void(busy_ = group.id()) : void();
     if (is_due || compaction_limit(group) > group.log().base().index) take_snapshot(group, now);
   }
   void continue_work(Group& group) {
@@ -143,6 +152,7 @@ class group_compactor {
   std::uint64_t total_ = 0;
   std::set<group_id> due_;
   std::set<group_id> requested_;
+  std::set<group_id> to_measure_;
   std::optional<group_id> busy_;
   group_id last_served_ = 0;
   instant next_selection_;

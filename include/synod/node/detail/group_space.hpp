@@ -33,6 +33,8 @@ struct space_usage {
   std::uint64_t in_flight = 0;
   std::uint64_t sent_bytes = 0;  ///< of the snapshot, summed over the followers that receive it
   instant transfer_stalls_at;
+  log_index measured_index;                     ///< of a size that was counted without a snapshot
+  std::optional<std::uint64_t> measured_bytes;  ///< until the next `update`
 
   std::uint64_t bytes() const noexcept { return reported.value_or(saved.bytes); }
   /// An estimate.
@@ -120,26 +122,32 @@ class group_space {
     log_index const applied = group.replica().applied();
     auto const held = group.log().snapshot();
     bool const is_saved_anew = held && held->at.index != used.saved_index;
-    if (std::exchange(used.applied, applied) == applied && !is_saved_anew && now < measure_at_)
+    auto size = std::exchange(used.measured_bytes, std::nullopt);
+    if (std::exchange(used.applied, applied) == applied && !is_saved_anew && !size &&
+        now < measure_at_)
       return;
     count(used, -1);
     if (is_saved_anew) {
-      if (used.saved.bytes != 0) sizes_.erase(sizes_.find(used.saved.bytes));
-      sizes_.insert(held->bytes);
       used.saved_index = held->at.index;
-      used.saved = {held->bytes, 0, now};
-      if (held->bytes < std::exchange(used.suspected_bytes, 0))
+      size = held->bytes;
+    }
+    if (size) {
+      if (used.saved.bytes != 0) sizes_.erase(sizes_.find(used.saved.bytes));
+      sizes_.insert(*size);
+      used.saved = {*size, 0, now};
+      if (*size < std::exchange(used.suspected_bytes, 0))
         used.cost_per_byte = std::min(2 * used.cost_per_byte, max_cost_per_byte);
       measure_at_ = {};
     }
-    log_index const saved = std::max(used.saved_index, group.log().base().index);
+    log_index const saved =
+        std::max({used.saved_index, used.measured_index, group.log().base().index});
     used.saved.unsaved = saved < applied ? group.log().bytes_of(next(saved), applied) : 0;
     if constexpr (requires { group.replica().machine().inner().state_bytes(); })
       used.reported = group.replica().machine().inner().state_bytes();
     count(used, 1);
     keeps_stubs_ = group.disk != nullptr;
     if (quota_ != 0 || slack_ == 0) review(group, now);
-    if (quota_ != 0 && has_outgrown_its_log(group, now)) compactor_.request(group.id());
+    if (quota_ != 0 && has_outgrown_its_log(group, now)) save_or_measure(group, now);
   }
   void forget(Group const& group) {
     count(group.space, -1);
@@ -247,19 +255,23 @@ class group_space {
     bool const is_over_quota = quota_room(group) == 0;
     if (is_over_quota ? over_quota_.insert(group.id()).second : over_quota_.erase(group.id()) != 0)
       measure_at_ = {};
-    if (SYNOD_MUTANT(quota_restarts_transfers, has_live_transfer(group, now), false)) return;
+    bool const is_sending = has_live_transfer(group, now);
     // Sessions make a snapshot larger than the state, so the last test can hold right after one.
     bool const is_outdated =
         !used.reported ? used.saved.is_outdated(quota_, is_over_quota || slack_ == 0, now)
                        : used.saved.unsaved != 0 && slack_ == 0 && used.saved.has_paused(1, now) &&
                              *used.reported < used.saved.bytes / 8 * 7;
-    if (is_outdated && has_room_for_snapshot(group)) compactor_.request(group.id());
+    bool const is_overdue = slack_ == 0 && !is_sending && used.measured_index > used.saved_index;
+    if ((is_outdated || is_overdue) && has_room_for_snapshot(group)) save_or_measure(group, now);
   }
-  /// A new snapshot would restart it. Meanwhile all unsaved bytes count against the quota.
+  /// A new snapshot would restart a transfer, which might then never end.
+  void save_or_measure(Group& group, instant now) {
+    if (!has_live_transfer(group, now)) return compactor_.request(group.id());
+    if (!group.space.reported) compactor_.request_size(group.id());
+  }
   static bool has_live_transfer([[maybe_unused]] Group& group, [[maybe_unused]] instant now) {
     if constexpr (requires { group.replica().core().sends_snapshot(); }) {
       space_usage& used = group.space;
-      used.saved.is_being_sent = group.replica().core().sends_snapshot();
       auto const& state = group.replica().core().observe();
       std::uint64_t sent = 0;
       for (std::size_t place = 0; place < state.member_count(); ++place) {
@@ -268,14 +280,18 @@ class group_space {
           sent += 1 + peer.snapshot_offset();
       }
       if (std::exchange(used.sent_bytes, sent) < sent) used.transfer_stalls_at = now + seconds(15);
-      return used.saved.is_being_sent && sent != 0 && now < used.transfer_stalls_at;
+      bool const sends = group.replica().core().sends_snapshot();
+      bool const is_live = SYNOD_MUTANT(quota_restarts_transfers,
+                                        sends && sent != 0 && now < used.transfer_stalls_at, false);
+      used.saved.is_being_sent = sends && !is_live;
+      return is_live;
     }
     return false;
   }
   /// 0 unless this node has room and a peer has none.
   node_id full_peer() const {
     for (auto const& [id, report] : peers_) {
-      if (report.headroom == 0 && published_.headroom != 0) return id;
+      if (report.headroom == 0 && published_.headroom != 0 && environment_.is_member(id)) return id;
     }
     return {};
   }

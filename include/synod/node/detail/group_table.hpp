@@ -37,6 +37,8 @@ class host_environment {
  public:
   /// True for the node itself.
   virtual bool is_up(node_id) const = 0;
+  /// False for a connected node that belongs to no group.
+  virtual bool is_member(node_id) const { return true; }
   virtual void request_turn() = 0;
   /// Begins a message about the group; empty if the node has no other.
   virtual std::string prefix_of(group_id) const = 0;

@@ -186,6 +186,17 @@ class hosted_group {
     return worker_.get();
   }
 
+  /// Sets `space.measured_bytes`, now or later. Returns whether the worker is busy.
+  bool measure_state() {
+    snapshot_worker* const background = replica_->saves_in_place() ? nullptr : worker();
+    if (background != nullptr && background->is_busy()) return true;
+    measures_at_ = replica_->applied();
+    if (background == nullptr) return note_size(snapshot_of(replica_->machine()).size()), false;
+    background->begin_snapshot();
+    if (!background->is_busy()) measures_at_.reset();
+    return background->is_busy();
+  }
+
   /// So that a view of the machine shows the entry that was just applied.
   void checkpoint([[maybe_unused]] log_index index) noexcept {
     if constexpr (may_be_on_disk) {
@@ -275,12 +286,18 @@ class hosted_group {
     Machine const& machine() const override { return group_.replica().machine(); }
     bool snapshot_due() const override { return group_.replica().snapshot_due(); }
     bool snapshot_needs_retry() const override { return group_.replica().snapshot_needs_retry(); }
-    bool begin_snapshot() override { return group_.replica().begin_snapshot(); }
+    bool begin_snapshot() override {
+      return group_.measures_at_ || group_.replica().begin_snapshot();
+    }
     bool add_to_snapshot(std::span<std::byte const> bytes, std::uint64_t total) override {
       group_.on_progress();
+      if (group_.measures_at_) return group_.note_size(total), false;
       return group_.replica().add_to_snapshot(bytes, total);
     }
-    void give_up_snapshot() override { group_.replica().give_up_snapshot(); }
+    void give_up_snapshot() override {
+      group_.measures_at_.reset();
+      group_.replica().give_up_snapshot();
+    }
     std::size_t unwritten_snapshot_parts() const override {
       return group_.log().unwritten_snapshot_parts();
     }
@@ -303,6 +320,11 @@ class hosted_group {
   };
 
   Self& self() noexcept { return static_cast<Self&>(*this); }
+
+  void note_size(std::uint64_t bytes) noexcept {
+    space.measured_index = *std::exchange(measures_at_, std::nullopt);
+    space.measured_bytes = bytes;
+  }
 
   /// A new member must get a snapshot instead of entries that it would replay differently, even
   /// while that snapshot is still being saved.
@@ -345,6 +367,7 @@ class hosted_group {
   std::optional<events> events_;
   snapshot_streams streams_;
   std::set<node_id> awaits_full_snapshot_;
+  std::optional<log_index> measures_at_;
   leadership_yield yield_;
   std::unique_ptr<snapshot_target<Machine>> target_;
   std::unique_ptr<snapshot_worker> worker_;

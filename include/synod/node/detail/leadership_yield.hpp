@@ -25,7 +25,8 @@ class leadership_yield {
     if (known.leader) {
       campaigns_at_.reset();
     } else if (!campaigns_at_) {
-      campaigns_at_ = now + election_timeout;
+      campaigns_at_ = now + (is_failing_over(node.core()) ? duration{election_timeout.ns / 16}
+                                                          : election_timeout);
     }
     if (!known.leads) return transfers_at_.reset();
     // Most backlogs are applied sooner than another node could take over.
@@ -36,6 +37,12 @@ class leadership_yield {
   }
 
  private:
+  /// After a lost connection, a voter that is ready campaigns at once.
+  static bool is_failing_over([[maybe_unused]] auto const& core) noexcept {
+    if constexpr (requires { core.observe().quick_elections; })
+      return core.observe().quick_elections != 0;
+    return false;
+  }
   template <class Replica>
   static bool hand_over([[maybe_unused]] Replica& node, [[maybe_unused]] instant now) noexcept {
     if constexpr (reconfigurable<typename Replica::core_type>) {

@@ -121,6 +121,7 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
   bool is_up(node_id node) const override {
     return node == member_.options_.self || member_.is_connected(node);
   }
+  bool is_member(node_id node) const override { return !this->replica_ || has_replica_on(node); }
   /// The member touches its group at the end of each turn, and wakes itself after other events.
   void request_turn() override {}
   std::string prefix_of(group_id) const override { return {}; }

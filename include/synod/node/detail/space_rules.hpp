@@ -78,7 +78,7 @@ struct saved_state {
   std::uint64_t bytes = 0;
   std::uint64_t unsaved = 0;  ///< of the entries applied since
   instant saved_at;
-  bool is_being_sent = false;  ///< a new snapshot would restart the transfer
+  bool is_being_sent = false;  ///< to a follower that does not advance, and may resume
 
   /// One pause is half a second, plus a second for every 10 MB of the snapshot.
   bool has_paused(std::uint64_t pauses, instant now) const noexcept {
