@@ -55,7 +55,7 @@ string(REGEX MATCH "-fsanitize" is_sanitized "${CMAKE_CXX_FLAGS}")
 set_target_properties(synod-node-sim synod-shard-sim PROPERTIES EXCLUDE_FROM_ALL OFF)
 add_test(NAME sim.search COMMAND synod-sim --seeds 100)
 # A search fails if its seeds do not exercise every fault. Fewer would not.
-add_test(NAME sim.nodes COMMAND synod-node-sim --seeds $<IF:$<BOOL:${is_sanitized}>,150,1000>)
+add_test(NAME sim.nodes COMMAND synod-node-sim --seeds $<IF:$<BOOL:${is_sanitized}>,200,1000>)
 add_test(NAME sim.shards COMMAND synod-shard-sim --seeds $<IF:$<BOOL:${is_sanitized}>,200,500>)
 set_tests_properties(sim.search sim.nodes sim.shards PROPERTIES TIMEOUT 1800 COST 30 LABELS exhaustive)
 file(GLOB histories CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/cluster/histories/*.txt")

@@ -60,6 +60,7 @@ constexpr mutant_with_symptom history_mutants[] = {
     {"backup_outruns_the_snapshot", ""},
     {"newcomers_outrun_the_snapshot", ""},
     {"full_snapshot_waits_for_the_core", "progress"},
+    {"hung_snapshot_keeps_the_leader", "liveness"},
     {"successor_ignores_lease", "misses a write"},
     {"era_keeps_sessions", "both the lost history and the new era"}};
 

@@ -104,6 +104,9 @@ class disk_host final : public disk_state {
     now_ = now;
     applied_ = applied;
     std::uint64_t const scanned = database.scanned_bytes;
+    if (std::exchange(last_settled_, applied) != applied || last_scanned_ != scanned ||
+        !wants_full_)
+      advanced_at_ = now;
     if (std::exchange(last_scanned_, scanned) != scanned || !writes_full_at_) scanned_at_ = now;
     if (commits_at_ && now >= *commits_at_) {
       commits_at_.reset();
@@ -146,6 +149,10 @@ class disk_host final : public disk_state {
 
   bool is_stalled() const noexcept override {
     return writes_full_at_ && now_ - scanned_at_ > scan_patience && holds_proposals();
+  }
+
+  bool is_full_overdue() const noexcept override {
+    return wants_full_ && now_ - advanced_at_ > scan_patience;
   }
 
   void pin_snapshot(bool is_pinned) noexcept override { is_pinned_ = is_pinned; }
@@ -250,11 +257,13 @@ class disk_host final : public disk_state {
   std::uint64_t uncommitted_bytes_ = 0;
   std::vector<std::byte> state_;  // as last saved
   log_index applied_;
+  log_index last_settled_;
   log_index committed_;
   log_index inspected_;  // the snapshot that `is_full_` describes
   std::uint64_t last_scanned_ = 0;
   instant now_;
   instant scanned_at_;
+  instant advanced_at_;
   instant keeps_full_until_;
   std::optional<instant> commits_at_;
   std::optional<log_index> writes_full_at_;

@@ -64,6 +64,8 @@ class disk_state : public std::enable_shared_from_this<disk_state> {
   virtual bool holds_proposals() const noexcept = 0;
   /// Whether it holds them for a scan that has stopped advancing.
   virtual bool is_stalled() const noexcept = 0;
+  /// Whether a full snapshot is wanted, and neither it nor the applied index advances.
+  virtual bool is_full_overdue() const noexcept = 0;
   /// While set, no stub is taken.
   virtual void pin_snapshot(bool is_pinned) noexcept = 0;
 

@@ -51,6 +51,7 @@ class hosted_group {
       if constexpr (takes_chunks) {
         if (message.type == raft::message_type::snapshot)
           return group->send_chunks(to, message, entries);
+        if (group->waits_in_vain(to)) return false;
         if (message.type == raft::message_type::append && group->awaits_compaction(to, message))
           return false;
         if (message.type == raft::message_type::append_reply && group->is_lagging()) {
@@ -340,6 +341,11 @@ class hosted_group {
              !raft::votes_in(state.in_force.who, to);
     }
     return false;
+  }
+  /// Such a follower gets no heartbeats. If commits need it, another leader must serve it.
+  bool waits_in_vain(node_id follower) const noexcept {
+    return disk && awaits_full_snapshot_.contains(follower) && leads() &&
+           SYNOD_MUTANT(hung_snapshot_keeps_the_leader, disk->is_full_overdue(), false);
   }
   /// As soon as there is one. By the core's next attempt, a stub may have replaced it.
   void send_full_snapshots() noexcept {
