@@ -107,18 +107,19 @@ class lagging_scripts : public script_base {
   }
   /// Small commands add up to more than the quota leaves, while the state stays the same.
   void write_during_slow_transfer() {
-    net_.fragment_bytes = 128;
     group_.initial_members = 3;
     for (std::size_t const id : {1U, 2U, 3U}) {
       service_options& options = install(id, {1, 2, 3}, false).options;
-      options.quota_bytes = 4000;
-      options.snapshot_bytes_per_second = 100;
+      options.quota_bytes = 200 * 4096 + 8000;
+      options.snapshot_bytes_per_second = 60'000;
+      group_.slots[id].arguments.padding_pages = 200;
       if (id != 3) group_.start(id);
     }
-    fill_log(1, false);
+    for (int i = 0; i < 300; ++i) call_and_pause(1);  // until the quota has caused a snapshot
     group_.start(3);
     std::uint64_t const before = running(1).view().state.length;
-    for (int i = 0; i < 400 && running(3).view().snapshots_installed == 0; ++i) call_and_pause(1);
+    for (int i = 0; i < 3000 && running(3).view().snapshots_installed == 0; ++i)
+      call_and_pause(1, milliseconds(10));
     if (running(3).view().snapshots_installed == 0) sim_.fail("the transfer does not end");
     if (running(1).view().state.length < before + 40) sim_.fail("the transfer holds up writes");
   }
@@ -156,9 +157,9 @@ class lagging_scripts : public script_base {
     for (int i = 0; i < 60; ++i) call_and_pause(through);
     write(through);
   }
-  void call_and_pause(std::size_t id) {
+  void call_and_pause(std::size_t id, duration pause = milliseconds(50)) {
     group_.call(id, delivery::exactly_once, false);
-    sim_.run_for(milliseconds(50));
+    sim_.run_for(pause);
   }
   void hold_loads(std::size_t id) {
     hosts_[id].snapshot_in_place_bytes = 0;
