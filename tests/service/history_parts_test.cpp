@@ -41,7 +41,7 @@ struct unsaveable {
     return 0;
   }
   static std::uint64_t fingerprint() noexcept { return 0; }
-  friend bool operator==(unsaveable, unsaveable) = default;
+  bool operator==(unsaveable const&) const = default;
 };
 
 template <class Machine>
@@ -55,7 +55,7 @@ bool backup_waits_after_recovery() {
   };
   apply(2, machine::session_protocol{synod::history_version});
   apply(3, machine::detail::session_era{1000});
-  REQUIRE(state.era_floor() == 1000);
+  REQUIRE(decltype(state)::history_access::of(state).era_floor == 1000);
   synod::any_log const log{
       std::make_shared<synod::detail::node_sim::node_disk>(1U, synod::duration{})};
   return parts::is_replay_unrecorded(state, log);
