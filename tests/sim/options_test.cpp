@@ -77,8 +77,8 @@ reasons common_reasons() {
 TEST_CASE("the node simulation draws every option of a plain service", "[sim]") {
   drawn_values service;
   drawn_values tuning;
-  for (std::uint64_t seed = 0; seed < 200; ++seed) {
-    world sim{seed, {}};
+  for (std::uint64_t run = 0; run < 200; ++run) {
+    world sim{run, {}};
     node_options const drawn = draw_options(sim, draw_features<plain_features>(sim));
     SYNOD_NOTE_MEMBERS(service, drawn.service, id, peers, data, joins, replaces, clients, status,
                        tls, cluster, call_timeout, election_timeout, max_calls, snapshot_entries,
@@ -110,8 +110,8 @@ TEST_CASE("the node simulation draws every option of a plain service", "[sim]") 
 
 TEST_CASE("the shard simulation draws every option of a sharded service", "[sim]") {
   drawn_values service;
-  for (std::uint64_t seed = 0; seed < 200; ++seed) {
-    world sim{seed, {}};
+  for (std::uint64_t run = 0; run < 200; ++run) {
+    world sim{run, {}};
     sharded_options const drawn =
         test::shard_sim::draw_options(sim, draw_features<test::shard_sim::shard_features>(sim), 5);
     SYNOD_NOTE_MEMBERS(service, drawn, id, peers, data, shards, replicas, joins, clients, status,
