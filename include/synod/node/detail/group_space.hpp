@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/consensus/progress.hpp"
 #include "synod/node/detail/group_compactor.hpp"
 #include "synod/node/detail/proposal_filter.hpp"
 #include "synod/replica/snapshots.hpp"
