@@ -95,10 +95,22 @@ TEST_CASE("a successor with a fast clock outwaits a holder with a slow one",
 
 TEST_CASE("the simulation finds wrong machines on disk and broken invariants") {
   CHECK_FALSE(simulate_file_store(10, flaw::writes_through, always));
-  CHECK_FALSE(simulate_file_store(10, flaw::clear_keeps_records, always));
   CHECK_FALSE(simulate_file_store(1, flaw::depends_on_directory, always));
   auto const lacks_a = [](file_store const& store) { return store.query({"a"}) ? "a is set" : ""; };
   CHECK(simulate_file_store(1, flaw::none, lacks_a).text().ends_with("a is set"));
+}
+
+TEST_CASE("the simulation finds a record that outlives the load of a snapshot") {
+  // Keys are never used again, so that no later command repairs the damage.
+  std::uint64_t drawn = 0;
+  auto const slide = [&drawn](synod::splitmix64&) -> std::variant<example::put, example::erase> {
+    if (++drawn % 2 == 0) return example::put{std::to_string(drawn + 9), "x"};
+    return example::erase{std::to_string(drawn)};
+  };
+  auto const open = [](std::string const& at) { return file_store{at, flaw::clear_keeps_records}; };
+  synod::disk_report const report = synod::simulate<file_store>(10, open, slide, always);
+  INFO(report.text());
+  CHECK(report.text().starts_with("failed in seed"));
 }
 
 TEST_CASE("the RocksDB example holds in the simulation") {
