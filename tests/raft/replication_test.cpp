@@ -36,6 +36,25 @@ TEST_CASE("an entry goes to everybody at once and back as an acknowledgement") {
   CHECK(g.commit(1) == 3);
 }
 
+TEST_CASE("after a lost connection, a leader resends what the follower has lost") {
+  group g(3);
+  g.elect(1);
+  g.propose(1, {"a", "b"});
+  g.settle();
+  REQUIRE(g.peer(1, 2).match_index == log_index{4});
+  raft::message rejection = acknowledges(1, 2);
+  rejection.yes = false;
+  rejection.number = 4;
+  rejection.position = at{2, 1};
+  g.hear(1, 2, rejection);
+  CHECK(g.under_way(1, 2) == 0);  // it may have been overtaken
+  g.step(1, connection_lost{{2}});
+  g.hear(1, 2, rejection);
+  REQUIRE(g.under_way(1, 2) == 1);
+  CHECK(g.saying(1, 2).position == log_position(at{2, 1}));
+  CHECK(g.commit(1) == 4);
+}
+
 TEST_CASE("entries are sent ahead of acknowledgements") {
   group g(3);
   g.elect(1);

@@ -123,6 +123,23 @@ TEST_CASE("mesh: a revert that no mark reveals is repaired", "[leader_trusts_los
     CHECK(repaired.applied(group) == other.applied(group));
 }
 
+TEST_CASE("mesh: a leader repairs a revert while no other replica can take over") {
+  net_rig rig;
+  rig.start({1, 2, 3});
+  auto& client = rig.client();
+  CHECK(write_to(client) == call_status::done);
+  std::size_t const victim = GENERATE(1U, 2U, 3U);
+  rig.kill(victim % 3 + 1);
+  rig.world.pass(seconds(30));
+  auto older = copy_of(*rig.hosts[victim].disk);
+  CHECK(write_to(client) == call_status::done);
+  rig.kill(victim);
+  rig.hosts[victim].disk = std::move(older);
+  rig.start({victim});
+  CHECK(write_to(client) == call_status::done);
+  CHECK(!rig.has_failed(victim));
+}
+
 TEST_CASE("mesh: two members stop if each has met another disk of the third") {
   net_rig rig;
   rig.start({1, 2});

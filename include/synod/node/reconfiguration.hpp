@@ -299,6 +299,10 @@ class reconfiguration {
     if (entry.size() > machine::max_node_list_bytes || detail::read_peer(entry, comes)) return;
     if (comes.node != from || members().who.find(options_.self) == nullptr) return;
     read_wanted();
+    // The options of a node that is still joining may list others that the log does not.
+    if (SYNOD_MUTANT(joiners_answer_from_options,
+                     wanted_.empty() && list_of(options_.nodes) != members_in(log_), false))
+      return;
     node_list next = nodes();
     auto reply = reply_to_join(comes, replaces);
     if (!reply) reply = amend(next, comes, replaces, capacity());

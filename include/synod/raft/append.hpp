@@ -21,6 +21,16 @@
 #include "synod/raft/state.hpp"
 #include "synod/raft/step_context.hpp"
 
+namespace synod::inline SYNOD_ABI::detail {
+
+/// Either the reply was overtaken, or the follower has lost entries.
+constexpr bool rejects_acknowledged(auto const& reply, progress const& peer) noexcept {
+  return reply.type == raft::message_type::append_reply && !reply.yes && reply.number != 0 &&
+         reply.number <= peer.match_index.value;
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
 namespace synod::inline SYNOD_ABI::raft {
 
 // --- sending the request ---

@@ -395,7 +395,11 @@ class core {
     if (f.type == message_type::vote_reply || f.type == message_type::pre_vote_reply) return;
     s_.last_contact[place] = node.now;
     if (f.type == message_type::confirm_reply) s_.peers[place].resume_transfer();
-    s_.peers[place].has_replied = true;
+    if (!s_.peers[place].has_replied) [[unlikely]] {
+      // It may have restarted without entries that it had acknowledged.
+      if (synod::detail::rejects_acknowledged(f, s_.peers[place])) s_.peers[place].match_index = {};
+      s_.peers[place].has_replied = true;
+    }
     if (f.type == message_type::append_reply) [[likely]] {
       handle_append_reply(node, place, f);
       return schedule_change(node);

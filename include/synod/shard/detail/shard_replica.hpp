@@ -136,9 +136,9 @@ class shard_replica final
       end_restart_lease(now);
       ask_for_heartbeat();
     }
-    // A leader never resends what was acknowledged, but its successor does.
+    // A leader resends what was acknowledged only if the first reply on a connection rejects it.
     if (SYNOD_MUTANT(leader_trusts_lost_entries, shows_lost_entries(message), false))
-      replica_->transfer_leadership({}, now);
+      replica_->disconnected(message.from, now);
     replica_->receive(message.from, body, message.attached, now);
     catch_up_.received(*replica_, body, clock_.read(now));
     if (!is_reply(body.type) && (leads() || raft_state().leader == message.from)) {
@@ -266,12 +266,10 @@ class shard_replica final
   bool is_up(node_id member) const { return owner_.is_up(node_of(member)); }
   /// After a revert that no mark has revealed. A link keeps the order of a follower's replies.
   bool shows_lost_entries(group_message const& reply) const noexcept {
-    if (reply.body.type != raft::message_type::append_reply || reply.body.yes || !leads() ||
-        reply.body.term != raft_state().term)
-      return false;
+    if (reply.body.yes || !leads() || reply.body.term != raft_state().term) return false;
     std::size_t const place = members().place_of(reply.from);
-    return place < raft_state().member_count() && reply.body.number != 0 &&
-           reply.body.number <= raft_state().peers[place].match_index.value;
+    return place < raft_state().member_count() &&
+           rejects_acknowledged(reply.body, raft_state().peers[place]);
   }
   void receive_forwarded(group_message const& message, instant now) {
     auto const in = adapters::read_forwarded(message.attached.bytes);
