@@ -10,7 +10,7 @@ target_compile_definitions(synod-time-to-find PRIVATE SYNOD_MUTANTS=1)
 add_executable(synod-node-sim EXCLUDE_FROM_ALL sim/node/protocols.cpp sim/node/typed_services.cpp sim/node/search.cpp)
 target_compile_definitions(synod-node-sim PRIVATE SYNOD_MUTANTS=1)
 # Sharded services, likewise: ./dev sim --shards.
-add_executable(synod-shard-sim EXCLUDE_FROM_ALL sim/shard/search.cpp)
+add_executable(synod-shard-sim EXCLUDE_FROM_ALL sim/shard/programs.cpp sim/shard/search.cpp)
 target_compile_definitions(synod-shard-sim PRIVATE SYNOD_MUTANTS=1)
 if(NOT SYNOD_SHARED_CODE)
   target_sources(synod-shard-sim PRIVATE sim/shard/node.cpp)

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -29,6 +30,8 @@ class deployment {
     operators_.emplace_back(groups_.emplace_back(in, hosts, net_, kind, number, features), healed)
         .deploy();
   }
+
+  std::function<void()> on_recovery = [] {};
 
   simulated_group& group() { return groups_.back(); }
   group_operator& admin() { return operators_.back(); }
@@ -125,6 +128,7 @@ class deployment {
   disk_record& replace_cluster(char const* how, chain_prefix const& kept, std::size_t id,
                                std::size_t last_id) {
     group().retire();
+    on_recovery();
     for (simulated_client& client : clients_) client.disconnect();
     cluster_id_ = 0;
     groups_.emplace_back(group(), recovery_facts{how, virtual_unix_microseconds(sim_), kept});

@@ -78,6 +78,7 @@ struct node_slot {
   member_run* run = nullptr;    ///< the latest
   bool may_be_removed = false;
   std::uint32_t protocol = protocol_version;  ///< of its program, from the next start on
+  bool has_older_machine = false;             ///< likewise
 
   bool is_learner() const noexcept { return attributes == "/learner"; }
   bool is_up() const noexcept { return run != nullptr && run->is_up(); }
@@ -95,7 +96,8 @@ struct group_facts {
   bool waits_for_all = false;
   /// Of the programs that are installed from now on.
   std::uint32_t protocol = protocol_version;
-  bool had_older_programs = false;
+  bool has_older_machine = false;   ///< likewise
+  bool had_older_programs = false;  ///< with an older protocol
   std::deque<disk_record> disks;
   std::deque<member_run> runs;
   std::array<node_slot, max_hosts> slots;

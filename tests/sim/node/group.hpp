@@ -77,6 +77,7 @@ class simulated_group : public group_facts {
     }
     options.joins = joins;
     slots[id].protocol = protocol;
+    slots[id].has_older_machine = has_older_machine;
     options.bootstrap = waits_for_all ? bootstrap_policy::all : bootstrap_policy::majority;
     if (sim.is_traced()) options.events = [this, id](std::string_view line) { trace(id, line); };
     if (varies_arguments) change_arguments(id);
@@ -216,6 +217,7 @@ class simulated_group : public group_facts {
     };
     node_slot const& slot = slots[disk.node];
     service_setup setup{slot.options, slot.tuning, slot.arguments, &run.on_apply, &disk.database};
+    setup.has_older_machine = slot.has_older_machine;
     // The limits of the sessions are part of the initial state, and vary with it.
     auto const extra = static_cast<std::uint32_t>(slot.arguments.origin % 4);
     machine::session_limits& limits = setup.tuning.limits;

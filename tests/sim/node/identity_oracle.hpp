@@ -86,6 +86,8 @@ class identity_oracle final : public wire_tap {
     }
     if (kind == failure_kind::internal && facts_.slots[disk.node].protocol < history_version)
       return sim_.count("seen: an older program cannot read its cluster's log");
+    if (kind == failure_kind::internal && facts_.slots[disk.node].has_older_machine)
+      return sim_.count("seen: an older machine cannot read its cluster's log");
     if ((kind != failure_kind::data && kind != failure_kind::option) || !may_be_fenced(disk))
       return facts_.violate_consensus("innocence: " + disk.name() + " stops: " + why);
     disk.is_fenced_for_good = kind == failure_kind::data && !disk.store->is_full;

@@ -30,7 +30,9 @@ class group_operator {
     group_.switches_to_never = sim_.one_in(6);
     sim_.count(group_.waits_for_all ? "bootstrap: all" : "bootstrap: majority");
     if (group_.switches_to_never) sim_.count("bootstrap: never, after the first start");
-    if (group_.kind.machine != machine_kind::disk && sim_.one_in(6)) schedule_upgrade();
+    group_.had_older_programs = group_.kind.machine != machine_kind::disk && sim_.one_in(6);
+    group_.has_older_machine = group_.kind.machine == machine_kind::coordination && sim_.one_in(4);
+    if (group_.had_older_programs || group_.has_older_machine) schedule_upgrade();
     group_.varies_arguments = group_.logs_settings() && sim_.one_in(2);
     group_.has_large_states = group_.varies_arguments && sim_.one_in(40);
     if (group_.varies_arguments) sim_.count("bootstrap: differing initial states");
@@ -167,12 +169,14 @@ class group_operator {
     if (recovered_ != 0) ids.insert(ids.begin(), recovered_);
     return ids;
   }
-  /// All nodes begin with the previous protocol, and get the current one before the faults end.
+  /// All nodes begin with the previous protocol or machine, and are upgraded before the faults end.
   void schedule_upgrade() {
-    group_.protocol = history_version - 1;
-    group_.had_older_programs = true;
+    if (group_.had_older_programs) group_.protocol = history_version - 1;
     duration const span = sim_.up_to(duration{(healed_ - sim_.now()).ns / 10 * 9});
-    sim_.after(span, [this] { group_.protocol = protocol_version; });
+    sim_.after(span, [this] {
+      group_.protocol = protocol_version;
+      group_.has_older_machine = false;
+    });
     for (std::size_t id = 1; id < max_hosts; ++id) {
       sim_.after(sim_.up_to(span), [this, id] { upgrade(id); });
       sim_.after(span, [this, id] { upgrade(id); });
@@ -180,10 +184,14 @@ class group_operator {
   }
   void upgrade(std::size_t id) {
     node_slot& slot = group_.slots[id];
-    if (slot.disk == nullptr || slot.protocol == protocol_version || group_.is_retired()) return;
-    record(id, "change: upgrade");
+    bool const has_older_protocol = slot.protocol != protocol_version;
+    if (slot.disk == nullptr || group_.is_retired()) return;
+    if (!has_older_protocol && !slot.has_older_machine) return;
+    if (has_older_protocol) record(id, "change: upgrade");
+    if (slot.has_older_machine) record(id, "change: upgrade of the machine");
     group_.stop(id, static_cast<ending>(sim_.below(3)));
     slot.protocol = protocol_version;
+    slot.has_older_machine = false;
     start_soon(id);
   }
   bool is_sole_founder(std::size_t id) const {

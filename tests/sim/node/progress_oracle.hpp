@@ -45,11 +45,13 @@ inline bool can_progress(group_facts const& facts) {
       return false;
     if (!has_majority(view.members, [&](std::size_t id) { return is_healthy(facts.slots[id]); }))
       return false;
-    // Protocol 8 lets an empty disk take over a voter's ID, and its first disk's peers reject it.
+    // An empty disk can take over a voter's ID under protocol 8, or before the cluster has an ID.
+    // The first disk's peers reject it.
     for (auto const& [id, known] : slot.disk->admitted) {
       node_slot const& other = facts.slots[id];
-      if (other.is_up() && other.disk != known && other.disk->replaces_wiped &&
-          other.disk->joined_older_programs)
+      if (!other.is_up() || other.disk == known || !other.disk->replaces_wiped) continue;
+      if (other.disk->joined_older_programs ||
+          (other.disk->is_stray() && other.run->service->view().cluster_id != 0))
         return false;
     }
     has_member = true;

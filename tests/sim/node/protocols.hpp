@@ -3,14 +3,32 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
 
+#include "synod/service/any_typed_machine.hpp"
+#include "synod/service/detail/erased_machine.hpp"
 #include "tests/sim/node/service.hpp"
 
 namespace synod::test {
 
-/// Raft, Paxos and Zab, with a machine on bytes.
-extern std::array<detail::node_sim::service_kind, 3> const node_protocols;
-/// Raft, with a typed machine, one on disk, and one with leases and locks.
-extern std::array<detail::node_sim::service_kind, 3> const typed_services;
+/// The scripts use the first three, one for each protocol.
+extern std::array<detail::node_sim::service_kind, 10> const service_kinds;
+
+struct typed_setup {
+  detail::any_typed_machine machine;
+  detail::node_sim::chain_state (*state_of)(detail::any_typed_machine const&);
+  std::span<detail::call_type const> calls;
+};
+
+typed_setup make_typed(detail::node_sim::service_setup const& setup);
+typed_setup make_on_disk(detail::node_sim::service_setup const& setup);
+typed_setup make_coordinated(detail::node_sim::service_setup const& setup);
+
+std::vector<std::byte> encode_typed_call(detail::node_sim::chain_call what, std::uint64_t token);
+std::vector<std::byte> encode_coordinated_call(detail::node_sim::chain_call what,
+                                               std::uint64_t token);
 
 }  // namespace synod::test

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <iostream>
 #include <iterator>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -61,6 +62,7 @@ constexpr mutant_with_symptom history_mutants[] = {
     {"newcomers_outrun_the_snapshot", ""},
     {"full_snapshot_waits_for_the_core", "progress"},
     {"hung_snapshot_keeps_the_leader", "liveness"},
+    {"joiners_answer_from_options", "has not become a voter"},
     {"successor_ignores_lease", "misses a write"},
     {"era_keeps_sessions", "both the lost history and the new era"}};
 
@@ -103,7 +105,6 @@ constexpr std::string_view must_be_exercised[] = {"bootstrap: all",
                                                   "healing: only reads",
                                                   "healing: only writes",
                                                   "seen: a failed snapshot",
-                                                  "seen: a lock is granted",
                                                   "seen: a node ends during a load",
                                                   "seen: a partial restore does not open",
                                                   "repaired: lost disks need a forced recovery",
@@ -147,19 +148,25 @@ test::seeds::coverage_goals goals() {
   test::seeds::coverage_goals all{feature_names<plain_features>(),
                                   fault_set::required_coverage(),
                                   {std::begin(must_be_exercised), std::end(must_be_exercised)}};
-  for (auto const* kinds : {&test::node_protocols, &test::typed_services}) {
-    for (service_kind const& each : *kinds) all.features.emplace_back(each.feature);
-  }
+  std::set<std::string> kinds;
+  for (service_kind const& each : test::service_kinds)
+    kinds.insert({each.protocol_feature, each.machine_feature});
+  all.features.insert(all.features.end(), kinds.begin(), kinds.end());
+  all.outcomes.insert(all.outcomes.end(), coordination_users::check::outcomes.begin(),
+                      coordination_users::check::outcomes.end());
   all.features.insert(all.features.end(),
                       {"feature: one node", "feature: two nodes", "feature: three nodes",
                        "feature: four nodes", "feature: five nodes", "feature: two groups"});
   all.faults.insert(
       all.faults.end(),
-      {"change: upgrade", "fault: restart with another initial state", "fault: restore",
-       "fault: interrupted backup", "fault: interrupted restore", "fault: interrupted recovery"});
+      {"change: upgrade", "change: upgrade of the machine",
+       "fault: restart with another initial state", "fault: restore", "fault: interrupted backup",
+       "fault: interrupted restore", "fault: interrupted recovery"});
   // A database begins empty, and needs protocol 9.
   all.impossible = {{"feature: disk machine", "change: upgrade"},
                     {"feature: disk machine", "fault: restart with another initial state"}};
+  for (char const* machine : {"machine on bytes", "typed machine", "disk machine"})
+    all.impossible.emplace(std::string{"feature: "} + machine, "change: upgrade of the machine");
   return all;
 }
 
@@ -167,11 +174,14 @@ service_kind const* current_kind = nullptr;
 
 run_result run(std::uint64_t seed, trace_sink const& trace) {
   current_seed = seed;
-  current_kind = &(seed % 6 < 3 ? test::node_protocols : test::typed_services)[seed % 3];
+  current_kind = &test::service_kinds[seed % test::service_kinds.size()];
   return node_simulation{*current_kind, seed, trace}.run();
 }
 void print_verdict(std::uint64_t seed, std::string const& what) {
-  std::cout << "seed " << seed << " (" << current_kind->name << "): " << what << '\n' << std::flush;
+  constexpr std::size_t prefix = std::string_view{"feature: "}.size();
+  std::cout << "seed " << seed << " (" << current_kind->protocol_feature + prefix << ", "
+            << current_kind->machine_feature + prefix << "): " << what << '\n'
+            << std::flush;
 }
 
 /// Runs each script up to its first failure. Returns how many failed.
@@ -182,7 +192,7 @@ std::uint64_t run_each(std::span<test::node_scenario const> scripts, std::uint64
       world scripted{current_seed, {}};
       std::uint32_t const version =
           current_seed < seeds / 2 ? protocol_version : history_version - 1;
-      current_kind = &test::node_protocols[current_seed % 3];
+      current_kind = &test::service_kinds[current_seed % 3];
       script.run(scripted, *current_kind, version);
       if (!scripted.is_over()) continue;
       std::string const& violation = scripted.outcome().violation;

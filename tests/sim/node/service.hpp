@@ -71,14 +71,15 @@ struct service_setup {
   std::function<void(std::string const&, failure_kind)> on_failure = {};
   std::string clients = {};                        ///< the address of its client port
   std::function<void(log_index)> on_session = {};  ///< that a remote client has opened
+  bool has_older_machine = false;
 };
 
 enum class machine_kind : std::uint8_t { bytes, typed, disk, coordination };
 
 /// A protocol and a state machine.
 struct service_kind {
-  char const* name;
-  char const* feature;
+  char const* protocol_feature;
+  char const* machine_feature;
   machine_kind machine;
   /// Throws `service_error`.
   std::unique_ptr<running_service> (*start)(simulated_driver&, service_setup const&);

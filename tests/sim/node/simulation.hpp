@@ -15,8 +15,8 @@
 
 #include "synod/base/abi.hpp"
 #include "tests/sim/fault_set.hpp"
+#include "tests/sim/node/coordination_users.hpp"
 #include "tests/sim/node/healing.hpp"
-#include "tests/sim/node/lock_oracle.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
@@ -24,7 +24,8 @@ class node_simulation final : private fault_target {
  public:
   node_simulation(service_kind const& kind, std::uint64_t seed, trace_sink trace = {})
       : sim_(seed, std::move(trace)) {
-    sim_.count(kind.feature);
+    sim_.count(kind.protocol_feature);
+    sim_.count(kind.machine_feature);
     for (std::size_t i = 0; i < max_hosts; ++i) {
       simulated_process& host = hosts_.emplace_back(sim_, net_);
       host.background.longest_job = sim_.up_to(milliseconds(sim_.one_in(3) ? 1000 : 50));
@@ -35,7 +36,7 @@ class node_simulation final : private fault_target {
     for (std::size_t number = 1; number <= groups; ++number)
       services_.emplace_back(sim_, hosts_, kind, features_, number, healed_);
     if (features_.has_remote_clients) any_service().add_clients();
-    if (kind.machine == machine_kind::coordination) locks_.emplace(sim_, services_.front());
+    if (kind.machine == machine_kind::coordination) users_.emplace(sim_, services_.front());
   }
 
   /// Call it once.
@@ -43,7 +44,7 @@ class node_simulation final : private fault_target {
     faults_.begin({.span = fault_phase, .bounds_drift = features_.has_leases});
     schedule_operations();
     for (deployment& service : services_) keep_calling(service);
-    if (locks_) keep_contending();
+    if (users_) users_->keep_calling(healed_);
     sim_.run_for(fault_phase);
     heal();
     for (deployment& service : services_) {
@@ -199,13 +200,6 @@ class node_simulation final : private fault_target {
     sim_.after(sim_.up_to(milliseconds(250)), [this, &service] { keep_calling(service); });
   }
 
-  void keep_contending() {
-    if (sim_.now() >= healed_) return;
-    std::size_t const id = services_.front().admin().any_node();
-    locks_->contend(id, milliseconds(200 + sim_.below(1500)));
-    sim_.after(sim_.up_to(milliseconds(700)), [this] { keep_contending(); });
-  }
-
   void heal() {
     faults_.heal();
     if (sim_.one_in(3)) lasting_faults{sim_, services_.front().group()}.run();
@@ -225,22 +219,12 @@ class node_simulation final : private fault_target {
     for (progress_check& each : checks) {
       if (!sim_.is_over()) each.conclude();
     }
-    if (locks_) await_lock();
+    if (users_) users_->await_progress();
     for (deployment& service : services_) {
       for (node_slot const& slot : service.group().slots) {
         if (slot.is_up() && slot.run->last_write >= healed_)
           count_serving(slot, service.is_recovered());
       }
-    }
-  }
-  /// The leases of all earlier contenders have to expire.
-  void await_lock() {
-    simulated_group const& group = services_.front().group();
-    instant const began = sim_.now();
-    while (!sim_.is_over() && is_intact(group) && locks_->last_grant() < began) {
-      if (sim_.now() > began + seconds(30)) group.violate_consensus("locks: nobody gets the lock");
-      locks_->contend(services_.front().admin().any_node(), seconds(5));
-      sim_.run_for(milliseconds(500));
     }
   }
   void count_serving(node_slot const& slot, bool is_recovered) {
@@ -263,7 +247,7 @@ class node_simulation final : private fault_target {
   fault_set faults_{sim_, net_, *this};
   instant healed_ = sim_.now() + fault_phase;
   std::deque<simulated_process> hosts_;
-  std::optional<lock_oracle> locks_;  // outlives the calls that it handles
+  std::optional<coordination_users> users_;  // outlives the calls that it handles
   std::deque<deployment> services_;
 };
 

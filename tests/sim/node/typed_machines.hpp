@@ -8,7 +8,11 @@
 #include <string_view>
 #include <utility>
 
+#include "synod/coordination/counter_machine.hpp"
 #include "synod/coordination/lock_machine.hpp"
+#include "synod/coordination/queue_machine.hpp"
+#include "synod/coordination/registry_machine.hpp"
+#include "synod/coordination/store_machine.hpp"
 #include "synod/machine/disk_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "tests/sim/node/database.hpp"
@@ -54,13 +58,25 @@ struct typed_chain {
   void visit_limits(limit_visitor const& visit) { visit(chain_machine::limit_name, limit); }
 };
 
+/// The version before `coordinated_chain`.
+struct uncoordinated_chain {
+  using calls = calls_with_parts<>;
+
+  part<typed_chain> chain{};
+};
+
 struct coordinated_chain {
   using calls = calls_with_parts<>;
+  static constexpr std::uint32_t version = 1;
   static constexpr bool snapshot_by_copy = true;
 
-  part<lease_table> leases{};
-  part<coordination::lock_machine> locks{};
   part<typed_chain> chain{};
+  part<lease_table> leases{};
+  part<coordination::store_machine> store{};
+  part<coordination::lock_machine> locks{};
+  part<coordination::queue_machine> queues{};
+  part<coordination::counter_machine> counters{};
+  part<coordination::registry_machine> services{};
 };
 
 class disk_chain final : public disk_machine {

@@ -5,7 +5,6 @@
 #include "synod/disk_machine.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "tests/sim/node/protocols.hpp"
-#include "tests/sim/node/service_host.hpp"
 #include "tests/sim/node/typed_machines.hpp"
 
 namespace synod::test {
@@ -13,10 +12,9 @@ namespace {
 
 using namespace detail::node_sim;
 using detail::any_typed_machine;
-using typed_service = simulated_service<any_typed_machine, raft::core<raft_on_any_log>>;
 
 chain_state state_of(typed_chain const& machine) { return machine.state(); }
-chain_state state_of(coordinated_chain const& machine) { return machine.chain.state.state(); }
+chain_state state_of(auto const& machine) { return machine.chain.state.state(); }
 
 /// A typed machine cannot refer to its observer.
 template <class Machine>
@@ -47,31 +45,11 @@ class observed final : public any_typed_machine::holder<Machine> {
 };
 
 template <class Machine>
-std::unique_ptr<running_service> start(simulated_driver& host, service_setup const& setup,
-                                       Machine initial) {
-  return std::make_unique<typed_service>(
-      host, setup,
-      any_typed_machine{std::make_unique<observed<Machine>>(
-          typed_machine<Machine>{std::move(initial)}, *setup.on_apply)},
-      [](any_typed_machine const& machine) { return state_of(machine.value<Machine>()); },
-      detail::call_table<Machine>());
-}
-std::unique_ptr<running_service> start_typed(simulated_driver& host, service_setup const& setup) {
-  return start(host, setup, typed_chain::from(setup.arguments));
-}
-std::unique_ptr<running_service> start_coordinated(simulated_driver& host,
-                                                   service_setup const& setup) {
-  return start(host, setup, coordinated_chain{.chain = {typed_chain::from(setup.arguments)}});
-}
-std::unique_ptr<running_service> start_on_disk(simulated_driver& host, service_setup const& setup) {
-  return std::make_unique<typed_service>(
-      host, setup, detail::erase_type<disk_chain>(disk_chain{*setup.database, *setup.on_apply}),
-      [](any_typed_machine const& machine) {
-        auto& database = detail::disk_host::of(machine).database;
-        return database.is_loading ? chain_state{}
-                                   : static_cast<disk_chain&>(database.machine()).state();
-      },
-      detail::call_table<disk_chain>());
+typed_setup in_memory(service_setup const& setup, Machine initial) {
+  return {any_typed_machine{std::make_unique<observed<Machine>>(
+              typed_machine<Machine>{std::move(initial)}, *setup.on_apply)},
+          [](any_typed_machine const& machine) { return state_of(machine.value<Machine>()); },
+          detail::call_table<Machine>()};
 }
 
 template <class Machine>
@@ -83,12 +61,29 @@ std::vector<std::byte> encode_chain_call(chain_call what, std::uint64_t token) {
 
 }  // namespace
 
-std::array<service_kind, 3> const typed_services{
-    {{"typed", "feature: typed machine", machine_kind::typed, start_typed,
-      encode_chain_call<typed_chain>},
-     {"disk", "feature: disk machine", machine_kind::disk, start_on_disk,
-      encode_chain_call<typed_chain>},
-     {"coordination", "feature: coordination", machine_kind::coordination, start_coordinated,
-      encode_chain_call<coordinated_chain>}}};
+typed_setup make_typed(service_setup const& setup) {
+  return in_memory(setup, typed_chain::from(setup.arguments));
+}
+typed_setup make_coordinated(service_setup const& setup) {
+  typed_chain const chain = typed_chain::from(setup.arguments);
+  if (setup.has_older_machine) return in_memory(setup, uncoordinated_chain{{chain}});
+  return in_memory(setup, coordinated_chain{{chain}});
+}
+typed_setup make_on_disk(service_setup const& setup) {
+  return {detail::erase_type<disk_chain>(disk_chain{*setup.database, *setup.on_apply}),
+          [](any_typed_machine const& machine) {
+            auto& database = detail::disk_host::of(machine).database;
+            return database.is_loading ? chain_state{}
+                                       : static_cast<disk_chain&>(database.machine()).state();
+          },
+          detail::call_table<disk_chain>()};
+}
+
+std::vector<std::byte> encode_typed_call(chain_call what, std::uint64_t token) {
+  return encode_chain_call<typed_chain>(what, token);
+}
+std::vector<std::byte> encode_coordinated_call(chain_call what, std::uint64_t token) {
+  return encode_chain_call<uncoordinated_chain>(what, token);
+}
 
 }  // namespace synod::test

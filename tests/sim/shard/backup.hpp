@@ -27,7 +27,7 @@ class backup_check {
     if (restored_) restored_->kill_all();
   }
 
-  void take(sharded<ledger> const& bank) {
+  void take(bank_client const& bank) {
     if (!directory_) path_ = directory_.emplace().subdirectory("backups") + "/all";
     std::uint32_t const audit = work_.begin_audit();
     try {
@@ -43,11 +43,12 @@ class backup_check {
   bool has_backup() const { return audit_.has_value(); }
 
   /// `setup` is that of the first cluster.
-  void restore(shard_hosts_setup setup) {
+  void restore(shard_hosts_setup setup, program which) {
     world_.trace("a second cluster starts");
     setup.options.awaits_restore = true;
     setup.on_start = nullptr;
-    setup.make_state = shard_factory(ledger{}, setup.options.transactions);
+    setup.machine = describe(which);
+    setup.make_state = state_factory_of(which, {}, setup.options.transactions);
     bank_client& bank =
         bank_.emplace(restored_.emplace(world_, std::move(setup)).start_client().calls());
     world_.pass(seconds(1));

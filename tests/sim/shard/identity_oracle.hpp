@@ -114,7 +114,8 @@ class identity_oracle final : private detail::node_sim::wire_tap {
 
   static constexpr std::size_t first_stray = 50;
   std::set<std::size_t> destroyed;
-  bool may_revert = true;  ///< cleared to save time
+  std::set<std::size_t> leaving;  ///< nodes that the operator has tried to remove
+  bool may_revert = true;         ///< cleared to save time
 
   // --- checks ---
 
@@ -137,6 +138,9 @@ class identity_oracle final : private detail::node_sim::wire_tap {
     if (!slot.failure || std::exchange(run.is_stop_checked, true)) return;
     if (world_.is_traced()) world_.trace(run.copy->name() + " stopped: " + slot.failure->what());
     if (slot.failure->kind == failure_kind::removed) return;
+    // An upgrade waits only for the nodes in the map.
+    if ((slot.options.joins || leaving.contains(id)) && blames_the_machine(slot.failure->what()))
+      return world_.count("seen: an older machine is rejected");
     char const* const cause = cause_of_stop(*run.copy, slot);
     if (cause == nullptr)
       return world_.violate("innocence: " + run.copy->name() + " stops: " + slot.failure->what());
@@ -383,6 +387,9 @@ class identity_oracle final : private detail::node_sim::wire_tap {
   static bool blames_a_revert(std::string const& why) {
     return why.find("another copy of its directory") != std::string::npos ||
            why.find("state was lost") != std::string::npos;
+  }
+  static bool blames_the_machine(std::string const& why) {
+    return why.find("an older state machine") != std::string::npos;
   }
   /// Null if no injected fault explains it.
   char const* cause_of_stop(disk_facts const& disk, shard_hosts::slot const& slot) const {

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
-// The node of synod-shard-sim, compiled separately.
+// The node and the coordination code of synod-shard-sim, compiled separately.
+#include "synod/detail/library/coordination_handles.ipp"
+#include "synod/detail/library/coordination_rules.ipp"
 #include "synod/shard/detail/running_node.hpp"
 
 namespace synod::detail::sharding {

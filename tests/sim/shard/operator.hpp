@@ -38,7 +38,7 @@ class cluster_operator {
         identity_.check_start(id);
         world_.count("change: replace a fenced node");
       }
-      oracle_.leaving.insert(id);
+      identity_.leaving.insert(id);
       request({id, start_joining(false)});
     }
   }
@@ -67,7 +67,7 @@ class cluster_operator {
     change next;
     if (kind != intent::join) {
       next.leaves = world_.one_in(2) ? members_.back() : members_[world_.below(members_.size())];
-      oracle_.leaving.insert(next.leaves);
+      identity_.leaving.insert(next.leaves);
     }
     if (kind != intent::remove) next.joins = start_joining(kind == intent::join);
     if (kind == intent::replace && can_spare_a_node() && world_.one_in(2)) destroy(next.leaves);
@@ -116,7 +116,7 @@ class cluster_operator {
     } else if (next.joins == 0 &&
                (status == call_status::too_few_nodes || status == call_status::too_few_zones)) {
       world_.count("change: rejected");
-      if (!identity_.is_given_up(next.leaves)) oracle_.leaving.erase(next.leaves);
+      if (!identity_.is_given_up(next.leaves)) identity_.leaving.erase(next.leaves);
     } else {
       return world_.violate(line);
     }

@@ -20,6 +20,7 @@ struct shard_features {
   bool has_quota = false;
   bool has_tiny_limits = false;
   bool has_backup = false;
+  bool has_coordination = false;  ///< from the start; other runs may gain it by an upgrade
   bool checks_state_often = false;
   bool waits_for_all = false;
 
@@ -34,6 +35,7 @@ struct shard_features {
          {"feature: quota", &self::has_quota, 4},
          {"feature: tiny limits", &self::has_tiny_limits, 4},
          {"feature: backup and restore", &self::has_backup, 4},
+         {"feature: coordination", &self::has_coordination, 5},
          {"feature: frequent state checks", &self::checks_state_often, 4},
          {"feature: bootstrap with all nodes", &self::waits_for_all, 4}});
   }

@@ -38,8 +38,8 @@ class cluster_oracle {
       if (node.runs()) {
         map_.for_each_group([&, &one = node](group_id group) { sample(one, group); });
       } else if (node.failure &&
-                 (node.failure->kind == failure_kind::removed ? !leaving.contains(id)
-                                                              : identity_ == nullptr)) {
+                 (identity_ == nullptr || (node.failure->kind == failure_kind::removed &&
+                                           !identity_->leaving.contains(id)))) {
         world_.violate("node " + std::to_string(id) + " stopped: " + node.failure->what());
       }
     }
@@ -84,20 +84,18 @@ class cluster_oracle {
     for (int i = 0; i < 64; ++i) next_();
     return await(minutes(5), [&] { return finished_ == total ? "" : what + " never ends"; });
   }
-  bool expect_deposits(std::string const& when, workload& work, sharded<ledger>& bank) {
+  bool expect_deposits(std::string const& when, workload& work, bank_client& bank) {
     return expect_done("a deposit " + when, work.accounts(),
                        [&](std::uint32_t account, workload::continuation const& then) {
                          work.issue(bank, {{account, ledger::probe_amount}}, {}, then);
                        });
   }
-  void check_history(workload& work, sharded<ledger>& bank) {
+  void check_history(workload& work, bank_client& bank) {
     auto const audit = [&](std::uint32_t, workload::continuation const& then) {
       work.audit(bank, {}, then);
     };
     if (expect_done("the final audit", 1, audit)) work.check();
   }
-
-  std::set<std::size_t> leaving;  ///< nodes that the operator has tried to remove
 
  private:
   struct replica_record {
@@ -191,8 +189,8 @@ class cluster_oracle {
   static char const* leftovers(shard_state const& state) {
     if (state.open_transactions() != 0) return "holds locks";
     if (state.outcome_records() != 0) return "keeps outcome records";
-    if (!state.value<ledger>().prepared.empty()) return "has a prepare without commit or abort";
-    return state.value<ledger>().timer ? "has a deadline that does not expire" : nullptr;
+    if (!ledger_in(state).prepared.empty()) return "has a prepare without commit or abort";
+    return ledger_in(state).timer ? "has a deadline that does not expire" : nullptr;
   }
 
   shard_world& world_;

@@ -19,7 +19,7 @@ class scripted_run {
   scripted_run(sharded_cluster_options const& shape, trace_sink progress)
       : progress_(std::move(progress)),
         world_(shape.seed, {}, UINT64_MAX),
-        hosts_(world_, hosts_setup(shape, ledger{})) {}
+        hosts_(world_, hosts_setup(shape, plain_bank{})) {}
   ~scripted_run() { hosts_.kill_all(); }
 
   /// A zone loses power during transfers, while most groups sleep. Needs a zone to spare.
@@ -136,7 +136,7 @@ class scripted_run {
            " nodes are written and asleep");
     return !world_.is_over();
   }
-  void transfer_among(std::vector<std::uint32_t> const& accounts, sharded<ledger>& bank) {
+  void transfer_among(std::vector<std::uint32_t> const& accounts, bank_client& bank) {
     auto const pairs = static_cast<std::uint32_t>((accounts.size() + 1) / 2);
     oracle_.expect_done(
         "a transfer", pairs, [=, this, &bank](std::uint32_t n, workload::continuation const& then) {

@@ -70,6 +70,7 @@ std::vector<std::string> must_be_exercised() {
                                "done: read",
                                "done: read-only transaction",
                                "done: transaction",
+                               "done: transaction of the store",
                                "done: write",
                                "fault: a node is lost for good",
                                "fault: a lost node returns",
@@ -113,7 +114,11 @@ std::vector<std::string> must_be_exercised() {
 test::seeds::coverage_goals goals() {
   test::seeds::coverage_goals all{detail::node_sim::feature_names<shard_features>(),
                                   fault_set::required_coverage(), must_be_exercised()};
-  all.faults.insert(all.faults.end(), {"fault: interrupted backup", "fault: interrupted restore"});
+  all.faults.insert(all.faults.end(),
+                    {"change: upgrade", "fault: interrupted backup", "fault: interrupted restore"});
+  all.outcomes.insert(all.outcomes.end(), coordination_users::check::outcomes.begin(),
+                      coordination_users::check::outcomes.end());
+  all.impossible = {{"feature: coordination", "change: upgrade"}};
   return all;
 }
 

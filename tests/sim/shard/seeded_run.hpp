@@ -14,6 +14,7 @@
 #include "synod/sharded_cluster.hpp"
 #include "tests/sim/shard/backup.hpp"
 #include "tests/sim/shard/commit_faults.hpp"
+#include "tests/sim/shard/coordination_users.hpp"
 #include "tests/sim/shard/healing.hpp"
 #include "tests/sim/shard/sharded_target.hpp"
 
@@ -36,11 +37,15 @@ class seeded_run final : private state_observer {
     if (!plan.is_bootstrapping) oracle_.expect_deposits("before the faults", work_, admin_);
     sample();
     target_.on_recovery = [this](prepared_recovery const& done) {
+      coordination_.begin_era(!features_.has_coordination);
       work_.on_recovery(done.forced, hosts_.shards());
       for (group_id const shard : done.forced) era_floors_[shard] = {done.era_floor};
     };
     target_.begin(plan);
     aimed_.begin();
+    // Initial nodes with different programs reject each other.
+    if (program_ == program::plain && !plan.is_bootstrapping && world_.one_in(4))
+      world_.after(world_.up_to(duration{plan.span.ns / 2}), [this] { upgrade(); });
     for (std::size_t n = 2 + world_.below(3); n > 0; --n) start_user();
     instant const end = world_.now() + plan.span;
     while (features_.has_backup && !backup_.has_backup() && !world_.is_over()) {
@@ -52,9 +57,12 @@ class seeded_run final : private state_observer {
     if (world_.now() < end) world_.pass(end - world_.now());
     operator_.drop_plans();
     target_.heal();
-    if (!identity_.has_damage() && identity_.destroyed.empty()) check_early_progress();
+    if (!identity_.has_damage() && identity_.destroyed.empty()) check_early_progress(plan);
     await_fencing();
-    if (settle() && backup_.has_backup()) backup_.restore(setup_);
+    if (settle() && program_ == program::coordinated)
+      coordination_.await_progress(oracle_, {&admin_process_, &admin_});
+    if (!world_.is_decided() && backup_.has_backup())
+      backup_.restore(setup_, world_.one_in(4) ? program::coordinated : program_);
     if (!world_.is_decided()) oracle_.check_history(work_, admin_);
     if (!world_.is_decided() && identity_.has_damage())
       world_.count("seen: progress after the loss of a disk");
@@ -77,16 +85,26 @@ class seeded_run final : private state_observer {
     setup.on_start = [this](shard_process& process, sharded_options const& options) {
       identity_.on_start(process, options);
     };
-    setup.make_state = [this, limits = setup.options.transactions](group_id shard,
+    setup.machine = describe(program_);
+    setup.make_state = tapped_factory(setup.options);
+    return setup;
+  }
+  state_factory tapped_factory(sharded_options const& options) {
+    return [this, which = program_, limits = options.transactions](group_id shard,
                                                                    std::uint32_t shards) {
       // Before and after, since a replica that should not exist is soon deleted again.
       if (is_sampling_) oracle_.sample();
       world_.after({}, [this] { oracle_.sample(); });
       return std::make_unique<tapped_state>(
-          *shard_factory(random_initial_state(), limits)(shard, shards), shard,
+          *state_factory_of(which, random_initial_state(), limits)(shard, shards), shard,
           static_cast<state_observer&>(*this));
     };
-    return setup;
+  }
+  /// Each node gets the new program at its next start.
+  void upgrade() {
+    program_ = program::coordinated;
+    hosts_.install(describe(program_), tapped_factory(setup_.options));
+    target_.restart_each("change: upgrade");
   }
   /// For each start of a replica.
   ledger random_initial_state() {
@@ -114,6 +132,8 @@ class seeded_run final : private state_observer {
       if (!target_.faults().is_active()) return;
       if (!one.process.is_alive()) return start_user();
       if (one.in_flight < 2) issue(one);
+      if (program_ == program::coordinated && world_.one_in(2))
+        coordination_.use_any({&one.process, &one.bank});
       schedule(one);
     });
   }
@@ -140,8 +160,9 @@ class seeded_run final : private state_observer {
     world_.after(milliseconds(50), [this] { sample(); });
   }
 
-  void check_early_progress() {
-    if (world_.one_in(3)) early_.outlast_a_fault(target_);
+  void check_early_progress(detail::node_sim::fault_plan const& plan) {
+    bool const may_need_all_nodes = plan.is_bootstrapping && features_.waits_for_all;
+    if (!may_need_all_nodes && world_.one_in(3)) early_.outlast_a_fault(target_);
     std::size_t const calls = world_.below(3);
     calls == 2 ? world_.count("healing: no calls") : early_.serve_only(calls == 0);
   }
@@ -216,14 +237,16 @@ class seeded_run final : private state_observer {
                   shard_state const& after) override {
     // A survivor's uncommitted entries may differ from those that the lost nodes applied.
     if (era_floors_.contains(shard) && index < era_floors_.at(shard)) return;
+    // A fingerprint depends on the program.
     std::uint64_t const state = after.fingerprint();
-    auto const [known, is_first] = states_.insert({{shard, index}, state});
+    auto const [known, is_first] = states_.try_emplace({shard, index});
+    auto const of_program = known->second.try_emplace(program_in(after), state).first;
     auto const entry = [&] {
       return group_label(shard) + ", entry " + std::to_string(index.value);
     };
-    if (known->second != state) world_.violate(entry() + ": the replicas differ");
+    if (of_program->second != state) world_.violate(entry() + ": the replicas differ");
     if (!is_first) return;
-    auto const& bank = after.value<ledger>();
+    ledger const& bank = ledger_in(after);
     if (bank.has_unpaired_hook)
       world_.violate(entry() + ": prepare, commit and abort do not pair up");
     if (bank.has_expired_under_lock) world_.violate(entry() + ": expiry ran inside a transaction");
@@ -242,11 +265,14 @@ class seeded_run final : private state_observer {
   shard_world world_;
   identity_oracle identity_{world_, &hosts_};
   shard_features features_ = detail::node_sim::draw_features<shard_features>(world_);
+  program program_ = features_.has_coordination ? program::coordinated : program::plain;
+  coordination_users coordination_{world_};
   shard_hosts_setup setup_ = random_setup();
   shard_hosts hosts_{world_, setup_};
   workload work_{world_, hosts_.shards(), static_cast<std::uint32_t>(1 + world_.below(3))};
   cluster_oracle oracle_{world_, hosts_, &identity_};
-  bank_client admin_{hosts_.start_client().calls()};
+  shard_process& admin_process_ = hosts_.start_client();
+  bank_client admin_{admin_process_.calls()};
   cluster_operator operator_{world_, hosts_, identity_, oracle_, admin_};
   sharded_target target_{world_, hosts_, identity_, oracle_, operator_};
   commit_faults aimed_{world_, hosts_, target_.faults()};
@@ -254,7 +280,7 @@ class seeded_run final : private state_observer {
   backup_check backup_{world_, work_};
   std::optional<bank_client> inside_node_;
   std::vector<std::unique_ptr<user>> users_;
-  std::map<std::pair<group_id, log_index>, std::uint64_t> states_;
+  std::map<std::pair<group_id, log_index>, std::map<program, std::uint64_t>> states_;
   std::map<group_id, log_index> era_floors_;  // of the groups that were forced
   bool has_expired_ = false;
 };

@@ -11,8 +11,8 @@
 #include "synod/sharded_cluster.hpp"
 #include "synod/sim/detail/simulated_background.hpp"
 #include "tests/sim/shard/file_backed_device.hpp"
-#include "tests/sim/shard/ledger.hpp"
 #include "tests/sim/shard/options.hpp"
+#include "tests/sim/shard/programs.hpp"
 
 namespace synod::test::shard_sim {
 
@@ -43,7 +43,7 @@ inline shard_hosts_setup draw_setup(blocking_world& sim, shard_features const& f
   shape.configure = [&](sharded_options& options) {
     options = draw_options(sim, features, shape.nodes);
   };
-  shard_hosts_setup setup = hosts_setup(shape, ledger{});
+  shard_hosts_setup setup = hosts_setup(shape, plain_bank{});
   if (sim.is_traced())
     setup.options.events = [&sim](std::string_view event) { sim.trace(std::string{event}); };
   sim.trace(std::to_string(shape.nodes) + " nodes, " + std::to_string(setup.options.shards) +

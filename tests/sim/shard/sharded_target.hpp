@@ -37,6 +37,16 @@ class sharded_target final : private detail::node_sim::fault_target {
     for (auto const& [id, node] : hosts_.nodes()) node.disk->set_sync_delay(sync_delay_);
     faults_.begin(plan);
   }
+  /// In any order, before the faults end. They must last for half of the plan's span.
+  void restart_each(char const* why) {
+    for (std::size_t const id : existing_nodes()) {
+      world_.after(world_.up_to(duration{plan_.span.ns / 2 - 1}), [=, this] {
+        faults_.record(id, why);
+        stop(id, static_cast<process_end>(world_.below(3)));
+        start_soon(id);
+      });
+    }
+  }
   /// Makes one fault of a running node last until the next `heal`.
   void hinder(std::size_t id) {
     instant const never = world_.now() + hours(1);
@@ -286,7 +296,7 @@ class sharded_target final : private detail::node_sim::fault_target {
                    (survives ? " survives" : " is lost"));
       identity_.on_recovery(id, survives);
       if (survives) replace_disk(id, std::move(prepared.disks.at(id)));
-      if (!survives) oracle_.leaving.insert(id);
+      if (!survives) identity_.leaving.insert(id);
     }
     on_recovery(prepared);
     // Two could be a majority of the old history.

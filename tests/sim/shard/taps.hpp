@@ -27,6 +27,7 @@ inline constexpr std::size_t client_steps = 8;
 
 /// One of `step_names`, or empty.
 inline std::string_view step_of(byte_view bytes) {
+  if (shard_versions::is_announcement(bytes)) return "";
   data_request const request = decode<data_request>(bytes).value();
   if (auto const* const step = std::get_if<transaction_step>(&request)) {
     if (step->kind < step_kind::prepare) return "lock";

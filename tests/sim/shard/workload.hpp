@@ -15,15 +15,11 @@
 
 #include "synod/shard/detail/shard_key.hpp"
 #include "synod/shard/sharded.hpp"
-#include "tests/sim/shard/ledger.hpp"
+#include "tests/sim/shard/programs.hpp"
 #include "tests/sim/shard/taps.hpp"
 #include "tests/sim/shard/verdict.hpp"
 
 namespace synod::test::shard_sim {
-
-struct bank_client : sharded<ledger> {
-  explicit bank_client(shard_calls& to) : sharded(to) {}
-};
 
 /// `world::count` for a name that is not a literal.
 inline void count(shard_world& in, std::string_view prefix, std::string_view name) {
@@ -53,7 +49,7 @@ class workload {
   std::string const& key(std::size_t account) const { return keys_[account]; }
 
   /// A single access is a plain call; several are a transaction.
-  void issue(sharded<ledger>& bank, access_list const& accesses, call_options const& options,
+  void issue(bank_client& bank, access_list const& accesses, call_options const& options,
              continuation const& then) {
     std::uint32_t const id = begin(accesses);
     std::vector<keyed_call<change_account>> writes;
@@ -86,7 +82,7 @@ class workload {
                   });
   }
   /// Reads all accounts with `query_all`.
-  void audit(sharded<ledger>& bank, call_options const& options, continuation const& then) {
+  void audit(bank_client& bank, call_options const& options, continuation const& then) {
     std::uint32_t const id = begin_audit();
     bank.query_all(read_shard{}, options,
                    [=, this](reply<std::vector<ledger::account_table>> const& response) {
@@ -110,7 +106,7 @@ class workload {
     history_[id].returned = ++clock_;
     history_[id].outcome = ending::not_done;
   }
-  void issue_random(sharded<ledger>& bank, call_options const& options, continuation const& then) {
+  void issue_random(bank_client& bank, call_options const& options, continuation const& then) {
     std::size_t const choice = world_.below(12);
     if (choice == 0) return audit(bank, options, then);
     access_list accesses = random_reads(choice <= 4 ? 1 : 2 + world_.below(2));

@@ -85,6 +85,12 @@ class shard_hosts {
                             : std::make_unique<memory_storage>(world_.bits() | 1);
   }
 
+  /// For the nodes and clients that start from now on.
+  void install(local_program machine, state_factory make_state) {
+    setup_.machine = std::move(machine);
+    setup_.make_state = std::move(make_state);
+  }
+
   /// If this returns false, the slot has a `failure`.
   bool start(std::size_t id, duration clock_offset = {}) {
     slot& one = at(id);
