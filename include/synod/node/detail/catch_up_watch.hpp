@@ -52,8 +52,10 @@ class catch_up_watch {
     }
     measure(node, now);
   }
-  void turn(auto& node, instant now) noexcept {
-    retention_.turn(node, now);
+  void turn(auto& node, instant now) noexcept { turn(node, now, now); }
+  /// The clock of a sleeping core stands still, but its backlog ages.
+  void turn(auto& node, instant now, instant core_time) noexcept {
+    retention_.turn(node, core_time);
     if (!node.core().leadership().leader) phase_ = phase::no_leader;
     if (node.core().leadership().leads) is_far_behind_ = has_inherited_backlog(node);
     measure(node, now);

@@ -160,7 +160,10 @@ class group_space {
     if (now < measure_at_ && unsaved_bytes_ < unsaved_at_measure_ + space_rules::mib) return;
     unsaved_at_measure_ = unsaved_bytes_;
     std::uint64_t const old_quota = std::exchange(quota_, settings_.quota_bytes);
-    for (auto const& each : peers_) quota_ = space_rules::lower_quota(quota_, each.second.quota);
+    for (auto const& [id, report] : peers_) {
+      if (SYNOD_MUTANT(outsiders_set_the_quota, environment_.is_member(id), true))
+        quota_ = space_rules::lower_quota(quota_, report.quota);
+    }
     measure_disk();
     if (quota_ != old_quota || (is_waiting() && now >= review_at_)) {
       review_at_ = now + review_interval;

@@ -224,9 +224,10 @@ class hosted_group {
   }
   void on_timer(instant now) noexcept { replica_->poll(now); }
   /// At the end of each turn in which the replica was used.
-  void settle(instant now, std::uint64_t spare_disk) noexcept {
+  void settle(instant now, std::uint64_t spare_disk) noexcept { settle(now, now, spare_disk); }
+  void settle(instant now, instant core_time, std::uint64_t spare_disk) noexcept {
     catch_up_.set_spare_disk(spare_disk);
-    catch_up_.turn(*replica_, now);
+    catch_up_.turn(*replica_, SYNOD_MUTANT(sleep_hides_lag, now, core_time), core_time);
     if (is_lagging()) {
       yield_.turn(*replica_, host->settings.election_timeout, self().now());
     } else {

@@ -140,7 +140,7 @@ class shard_replica final
     if (SYNOD_MUTANT(leader_trusts_lost_entries, shows_lost_entries(message), false))
       replica_->disconnected(message.from, now);
     replica_->receive(message.from, body, message.attached, now);
-    catch_up_.received(*replica_, body, clock_.read(now));
+    catch_up_.received(*replica_, body, SYNOD_MUTANT(sleep_hides_lag, now, clock_.read(now)));
     if (!is_reply(body.type) && (leads() || raft_state().leader == message.from)) {
       is_quiesced_ = message.signal == sleep_signal::sleep && body.term == raft_state().term &&
                      body.position.index == raft_state().commit;
@@ -188,7 +188,7 @@ class shard_replica final
   // --- for `hosted_group` and its host ---
 
   void settle(instant now, std::uint64_t spare_disk) {
-    hosted_group::settle(clock_.read(now), spare_disk);
+    hosted_group::settle(now, clock_.read(now), spare_disk);
     replica_->set_follower_reads(id() != metadata_group && !has_older_peers());
     if (catch_up_.is_ready(*replica_)) {
       unready_from_.reset();
