@@ -52,6 +52,16 @@ TEST_CASE("a search may excuse 1% of its runs, and skip the progress check in 5%
   CHECK_FALSE(passes(coverage));
 }
 
+TEST_CASE("a quarter of a search's runs may need a forced recovery", "[sim]") {
+  search_coverage coverage = two_by_two();
+  add_runs(coverage, 74, {"a", "x", "y"});
+  add_runs(coverage, 1, {"b"});
+  add_runs(coverage, 25, {"repaired: lost disks"});
+  CHECK(passes(coverage));
+  add_runs(coverage, 1, {"repaired: lost disks"});
+  CHECK_FALSE(passes(coverage));
+}
+
 TEST_CASE("only two leaders of a term, or one without a committed entry, excuse a violation",
           "[sim]") {
   synod::detail::node_sim::election_record record;

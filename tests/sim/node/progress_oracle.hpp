@@ -8,6 +8,7 @@
 #include <string>
 
 #include "synod/base/abi.hpp"
+#include "synod/node/node_notes.hpp"
 #include "tests/sim/node/facts.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
@@ -31,6 +32,16 @@ inline bool is_intact(group_facts const& facts) {
                      [](disk_record const& disk) { return disk.is_innocent(); });
 }
 
+/// An empty disk can take over a voter's ID under protocol 8, or before the cluster has an ID. It
+/// keeps running, although the peers that its first disk has greeted reject it.
+inline bool rejects_for_good(node_slot const& slot, node_slot const& other) {
+  if (!other.is_up() || !other.disk->replaces_wiped) return false;
+  auto const known = adapters::noted_incarnation(slot.disk->store->opened(), {other.disk->node});
+  return known && *known != other.disk->store->incarnation() &&
+         (other.disk->joined_older_programs ||
+          (other.disk->is_stray() && other.run->service->view().cluster_id != 0));
+}
+
 /// False if lost disks have left the group in need of an operator.
 inline bool can_progress(group_facts const& facts) {
   if (is_intact(facts)) return true;
@@ -45,15 +56,9 @@ inline bool can_progress(group_facts const& facts) {
       return false;
     if (!has_majority(view.members, [&](std::size_t id) { return is_healthy(facts.slots[id]); }))
       return false;
-    // An empty disk can take over a voter's ID under protocol 8, or before the cluster has an ID.
-    // The first disk's peers reject it.
-    for (auto const& [id, known] : slot.disk->admitted) {
-      node_slot const& other = facts.slots[id];
-      if (!other.is_up() || other.disk == known || !other.disk->replaces_wiped) continue;
-      if (other.disk->joined_older_programs ||
-          (other.disk->is_stray() && other.run->service->view().cluster_id != 0))
-        return false;
-    }
+    if (std::ranges::any_of(facts.slots,
+                            [&](node_slot const& other) { return rejects_for_good(slot, other); }))
+      return false;
     has_member = true;
   }
   return has_member;

@@ -94,6 +94,7 @@ class scripted_group : public script_base {
     bootstrap({1, 2, 3});
     install(4, {1, 2, 3, 4}, true).options.replaces = 7;
     group_.slots[4].disk->store->is_nearly_full = true;
+    group_.slots[4].options.quota_bytes = 1;
     group_.start(4);
     await("a link", [&] { return group_.slots[4].run->endpoint->has_open_link_to(1); });
     sim_.run_for(seconds(1));
@@ -295,7 +296,7 @@ inline constexpr node_scenario node_scenarios[] = {
      run_script<scripted_group, &scripted_group::join_after_meeting_a_wiped_disk>},
     {"history of an older program",
      run_script<scripted_group, &scripted_group::meet_history_of_older_program>},
-    {"full disk of an outsider",
+    {"full disk and quota of an outsider",
      run_script<scripted_group, &scripted_group::fill_disk_of_outsider>},
     {"reverted follower", run_script<scripted_group, &scripted_group::revert_follower>},
     {"reverted leader", run_script<scripted_group, &scripted_group::revert_leader>},

@@ -15,6 +15,7 @@
 
 #include "synod/base/contract.hpp"
 #include "synod/base/mutant.hpp"
+#include "tests/sim/node/first_snapshot_scripts.hpp"
 #include "tests/sim/node/lagging_scripts.hpp"
 #include "tests/sim/node/protocols.hpp"
 #include "tests/sim/node/scenarios.hpp"
@@ -56,10 +57,7 @@ constexpr mutant_with_symptom history_mutants[] = {
     {"loading_leader_forgets_commits", "progress"},
     {"loading_node_leads", "liveness"},
     {"partial_restore_opens", ""},
-    {"recovery_serves_unsaved_state", "changes its outcome"},
     {"full_snapshot_needs_a_commit", ""},
-    {"backup_outruns_the_snapshot", ""},
-    {"newcomers_outrun_the_snapshot", ""},
     {"full_snapshot_waits_for_the_core", "progress"},
     {"hung_snapshot_keeps_the_leader", "liveness"},
     {"joiners_answer_from_options", "has not become a voter"},
@@ -84,7 +82,11 @@ constexpr char const* script_mutants[] = {"reused_ids_lead_early",
                                           "loading_node_leads",
                                           "load_forgets_held_commits",
                                           "former_members_block_writes",
-                                          "quota_restarts_transfers"};
+                                          "outsiders_set_the_quota",
+                                          "quota_restarts_transfers",
+                                          "recovery_serves_unsaved_state",
+                                          "backup_outruns_the_snapshot",
+                                          "newcomers_outrun_the_snapshot"};
 
 constexpr std::string_view must_be_exercised[] = {"bootstrap: all",
                                                   "bootstrap: differing initial states",
@@ -185,14 +187,15 @@ void print_verdict(std::uint64_t seed, std::string const& what) {
 }
 
 /// Runs each script up to its first failure. Returns how many failed.
-std::uint64_t run_each(std::span<test::node_scenario const> scripts, std::uint64_t seeds) {
+std::uint64_t run_each(std::span<test::node_scenario const> scripts, std::uint64_t seeds,
+                       std::size_t first_kind = 0) {
   std::uint64_t failures = 0;
   for (test::node_scenario const& script : scripts) {
     for (current_seed = 0; current_seed < seeds; ++current_seed) {
       world scripted{current_seed, {}};
       std::uint32_t const version =
           current_seed < seeds / 2 ? protocol_version : history_version - 1;
-      current_kind = &test::service_kinds[current_seed % 3];
+      current_kind = &test::service_kinds[first_kind + current_seed % 3];
       script.run(scripted, *current_kind, version);
       if (!scripted.is_over()) continue;
       std::string const& violation = scripted.outcome().violation;
@@ -205,7 +208,8 @@ std::uint64_t run_each(std::span<test::node_scenario const> scripts, std::uint64
   return failures;
 }
 std::uint64_t run_scripts() {
-  return run_each(test::node_scenarios, 24) + run_each(test::lagging_scenarios, 6);
+  return run_each(test::node_scenarios, 24) + run_each(test::lagging_scenarios, 6) +
+         run_each(test::first_snapshot_scenarios, 3, 1);
 }
 bool fails_a_script(char const* name) {
   std::cout << name << ": ";

@@ -29,6 +29,7 @@ class node_simulation final : private fault_target {
     for (std::size_t i = 0; i < max_hosts; ++i) {
       simulated_process& host = hosts_.emplace_back(sim_, net_);
       host.background.longest_job = sim_.up_to(milliseconds(sim_.one_in(3) ? 1000 : 50));
+      if (sim_.one_in(4)) host.background.fork_bytes = sim_.below(2000);
       if (features_.has_background_snapshots) host.snapshot_in_place_bytes = 0;
     }
     std::size_t const groups = sim_.one_in(8) ? 2 : 1;

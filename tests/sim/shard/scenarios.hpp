@@ -116,6 +116,28 @@ class scripted_run {
     return finish();
   }
 
+  /// The shard falls asleep while a follower is seconds behind. Needs one shard, a long election
+  /// timeout and a short `sleep_after`.
+  run_result transfer_to_slow_replica() {
+    if (!fund()) return world_.outcome();
+    std::size_t const leader = hosts_.leader(0);
+    std::size_t const slow = leader % 3 + 1;
+    hosts_.at(slow).process->step_cost = [] { return milliseconds(20); };
+    oracle_.expect_done("a deposit", 500,
+                        [this](std::uint32_t, workload::continuation const& then) {
+                          work_.issue(bank_, {{0, 1}}, {}, then);
+                        });
+    world_.pass(seconds(2));
+    hosted_groups& groups = hosts_.at(leader).groups();
+    groups.transfer_leadership(0, oracle_.map().replica_on(0, {slow}));
+    for (int i = 0; i < 200; ++i, world_.pass(milliseconds(10))) {
+      if (hosts_.at(slow).groups().leads(0)) world_.fail("a replica that cannot apply leads");
+    }
+    if (hosts_.at(slow).groups().applied(0) >= groups.applied(0))
+      world_.fail("the slow replica is not behind");
+    return finish();
+  }
+
  private:
   std::size_t add_node() {
     std::size_t const id = hosts_.nodes().size() + 1;

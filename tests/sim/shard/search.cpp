@@ -161,7 +161,16 @@ std::vector<script> scripts() {
         options.call_timeout = seconds(60);
         options.max_moves = 64;
       }};
-  return {{"loss of a zone", &scripted_run::lose_zone, zoned},
+  sharded_cluster_options const drowsy{
+      .nodes = 3, .shards = 1, .configure = [](sharded_options& options) {
+        options.election_timeout = seconds(2);
+        options.sleep_after = milliseconds(50);
+      }};
+  return {{"transfer to a slow replica",
+           &scripted_run::transfer_to_slow_replica,
+           drowsy,
+           {"sleep_hides_lag"}},
+          {"loss of a zone", &scripted_run::lose_zone, zoned},
           {"loss of the metadata group", &scripted_run::lose_metadata, zoned},
           {"loss of a sleeping leader",
            &scripted_run::lose_sleeping_leader,

@@ -22,6 +22,7 @@ inline shard_workers simulated_workers(shard_process& process) {
   using namespace detail::node_sim;
   world& sim = process.sim();
   process.background.longest_job = sim.up_to(milliseconds(sim.one_in(3) ? 1000 : 50));
+  if (sim.one_in(4)) process.background.fork_bytes = sim.below(2000);
   shard_workers workers;
   workers.backups.thread = [events = std::make_shared<host_events>(process)](
                                std::function<void()> work, std::function<void()> then) {

@@ -33,6 +33,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// | `run(job)`, `is_running`  | one thread, after its previous job; false if none can start     |
 /// | `post(action)`            | from any thread to the loop, unless it is destroyed before      |
 /// | `make_saver(part, ended)` | a shared `saver`, with the members of `snapshot_saver`          |
+/// | `fork_bytes()`            | the size above which a child process is cheaper than saving     |
 /// | `release(bytes)`          | frees a large buffer                                            |
 template <class Machine, class Background>
 class large_snapshots {
@@ -96,12 +97,12 @@ class large_snapshots {
 
  private:
   static constexpr std::uint64_t part_bytes = std::uint64_t{256} << 10;
-  static constexpr std::uint64_t fork_bytes = std::uint64_t{4} << 20;
   static constexpr duration first_pause = milliseconds(100);
   static constexpr duration longest_pause = seconds(10);
 
   /// The last size accounts for the responses that sessions keep, which are not measured.
   bool is_cheaper_than_fork(Machine const& machine) const noexcept {
+    std::uint64_t const fork_bytes = background_.fork_bytes();
     return !has_frozen_view(machine) && last_bytes_ <= fork_bytes &&
            synod::detail::saves_within(machine, fork_bytes, false);
   }

@@ -146,6 +146,7 @@ class simulated_background {
   std::shared_ptr<saver> make_saver(auto const& part, auto const& ended) {
     return std::make_shared<saver>(host_, part, ended);
   }
+  std::uint64_t fork_bytes() const noexcept { return host_.background.fork_bytes; }
   static void release(std::vector<std::byte>& bytes) noexcept { bytes = {}; }
 
  private:

@@ -22,6 +22,7 @@ struct background_conditions {
   duration longest_job = milliseconds(20);
   instant stalls_until = {};  ///< no job ends before
   instant fails_until = {};   ///< until then none starts, and a saver dies
+  std::uint64_t fork_bytes = 0;
 };
 
 /// Must live as long as the world runs.

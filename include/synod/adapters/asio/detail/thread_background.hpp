@@ -51,6 +51,7 @@ class thread_background {
   std::shared_ptr<saver> make_saver(auto const& part, auto const& ended) {
     return std::make_shared<saver>(loop_, saver::listener{part, ended});
   }
+  static constexpr std::uint64_t fork_bytes() noexcept { return std::uint64_t{4} << 20; }
   /// Piece by piece: while the system takes memory back, no other thread gets any from it.
   static void release(std::vector<std::byte>& bytes) noexcept {
     constexpr std::size_t piece = std::size_t{2} << 20;
