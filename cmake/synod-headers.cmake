@@ -439,6 +439,7 @@ set(SYNOD_HEADERS
   synod/node/detail/call_router.hpp
   synod/node/detail/compat/client_table.hpp
   synod/node/detail/command_admission.hpp
+  synod/node/detail/commit_watch.hpp
   synod/node/detail/disk_calls.hpp
   synod/node/detail/disk_formats.hpp
   synod/node/detail/disk_host.hpp

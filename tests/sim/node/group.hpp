@@ -172,6 +172,7 @@ class simulated_group : public group_facts {
   void check_node_lists() {
     for (node_slot const& slot : slots) {
       if (!is_healthy(slot) || slot.disk->joins || has_admitted_stray) continue;
+      if (slot.run->started_at == sim.now()) continue;  // it reads the list in its first turn
       log_index const applied = slot.run->service->view().applied;
       if (applied <= listed_at_) continue;
       listed_at_ = applied;

@@ -55,6 +55,26 @@ class scripted_group : public script_base {
     net_.heal();
     write(2);
   }
+  /// The leader reaches two of four followers, and one of those has a hung disk.
+  void hang_disk_beside_partition() {
+    std::size_t const leader = bootstrap({1, 2, 3, 4, 5});
+    auto const other = [&](std::size_t n) { return (leader + n - 1) % 5 + 1; };
+    group_.slots[other(1)].disk->store->hung_until = sim_.now() + hours(1);
+    cut(leader, other(2));
+    cut(leader, other(3));
+    write(other(4));
+  }
+  void bootstrap_without_learner() {
+    group_.initial_members = 2;
+    group_.waits_for_all = true;
+    group_.slots[2].attributes = "/learner";
+    for (std::size_t const id : {1U, 2U}) install(id, {1, 2}, false);
+    group_.start(1);
+    sim_.run_for(seconds(3));
+    if (leads(1)) sim_.fail("a bootstrap under `all` does not wait for a learner");
+    group_.start(2);
+    write(2);
+  }
   /// The leader meets node 3 while its link to the other member is open, but carries nothing.
   void meet_last_member_behind_stalled_link() {
     std::size_t const leader = bootstrap({1, 2, 3}, 2);
@@ -289,6 +309,10 @@ inline constexpr node_scenario node_scenarios[] = {
     {"forced recovery of a partial log",
      run_script<scripted_group, &scripted_group::recover_partial_log>},
     {"bootstrap by hearsay", run_script<scripted_group, &scripted_group::bootstrap_by_hearsay>},
+    {"hung disk beside a partition",
+     run_script<scripted_group, &scripted_group::hang_disk_beside_partition>},
+    {"bootstrap of a sole voter",
+     run_script<scripted_group, &scripted_group::bootstrap_without_learner>},
     {"last member behind a stalled link",
      run_script<scripted_group, &scripted_group::meet_last_member_behind_stalled_link>},
     {"move of the highest ID", run_script<scripted_group, &scripted_group::move_highest_id>},

@@ -64,6 +64,8 @@ class history_guard {
     return takes_part() && (unsent_.empty() || !unsent_.contains(peer));
   }
   bool may_campaign(auto const& core) const noexcept {
+    // A sole voter needs no message to win.
+    if (SYNOD_MUTANT(sole_voter_skips_the_wait, is_waiting_, false)) return false;
     if constexpr (requires { core.observe().log.last(); }) {
       return members_.may_campaign(core.observe().in_force.at) &&
              !barrier_.is_ahead_of(core.observe().log.last());

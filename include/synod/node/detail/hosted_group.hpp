@@ -18,6 +18,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/node/detail/catch_up_watch.hpp"
+#include "synod/node/detail/commit_watch.hpp"
 #include "synod/node/detail/disk_state.hpp"
 #include "synod/node/detail/group_host.hpp"
 #include "synod/node/detail/leadership_yield.hpp"
@@ -233,6 +234,7 @@ class hosted_group {
     } else {
       yield_ = {};
     }
+    commits_.turn(*replica_, now, core_time);
     if constexpr (may_be_on_disk) {
       if (!disk) return;
       error const failure = disk->settle(replica_->applied(), replica_->machine(), now);
@@ -376,6 +378,7 @@ class hosted_group {
   std::set<node_id> awaits_full_snapshot_;
   std::optional<log_index> measures_at_;
   leadership_yield yield_;
+  commit_watch commits_;
   std::unique_ptr<snapshot_target<Machine>> target_;
   std::unique_ptr<snapshot_worker> worker_;
 };

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: BSL-1.0
+// Ends a leadership that only followers with hung disks keep alive.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/base/time.hpp"
+#include "synod/consensus/log_protocol.hpp"
+#include "synod/raft/state.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// A follower with a hung disk answers heartbeats, so a leader that needs it neither commits nor
+/// steps down. If the voters that the leader does not reach would complete a quorum, it hands over
+/// to a follower, which may reach them.
+class commit_watch {
+ public:
+  /// After each turn. `core_time` is by the core's clock.
+  template <class Replica>
+  void turn([[maybe_unused]] Replica& node, [[maybe_unused]] instant now,
+            [[maybe_unused]] instant core_time) noexcept {
+    if constexpr (reconfigurable<typename Replica::core_type> &&
+                  requires { node.core().observe().peers; }) {
+      auto const& state = node.core().observe();
+      if (now < due_) return;
+      due_ = now + duration{4 * state.options.election_timeout.ns};
+      log_index const awaited = awaited_;
+      std::uint64_t const acknowledged = acknowledged_;
+      awaited_ = node.core().leadership().leads ? state.on_disk.last() : log_index{};
+      acknowledged_ = state.term.value;
+      for (std::size_t place = 0; place < state.member_count(); ++place) {
+        if (place != state.own_place() && state.peers[place].match_index < awaited_)
+          acknowledged_ += state.peers[place].match_index.value;
+      }
+      // A transfer would interrupt a follower that is catching up.
+      if (state.commit >= awaited || awaited_ == log_index{} || acknowledged_ != acknowledged ||
+          node.core().sends_snapshot())
+        return;
+      node_id const other = successor(state, awaited, core_time);
+      if (SYNOD_MUTANT(hung_followers_keep_the_leader, other != node_id{}, false))
+        node.transfer_leadership(other, now);
+    }
+  }
+
+ private:
+  /// 0 if no other leader could do better.
+  static node_id successor(auto const& state, log_index awaited, instant now) noexcept {
+    auto const is_quorum = [&](bool with_leader, auto const& counts) {
+      return raft::reached_by_quorum(state, log_index{with_leader ? 1U : 0U},
+                                     [&](std::size_t place) {
+                                       return log_index{counts(place) ? 1U : 0U};
+                                     }) != log_index{};
+    };
+    auto const has_it = [&](std::size_t place) {
+      return state.peers[place].match_index >= awaited;
+    };
+    auto const is_heard = [&](std::size_t place) { return raft::is_heard(state, place, now); };
+    if (is_quorum(true, has_it) ||  // only a read lease holds the commit back
+        !is_quorum(false, [&](std::size_t place) { return has_it(place) || !is_heard(place); }))
+      return {};
+    for (std::size_t place = 0; place < state.member_count(); ++place) {
+      group_member const& one = state.in_force.who.members[place];
+      if (place != state.own_place() && one.incoming && has_it(place) && is_heard(place))
+        return one.node;
+    }
+    return {};
+  }
+
+  instant due_;
+  log_index awaited_;               // the leader's last durable entry at the last check
+  std::uint64_t acknowledged_ = 0;  // changes with the term, and when a follower catches up
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"
