@@ -9,6 +9,9 @@
 // acknowledges an epoch to one leader only. If then somebody has a more recent history after all,
 // it begins anew.
 //
+// The best node may reach too few of the others, who hear of it only through a third. So a node
+// that was agreed on and began no epoch is passed over, until a round ends without an agreement.
+//
 // Observers (learners of the configuration) take no part in this: they get the log, and forward
 // what their clients ask, so that there may be more of them without a write waiting for more nodes.
 //
@@ -96,7 +99,7 @@ class basic_discovery {
     if (s.role == role::leader) return;
     preference const theirs{vote.position, {vote.number}};
     bool const has_decided = s.role != role::pre_candidate;
-    if (vote.total == round_ && is_better(theirs, mine_) &&
+    if (vote.total == round_ && prefers(s, theirs) &&
         (waits_for_epoch(s) || has_given_up(s, from, vote))) {
       become_pre_candidate(s, node.now);
     } else if (vote.total < round_ || (has_decided && vote.total == round_)) {
@@ -108,7 +111,7 @@ class basic_discovery {
       become_pre_candidate(s, node.now);
       look(node, vote.total);
     }
-    if (is_better(theirs, mine_)) {
+    if (prefers(s, theirs)) {
       mine_ = theirs;
       changes = true;
     }
@@ -138,7 +141,8 @@ class basic_discovery {
     log_position const history{{reply.number}, {reply.total}};
     log_position const own = SYNOD_MUTANT(Z02, s.log.last(), mine_.history);
     if (reply.yes && SYNOD_MUTANT(zab_follows_the_stale, is_more_recent(history, own), false)) {
-      return forget_leader(s, node.now);
+      if (!passes_over(s, from)) forget_leader(s, node.now);
+      return;
     }
     count_vote(node, from, reply.yes);
   }
@@ -157,6 +161,8 @@ class basic_discovery {
     visit_one("own preference", mine_);
     for (preference const& theirs : heard_) visit_one("preference heard", theirs);
     visitor("next epoch", epoch_);
+    visitor("agreed on", agreed_on_);
+    visitor("passed over", passed_over_);
   }
   friend constexpr bool operator==(basic_discovery const&, basic_discovery const&) = default;
 
@@ -165,10 +171,22 @@ class basic_discovery {
   void look(auto& node, std::uint64_t round) noexcept {
     auto const& s = node.state;
     ballot const current_epoch = SYNOD_MUTANT(Z02, s.log.last().ballot, s.term);
+    bool const has_waited_in_vain = agreed_on_ != node_id{} && s.log.last().ballot < epoch_;
+    passed_over_ = has_waited_in_vain ? passed_over_ | bit_of(s, agreed_on_) : 0;
+    agreed_on_ = {};
     round_ = round;
     mine_ = {{s.log.last_index(), current_epoch}, s.options.self};
     heard_.fill({});
     epoch_ = next(s.term);
+  }
+  static std::uint64_t bit_of(auto const& s, node_id member) noexcept {
+    return std::uint64_t{1} << s.in_force.who.place_of(member) % 64;
+  }
+  bool passes_over(auto const& s, node_id member) const noexcept {
+    return SYNOD_MUTANT(zab_awaits_the_unreachable, (passed_over_ & bit_of(s, member)) != 0, false);
+  }
+  bool prefers(auto const& s, preference const& theirs) const noexcept {
+    return is_better(theirs, mine_) && !passes_over(s, theirs.leader);
   }
   void tell(auto& node, node_id to) const noexcept {
     node.send(to, node.needs_term(), message_type::pre_vote, [&](auto& vote) {
@@ -211,8 +229,9 @@ class basic_discovery {
       now = agree.vote(s.in_force.who.slot_of(s.in_force.who.members[place].node), true);
     }
     if (now != verdict::won) return;
-    if (mine_.leader != s.options.self) return forget_leader(s, node.now);
-    begin_epoch(node);
+    if (mine_.leader == s.options.self) return begin_epoch(node);
+    agreed_on_ = mine_.leader;
+    forget_leader(s, node.now);
   }
   void begin_epoch(auto& node, bool transfer = false) const noexcept {
     campaign(node, std::max(epoch_, next(node.state.term)), transfer);
@@ -236,7 +255,9 @@ class basic_discovery {
   preference mine_;
   // By place among the members. Where these have changed since, a node may begin an epoch in vain.
   std::array<preference, Capacity> heard_{};
-  ballot epoch_;  // above all that were acknowledged, as far as heard
+  ballot epoch_;                   // above all that were acknowledged, as far as heard
+  node_id agreed_on_;              // in this round, if it is another node
+  std::uint64_t passed_over_ = 0;  // a bit for each place
 };
 using discovery = basic_discovery<max_group_size>;
 

@@ -64,6 +64,22 @@ class scripted_group : public script_base {
     cut(leader, other(3));
     write(other(4));
   }
+  /// The node with the longest log reaches one other node, and is heard of through that one.
+  void isolate_longest_log() {
+    std::size_t const leader = bootstrap({1, 2, 3, 4, 5});
+    for (std::size_t a = 1; a <= 5; ++a) {
+      for (std::size_t b = 1; b < a; ++b) cut(a, b);
+    }
+    group_.call(leader, delivery::at_most_once, false);
+    sim_.run_for(seconds(5));
+    net_.heal();
+    std::size_t const neighbor = leader % 5 + 1;
+    for (std::size_t id = 1; id <= 5; ++id) {
+      if (id != leader && id != neighbor) cut(leader, id);
+    }
+    kill(neighbor % 5 + 1);
+    write(neighbor);
+  }
   void bootstrap_without_learner() {
     group_.initial_members = 2;
     group_.waits_for_all = true;
@@ -311,6 +327,8 @@ inline constexpr node_scenario node_scenarios[] = {
     {"bootstrap by hearsay", run_script<scripted_group, &scripted_group::bootstrap_by_hearsay>},
     {"hung disk beside a partition",
      run_script<scripted_group, &scripted_group::hang_disk_beside_partition>},
+    {"isolation of the longest log",
+     run_script<scripted_group, &scripted_group::isolate_longest_log>},
     {"bootstrap of a sole voter",
      run_script<scripted_group, &scripted_group::bootstrap_without_learner>},
     {"last member behind a stalled link",
