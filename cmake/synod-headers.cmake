@@ -37,6 +37,7 @@ set(SYNOD_HEADERS
   synod/base/chrono.hpp
   synod/base/compiler.hpp
   synod/base/contract.hpp
+  synod/base/detail/or_else_abandon.hpp
   synod/base/detail/portable_integers.hpp
   synod/base/detail/byte_window.hpp
   synod/base/detail/portable_uint128.hpp

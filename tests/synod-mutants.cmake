@@ -87,6 +87,10 @@ endif()
 if(TEST adapters_rocksdb)
   synod_mutants(NAME adapters_rocksdb MUTANTS rocksdb_cleans_a_replaced_directory)
 endif()
+if(TEST out_of_memory)
+  synod_mutants(NAME out_of_memory MUTANTS
+    interrupted_change_is_written interrupted_edit_is_written interrupted_frame_is_written)
+endif()
 if(TEST disk)
   synod_mutants(NAME disk MUTANTS
     commands_outrun_the_snapshot database_overtakes_the_log lease_ignores_drift load_precedes_the_snapshot

@@ -9,6 +9,7 @@
 #include "apps/daemon/data_directory.hpp"
 #include "apps/daemon/failure.hpp"
 #include "apps/daemon/process.hpp"
+#include "apps/tool/out_of_memory.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/text.hpp"
 #include "synod/tls.hpp"
@@ -137,6 +138,7 @@ void node_process::end(synod::service_error const* failed) {
 
 exit_code run_node(node_options const& options, std::function<void(node_process&)> const& serve) {
   event_log out{options.least, options.id};
+  tool::exit_when_out_of_memory();
   log_of_violations = &out;
   synod::set_contract_handler([](synod::contract_violation const& what) {
     log_of_violations->error("internal error: " + to_text(what));

@@ -19,6 +19,7 @@
 #include "apps/demo/serve.hpp"
 #include "apps/text/escape.hpp"
 #include "apps/tool/files.hpp"
+#include "apps/tool/out_of_memory.hpp"
 
 namespace {
 
@@ -186,6 +187,7 @@ int fail(std::string_view cause) {
 }  // namespace
 
 int main(int count, char** words) {
+  tool::exit_when_out_of_memory();
   try {
     int const status = run(count, words);
     bool const written = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;

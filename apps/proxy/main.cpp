@@ -13,6 +13,7 @@
 #include "apps/text/escape.hpp"
 #include "apps/tool/command_line.hpp"
 #include "apps/tool/decimal_options.hpp"
+#include "apps/tool/out_of_memory.hpp"
 #include "synod/version.hpp"
 
 namespace {
@@ -147,6 +148,7 @@ int serve(proxy_options options) {
 }  // namespace
 
 int main(int count, char** words) {
+  tool::exit_when_out_of_memory();
   proxy_options options;
   bool is_demo = false;
   std::uint32_t demo_seconds = 2;

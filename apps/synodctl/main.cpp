@@ -9,6 +9,7 @@
 #include "apps/synodctl/session.hpp"
 #include "apps/tool/command_line.hpp"
 #include "apps/tool/decimal_options.hpp"
+#include "apps/tool/out_of_memory.hpp"
 #include "synod/version.hpp"
 
 namespace {
@@ -31,6 +32,7 @@ void parse(CLI::App& line, int count, char** words, synodctl::session& in) {
 
 int main(int count, char** words) try {
   if (!synod_daemon::open_standard_streams()) return 1;
+  tool::exit_when_out_of_memory();
   CLI::App line{"Inspects and operates a running synod service.", "synodctl"};
   line.fallthrough()->require_subcommand(1);
   line.set_version_flag("--version", std::string{"synodctl "} + synod::version_string);

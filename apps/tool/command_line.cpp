@@ -11,6 +11,7 @@
 
 #include "apps/text/escape.hpp"
 #include "apps/tool/decimal_options.hpp"
+#include "apps/tool/out_of_memory.hpp"
 
 namespace tool {
 namespace {
@@ -59,6 +60,7 @@ warning_handler warnings_of(CLI::App const& command_line) {
 }
 
 int run(CLI::App& command_line, int count, char** words, std::function<void()> const& command) {
+  tool::exit_when_out_of_memory();
   reserve_standard_streams();
   std::signal(SIGXFSZ, SIG_IGN);  // report a file size limit as a failed write
   command_line.footer(exit_codes);

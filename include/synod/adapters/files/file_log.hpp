@@ -59,7 +59,7 @@ struct file_log_options {
 /// with the next. The entries behind the base are in memory too; snapshots are not.
 ///
 /// Destroying it is an orderly end: what was written is on disk. Running out of memory ends the
-/// program.
+/// program or fails the log, and loses nothing that was completed.
 template <std::size_t N>
 class sized_file_log : public basic_file_log<log_thread<posix_files>, N> {
   using base_log = basic_file_log<log_thread<posix_files>, N>;

@@ -21,6 +21,8 @@
 #include "synod/adapters/files/direct_writes.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/base/detail/or_else_abandon.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
 #include "synod/store/file_log/files.hpp"
@@ -45,12 +47,13 @@ class log_thread {
   log_thread(wal::journal<Files> journal, log_thread_options options)
       : m_(std::make_unique<shared>(std::move(journal), std::move(options))) {}
 
+  /// If `change` throws, the log has failed: the queue may end with part of a record.
   template <class Change>
   void issue(Change&& change) {
     bool wake = false;
     {
       std::lock_guard const lock(m_->mutex);
-      change(m_->queue);
+      synod::detail::or_else_abandon([&] { change(m_->queue); }, [this] { m_->abandon(); });
       wake = std::exchange(m_->waiting, false);
     }
     if (wake) m_->wake.notify_one();
@@ -70,6 +73,7 @@ class log_thread {
   bool failed() const noexcept { return m_->failed.load(std::memory_order_acquire); }
   /// Only after `failed`.
   std::string const& failure() const noexcept {
+    if (m_->is_abandoned) return m_->out_of_memory;
     return m_->lost.empty() ? m_->journal.why() : m_->lost;
   }
   Files const& files() const noexcept { return m_->journal.files(); }
@@ -101,6 +105,13 @@ class log_thread {
       wake.notify_one();
       thread.join();
       if (maker.joinable()) maker.join();
+    }
+
+    // Under the mutex. The thread ends at its next check.
+    void abandon() noexcept {
+      if (SYNOD_MUTANT(interrupted_change_is_written, failed.load(), true)) return;
+      is_abandoned = true;
+      failed.store(true, std::memory_order_release);
     }
 
     void run() noexcept {
@@ -251,6 +262,8 @@ class log_thread {
     std::atomic<std::uint64_t> kept{0};
     std::atomic<std::uint64_t> syncs{0};
     std::atomic<bool> failed{false};
+    std::atomic<bool> is_abandoned{false};
+    std::string const out_of_memory = "out of memory";
     std::thread thread;
   };
 

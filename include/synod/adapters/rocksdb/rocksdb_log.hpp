@@ -49,7 +49,7 @@ namespace synod::inline SYNOD_ABI::adapters {
 /// (`log_writer`). The entries behind the base are in memory too; snapshots are not.
 ///
 /// Destroying it is an orderly end: what was written is on disk. Running out of memory ends the
-/// program.
+/// program or fails the log, and loses nothing that was completed.
 template <std::size_t N>
 class sized_rocksdb_log : public completes_writes {
  public:

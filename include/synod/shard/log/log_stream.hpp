@@ -15,6 +15,8 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/or_else_abandon.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/shard/log/log_device.hpp"
 #include "synod/shard/log/log_format.hpp"
 #include "synod/store/file_log/slice_checksums.hpp"
@@ -58,9 +60,15 @@ class log_stream {
   std::uint64_t live_bytes() const noexcept { return live_bytes_; }
   void resize_live(std::uint64_t from, std::uint64_t to) noexcept { live_bytes_ += to - from; }
 
+  /// If `change` throws, the log has failed, and the open batch is never written.
+  void or_else_fail(auto const& change) {
+    or_else_abandon(change, [this] {
+      is_abandoned_ = SYNOD_MUTANT(interrupted_frame_is_written, true, false);
+    });
+  }
   template <class Body>
   void add(log_frame_head const& head, Body const& body) {
-    append_log_frame(open_.frames, head, body);
+    or_else_fail([&] { append_log_frame(open_.frames, head, body); });
     ++frames_;
     if (open_.frames.size() >= limits_.batch_bytes) submit();
   }
@@ -106,13 +114,15 @@ class log_stream {
   std::uint64_t new_file() noexcept { return ++last_file_; }
   void write_file(std::uint64_t file, std::uint64_t offset, byte_view bytes) {
     if (bytes.empty()) return;
-    // Each part costs a sync, so consecutive ones are merged.
-    if (open_.parts.empty() || open_.parts.back().id != file) {
-      open_.parts.push_back({file, offset, {}});
-    }
-    std::vector<std::byte>& merged = open_.parts.back().bytes;
-    merged.insert(merged.end(), bytes.begin(), bytes.end());
-    unwritten_.push_back({open_.number, {file, offset, {bytes.begin(), bytes.end()}}});
+    or_else_fail([&] {
+      // Each part costs a sync, so consecutive ones are merged.
+      if (open_.parts.empty() || open_.parts.back().id != file) {
+        open_.parts.push_back({file, offset, {}});
+      }
+      std::vector<std::byte>& merged = open_.parts.back().bytes;
+      merged.insert(merged.end(), bytes.begin(), bytes.end());
+      unwritten_.push_back({open_.number, {file, offset, {bytes.begin(), bytes.end()}}});
+    });
   }
   /// Removes the file when the current batch is durable. Ignores 0.
   void drop_file(std::uint64_t file) {
@@ -148,6 +158,7 @@ class log_stream {
 
   error failure() const {
     if (!damage_.empty()) return {errc::corrupt, "shared log: a snapshot cannot be read"};
+    if (is_abandoned_) return {errc::write_failed, "shared log: out of memory"};
     if (device_.failed()) return {errc::write_failed, "shared log: a write failed"};
     return {};
   }
@@ -191,6 +202,7 @@ class log_stream {
   std::deque<unwritten_part> unwritten_;
   std::vector<std::byte> read_;
   std::string damage_;
+  bool is_abandoned_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -84,16 +84,18 @@ class shared_storage : public group_storage {
   group_log& open(group_id id, node_id replica) override {
     slot& entry = slots_[id];
     if (!entry.log || entry.replica != replica) {
-      entry.replica = replica;
-      reset(id, log_frame_kind::create);
-      entry.log = std::make_unique<group_log>(*stream_, id, replica, group_contents());
+      stream_->or_else_fail([&] {
+        entry.replica = replica;
+        reset(id, log_frame_kind::create);
+        entry.log = std::make_unique<group_log>(*stream_, id, replica, group_contents());
+      });
     }
     return *entry.log;
   }
   void erase(group_id id) override {
     if (!slots_.contains(id)) return;
     last_erase_ = stream_->end().position;
-    reset(id, log_frame_kind::tombstone);
+    stream_->or_else_fail([&] { reset(id, log_frame_kind::tombstone); });
   }
 
   byte_view record(std::string_view name) const override {
@@ -104,7 +106,7 @@ class shared_storage : public group_storage {
     wal::note_record const note = binary_note(name, value);
     record_batch_ = stream_->end().batch;
     stream_->add({log_frame_kind::node_change}, [&](wal::record_writer to) { to.add(note); });
-    node_.apply(note);
+    stream_->or_else_fail([&] { node_.apply(note); });
   }
   bool are_records_durable() const override { return record_batch_ <= device_->durable(); }
 
@@ -209,7 +211,7 @@ class shared_storage : public group_storage {
     // next sync.
     while (credit_ > 0 && (copy_ || (SYNOD_MUTANT(shared_log_pins_segments, is_too_long(), false) &&
                                      oldest().position < last_write_))) {
-      copy_step();
+      stream_->or_else_fail([this] { copy_step(); });
       credit_ -= take_new_bytes();
     }
     seen_frames_ = stream_->frames();

@@ -28,6 +28,8 @@
 #include "synod/adapters/rocksdb/rocksdb_options.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/base/detail/or_else_abandon.hpp"
+#include "synod/base/mutant.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -70,17 +72,20 @@ class log_writer {
   ::rocksdb::DB& db() const noexcept { return *db_; }
 
   /// Adds what `change(disk_edit&)` does to the next batch. `sequence` is the write of this life it
-  /// stands for; 0: none.
+  /// stands for; 0: none. If `change` throws, the log has failed: the batch may have part of it.
   template <class Change>
   void issue(std::uint64_t sequence, Change&& change) {
     bool wake = false;
     {
       std::lock_guard const lock(mutex_);
-      disk_edit edit(collecting_, now_, scratch_);
-      change(edit);
-      if (sequence != 0) collected_ = sequence;
-      dirty_ = true;
-      if (collecting_.GetDataSize() >= full_batch_bytes) end_batch(full_.emplace_back());
+      auto const add = [&] {
+        disk_edit edit(collecting_, now_, scratch_);
+        change(edit);
+        if (sequence != 0) collected_ = sequence;
+        dirty_ = true;
+        if (collecting_.GetDataSize() >= full_batch_bytes) end_batch(full_.emplace_back());
+      };
+      synod::detail::or_else_abandon(add, [this] { abandon(); });
       wake = std::exchange(waiting_, false);
     }
     if (wake) wake_.notify_one();
@@ -90,8 +95,11 @@ class log_writer {
   void keep(outgoing_snapshot&& snapshot) {
     {
       std::lock_guard const lock(mutex_);
-      give_up_outgoing();
-      outgoing_ = std::move(snapshot);
+      auto const replace = [&] {
+        give_up_outgoing();
+        outgoing_ = std::move(snapshot);
+      };
+      synod::detail::or_else_abandon(replace, [this] { abandon(); });
       waiting_ = false;
     }
     wake_.notify_one();
@@ -131,7 +139,7 @@ class log_writer {
   std::uint64_t durable() const noexcept { return durable_.load(std::memory_order_acquire); }
   bool failed() const noexcept { return failed_.load(std::memory_order_acquire); }
   /// What RocksDB said of the write that failed. Only after `failed`.
-  std::string const& failure() const noexcept { return failure_; }
+  std::string const& failure() const noexcept { return is_abandoned_ ? out_of_memory_ : failure_; }
   std::uint64_t syncs() const noexcept { return syncs_.load(std::memory_order_relaxed); }
 
  private:
@@ -151,6 +159,13 @@ class log_writer {
     return lock;
   }
   bool has_work() const noexcept { return dirty_ || outgoing_.has_value() || !full_.empty(); }
+
+  // Under the mutex. The thread ends at its next check.
+  void abandon() noexcept {
+    if (SYNOD_MUTANT(interrupted_edit_is_written, failed(), true)) return;
+    is_abandoned_ = true;
+    failed_.store(true, std::memory_order_release);
+  }
 
   void run() noexcept {
     std::unique_lock lock(mutex_);
@@ -325,6 +340,8 @@ class log_writer {
   std::atomic<std::uint64_t> durable_{0};
   std::atomic<std::uint64_t> syncs_{0};
   std::atomic<bool> failed_{false};
+  std::atomic<bool> is_abandoned_{false};
+  std::string const out_of_memory_ = "out of memory";
   std::atomic<bool> has_kept_{false};
   std::thread thread_;
 };

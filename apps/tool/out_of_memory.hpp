@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: BSL-1.0
+// Gives a lack of memory its documented exit status, also where no handler can catch it.
+#pragma once
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <exception>
+#include <new>
+#include <string_view>
+
+namespace tool {
+
+/// Call it once, before any thread starts. An allocation that fails in a thread or in a `noexcept`
+/// function then ends the program with status 1, instead of aborting it.
+inline void exit_when_out_of_memory() {
+  // g++ before 14 may call `std::terminate` without a current exception.
+  static thread_local bool has_failed = false;
+  std::set_new_handler([] {
+    has_failed = true;
+    throw std::bad_alloc{};
+  });
+  static std::terminate_handler const previous = std::set_terminate([] {
+    bool is_out_of_memory = has_failed;
+    try {
+      if (std::current_exception()) throw;
+    } catch (std::bad_alloc const&) {
+      is_out_of_memory = true;
+    } catch (...) {
+      is_out_of_memory = false;
+    }
+    if (!is_out_of_memory) previous();
+    constexpr std::string_view line = "error: out of memory\n";
+    [[maybe_unused]] auto const written = ::write(STDERR_FILENO, line.data(), line.size());
+    std::_Exit(1);
+  });
+}
+
+}  // namespace tool
