@@ -170,6 +170,8 @@ class call_oracle final : private reply_handler {
                 std::span<std::byte const> response) noexcept override {
     auto const number = static_cast<std::size_t>(which.id.value);
     call_record& call = calls_[number];
+    if (sim_.is_traced() && status != call_status::done)
+      sim_.trace("call " + std::to_string(number) + ": " + name_of(status));
     if (status == call_status::unknown) {
       if (call.before_recovery.length != 0 && call.effect.length == 0)
         sim_.count("seen: a lost command ends as unknown");

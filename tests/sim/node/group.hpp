@@ -172,10 +172,10 @@ class simulated_group : public group_facts {
   void check_node_lists() {
     for (node_slot const& slot : slots) {
       if (!is_healthy(slot) || slot.disk->joins || has_admitted_stray) continue;
-      if (slot.run->started_at == sim.now()) continue;  // it reads the list in its first turn
-      log_index const applied = slot.run->service->view().applied;
-      if (applied <= listed_at_) continue;
-      listed_at_ = applied;
+      service_view const view = slot.run->service->view();
+      // A node reads the list in its first turn.
+      if (view.applied <= listed_at_ || !view.role.leader) continue;
+      listed_at_ = view.applied;
       for (std::size_t id = 1; id <= initial_members; ++id) {
         if (adapters::find_node(slot.run->service->nodes(), {id}) == nullptr) {
           unlisted_.insert(id);

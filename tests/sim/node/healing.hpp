@@ -38,6 +38,11 @@ class progress_check {
     if (!can_progress(group)) return sim_.count("exempt from progress: no log is left");
     sim_.count("seen: progress after healing");
     if (wanted_ == proof::none) sim_.run_for(sim_.up_to(seconds(3)));
+    // A slow link may still carry the report of a full disk.
+    instant const drained = healed_ + seconds(4);
+    if (sim_.now() < drained && has_had("fault: slow link") &&
+        (has_had("fault: full disk") || has_had("fault: nearly full disk")))
+      sim_.run_for(drained - sim_.now());
     std::vector<member_run*> ready;
     for (node_slot const& slot : group.slots) {
       if (is_healthy(slot) && !slot.may_be_removed && slot.run->service->unready().empty())
@@ -61,6 +66,7 @@ class progress_check {
  private:
   static constexpr std::size_t max_rounds = 60;
 
+  bool has_had(char const* fault) const { return sim_.outcome().counts.contains(fault); }
   std::string pending() {
     simulated_group const& group = service_.group();
     std::string why = group.overdue();

@@ -72,6 +72,8 @@ class identity_oracle final : public wire_tap {
   void failed_to_start(disk_record const& disk, bool may_start, std::string const& why) {
     if (!may_start) return sim_.count("seen: `never` rejects an empty disk");
     if (disk.is_fenced_for_good) return sim_.count("seen: a fenced disk does not start");
+    if (facts_.slots[disk.node].has_older_machine && why.find("program lacks") != std::string::npos)
+      return sim_.count("seen: an older machine cannot read its cluster's log");
     if (!disk.store->is_full && !may_be_fenced(disk) && !facts_.slots[disk.node].may_be_removed)
       facts_.violate_consensus("innocence: " + disk.name() + " does not start: " + why);
   }

@@ -32,10 +32,10 @@ inline bool is_intact(group_facts const& facts) {
                      [](disk_record const& disk) { return disk.is_innocent(); });
 }
 
-/// An empty disk can take over a voter's ID under protocol 8, or before the cluster has an ID. It
+/// An empty disk can get a used ID under protocol 8, or before the cluster has an ID. It
 /// keeps running, although the peers that its first disk has greeted reject it.
 inline bool rejects_for_good(node_slot const& slot, node_slot const& other) {
-  if (!other.is_up() || !other.disk->replaces_wiped) return false;
+  if (!other.is_up()) return false;
   auto const known = adapters::noted_incarnation(slot.disk->store->opened(), {other.disk->node});
   return known && *known != other.disk->store->incarnation() &&
          (other.disk->joined_older_programs ||

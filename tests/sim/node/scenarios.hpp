@@ -73,11 +73,11 @@ class scripted_group : public script_base {
     group_.call(leader, delivery::at_most_once, false);
     sim_.run_for(seconds(5));
     net_.heal();
-    std::size_t const neighbor = leader % 5 + 1;
+    std::size_t const neighbor = leader == 5 ? 4 : 5;  // the best of the others
     for (std::size_t id = 1; id <= 5; ++id) {
       if (id != leader && id != neighbor) cut(leader, id);
     }
-    kill(neighbor % 5 + 1);
+    kill(leader == 1 ? 2 : 1);
     write(neighbor);
   }
   void bootstrap_without_learner() {

@@ -55,6 +55,7 @@ class simulated_service final : public running_service,
     calls_.add(call, bytes);
   }
   void amend_nodes(adapters::node_list const& added, node_id removed) override {
+    turn();  // a node that was paused since its start has not read the list yet
     adapters::node_list next = nodes();
     next.insert(next.end(), added.begin(), added.end());
     if (adapters::amend(next, std::nullopt, removed)) return;

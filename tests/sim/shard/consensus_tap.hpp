@@ -18,7 +18,8 @@ class consensus_tap {
   using group_id = detail::sharding::group_id;
 
  public:
-  /// As `election_record::is_broken`, or a voter that forgot has gone back to an earlier leader.
+  /// As `election_record::is_broken`, or a voter that forgot has voted again in a term, or gone
+  /// back to an earlier leader.
   bool is_broken() const { return is_broken_; }
 
   /// `process` identifies the sender's start.
@@ -40,6 +41,10 @@ class consensus_tap {
     bool const supports = sent.type == type::append_reply || sent.type == type::confirm_reply;
     if (has_forgotten && supports && sent.term < highest) is_broken_ = true;
     highest = std::max(highest, sent.term);
+    if (sent.type == type::vote_reply && sent.yes) {
+      auto const first = voters_.emplace(std::tuple{group, from, sent.term}, process).first;
+      if (has_forgotten && first->second != process) is_broken_ = true;
+    }
     if (sent.type != type::append) return;
     detail::node_sim::election_record& record = groups_[group];
     if (sent.count != 0 && sent.kind == entry_kind::no_op && sent.entry_term == sent.term &&
@@ -55,6 +60,7 @@ class consensus_tap {
   std::map<group_id, detail::node_sim::election_record> groups_;
   std::map<std::tuple<group_id, ballot, void const*>, log_index> term_starts_;  // never iterated
   std::map<std::pair<group_id, node_id>, ballot> terms_;
+  std::map<std::tuple<group_id, node_id, ballot>, void const*> voters_;  // who voted first
   bool is_broken_ = false;
 };
 
