@@ -17,7 +17,7 @@ report* current = nullptr;
 
 void* operator new(std::size_t size) {
   using namespace synod::test::out_of_memory;
-  if (allocations_left <= 0 || --allocations_left != 0) return std::malloc(size);
+  if (allocations_left <= 0 || allocations_left.fetch_sub(1) != 1) return std::malloc(size);
   if (current != nullptr) current->has_failed = true;
   if (std::new_handler const handler = std::get_new_handler()) handler();
   throw std::bad_alloc{};
