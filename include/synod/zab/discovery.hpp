@@ -10,7 +10,8 @@
 // it begins anew.
 //
 // The best node may reach too few of the others, who hear of it only through a third. So a node
-// that was agreed on and began no epoch is passed over, until a round ends without an agreement.
+// that was agreed on twice and began no epoch is passed over, until a round ends without an
+// agreement.
 //
 // Observers (learners of the configuration) take no part in this: they get the log, and forward
 // what their clients ask, so that there may be more of them without a write waiting for more nodes.
@@ -162,6 +163,7 @@ class basic_discovery {
     for (preference const& theirs : heard_) visit_one("preference heard", theirs);
     visitor("next epoch", epoch_);
     visitor("agreed on", agreed_on_);
+    visitor("failed once", failed_once_);
     visitor("passed over", passed_over_);
   }
   friend constexpr bool operator==(basic_discovery const&, basic_discovery const&) = default;
@@ -172,7 +174,9 @@ class basic_discovery {
     auto const& s = node.state;
     ballot const current_epoch = SYNOD_MUTANT(Z02, s.log.last().ballot, s.term);
     bool const has_waited_in_vain = agreed_on_ != node_id{} && s.log.last().ballot < epoch_;
-    passed_over_ = has_waited_in_vain ? passed_over_ | bit_of(s, agreed_on_) : 0;
+    std::uint64_t const awaited = bit_of(s, agreed_on_);
+    passed_over_ = has_waited_in_vain ? passed_over_ | (failed_once_ & awaited) : 0;
+    failed_once_ = has_waited_in_vain ? failed_once_ | awaited : 0;
     agreed_on_ = {};
     round_ = round;
     mine_ = {{s.log.last_index(), current_epoch}, s.options.self};
@@ -257,7 +261,8 @@ class basic_discovery {
   std::array<preference, Capacity> heard_{};
   ballot epoch_;                   // above all that were acknowledged, as far as heard
   node_id agreed_on_;              // in this round, if it is another node
-  std::uint64_t passed_over_ = 0;  // a bit for each place
+  std::uint64_t failed_once_ = 0;  // a bit for each place
+  std::uint64_t passed_over_ = 0;  // likewise
 };
 using discovery = basic_discovery<max_group_size>;
 
