@@ -80,6 +80,28 @@ class scripted_group : public script_base {
     kill(leader == 1 ? 2 : 1);
     write(neighbor);
   }
+  /// The others elect a successor long before the leader notices that it is cut off.
+  void read_at_deposed_leader() {
+    group_.initial_members = 3;
+    for (std::size_t const id : {1U, 2U, 3U}) {
+      service_options& options = install(id, {1, 2, 3}, false).options;
+      options.read_lease = seconds(4);
+      if (id == 1) options.election_timeout = seconds(5);
+      group_.start(id);
+    }
+    write(2);
+    await("the transfer", [&] {
+      for (std::size_t const id : {2U, 3U}) running(id).hand_over({1});
+      sim_.run_for(seconds(1));
+      return leads(1);
+    });
+    write(1);
+    cut(1, 2);
+    cut(1, 3);
+    write(2);
+    group_.call(1, delivery::question, false);
+    sim_.run_for(seconds(1));
+  }
   void bootstrap_without_learner() {
     group_.initial_members = 2;
     group_.waits_for_all = true;
@@ -329,6 +351,8 @@ inline constexpr node_scenario node_scenarios[] = {
      run_script<scripted_group, &scripted_group::hang_disk_beside_partition>},
     {"isolation of the longest log",
      run_script<scripted_group, &scripted_group::isolate_longest_log>},
+    {"read at a deposed leader",
+     run_script<scripted_group, &scripted_group::read_at_deposed_leader>},
     {"bootstrap of a sole voter",
      run_script<scripted_group, &scripted_group::bootstrap_without_learner>},
     {"last member behind a stalled link",

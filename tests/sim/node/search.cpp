@@ -61,7 +61,6 @@ constexpr mutant_with_symptom history_mutants[] = {
     {"full_snapshot_waits_for_the_core", "progress"},
     {"hung_snapshot_keeps_the_leader", "liveness"},
     {"joiners_answer_from_options", "has not become a voter"},
-    {"successor_ignores_lease", "misses a write"},
     {"era_keeps_sessions", "both the lost history and the new era"}};
 
 /// These must fail a script.
@@ -71,6 +70,7 @@ constexpr char const* script_mutants[] = {"reused_ids_lead_early",
                                           "zab_ignores_the_veto",
                                           "cluster_id_without_confirmation",
                                           "bootstrap_trusts_hearsay",
+                                          "successor_ignores_lease",
                                           "zab_awaits_the_unreachable",
                                           "hung_followers_keep_the_leader",
                                           "sole_voter_skips_the_wait",
