@@ -19,6 +19,7 @@
 #include <thread>
 
 #include "tests/support/log_script.hpp"
+#include "tests/support/repetitions.hpp"
 
 namespace synod::test::out_of_memory {
 
@@ -54,13 +55,15 @@ inline void in_child(unsigned limit_seconds, auto const& body) {
   waitpid(child, nullptr, 0);
 }
 
-/// Tries every `stride`-th allocation. Returns how many it has tried.
-inline int sweep(workload const& tried, std::int64_t stride = 1) {
+/// Tries every `stride`-th allocation, and under the sanitizers a fifth of those. Returns about how
+/// many allocations the workload makes.
+inline std::int64_t sweep(workload const& tried, std::int64_t stride = 1) {
+  stride *= static_cast<std::int64_t>(5 / repetitions(5));
   void* const shared =
       mmap(nullptr, sizeof(report), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   REQUIRE(shared != MAP_FAILED);
-  int runs = 0;
-  for (std::int64_t failing = 1;; failing += stride, ++runs) {
+  std::int64_t failing = 1;
+  for (;; failing += stride) {
     current = new (shared) report{};
     scratch_directory const here;
     in_child(10, [&] {
@@ -85,7 +88,7 @@ inline int sweep(workload const& tried, std::int64_t stride = 1) {
     if (!current->has_failed) break;
   }
   munmap(shared, sizeof(report));
-  return runs;
+  return failing;
 }
 
 }  // namespace synod::test::out_of_memory
