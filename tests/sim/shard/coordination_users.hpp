@@ -38,8 +38,9 @@ class coordination_users {
   explicit coordination_users(shard_world& in) : world_(in) {}
 
   void use_any(shard_caller const& via) {
-    // A node that crashes is destroyed, and would leak the callbacks that `at` has taken.
-    via.process->node || world_.one_in(4) ? transfer(*via.bank) : check_.use_any(via);
+    // A node that crashes is destroyed, and would leak the operations that are under way.
+    if (via.process->node) return;
+    world_.one_in(4) ? transfer(*via.bank) : check_.use_any(via);
   }
   /// A forced shard may also lose its part of a transaction.
   void begin_era(bool is_upgraded) {

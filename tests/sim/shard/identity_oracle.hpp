@@ -180,13 +180,13 @@ class identity_oracle final : private detail::node_sim::wire_tap {
     bool is_stuck = false;
     map.for_each_group([&](group_id group) {
       std::vector<node_id> voters(map.row(group).begin(), map.row(group).end());
-      is_stuck = is_stuck || !keeps_majority(voters);
+      is_stuck = is_stuck || !keeps_majority(group, voters);
       replica_move const* const moving = map.move_of(group);
       if (moving == nullptr) return;
       voters.push_back(moving->to);
-      is_stuck = is_stuck || !keeps_majority(voters);
+      is_stuck = is_stuck || !keeps_majority(group, voters);
       std::erase(voters, moving->from);
-      is_stuck = is_stuck || !keeps_majority(voters);
+      is_stuck = is_stuck || !keeps_majority(group, voters);
     });
     std::vector<disk_facts const*> living;
     for (auto const& [id, disk] : disks_) {
@@ -413,9 +413,12 @@ class identity_oracle final : private detail::node_sim::wire_tap {
     disk_facts const& disk = *disks_.at(id);
     return destroyed.contains(id) || disk.is_fenced || (disk.is_damaged() && !disk.is_admitted);
   }
-  bool keeps_majority(std::vector<node_id> const& voters) const {
+  bool keeps_majority(group_id group, std::vector<node_id> const& voters) const {
     auto const lost = std::ranges::count_if(voters, [&](node_id each) {
-      return is_lost(static_cast<std::size_t>(node_of(each).value));
+      auto const id = static_cast<std::size_t>(node_of(each).value);
+      // A revert may predate the replica, which only a leader can create again.
+      return is_lost(id) ||
+             (disks_.at(id)->has_lost_state() && hosts_->at(id).disk->replica_of(group) != each);
     });
     return 2 * static_cast<std::size_t>(lost) < voters.size();
   }
