@@ -6,12 +6,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/raft/state.hpp"
+#include "synod/raft/transfer.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -63,10 +65,10 @@ class commit_watch {
     if (is_quorum(true, has_it) ||  // only a read lease holds the commit back
         !is_quorum(false, [&](std::size_t place) { return has_it(place) || !is_heard(place); }))
       return {};
-    for (std::size_t place = 0; place < state.member_count(); ++place) {
-      group_member const& one = state.in_force.who.members[place];
-      if (place != state.own_place() && one.incoming && has_it(place) && is_heard(place))
-        return one.node;
+    for (bool const may_lag : {false, true}) {
+      node_id const best =
+          synod::detail::longest_log(state, now, state.options.election_timeout, may_lag);
+      if (best != node_id{} && has_it(state.in_force.who.place_of(best))) return best;
     }
     return {};
   }

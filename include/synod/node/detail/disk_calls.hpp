@@ -20,6 +20,7 @@
 #include "synod/base/compiler.hpp"
 #include "synod/base/detail/type_name.hpp"
 #include "synod/base/error.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/machine/calls.hpp"
 #include "synod/machine/context.hpp"
@@ -167,6 +168,8 @@ class disk_holder final : public any_typed_machine::holder<disk_calls<Machine>> 
     auto made = std::make_unique<disk_holder>(host_, this->value);
     if (is_readable())
       database().attempt("freeze", [&] { made->view_ = database().machine().freeze(); });
+    made->is_for_snapshot_ =
+        SYNOD_MUTANT(checks_hide_a_hung_scan, database().is_starting_full, true);
     if (!made->view_) throw std::runtime_error("the database has no view");
     return made;
   }
@@ -200,7 +203,7 @@ class disk_holder final : public any_typed_machine::holder<disk_calls<Machine>> 
       view_->scan([&](std::string_view key, std::string_view content) {
         std::size_t const record = 2 * sizeof(length_field) + key.size() + content.size();
         size += record;
-        database().scanned_bytes.fetch_add(record, std::memory_order_relaxed);
+        if (is_for_snapshot_) database().scanned_bytes.fetch_add(record, std::memory_order_relaxed);
         return !database().cancels_scans && visit(key, content);
       });
     });
@@ -209,6 +212,7 @@ class disk_holder final : public any_typed_machine::holder<disk_calls<Machine>> 
 
   std::shared_ptr<disk_host> host_;
   std::unique_ptr<disk_view> view_;  // of a frozen copy
+  bool is_for_snapshot_ = false;     // and not for a state check
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

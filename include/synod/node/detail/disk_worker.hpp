@@ -36,10 +36,10 @@ class disk_host::disk_worker final : public worker, private target {
 
   /// Begins a stub, for the compactor. The driver's worker calls it too, for a full snapshot.
   bool begin_snapshot() override {
-    if (!is_starting_full_ && is_busy()) return false;
+    if (!host_.database.is_starting_full && is_busy()) return false;
     if (!replacing_ && !replica_.begin_snapshot()) return false;
     host_.checkpoint(host_.applied_, machine());
-    if (is_starting_full_) {
+    if (host_.database.is_starting_full) {
       host_.writes_full_at_ = host_.applied_;
       host_.database.scanned_bytes = 0;
       return true;
@@ -112,7 +112,7 @@ class disk_host::disk_worker final : public worker, private target {
       }
       replacing_ = replacement{*held};
     }
-    is_starting_full_ = true;
+    host_.database.is_starting_full = true;
     if (inner_) {
       inner_->begin_snapshot();
     } else if (begin_snapshot()) {
@@ -123,7 +123,7 @@ class disk_host::disk_worker final : public worker, private target {
         });
       });
     }
-    is_starting_full_ = false;
+    host_.database.is_starting_full = false;
     if (!inner_ || !inner_->is_busy()) host_.writes_full_at_.reset();
   }
 
@@ -192,7 +192,6 @@ class disk_host::disk_worker final : public worker, private target {
   std::optional<result<sessions>> loaded_;
   std::optional<replacement> replacing_;
   log_index asked_at_;
-  bool is_starting_full_ = false;
   std::unique_ptr<worker> inner_;  // last, so that its jobs end first
 };
 

@@ -58,7 +58,8 @@ class guarded_database {
 
   bool is_loading = false;  ///< another thread has the database, whose records are incomplete
   std::atomic<bool> cancels_scans{false};
-  std::atomic<std::uint64_t> scanned_bytes{0};
+  bool is_starting_full = false;                ///< a view that is made now is for a full snapshot
+  std::atomic<std::uint64_t> scanned_bytes{0};  ///< of that view
 
  private:
   std::unique_ptr<disk_machine> machine_;
