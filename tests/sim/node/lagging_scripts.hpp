@@ -71,6 +71,20 @@ class lagging_scripts : public script_base {
     end_load();
     await("the replacement", [&] { return group_.slots[1].disk->is_removed; });
   }
+  /// Node 5 knows only node 4, whose options list it, and which has not applied a node list yet.
+  void join_through_loader() {
+    bootstrap({1, 2, 3});
+    fill_log(1, true);
+    hold_loads(4);
+    install(4, {1, 2, 3, 4, 5}, true);
+    group_.start(4);
+    await("the load", [&] { return running(4).view().is_loading && has_member(4, 4); });
+    install(5, {4, 5}, true);
+    group_.start(5);
+    sim_.run_for(seconds(3));
+    end_load();
+    await("the second join", [&] { return has_member(1, 5); });
+  }
   /// The new node gets the whole log at once, and needs ten seconds to apply it.
   void replace_by_slow_node() {
     bootstrap({1, 2, 3});
@@ -122,6 +136,25 @@ class lagging_scripts : public script_base {
       call_and_pause(1, milliseconds(10));
     if (running(3).view().snapshots_installed == 0) sim_.fail("the transfer does not end");
     if (running(1).view().state.length < before + 40) sim_.fail("the transfer holds up writes");
+  }
+  /// A follower needs a full snapshot, and its scan hangs. Those of the state checks do not.
+  void hang_scan_of_leader() {
+    group_.protocol = protocol_version;
+    group_.initial_members = 3;
+    for (std::size_t const id : {1U, 2U, 3U}) {
+      node_sim::node_slot& slot = install(id, {1, 2, 3}, false);
+      slot.options.state_check_percent = 100;
+      slot.tuning.catch_up_bytes = 50;
+      group_.start(id);
+    }
+    write(1);
+    kill(3);
+    fill_log(1, true);
+    leader_ = leads(1) ? 1 : 2;
+    hold_loads(leader_);
+    group_.start(3);
+    for (int i = 0; i < 10; ++i) write(3 - leader_);
+    if (leads(leader_)) sim_.fail("a leader whose scan hangs does not hand over");
   }
 
  private:
@@ -205,8 +238,13 @@ inline constexpr node_scenario lagging_scenarios[] = {
     {"fail-over among nodes that are far behind",
      run_lagging<&lagging_scripts::kill_leader_of_slow_nodes>},
     {"slow transfer with a quota", run_lagging<&lagging_scripts::write_during_slow_transfer>},
+    {"join through a loading node", run_lagging<&lagging_scripts::join_through_loader>},
     {"replacement by a loading node", run_lagging<&lagging_scripts::replace_by_loader>},
     {"replacement by a node that is far behind",
      run_lagging<&lagging_scripts::replace_by_slow_node>}};
+
+/// These need a machine on disk.
+inline constexpr node_scenario lagging_disk_scenarios[] = {
+    {"hung scan beside state checks", run_lagging<&lagging_scripts::hang_scan_of_leader>}};
 
 }  // namespace synod::test

@@ -14,7 +14,7 @@
 
 namespace synod::test {
 
-/// The scripts run each protocol: 0 to 2, or 1 to 3 if they need a typed machine.
+/// The scripts run each protocol: 0 to 2, 1 to 3 for a typed machine, or 4 to 6 for one on disk.
 extern std::array<detail::node_sim::service_kind, 10> const service_kinds;
 
 struct typed_setup {

@@ -60,12 +60,12 @@ constexpr mutant_with_symptom history_mutants[] = {
     {"full_snapshot_needs_a_commit", ""},
     {"full_snapshot_waits_for_the_core", "progress"},
     {"hung_snapshot_keeps_the_leader", "liveness"},
-    {"joiners_answer_from_options", "has not become a voter"},
     {"era_keeps_sessions", "both the lost history and the new era"}};
 
 /// These must fail a script.
 constexpr char const* script_mutants[] = {"reused_ids_lead_early",
                                           "recovered_joiner_never_leads",
+                                          "joiners_answer_from_options",
                                           "newcomers_keep_stray_disks",
                                           "zab_ignores_the_veto",
                                           "cluster_id_without_confirmation",
@@ -87,6 +87,7 @@ constexpr char const* script_mutants[] = {"reused_ids_lead_early",
                                           "former_members_block_writes",
                                           "outsiders_set_the_quota",
                                           "quota_restarts_transfers",
+                                          "checks_hide_a_hung_scan",
                                           "recovery_serves_unsaved_state",
                                           "backup_outruns_the_snapshot",
                                           "newcomers_outrun_the_snapshot"};
@@ -212,7 +213,8 @@ std::uint64_t run_each(std::span<test::node_scenario const> scripts, std::uint64
 }
 std::uint64_t run_scripts() {
   return run_each(test::node_scenarios, 24) + run_each(test::lagging_scenarios, 6) +
-         run_each(test::first_snapshot_scenarios, 3, 1);
+         run_each(test::first_snapshot_scenarios, 3, 1) +
+         run_each(test::lagging_disk_scenarios, 3, 4);
 }
 bool fails_a_script(char const* name) {
   std::cout << name << ": ";

@@ -240,13 +240,16 @@ class seeded_run final : private state_observer {
     // A fingerprint depends on the program.
     std::uint64_t const state = after.fingerprint();
     auto const [known, is_first] = states_.try_emplace({shard, index});
-    auto const of_program = known->second.try_emplace(program_in(after), state).first;
+    auto const of_program = known->second.of_programs.try_emplace(program_in(after), state).first;
     auto const entry = [&] {
       return group_label(shard) + ", entry " + std::to_string(index.value);
     };
     if (of_program->second != state) world_.violate(entry() + ": the replicas differ");
-    if (!is_first) return;
     ledger const& bank = ledger_in(after);
+    std::uint64_t const accounts = fingerprint(bank);
+    if (is_first) known->second.of_ledger = accounts;
+    if (known->second.of_ledger != accounts) world_.violate(entry() + ": the ledgers differ");
+    if (!is_first) return;
     if (bank.has_unpaired_hook)
       world_.violate(entry() + ": prepare, commit and abort do not pair up");
     if (bank.has_expired_under_lock) world_.violate(entry() + ": expiry ran inside a transaction");
@@ -260,6 +263,11 @@ class seeded_run final : private state_observer {
     if (state.open_transactions() != 0) world_.count("seen: locks restored from a snapshot");
     if (state.outcome_records() != 0) world_.count("seen: outcomes restored from a snapshot");
   }
+
+  struct fingerprints {
+    std::map<program, std::uint64_t> of_programs;
+    std::uint64_t of_ledger = 0;
+  };
 
   bool is_sampling_ = false;
   shard_world world_;
@@ -280,7 +288,7 @@ class seeded_run final : private state_observer {
   backup_check backup_{world_, work_};
   std::optional<bank_client> inside_node_;
   std::vector<std::unique_ptr<user>> users_;
-  std::map<std::pair<group_id, log_index>, std::map<program, std::uint64_t>> states_;
+  std::map<std::pair<group_id, log_index>, fingerprints> states_;
   std::map<group_id, log_index> era_floors_;  // of the groups that were forced
   bool has_expired_ = false;
 };
