@@ -98,6 +98,9 @@ set(SYNOD_HEADERS
   synod/reflect/base_types.hpp
   synod/reflect/decode.hpp
   synod/reflect/detail/accessor.hpp
+  synod/reflect/detail/type_node.hpp
+  synod/reflect/detail/type_view.hpp
+  synod/reflect/detail/value_scanner.hpp
   synod/reflect/encode.hpp
   synod/reflect/equality.hpp
   synod/reflect/fingerprint.hpp
@@ -315,11 +318,16 @@ set(SYNOD_HEADERS
   synod/machine/context.hpp
   synod/machine/counter.hpp
   synod/machine/detail/append.hpp
+  synod/machine/detail/call_encoding.hpp
   synod/machine/detail/call_kind.hpp
   synod/machine/detail/call_name.hpp
+  synod/machine/detail/call_responses.hpp
+  synod/machine/detail/call_terms.hpp
+  synod/machine/detail/command_scope.hpp
   synod/machine/detail/cow_array.hpp
   synod/machine/detail/deadline_heap.hpp
   synod/machine/detail/decimal.hpp
+  synod/machine/detail/failed_command.hpp
   synod/machine/detail/kv_key.hpp
   synod/machine/detail/kv_record.hpp
   synod/machine/detail/kv_respond.hpp
@@ -328,6 +336,9 @@ set(SYNOD_HEADERS
   synod/machine/detail/kv_table.hpp
   synod/machine/detail/prefetch_queue.hpp
   synod/machine/detail/probed_table.hpp
+  synod/machine/detail/program_types.hpp
+  synod/machine/detail/schema.hpp
+  synod/machine/detail/schema_mismatch.hpp
   synod/machine/detail/segmented_table.hpp
   synod/machine/detail/session_snapshot.hpp
   synod/machine/event_history.hpp
@@ -381,6 +392,8 @@ set(SYNOD_HEADERS
   synod/node/call_limits.hpp
   synod/node/checked_options.hpp
   synod/node/client_calls.hpp
+  synod/node/detail/call_adapter.hpp
+  synod/node/detail/call_catalog.hpp
   synod/node/detail/cluster_member.hpp
   synod/node/detail/admin_calls.hpp
   synod/node/detail/admission.hpp
@@ -406,6 +419,7 @@ set(SYNOD_HEADERS
   synod/node/report_once.hpp
   synod/node/service_tuning.hpp
   synod/service/protocol_agreement.hpp
+  synod/service/reject_command.hpp
   synod/service/required_versions.hpp
   synod/service/version_announcer.hpp
   synod/wire/byte_buffer.hpp
@@ -511,6 +525,7 @@ set(SYNOD_HEADERS
   synod/service/detail/lease.ipp
   synod/service/detail/local_nodes.hpp
   synod/service/detail/local_nodes.ipp
+  synod/service/detail/rejected_commands.hpp
   synod/service/detail/scheduler.hpp
   synod/service/detail/send_window.hpp
   synod/service/detail/status_report.hpp
@@ -623,6 +638,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/bootstrap_replicas.hpp
   synod/shard/detail/call_observer.hpp
   synod/shard/detail/checked_options.hpp
+  synod/shard/detail/request_adapter.hpp
   synod/shard/detail/shard_clients.hpp
   synod/shard/detail/cluster_health.hpp
   synod/shard/detail/commit_protocol.hpp

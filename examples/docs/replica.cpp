@@ -123,7 +123,7 @@ int main() {
 
   // begin command
   std::array<std::byte, 64> bytes;
-  auto size = typed::encode_call(pin{"hello"}, bytes).value();
+  auto size = typed::encode_whole_call(pin{"hello"}, bytes).value();
   exactly_once_client client;  // opens a session and encodes the proposals
   client.begin(std::span{bytes}.first(size));
   for (instant const latest = now + seconds(10); client.waits() && now < latest;) {
@@ -141,7 +141,7 @@ int main() {
   // end command
 
   // begin query
-  size = typed::encode_call(newest{}, bytes).value();
+  size = typed::encode_whole_call(newest{}, bytes).value();
   std::optional<answer> last_answer;
   for (instant const latest = now + seconds(10); now < latest;) {
     last_answer =

@@ -1,8 +1,11 @@
 // The snippets of docs/upgrading.md: the second program of a machine.
+#include <array>
 #include <cstdint>
 #include <iostream>
 #include <map>
+#include <span>
 #include <string>
+#include <string_view>
 #include <variant>
 
 #include "synod/simulate.hpp"
@@ -59,5 +62,18 @@ int main() {
   auto const result = synod::simulate_upgrade<before::accounts, accounts>(20, any_call, no_debts);
   std::cout << result;
   // end simulate
-  return result ? 0 : 1;
+
+  // begin golden
+  // `encode_whole_call` of the released program wrote this for deposit{"ann", 100}.
+  using namespace std::string_view_literals;
+  std::array const golden_log{"\0\0\xff\2\2\3\0\0\0ann\x64\0\0\0\0\0\0\0"sv};
+
+  synod::typed_machine<accounts> replayed;
+  auto const version = synod::typed_machine<before::accounts>::announcement({1}, {{1}});
+  replayed.apply(synod::context{}, version, {});
+  for (std::string_view const command : golden_log)
+    replayed.apply(synod::context{}, std::as_bytes(std::span{command}), {});
+  bool const is_unchanged = replayed.value().held.at("ann") == 100;
+  // end golden
+  return result && is_unchanged ? 0 : 1;
 }

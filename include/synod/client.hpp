@@ -39,7 +39,15 @@ class client_host;
 template <class Host>
 std::shared_ptr<call_host> start_client(boost::asio::io_context& loop,
                                         std::span<synod::detail::call_type const> types,
-                                        client_calls const& told, client_options const& options);
+                                        client_calls const& told, client_options const& options,
+                                        synod::detail::program_types described);
+template <class Host>
+std::shared_ptr<call_host> start_client(boost::asio::io_context& loop,
+                                        std::span<synod::detail::call_type const> types,
+                                        client_calls const& told, client_options const& options) {
+  return adapters::start_client<Host>(loop, types, told, options, {});
+}
+
 }  // namespace adapters
 
 /// Asks a service that listens for clients (`service_options::clients`), with the same machine and
@@ -74,12 +82,14 @@ class client : private adapters::running_host, public replicated<Machine> {
   static auto make(client_options const& options) {
     return [&options](boost::asio::io_context& loop) {
       adapters::client_calls told;
+      detail::program_types described;
       if constexpr (!std::same_as<Machine, byte_machine>) {
         told = detail::call_layouts<Machine>();
+        described = detail::described_calls<Machine>();
       }
       std::span<detail::call_type const> types;
       if constexpr (!detail::callers_bring_codecs<Machine>) types = detail::call_table<Machine>();
-      return adapters::start_client<adapters::client_host>(loop, types, told, options);
+      return adapters::start_client<adapters::client_host>(loop, types, told, options, described);
     };
   }
 };

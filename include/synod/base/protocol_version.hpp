@@ -9,7 +9,7 @@
 namespace synod::inline SYNOD_ABI {
 
 /// Of this program. It rises with everything new in messages, logs and snapshots.
-inline constexpr std::uint32_t protocol_version = 9;
+inline constexpr std::uint32_t protocol_version = 10;
 /// The programs of that version and of later ones work together with this one, so that a cluster
 /// can be upgraded node by node.
 inline constexpr std::uint32_t oldest_protocol_version = 5;
@@ -22,5 +22,7 @@ inline constexpr std::uint32_t long_responses_version = 7;
 inline constexpr std::uint32_t cluster_id_version = 8;
 /// The first version with limits in snapshots, `set_limit` and eras.
 inline constexpr std::uint32_t history_version = 9;
+/// The first version whose nodes accept whole calls, and send their schema to clients.
+inline constexpr std::uint32_t schema_version = 10;
 
 }  // namespace synod::inline SYNOD_ABI

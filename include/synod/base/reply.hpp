@@ -83,7 +83,8 @@ constexpr char const* name_of(call_status status) noexcept {
       return "not done: some node does not know this call or a member of it, or has retired it";
     case call_status::response_too_large: return "done, but the response is too long";
     case call_status::answer_unreadable:
-      return "done, but the response cannot be decoded; check each enumeration's last_value";
+      return "done, but the response cannot be decoded: it uses a member that this program lacks, "
+             "or a value above an enumeration's last_value";
     case call_status::unknown: return "unknown: executed once, or not at all";
     case call_status::cancelled: return "not done: cancelled";
     case call_status::query_threw: return "not done: the machine's query threw an exception";
@@ -168,7 +169,8 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::too_few_zones:
       return "not done: too few zones would remain to keep the replicas apart";
     case call_status::not_supported:
-      return "not done: this backend or state machine does not support the operation";
+      return "not done: this backend or state machine does not support the operation, or an "
+             "operator has rejected the command";
     case call_status::permission_denied:
       return "not done: wrong user or password, or the user or certificate lacks a permission";
     case call_status::unknown_limit: return "not done: no such limit; list_limits has the names";

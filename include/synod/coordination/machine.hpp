@@ -63,6 +63,7 @@ namespace synod::inline SYNOD_ABI::detail {
 #if defined(SYNOD_SEPARATE_COMPILATION)
 extern template std::span<call_type const> call_table<coordination::machine>();
 extern template std::vector<std::vector<struct_layout>> call_layouts<coordination::machine>();
+extern template program_types described_calls<coordination::machine>();
 extern template any_typed_machine erase_type<coordination::machine>(coordination::machine&&);
 #endif
 

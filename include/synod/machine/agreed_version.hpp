@@ -13,6 +13,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/machine/detail/schema.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -45,29 +46,32 @@ inline std::optional<std::size_t> first_difference(std::vector<struct_layout> co
 /// What a program knows of a machine.
 struct machine_version {
   std::uint32_t rules = 0;  ///< the machine's own `version`, if it has one
-  struct_layout state;
+  struct_layout state;  ///< after the members, it has the exact types of the state and the calls
   std::vector<struct_layout> calls;
 
-  bool empty() const noexcept { return state.members.empty() && calls.empty(); }
+  bool empty() const noexcept { return layout().members.empty() && calls.empty(); }
   bool covers(machine_version const& other) const noexcept {
-    return rules >= other.rules && state.covers(other.state) &&
+    return rules >= other.rules && layout().covers(other.layout()) &&
            calls.size() >= other.calls.size() &&
            std::equal(other.calls.begin(), other.calls.end(), calls.begin(),
                       [](auto const& theirs, auto const& mine) { return mine.covers(theirs); });
   }
   /// Whether each can read what the other writes, as far as it knows it.
   bool agrees_with(machine_version const& other) const noexcept {
-    return state.agrees_with(other.state) && !first_difference(calls, other.calls);
+    return layout().agrees_with(other.layout()) && !first_difference(calls, other.calls);
   }
   /// What both know.
   void lower_to(machine_version const& other) {
     rules = std::min(rules, other.rules);
-    if (state.covers(other.state)) state = other.state;
+    if (state.members != other.state.members) state.members = layout().common_with(other.layout());
     calls.resize(std::min(calls.size(), other.calls.size()));
     for (std::size_t i = 0; i < calls.size(); ++i) {
       if (calls[i].covers(other.calls[i])) calls[i] = other.calls[i];
     }
   }
+
+ private:
+  detail::state_layout layout() const noexcept { return detail::state_layout{state.members}; }
 };
 
 struct node_version {

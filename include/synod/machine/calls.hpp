@@ -112,6 +112,9 @@ template <class Machine>
 concept is_disk_machine = requires { typename Machine::disk_machine_tag; };
 
 using call_number = std::uint16_t;
+// The numbers of the calls of the n-th part begin at n times this; those of the machine at 0.
+inline constexpr std::size_t numbers_per_list = 2048;
+inline constexpr call_number announcement_number = 0xffff;
 
 template <class Call, class List>
 inline constexpr std::size_t place_in = 0;

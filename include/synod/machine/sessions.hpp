@@ -146,6 +146,7 @@ class sessions {
     whole.limits_ = read->settings.sessions;
     whole.history_ = read->history;
     whole.progress_.is_unused = false;
+    whole.progress_.commands = progress_.commands;
     history_access::store_members(whole);
     whole.progress_.has_new_limits =
         read->history.has_limits && !detail::load_limits(whole.inner_, read->settings.limits);
@@ -449,10 +450,7 @@ class sessions {
                           std::span<std::byte> out) noexcept {
     progress_.is_unused = false;
     if constexpr (applies_in_context<Inner>) {
-      synod::detail::has_history_rules = history_access::is_in_force(*this);
-      std::size_t const size = inner_.apply(in, command, out);
-      synod::detail::has_history_rules = false;
-      return size;
+      return history_access::apply_in_scope(*this, in, command, out);
     } else {
       return inner_.apply(in.index, command, out);
     }

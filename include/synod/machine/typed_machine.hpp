@@ -24,8 +24,12 @@
 #include "synod/machine/calls.hpp"
 #include "synod/machine/context.hpp"
 #include "synod/machine/detail/append.hpp"
+#include "synod/machine/detail/call_encoding.hpp"
 #include "synod/machine/detail/call_name.hpp"
+#include "synod/machine/detail/call_responses.hpp"
+#include "synod/machine/detail/call_terms.hpp"
 #include "synod/machine/detail/execution.hpp"
+#include "synod/machine/detail/failed_command.hpp"
 #include "synod/machine/detail/frozen_copy.hpp"
 #include "synod/machine/detail/known_version.hpp"
 #include "synod/machine/detail/typed_checks.hpp"
@@ -40,35 +44,12 @@ namespace synod::inline SYNOD_ABI {
 
 namespace detail {
 
-// The numbers of the calls of the n-th part begin at n times this; those of the machine at 0.
-inline constexpr std::size_t numbers_per_list = 2048;
-
 // Where each list begins among all calls, and where the last one ends.
 template <class... Lists>
 consteval auto list_offsets(calls<Lists...>) {
   static_assert(((count_of<Lists> <= numbers_per_list) && ...), "calls: more than 2048 in a list");
   std::size_t sum = 0;
   return std::array<std::size_t, sizeof...(Lists) + 1>{0, (sum += count_of<Lists>)...};
-}
-
-/// Why a typed machine returned no value; `done` if it returned one.
-inline call_status status_in(std::span<std::byte const> response) noexcept {
-  if (!response.empty() && response[0] != std::byte{0}) return call_status::done;
-  if (response.size() <= 1) return call_status::not_understood;
-  auto const last = static_cast<call_status>(response.back());
-  return response.size() == 3 && last >= call_status::lease_expired ? last
-                                                                    : call_status::query_threw;
-}
-
-/// Ends the program: a command has thrown, and would do so on every node.
-[[noreturn]] SYNOD_COLD SYNOD_NOINLINE inline void thrown_at(log_index index, std::string_view call,
-                                                             char const* what) noexcept {
-  static char text[512];
-  std::snprintf(text, sizeof text,
-                "machine: apply(%.*s) threw %.200s. Every node aborts at this log entry, also "
-                "after a restart, until the program is fixed",
-                static_cast<int>(call.size()), call.data(), what);
-  violated(error{errc::broken_invariant, text, index.value}, {});
 }
 
 }  // namespace detail
@@ -111,14 +92,17 @@ class typed_machine {
   /// What this program knows: of the machine, and of each part.
   static std::vector<machine_version> known_versions() {
     using routing = detail::routing<Machine>;
+    std::vector<machine_version> known;
     if constexpr (detail::is_composed<Machine>) {
-      return []<class... Parts, class Own, class... Lists>(calls<Parts...>, calls<Own, Lists...>) {
+      known = []<class... Parts, class Own, class... Lists>(calls<Parts...>, calls<Own, Lists...>) {
         return std::vector<machine_version>{detail::version_known<Machine>(Own{}),
                                             detail::version_known<Parts>(Lists{})...};
       }(typename routing::parts{}, typename routing::lists{});
     } else {
-      return {detail::version_known<Machine>(all_calls{})};
+      known.push_back(detail::version_known<Machine>(all_calls{}));
     }
+    if (SYNOD_MUTANT(layouts_lack_the_schema, true, false)) detail::add_schemas(known, types());
+    return known;
   }
 
   /// The bytes of a call.
@@ -126,7 +110,9 @@ class typed_machine {
   static std::size_t call_size(Call const& call) noexcept {
     return sizeof(detail::call_number) + detail::open_size(call);
   }
-  /// Writes a call as bytes. Error: `too_large`, place: the bytes needed.
+  /// Writes a call as bytes, without the last members that have their default values: whoever
+  /// applies it supplies its own. Prefer `encode_whole_call`. Error: `too_large`, place: the bytes
+  /// needed.
   template <call_of<Machine> Call>
   static result<std::size_t> encode_call(Call const& call, std::span<std::byte> out) noexcept {
     static_assert(detail::expect_call<Machine, Call>());
@@ -139,21 +125,39 @@ class typed_machine {
     detail::put_open(to, call);
     return size;
   }
+  template <call_of<Machine> Call>
+  static std::size_t whole_call_size(Call const& call) noexcept {
+    return sizeof(detail::call_number) + detail::whole_size(call);
+  }
+  /// As `encode_call`, but the call and its response have all their members. Releases before 0.3.0
+  /// cannot read it.
+  template <call_of<Machine> Call>
+  static result<std::size_t> encode_whole_call(Call const& call,
+                                               std::span<std::byte> out) noexcept {
+    static_assert(detail::expect_call<Machine, Call>());
+    std::size_t const size = whole_call_size(call);
+    if (size > detail::max_length || size > out.size()) {
+      return error{errc::too_large, "call: the buffer is too small", size};
+    }
+    detail::byte_writer to{out.data()};
+    to.put(number_of<Call>());
+    detail::put_whole(to, call);
+    return size;
+  }
   /// The call that was written. Error: `bad_input`, for bytes of another one.
   template <call_of<Machine> Call>
   static result<Call> decode_call(std::span<std::byte const> bytes) {
-    auto const number = decode_prefix<detail::call_number>(bytes);
-    if (!number || number->first != number_of<Call>()) {
+    if (detail::number_of_call(bytes) != number_of<Call>()) {
       return error{errc::bad_input, "call: another one", 0};
     }
-    return detail::decode_open<Call>(bytes.subspan(sizeof(detail::call_number)));
+    return detail::decode_any_form<Call>(bytes.subspan(sizeof(detail::call_number)));
   }
 
-  /// What a node says when it starts, in place of a call. The machine answers with nothing.
+  /// What a node says when it starts, in place of a call.
   static std::vector<std::byte> announcement(node_id from, std::vector<node_id> nodes) {
     std::vector<std::byte> bytes;
     auto const known = known_versions();
-    machine::detail::append(bytes, announces_version,
+    machine::detail::append(bytes, detail::announcement_number,
                             version_announcement{{from, known[0]}, std::move(nodes)});
     for (std::size_t i = 1; i < lists; ++i) machine::detail::append(bytes, known[i]);
     return bytes;
@@ -168,7 +172,7 @@ class typed_machine {
     if (bytes.empty() || bytes[0] != std::byte{1}) {
       return result<decoded>{error{errc::bad_input, "call: the machine does not know it", 0}};
     }
-    return detail::decode_open<decoded>(bytes.subspan(1));
+    return detail::decode_any_form<decoded>(bytes.subspan(1));
   }
 
   std::size_t apply(context const& in, std::span<std::byte const> command,
@@ -282,11 +286,14 @@ class typed_machine {
 
  private:
   using all_calls = detail::all_calls<Machine>;
-  static constexpr detail::call_number announces_version = 0xffff;
   static constexpr std::size_t max_parts = detail::max_plain_members;
   // The machine's own list of calls is the first, then come those of its parts.
   static constexpr auto offsets = detail::list_offsets(typename detail::routing<Machine>::lists{});
   static constexpr std::size_t lists = offsets.size() - 1;
+
+  static detail::program_types types() noexcept {
+    return detail::describe_program<Machine, true>();
+  }
 
   context with_version(context in) const noexcept {
     if constexpr (has_version<Machine>) {
@@ -307,34 +314,53 @@ class typed_machine {
   template <bool Commands, class Self, class... Calls>
   static std::size_t dispatch(Self& self, context const& in, std::span<std::byte const> bytes,
                               std::span<std::byte> out, calls<Calls...>) {
-    using handler = std::size_t (*)(Self&, context const&, std::size_t members,
+    using handler = std::size_t (*)(Self&, context const&, detail::call_terms const&,
                                     std::span<std::byte const>, std::span<std::byte>);
-    constexpr std::array<handler, sizeof...(Calls)> handlers{&on<Commands, Calls, Self>...};
-    auto const number = decode_prefix<detail::call_number>(bytes);
-    if (!number) return not_understood(out);
-    bytes = bytes.subspan(sizeof(detail::call_number));
+    static constexpr std::array<handler, sizeof...(Calls)> handlers{&on<Commands, Calls, Self>...};
+    std::size_t const number = detail::number_of_call(bytes);
     if constexpr (Commands) {
-      if (number->first == announces_version) return self.hear(in, bytes, out);
+      if (number == detail::announcement_number) return self.hear(in, members_in(bytes), out);
     }
-    std::size_t const list = number->first / detail::numbers_per_list;
+    std::size_t const list = number / detail::numbers_per_list;
     if (list >= lists) return not_understood(out);
-    std::size_t const at = offsets[list] + number->first % detail::numbers_per_list;
+    std::size_t const at = offsets[list] + number % detail::numbers_per_list;
     if (at >= offsets[list + 1]) return not_understood(out);
-    if (!Commands || !self.has_agreed())
-      return handlers[at](self, in, detail::all_members, bytes, out);
-    // What some nodes do not know of a command, no node does.
-    std::optional<std::size_t> const members = self.members_in_force_[at];
-    if (SYNOD_MUTANT(calls_before_all_know, !members, false)) return not_understood(out);
-    bool const is_cut = SYNOD_MUTANT(members_before_all_know, members.has_value(), false);
-    return handlers[at](self, in, is_cut ? *members : detail::all_members, bytes, out);
+    detail::call_terms const& terms = self.terms_[at];
+    if constexpr (Commands) {
+      // What some nodes do not know of a command, no node does.
+      if (SYNOD_MUTANT(calls_before_all_know, !terms.is_in_force, false))
+        return not_understood(out);
+      if (terms.knows_more &&
+          SYNOD_MUTANT(members_before_all_know, !self.has_agreed_type(bytes), false))
+        return not_understood(out);
+      if (detail::take_rejection(in, bytes))
+        return detail::write_rejection(call_status::not_supported, out);
+    }
+    return handlers[at](self, in, terms, bytes, out);
+  }
+  static std::span<std::byte const> members_in(std::span<std::byte const> call) noexcept {
+    return call.subspan(sizeof(detail::call_number));
+  }
+  SYNOD_NOINLINE bool has_agreed_type(std::span<std::byte const> call) const noexcept {
+    std::size_t const number = detail::number_of_call(call);
+    auto const schema = detail::schema_of(agreed(number / detail::numbers_per_list).in_force);
+    return detail::scan_call(members_in(call),
+                             detail::type_of_call(schema, number % detail::numbers_per_list))
+        .has_value();
+  }
+  /// A node keeps a command out of the log if only the keys of a map are wrong with it.
+  SYNOD_COLD void halt_if_valid(context const& in, std::span<std::byte const> command) {
+    if (SYNOD_MUTANT(skips_undecodable_commands, detail::is_checked_command(), false) &&
+        has_agreed_type(command))
+      halted_ = detail::undecodable_command(in, command, types());
   }
 
   template <bool Commands, class Call, class Self>
-  static std::size_t on(Self& self, context const& in, std::size_t members,
+  static std::size_t on(Self& self, context const& in, detail::call_terms const& terms,
                         std::span<std::byte const> bytes, std::span<std::byte> out) {
     if constexpr (std::same_as<Call, retired>) {
       if constexpr (Commands) {
-        if (members != detail::all_members) {
+        if (terms.members != detail::all_members) {
           self.halted_ = {
               errc::unknown,
               "machine: the log contains a command that this program has retired: stop its "
@@ -347,46 +373,37 @@ class typed_machine {
       if constexpr (question_of<Call, Machine> == Commands) {
         return not_understood(out);
       } else {
-        auto const call = detail::decode_open<Call>(bytes, members);
-        if (!call) return not_understood(out);
-        if constexpr (Commands)
+        Call call{};
+        detail::call_head head;
+        std::size_t const members = SYNOD_MUTANT(members_before_all_know, Commands, false)
+                                        ? terms.members
+                                        : detail::all_members;
+        if (detail::get_any_form(members_in(bytes), call, head, members).code != errc::ok) {
+          if constexpr (Commands) self.halt_if_valid(in, bytes);
+          return not_understood(out);
+        }
+        if constexpr (Commands) {
+          if (!terms.may_be_whole && head.form != detail::call_form::trimmed)
+            return not_understood(out);
           synod::detail::current_call_name = &synod::detail::qualified_type_name<Call>;
+        }
+        detail::response_sink const sink{out, head.form, terms.response_members};
 #if defined(__cpp_exceptions)
         try {
-          return execute(self.machine_, in, *call, out);
+          return detail::execute_call(self.machine_, in, call, sink);
         } catch (std::exception const& wrong) {
           if (Commands)
-            detail::thrown_at(in.index, synod::detail::qualified_type_name<Call>(), wrong.what());
+            detail::thrown_at(in, synod::detail::qualified_type_name<Call>(), wrong.what(), bytes);
         } catch (...) {
           if (Commands)
-            detail::thrown_at(in.index, synod::detail::qualified_type_name<Call>(), "something");
+            detail::thrown_at(in, synod::detail::qualified_type_name<Call>(), "something", bytes);
         }
         if (out.size() >= 2) out[0] = std::byte{0}, out[1] = std::byte{1};
         return 2;
 #else
-        return execute(self.machine_, in, *call, out);
+        return detail::execute_call(self.machine_, in, call, sink);
 #endif
       }
-    }
-  }
-  template <class Call>
-  static std::size_t execute(auto& machine, context const& in, Call const& call,
-                             std::span<std::byte> out) {
-    auto const ask = [&]() -> decltype(auto) {
-      if constexpr (question_of<Call, Machine>) {
-        return detail::run_query(machine, call);
-      } else {
-        return detail::run_command(machine, in, call);
-      }
-    };
-    if constexpr (std::is_void_v<decltype(ask())>) {
-      ask();
-      return answered(nothing{}, out);
-    } else if constexpr (detail::waits<std::remove_cvref_t<decltype(ask())>>) {
-      auto const said = ask();
-      return said.answer() ? answered(*said.answer(), out) : no_answer_yet;
-    } else {
-      return answered(ask(), out);
     }
   }
 
@@ -403,82 +420,61 @@ class typed_machine {
     if (!is_read || !from.at_end() || in.session != log_index{}) return not_understood(out);
 
     bool const is_first = !has_agreed();
-    agreed_.hear(news, is_first);
+    bool has_new_types = detail::hear_types(agreed_, news, is_first);
     while (agreed_parts_.size() < parts) agreed_parts_.emplace_back();
     for (std::size_t i = 0; i < agreed_parts_.size(); ++i) {
       news.of.known = of_parts[i];
-      agreed_parts_[i].hear(news, is_first);
+      has_new_types |= detail::hear_types(agreed_parts_[i], news, is_first);
     }
-    follow_agreement();
+    // A replay of the earlier commands would take the members that they lack from the program.
+    if (has_new_types && !is_first && detail::current_command != nullptr)
+      detail::current_command->needs_snapshot = true;
+    [[maybe_unused]] std::uint32_t const added_parts = follow_agreement();
     count_stored_members();
-    return answered(nothing{}, out);
+    bool const has_schema = static_cast<bool>(detail::schema_of(agreed_.in_force));
+    if constexpr (detail::is_composed<Machine>) {
+      if (has_schema) detail::catch_up_with_era(machine_, in, added_parts);
+    }
+    std::size_t const size = sizeof detail::schema_response - (has_schema ? 0 : 1);
+    for (std::size_t i = 0; i < size && size <= out.size(); ++i)
+      out[i] = std::byte{detail::schema_response[i]};
+    return size;
   }
   void count_stored_members() {
     auto const known = known_versions();
+    auto const members = [](machine_version const& of) {
+      return detail::state_layout{of.state.members}.members.size();
+    };
     for (std::size_t list = 0; list < lists; ++list) {
-      std::size_t count = stores_all_members_ ? known[list].state.members.size() : 0;
-      std::size_t const limit = has_agreed() ? agreed(list).in_force.state.members.size() : count;
+      std::size_t count = stores_all_members_ ? members(known[list]) : 0;
+      std::size_t const limit = has_agreed() ? members(agreed(list).in_force) : count;
       if (limit < count) count = limit;
       stored_members_[list] = static_cast<std::uint8_t>(count);
     }
   }
-  void follow_agreement() {
-    if (!has_agreed()) return;
-    auto const known = known_versions();
-    members_in_force_ = {};
-    for (std::size_t list = 0; list <= agreed_parts_.size(); ++list) {
-      agreed_version const& told = agreed(list);
-      machine_version const mine = list < lists ? known[list] : machine_version{};
-      halt_unless_known(mine, told.in_force);
-      for (std::size_t i = 0; i < mine.calls.size() && i < told.in_force.calls.size(); ++i) {
-        if (told.is_retired(i)) continue;
-        members_in_force_[offsets[list] + i] = told.in_force.calls[i].members.size();
-      }
+  /// Returns a bit for each part that has come into force.
+  std::uint32_t follow_agreement() {
+    if (!has_agreed()) return 0;
+    auto known = known_versions();
+    if (known.size() <= agreed_parts_.size()) known.resize(agreed_parts_.size() + 1);
+    for (std::size_t list = 0; list < known.size(); ++list) {
+      error const why = detail::check_version(known[list], agreed(list).in_force, types(), list);
+      if (halted_.code == errc::ok) halted_ = why;
+      if (list < lists)
+        detail::derive_terms(known[list], agreed(list), terms_.data() + offsets[list]);
     }
     std::size_t at = 0;
+    std::uint32_t added = 0;
     detail::for_each_part(machine_, [&](auto& one) {
-      one.version.reset();
+      bool const was_in_force = std::exchange(one.version, std::nullopt).has_value();
       if (at < agreed_parts_.size() && !agreed_parts_[at].in_force.empty())
         one.version = agreed_parts_[at].in_force.rules;
+      if (one.version && !was_in_force) added |= 1U << at;
       ++at;
     });
-  }
-  void halt_unless_known(machine_version const& known, machine_version const& in_force) {
-    if (!known.agrees_with(in_force)) {
-      halted_ = {errc::unknown,
-                 "machine: the state or a call has changed incompatibly; members may only be "
-                 "appended: add a new call instead"};
-    } else if (!known.covers(in_force)) {
-      halted_ = {errc::unknown,
-                 "machine: the cluster uses calls or members that this program lacks: upgrade it, "
-                 "or put synod::retired in place of what was removed"};
-    }
+    return added;
   }
 
-  template <class Answer>
-  static std::size_t answered(Answer const& answer, std::span<std::byte> out) noexcept {
-    std::size_t const size = 1 + detail::open_size(answer);
-    if (size <= out.size()) {
-      detail::byte_writer to{out.data()};
-      to.put(true);
-      detail::put_open(to, answer);
-    }
-    return size;
-  }
-  template <class T>
-  static std::size_t answered(fallible<T> const& answer, std::span<std::byte> out) noexcept {
-    if (answer.done()) {
-      if constexpr (std::is_void_v<T>) {
-        return answered(nothing{}, out);
-      } else {
-        return answered(*answer, out);
-      }
-    }
-    if (out.size() >= 3)
-      out[0] = std::byte{0}, out[1] = std::byte{2},
-      out[2] = static_cast<std::byte>(answer.status());
-    return 3;
-  }
   static std::size_t not_understood(std::span<std::byte> out) noexcept {
     if (!out.empty()) out[0] = std::byte{0};
     return 1;
@@ -487,8 +483,7 @@ class typed_machine {
   Machine machine_{};
   agreed_version agreed_;
   std::vector<agreed_version> agreed_parts_;
-  // Of each call, as agreed; none: it is refused.
-  std::array<std::optional<std::size_t>, offsets.back()> members_in_force_{};
+  std::array<detail::call_terms, offsets.back()> terms_{};
   std::array<std::uint8_t, lists> stored_members_{};
   bool stores_all_members_ = false;
   error halted_;

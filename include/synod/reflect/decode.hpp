@@ -45,7 +45,8 @@ struct writable<std::pair<Key const, T>> {
 
 class byte_reader {
  public:
-  constexpr explicit byte_reader(std::span<std::byte const> in) noexcept : in_(in) {}
+  constexpr explicit byte_reader(std::span<std::byte const> in, std::size_t start = 0) noexcept
+      : in_(in), at_(start) {}
 
   constexpr std::size_t at() const noexcept { return at_; }
   constexpr synod::error const& error() const noexcept { return error_; }
@@ -61,16 +62,16 @@ class byte_reader {
       return get_flag(value, "decode: a bool that is neither 0 nor 1");
     } else if constexpr (kind == shape::integer) {
       std::uint64_t raw = 0;
-      if (!number(raw, sizeof(T))) return false;
+      if (!number<sizeof(T)>(raw)) return false;
       value = static_cast<T>(raw);
       return true;
     } else if constexpr (kind == shape::enumeration) {
       return get_enum(value);
     } else if constexpr (kind == shape::strong_number) {
-      return number(value.value, sizeof value.value);
+      return number<sizeof value.value>(value.value);
     } else if constexpr (kind == shape::floating) {
       std::uint64_t raw = 0;
-      if (!number(raw, sizeof(T))) return false;
+      if (!number<sizeof(T)>(raw)) return false;
       using bits = std::conditional_t<sizeof(T) == 8, std::uint64_t, std::uint32_t>;
       value = SYNOD_BIT_CAST(T, static_cast<bits>(raw));
       return true;
@@ -118,15 +119,16 @@ class byte_reader {
     return false;
   }
 
-  constexpr bool number(std::uint64_t& value, std::size_t bytes) noexcept {
-    if (in_.size() - at_ < bytes) return refuse(errc::bad_input, "decode: cut short", at_);
+  template <std::size_t Bytes>  // a constant, so that the copy is one load even out of line
+  constexpr bool number(std::uint64_t& value) noexcept {
+    if (in_.size() - at_ < Bytes) return refuse(errc::bad_input, "decode: cut short", at_);
     value = 0;
     if (has_order_of_codec && !SYNOD_STD(is_constant_evaluated)()) {
-      SYNOD_STD(memcpy)(&value, in_.data() + at_, bytes);
-      at_ += bytes;
+      SYNOD_STD(memcpy)(&value, in_.data() + at_, Bytes);
+      at_ += Bytes;
       return true;
     }
-    for (std::size_t i = 0; i < bytes; ++i) {
+    for (std::size_t i = 0; i < Bytes; ++i) {
       value |= std::to_integer<std::uint64_t>(in_[at_++]) << 8 * i;
     }
     return true;
@@ -135,7 +137,7 @@ class byte_reader {
   constexpr bool get_flag(bool& value, char const* otherwise) noexcept {
     std::size_t const place = at_;
     std::uint64_t raw = 0;
-    if (!number(raw, 1)) return false;
+    if (!number<1>(raw)) return false;
     if (raw > 1) return refuse(errc::bad_input, otherwise, place);
     value = raw == 1;
     return true;
@@ -145,7 +147,7 @@ class byte_reader {
   constexpr bool get_enum(E& value) noexcept {
     std::size_t const place = at_;
     std::uint64_t raw = 0;
-    if (!number(raw, sizeof(E))) return false;
+    if (!number<sizeof(E)>(raw)) return false;
     if (raw > number_of(last_value(E{}))) {
       return refuse(errc::bad_input, "decode: a value that the enum does not have", place);
     }
@@ -157,7 +159,7 @@ class byte_reader {
   constexpr bool get_length(std::size_t& n, std::size_t least_element) noexcept {
     std::size_t const place = at_;
     std::uint64_t raw = 0;
-    if (!number(raw, sizeof(length_field))) return false;
+    if (!number<sizeof(length_field)>(raw)) return false;
     if (raw > (in_.size() - at_) / least_element) {
       return refuse(errc::bad_input, "decode: a length beyond the end of the bytes", place);
     }
@@ -224,7 +226,7 @@ class byte_reader {
   constexpr bool get_variant(Variant& value) {
     std::size_t const place = at_;
     std::uint64_t which = 0;
-    if (!number(which, 1)) return false;
+    if (!number<1>(which)) return false;
     if (which >= alternatives<Variant>::count) {
       return refuse(errc::bad_input, "decode: an alternative that the variant does not have",
                     place);

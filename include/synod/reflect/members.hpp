@@ -45,6 +45,8 @@ struct member_list<T, boost::hana::tuple<boost::hana::pair<Names, Getters>...>> 
       "reflect: the description does not name every member of the struct, in the order of "
       "declaration");
 
+  static constexpr char const* names[] = {Names::c_str()..., nullptr};
+
   // f(name, member) for each in the order of the description, as long as f returns true.
   template <class Value, class F>
   static constexpr bool all_of(Value& value, F&& f) {

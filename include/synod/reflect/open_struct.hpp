@@ -81,6 +81,14 @@ constexpr std::uint8_t used_members(T const& value, T const& initial) {
                              });
   return used;
 }
+template <class T>
+inline constexpr std::size_t member_count = decltype(members_of<T>::types())::count;
+
+// to.put(...) for the first `left` members. `least` is as for `put_open`.
+template <class Writer, class T>
+constexpr void put_members(Writer& to, T const& value, T const& initial, std::size_t left,
+                           std::span<std::uint8_t const> least = {}) noexcept;
+
 // to.put(...) for all that is written of a value. `least` has the number of members that are never
 // left out: of the value, and then of each open member.
 template <class Writer, class T>
@@ -90,20 +98,25 @@ constexpr void put_open(Writer& to, T const& value, T const& initial = T{},
     std::uint8_t left = used_members(value, initial);
     if (!least.empty() && left < least[0]) left = least[0];
     to.put(left);
-    members_of<T>::all_of_both(
-        value, initial, [&]<class Member>(Member const& mine, Member const& fresh) {
-          if (left-- == 0) return false;
-          if constexpr (is_open_member<Member>) {
-            if (!least.empty()) least = least.subspan(1);
-            put_open(to, mine.state, fresh.state, least.first(least.empty() ? 0 : 1));
-          } else {
-            to.put(mine);
-          }
-          return true;
-        });
+    detail::put_members(to, value, initial, left, least);
   } else {
     to.put(value);
   }
+}
+template <class Writer, class T>
+constexpr void put_members(Writer& to, T const& value, T const& initial, std::size_t left,
+                           [[maybe_unused]] std::span<std::uint8_t const> least) noexcept {
+  members_of<T>::all_of_both(
+      value, initial, [&]<class Member>(Member const& mine, Member const& fresh) {
+        if (left-- == 0) return false;
+        if constexpr (is_open_member<Member>) {
+          if (!least.empty()) least = least.subspan(1);
+          put_open(to, mine.state, fresh.state, least.first(least.empty() ? 0 : 1));
+        } else {
+          to.put(mine);
+        }
+        return true;
+      });
 }
 struct size_counter {
   std::size_t sum = 0;
@@ -115,6 +128,11 @@ constexpr std::size_t open_size(T const& value) noexcept {
   put_open(counter, value);
   return counter.sum;
 }
+inline constexpr char const* unknown_members = "decode: members that this program does not know";
+
+template <class T>
+constexpr error get_members(byte_reader& from, T& value, std::size_t left);
+
 /// Reads the front of what is left into a new value. Errors: as of `decode`; `unknown`, where more
 /// than `known` members are there.
 template <class T>
@@ -123,26 +141,26 @@ constexpr error get_open(byte_reader& from, T& value, std::size_t known = all_me
     std::size_t const place = from.at();
     std::uint8_t used = 0;
     if (!from.get(used)) return from.error();
-    constexpr std::size_t own =
-        members_of<T>::sum_over_types([]<class>() { return std::size_t{1}; });
-    if (used > known || used > own) {
-      return {errc::unknown, "decode: members that this program does not know", place};
-    }
-    error wrong;
-    members_of<T>::all_of(value, [&]<class Member>(char const*, Member& member) {
-      if (used-- == 0) return false;
-      if constexpr (is_open_member<Member>) {
-        wrong = get_open(from, member.state);
-        return wrong.code == errc::ok;
-      } else {
-        return from.get(member);
-      }
-    });
-    if (wrong.code != errc::ok) return wrong;
+    if (used > known || used > member_count<T>) return {errc::unknown, unknown_members, place};
+    return detail::get_members(from, value, used);
   } else {
     from.get(value);
+    return from.error();
   }
-  return from.error();
+}
+template <class T>
+constexpr error get_members(byte_reader& from, T& value, std::size_t left) {
+  error wrong;
+  members_of<T>::all_of(value, [&]<class Member>(char const*, Member& member) {
+    if (left-- == 0) return false;
+    if constexpr (is_open_member<Member>) {
+      wrong = get_open(from, member.state);
+      return wrong.code == errc::ok;
+    } else {
+      return from.get(member);
+    }
+  });
+  return wrong.code != errc::ok ? wrong : from.error();
 }
 /// Errors: as of `decode` and `get_open`.
 template <class T>

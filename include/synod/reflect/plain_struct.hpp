@@ -128,7 +128,13 @@ constexpr auto with_members(T& time, Take&& take) {
 }
 
 template <class... Members>
-struct member_types {};
+struct member_types {
+  static constexpr std::size_t count = sizeof...(Members);
+};
+template <class F, class... Members>
+constexpr std::size_t sum_over([[maybe_unused]] F f, member_types<Members...>) {
+  return (std::size_t{0} + ... + f.template operator()<Members>());
+}
 struct types_of_members {
   template <class... Members>
   constexpr member_types<std::remove_cv_t<Members>...> operator()(Members&...) const noexcept {
@@ -150,12 +156,8 @@ struct plain_member_list {
     });
   }
   template <class F>
-  static constexpr std::size_t sum_over_types(F) {
-    return decltype(with_members(std::declval<T&>(), [](auto&... member) {
-      return std::integral_constant<
-          std::size_t, (std::size_t{0} + ... +
-                        F{}.template operator()<std::remove_cvref_t<decltype(member)>>())> {};
-    }))::value;
+  static constexpr std::size_t sum_over_types(F f) {
+    return detail::sum_over(f, types());
   }
   static constexpr auto types() noexcept {
     return decltype(with_members(std::declval<T&>(), types_of_members{})){};

@@ -15,6 +15,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/machine/state_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
+#include "synod/service/call_type.hpp"
 #include "synod/service/detail/status_report.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -43,6 +44,22 @@ bool is_allowed_by_state([[maybe_unused]] Machine const& machine,
     }
   }
   return false;
+}
+
+/// Returns whether `bytes` are such a call. Then `out` has it whole, or is empty if it is invalid.
+template <class Machine, class Call>
+bool complete_call([[maybe_unused]] std::span<std::byte const> bytes,
+                   [[maybe_unused]] std::vector<std::byte>& out) {
+  if constexpr (!std::same_as<Call, retired>) {
+    if (number_of_call(bytes) != number_in<Call>(typename routing<Machine>::lists{})) return false;
+    Call call{};
+    call_head head;
+    if (detail::get_any_form(bytes.subspan(sizeof(call_number)), call, head).code != errc::ok)
+      return true;
+    out.resize(typed_machine<Machine>::whole_call_size(call));
+    (void)typed_machine<Machine>::encode_whole_call(call, out);
+  }
+  return !std::same_as<Call, retired>;
 }
 
 /// Holds a `typed_machine`, and does what that does. Of an empty one nothing may be asked.
@@ -98,6 +115,11 @@ class any_typed_machine {
   bool allows_when_full(std::span<std::byte const> command) const {
     return held_->allows_when_full(command);
   }
+  /// The call with this program's default values for what it lacks; empty if it does not decode.
+  std::vector<std::byte> completed(std::span<std::byte const> call) const {
+    return held_->completed(call);
+  }
+  program_types types() const noexcept { return held_->types(); }
   void report(status_report& to) const { held_->report(to); }
   result<any_typed_machine> restored(std::span<std::byte const> bytes) const {
     return held_->restored(bytes);
@@ -132,6 +154,8 @@ class any_typed_machine {
     virtual std::optional<std::uint64_t> state_bytes() const noexcept { return std::nullopt; }
     virtual bool allows_when_full(std::span<std::byte const>) const { return false; }
     virtual void report(status_report&) const {}
+    virtual std::vector<std::byte> completed(std::span<std::byte const>) const = 0;
+    virtual program_types types() const noexcept = 0;
     virtual std::size_t apply(context const&, std::span<std::byte const>,
                               std::span<std::byte>) noexcept = 0;
     virtual std::size_t query(std::span<std::byte const>, std::span<std::byte>) const noexcept = 0;
@@ -187,6 +211,14 @@ struct any_typed_machine::holder : base {
       return (detail::is_allowed_by_state<Calls>(value.value(), command) || ...);
     }(all_calls<Machine>{});
   }
+  std::vector<std::byte> completed(std::span<std::byte const> call) const override {
+    std::vector<std::byte> whole;
+    [&]<class... Calls>(calls<Calls...>) {
+      (void)(detail::complete_call<Machine, Calls>(call, whole) || ...);
+    }(all_calls<Machine>{});
+    return whole;
+  }
+  program_types types() const noexcept override { return describe_program<Machine, true>(); }
   void report(status_report& to) const override {
     auto const ask = [&]([[maybe_unused]] auto const& state) {
       if constexpr (requires { state.synod_report(to); }) state.synod_report(to);

@@ -96,10 +96,10 @@ struct typed_call {
   using answer = answer_of<Machine, Call>;
 
   static std::size_t size(void const* call) noexcept {
-    return typed_machine<Machine>::call_size(*static_cast<Call const*>(call));
+    return typed_machine<Machine>::whole_call_size(*static_cast<Call const*>(call));
   }
   static void write(void const* call, std::span<std::byte> to) noexcept {
-    (void)typed_machine<Machine>::encode_call(*static_cast<Call const*>(call), to);
+    (void)typed_machine<Machine>::encode_whole_call(*static_cast<Call const*>(call), to);
   }
   static void tell(call_listener const& to, std::span<std::byte const> bytes) {
     auto said = read_reply<Machine, Call>(bytes);

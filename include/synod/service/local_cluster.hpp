@@ -66,8 +66,8 @@ class local_cluster : public replicated<Machine> {
     static_assert(detail::expect_call<Machine, Call>());
     using response = reply<answer_of<Machine, Call>>;
     using typed = typed_machine<Machine>;
-    std::vector<std::byte> bytes(typed::call_size(call));
-    bytes.resize(typed::encode_call(call, bytes).value());
+    std::vector<std::byte> bytes(typed::whole_call_size(call));
+    bytes.resize(typed::encode_whole_call(call, bytes).value());
     std::vector<std::byte> said;
     call_status const status =
         nodes_->call(question_of<Call, Machine> ? delivery::question : delivery::exactly_once,

@@ -117,6 +117,8 @@ class outstanding_calls {
   bool is_settled() const noexcept { return firsts_ == 0 && !sessions_.is_closing(); }
   /// What the machine has said to the last of them that was no `session_direct`.
   machine::session_status first_status() const noexcept { return first_status_; }
+  /// The size of the machine's response to the last `session_direct` among them.
+  std::size_t first_response_bytes() const noexcept { return first_response_bytes_; }
 
   /// Sends what can be sent: `to.propose(ticket, payload)`, and `to.query(ticket, question)`. They
   /// may take a `flow_id` too, and call `on_answer`, but nothing else. The optional
@@ -611,6 +613,8 @@ class outstanding_calls {
       case kind::first:
         if (one.bytes[0] != static_cast<std::byte>(machine::session_verb::direct)) {
           first_status_ = said->status;
+        } else {
+          first_response_bytes_ = said->response.size();
         }
         --firsts_;
         return free_place(which);
@@ -971,6 +975,7 @@ class outstanding_calls {
   byte_queue<finished_call> finished_;
   std::uint64_t responses_ = 0;
   machine::session_status first_status_ = machine::session_status::ok;
+  std::size_t first_response_bytes_ = 0;
   detail::command_gate* gate_ = nullptr;
   std::size_t command_bytes_ = 0;
   bool is_connection_rejected_ = false;

@@ -10,6 +10,7 @@
 #include "synod/base/error.hpp"
 #include "synod/machine/agreed_version.hpp"
 #include "synod/machine/detail/append.hpp"
+#include "synod/machine/detail/schema_mismatch.hpp"
 #include "synod/reflect/decode.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -33,10 +34,16 @@ error check_required_versions(auto const& typed, std::span<std::byte const> requ
     if (!from.get(in_force)) return {};
     machine_version const own = n < known.size() ? known[n] : machine_version{};
     if (own.agrees_with(in_force) && own.covers(in_force)) continue;
-    return {errc::unknown,
+    program_types types;
+    if constexpr (requires { typed.types(); }) types = typed.types();
+    return {
+        errc::unknown,
+        kept_text(
             "cannot join: this program's state machine is older than the cluster's, or a different "
-            "one. Start this node with the program that the others run",
-            n};
+            "one" +
+            version_mismatch(own, in_force, types, n) +
+            ". Start this node with the program that the others run"),
+        n};
   }
 }
 

@@ -52,6 +52,8 @@ struct acceptance {
 template <class T>
 class prepare_result {
  public:
+  using synod_vote_type = T;
+
   template <std::convertible_to<T> Response>
   prepare_result(detail::sharding::acceptance<Response> accepted)
       : vote_(T(std::move(accepted.response))) {}

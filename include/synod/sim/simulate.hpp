@@ -110,8 +110,8 @@ class typed_workload {
         call_of<Call, Machine>,
         "simulate: the generator must return a call of the machine, or a std::variant of them");
     sim_call made;
-    made.bytes.resize(machine::call_size(call));
-    made.bytes.resize(machine::encode_call(call, made.bytes).value());
+    made.bytes.resize(machine::whole_call_size(call));
+    made.bytes.resize(machine::encode_whole_call(call, made.bytes).value());
     made.is_question = question_of<Call, Machine>;
     return made;
   }

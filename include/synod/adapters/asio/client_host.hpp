@@ -43,7 +43,7 @@ class client_host final : public call_host {
  public:
   client_host(boost::asio::io_context& loop, std::span<synod::detail::call_type const> types,
               client_calls const& told, client_options const& chosen,
-              std::function<void()> on_sharded = {})
+              std::function<void()> on_sharded = {}, synod::detail::program_types described = {})
       : call_host(loop, types,
                   {.timeout = chosen.call_timeout,
                    .max_calls = chosen.max_calls,
@@ -54,7 +54,7 @@ class client_host final : public call_host {
         client_(runner_->node(), calls_,
                 {detail::check(chosen), chosen.cluster, told, tls_.get(),
                  [this](std::string_view event) { say(event); }, [this] { turn(); },
-                 std::move(on_sharded)}) {}
+                 std::move(on_sharded), described}) {}
 
   void start() { client_.start(); }
 
@@ -89,8 +89,9 @@ class client_host final : public call_host {
 template <class Host>
 std::shared_ptr<call_host> start_client(boost::asio::io_context& loop,
                                         std::span<synod::detail::call_type const> types,
-                                        client_calls const& told, client_options const& options) {
-  auto host = std::make_shared<Host>(loop, types, told, options);
+                                        client_calls const& told, client_options const& options,
+                                        synod::detail::program_types described) {
+  auto host = std::make_shared<Host>(loop, types, told, options, nullptr, described);
   host->start();
   return host;
 }

@@ -138,6 +138,7 @@ class service_host final : public service_node<Machine>,
     node_.query_stale(id, query, min_index, flow);
   }
   void cancel_query(ticket id) noexcept override { node_.cancel_query(id); }
+  synod::detail::call_catalog const* catalog() const noexcept override { return &node_.calls; }
   void read_barrier(ticket id) noexcept override { node_.read_barrier(id); }
   void on_activity() noexcept override { this->turn(); }
   void on_failure(std::string const& why, failure_kind kind) override { this->fail(why, kind); }

@@ -144,7 +144,8 @@ inline sharded_backup_info save_shards(image_transfer& from, std::vector<machine
 inline void require_match(std::string const& path, backup_manifest const& contents,
                           std::vector<machine_version> const& known, std::uint32_t shards) {
   if (!contents.suits(known))
-    throw_backup_error(path, "the backup is of another state machine, or of a newer version of it");
+    throw_backup_error(path, "the backup is of another state machine, or of a newer version of it" +
+                                 mismatch_text(known, contents.machine));
   if (contents.image_bytes.size() != shards) {
     throw_backup_error(path, "the backup has " + std::to_string(contents.image_bytes.size()) +
                                  " shards, but the service has " + std::to_string(shards));

@@ -9,5 +9,6 @@ namespace synod::inline SYNOD_ABI::detail {
 
 template std::span<call_type const> call_table<coordination::machine>();
 template std::vector<std::vector<struct_layout>> call_layouts<coordination::machine>();
+template program_types described_calls<coordination::machine>();
 
 }  // namespace synod::inline SYNOD_ABI::detail

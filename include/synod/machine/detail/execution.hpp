@@ -6,12 +6,14 @@
 
 #include <concepts>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <type_traits>
 #include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/machine/detail/command_scope.hpp"
 #include "synod/machine/detail/typed_checks.hpp"
 #include "synod/machine/era.hpp"
 #include "synod/machine/fallible.hpp"
@@ -150,22 +152,37 @@ decltype(auto) run_query(Machine const& machine, Call const& call) {
   }
 }
 
-/// Runs the hooks of the parts and of the machine, and of each `event_history` among their members.
+/// Runs the hook of a machine or part, and that of each `event_history` among its members.
+template <class State>
+void begin_era_in(State& one, context const& in, era const& begun) {
+  if constexpr (is_open<State>) {
+    members_of<State>::all_of(one, [&]<class Member>(char const*, [[maybe_unused]] Member& member) {
+      if constexpr (requires { typename Member::event_history_tag; }) member.era_began(in, begun);
+      return true;
+    });
+  }
+  detail::run_era_hook(one, in, begun);
+}
 template <class Machine>
 void run_era_hooks(Machine& machine, context const& in, era const& begun) {
   lease_scope const scope{machine};
-  for_each_in_context(machine, in, [&]<class State>(State& one, context const& own) {
-    if constexpr (is_open<State>) {
-      members_of<State>::all_of(one,
-                                [&]<class Member>(char const*, [[maybe_unused]] Member& member) {
-                                  if constexpr (requires { typename Member::event_history_tag; })
-                                    member.era_began(own, begun);
-                                  return true;
-                                });
-    }
-    detail::run_era_hook(one, own, begun);
-  });
+  for_each_in_context(
+      machine, in, [&](auto& one, context const& own) { detail::begin_era_in(one, own, begun); });
   detail::run_lease_hooks(machine, in);
+}
+/// A lost history may have had the parts that come into force now, and issued their first numbers.
+template <class Machine>
+void catch_up_with_era(Machine& machine, context const& in, std::uint32_t added_parts) {
+  if (current_command == nullptr || current_command->era_floor == 0 || in.index == log_index{} ||
+      SYNOD_MUTANT(late_parts_miss_the_era, added_parts == 0, true))
+    return;
+  lease_scope const scope{machine};
+  for_each_part(machine, [&](auto& one) {
+    if ((added_parts & 1) != 0 && one.version)
+      detail::begin_era_in(one.state, {in.index, in.now, {}, *one.version},
+                           {current_command->era_floor});
+    added_parts >>= 1;
+  });
 }
 
 /// In leases and their keys. Further leases that are due end in the next time entry.

@@ -28,6 +28,9 @@ class history_commands {
   using reader = synod::detail::byte_reader;
 
   static session_history const& of(Sessions const& state) noexcept { return state.history_; }
+  static synod::detail::command_scope& commands(Sessions& state) noexcept {
+    return state.progress_.commands;
+  }
   static bool is_supported(Sessions const& state) noexcept {
     return state.limits_.known_protocol >= history_version;
   }
@@ -89,6 +92,25 @@ class history_commands {
     session_status const status = dispatch(state, index, verb, body);
     store_members(state);
     return status;
+  }
+  /// Lets the inner machine see the history that it is in.
+  static std::size_t apply_in_scope(Sessions& state, context const& in, bytes command,
+                                    std::span<std::byte> out) noexcept {
+    synod::detail::has_history_rules = is_in_force(state);
+    synod::detail::command_scope& scope = state.progress_.commands;
+    scope.index = in.index.value - state.history_.index_offset;
+    scope.executions = 0;
+    scope.era_floor = state.history_.era_floor;
+    synod::detail::current_command = &scope;
+    std::size_t const size = state.inner_.apply(in, command, out);
+    synod::detail::current_command = nullptr;
+    if (scope.needs_snapshot) [[unlikely]] {
+      scope.needs_snapshot = false;
+      if (SYNOD_MUTANT(rejections_stay_in_the_log, true, false))
+        state.progress_.require_snapshot({scope.index});
+    }
+    synod::detail::has_history_rules = false;
+    return size;
   }
   /// Snapshots that have the limits also have the members that hold a default value. Returns
   /// whether those have become more.

@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/machine/agreed_version.hpp"
 #include "synod/machine/calls.hpp"
+#include "synod/machine/detail/program_types.hpp"
 #include "synod/machine/part.hpp"
 #include "synod/reflect/open_struct.hpp"
 
@@ -44,6 +46,15 @@ std::vector<struct_layout> layouts_of(calls<Calls...>) {
 template <class Machine, class List>
 machine_version version_known(List list) {
   return {declared_version<Machine>, layout_of<Machine>.copy(), layouts_of(list)};
+}
+
+inline void add_schemas(std::vector<machine_version>& known, program_types types) {
+  for (std::size_t list = 0; list < known.size(); ++list) {
+    type_words& words = known[list].state.members;
+    std::size_t const members = words.size();
+    append_schema(words, types[list]);
+    state_layout::end(words, members);
+  }
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail

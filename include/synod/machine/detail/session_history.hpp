@@ -13,6 +13,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/machine/detail/append.hpp"
+#include "synod/machine/detail/command_scope.hpp"
 #include "synod/machine/limit_visitor.hpp"
 #include "synod/machine/session_table.hpp"
 #include "synod/machine/state_machine.hpp"
@@ -48,6 +49,7 @@ struct history_progress {
   bool has_new_limits = false;  ///< a replay would take some limit from the argument
   log_index needs_snapshot;     ///< from here on, which records them
   std::size_t stored_members = 0;
+  synod::detail::command_scope commands;
 
   void require_snapshot(log_index from) noexcept {
     has_new_limits = false;

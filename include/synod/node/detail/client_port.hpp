@@ -68,6 +68,10 @@ class client_port final : private link_protocol {
   peer_link* link_to(client_id client) const noexcept { return links_.link_to({client}); }
   std::size_t size() const noexcept { return links_.connected(); }
   std::uint64_t rejections() const noexcept { return rejections_; }
+  void report(peer_link const& link, std::string const& why) {
+    if (reports_.is_due(link.address, why, host_.now()))
+      warn_("client " + link.address + ":" + std::to_string(link.port), why);
+  }
 
  private:
   /// A few stay until their hello, which follows the TLS handshake, so that they can be told.
@@ -126,10 +130,6 @@ class client_port final : private link_protocol {
   }
   void report(std::string const& who, std::string const& why) {
     if (reports_.is_due(who, why, host_.now())) warn_(who, why);
-  }
-  void report(peer_link const& link, std::string const& why) {
-    if (reports_.is_due(link.address, why, host_.now()))
-      warn_("client " + link.address + ":" + std::to_string(link.port), why);
   }
 
   static constexpr char const* no_descriptors = "too close to the limit of open files (ulimit -n)";

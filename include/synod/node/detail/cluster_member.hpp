@@ -319,7 +319,9 @@ class cluster_member {
     return what.what + (more.empty() ? "" : ": " + more);
   }
   bool is_connected(node_id node) const { return transport_ && transport_->is_connected(node); }
-  /// The other nodes that are.
+  /// The peer is connected.
+  std::uint32_t protocol_of(node_id peer) const { return transport_->protocol_of(peer); }
+  /// The other nodes that are connected.
   std::size_t connected() const { return transport_ ? transport_->connected() : 0; }
   std::string about(node_id node) const {
     return transport_ ? transport_->about(node) : std::string{};

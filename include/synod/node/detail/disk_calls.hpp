@@ -71,10 +71,10 @@ struct disk_calls {
     using response = typename answer_type<Machine, Call>::type;
     auto const run = [&]() -> decltype(auto) { return detail::applied(machine(), in, call); };
     if constexpr (std::is_void_v<response>) {
-      current_database->attempt(qualified_type_name<Call>(), run);
+      current_database->attempt_command(qualified_type_name<Call>(), run);
     } else {
       response said{};
-      current_database->attempt(qualified_type_name<Call>(), [&] { said = run(); });
+      current_database->attempt_command(qualified_type_name<Call>(), [&] { said = run(); });
       return said;
     }
   }
@@ -123,7 +123,10 @@ class disk_holder final : public any_typed_machine::holder<disk_calls<Machine>> 
 
   std::size_t apply(context const& in, bytes command, std::span<std::byte> out) noexcept override {
     database_scope const scope{database()};
-    return in_memory::apply(in, command, out);
+    std::size_t const size = in_memory::apply(in, command, out);
+    if (std::exchange(database().has_command_thrown, false))
+      database().explain_failure(rejection_advice{in, command}.text);
+    return size;
   }
   std::size_t query(bytes question, std::span<std::byte> out) const noexcept override {
     if (!is_readable()) return no_answer_yet;

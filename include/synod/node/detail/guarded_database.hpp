@@ -43,6 +43,18 @@ class guarded_database {
     return !has_failed_;
   }
 
+  void attempt_command(std::string_view name, auto const& action) noexcept {
+    attempt(name, [&] {
+      has_command_thrown = true;
+      action();
+      has_command_thrown = false;
+    });
+  }
+  /// Appends to the text of the failure, at most once.
+  void explain_failure(char const* more) {
+    explained_ = text_ + more;
+    is_explained_ = true;
+  }
   error fail(errc code, std::string text) noexcept {
     std::lock_guard const lock(mutex_);
     if (!has_failed_) {
@@ -54,8 +66,11 @@ class guarded_database {
   }
 
   /// Its text lives as long as this object.
-  error failure() const noexcept { return has_failed_ ? error{code_, text_.c_str()} : error{}; }
+  error failure() const noexcept {
+    return has_failed_ ? error{code_, (is_explained_ ? explained_ : text_).c_str()} : error{};
+  }
 
+  bool has_command_thrown = false;
   bool is_loading = false;  ///< another thread has the database, whose records are incomplete
   std::atomic<bool> cancels_scans{false};
   bool is_starting_full = false;                ///< a view that is made now is for a full snapshot
@@ -67,6 +82,8 @@ class guarded_database {
   std::atomic<bool> has_failed_{false};
   errc code_ = errc::ok;
   std::string text_;
+  std::string explained_;  // another thread may still read `text_`
+  std::atomic<bool> is_explained_{false};
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

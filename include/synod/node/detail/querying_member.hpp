@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: BSL-1.0
-// Adds cancellable queries and follower reads to a cluster member.
+// Adds cancellable queries and follower reads to a cluster member, and adapts typed calls.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <span>
 #include <type_traits>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/node/call_limits.hpp"
+#include "synod/node/detail/call_adapter.hpp"
 #include "synod/replica/answer.hpp"
+#include "synod/service/outstanding_calls.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -18,8 +22,33 @@ class querying_member final : public Member {
  public:
   using Member::Member;
 
+  synod::detail::call_catalog calls;
+  /// They have the leader's response to the announcement, whereas the replica may be far behind.
+  outstanding_calls const* own_calls = nullptr;
+
+  void propose(ticket id, payload entries, flow_id flow = {}) noexcept {
+    std::vector<std::byte> adapted;
+    bool must_wait = false;
+    with_adapter([&](auto const& adapt) {
+      bool const knows_version = adapt.all_read_whole_calls || adapt.machine.has_agreed();
+      must_wait = !knows_version && own_calls->is_settled();
+      // The first announcement in a log comes into force, and would stop an older peer.
+      adapted = !knows_version && has_peer_without_schemas()
+                    ? synod::detail::adapted_entries(entries, synod::detail::without_schemas)
+                    : synod::detail::adapted_entries(entries, adapt);
+    });
+    if (must_wait) return this->Base::owner_.on_answer(id, refused(refusal::full));
+    if (!adapted.empty()) {
+      entries = synod::detail::fitting_prefix(
+          {adapted, entries.entries}, local()->settings().max_batch_bytes,
+          [&](answer const& what) { this->Base::owner_.on_answer(id, what); });
+    }
+    Member::propose(id, entries, flow);
+  }
+
   /// See `replica::query_until_cancelled`.
   void query(ticket id, std::span<std::byte const> question, flow_id flow = {}) noexcept {
+    auto const adapted = for_any_leader(question);
     if (can_read(id)) local()->query_until_cancelled(id, question, this->now(), flow);
   }
   /// Linearizable while an older leader may have responded without an index.
@@ -32,6 +61,7 @@ class querying_member final : public Member {
   }
   /// For clients that cannot cancel.
   void timed_query(ticket id, std::span<std::byte const> question) noexcept {
+    auto const adapted = for_any_leader(question);
     if (can_read(id)) local()->query(id, question, this->now());
   }
   void read_barrier(ticket id) noexcept {
@@ -48,6 +78,31 @@ class querying_member final : public Member {
 
  private:
   auto& local() noexcept { return this->Base::replica_; }
+  bool has_peer_without_schemas() const {
+    return std::ranges::any_of(this->nodes(), [this](auto const& each) {
+      return this->is_connected(each.node) && this->protocol_of(each.node) < schema_version;
+    });
+  }
+  void with_adapter([[maybe_unused]] auto const& use) {
+    if constexpr (requires { local()->machine().inner().types(); }) {
+      if (!local()) return;
+      auto const& typed = local()->machine().inner();
+      bool const has_schema =
+          own_calls->first_response_bytes() == sizeof synod::detail::schema_response ||
+          synod::detail::schema_of(typed.agreed().in_force);
+      std::size_t const max_bytes = local()->settings().max_batch_bytes -
+                                    framed_bytes(1 + encoded_size(machine::session_request{}));
+      use(synod::detail::call_adapter<std::remove_cvref_t<decltype(typed)>>{calls, typed,
+                                                                            has_schema, max_bytes});
+    }
+  }
+  /// `question` may refer to the result afterwards.
+  std::vector<std::byte> for_any_leader(std::span<std::byte const>& question) {
+    std::vector<std::byte> adapted;
+    with_adapter([&](auto const& adapt) { adapted = adapt.for_all_nodes(question); });
+    if (!adapted.empty()) question = adapted;
+    return adapted;
+  }
   bool can_read(ticket id) noexcept {
     if (!local()) this->Base::owner_.on_answer(id, refused(refusal::stopped));
     return local().has_value();

@@ -12,8 +12,11 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/node/detail/call_catalog.hpp"
 #include "synod/node/detail/peer_links.hpp"
 #include "synod/node/report_once.hpp"
 #include "synod/service/outstanding_call.hpp"
@@ -34,8 +37,12 @@ class remote_client : private link_protocol {
 
   /// `lost` begins the event that names a server without a connection.
   remote_client(cluster_node& host, peer_options const& options, char const* lost,
-                std::function<void(std::string_view)> events)
-      : host_(host), events_(std::move(events)), links_(host, options, *this), lost_(lost) {}
+                std::function<void(std::string_view)> events, synod::detail::program_types types)
+      : host_(host),
+        events_(std::move(events)),
+        catalog_(types),
+        links_(host, options, *this),
+        lost_(lost) {}
   ~remote_client() = default;
 
   /// Whether the server is dialed again after a failure.
@@ -59,6 +66,15 @@ class remote_client : private link_protocol {
     links_.establish(server, link);
     link.open();
   }
+  /// Reads the frame with a server's schemas. Drops the link unless the types agree.
+  bool check_schemas(peer_link& link, std::span<std::byte const> body,
+                     std::optional<call_status> status = {}) {
+    auto const theirs = decode<std::vector<synod::detail::type_words>>(body);
+    std::string const conflict = theirs ? catalog_.conflict_with(*theirs) : theirs.error().what;
+    if (SYNOD_MUTANT(clients_of_any_machine, conflict.empty(), true)) return true;
+    drop(link, {"another machine: " + conflict, status});
+    return false;
+  }
   void drop(peer_link& link, rejection const& why) {
     pending_status_ = why.status;
     links_.fail(link, why.text);
@@ -69,6 +85,7 @@ class remote_client : private link_protocol {
 
   cluster_node& host_;
   std::function<void(std::string_view)> events_;
+  synod::detail::call_catalog catalog_;  ///< its hash is the `process` in the hello
   peer_links links_;
 
  private:

@@ -26,6 +26,7 @@
 #include "synod/node/detail/group_turn.hpp"
 #include "synod/node/detail/querying_member.hpp"
 #include "synod/node/service_tuning.hpp"
+#include "synod/service/detail/rejected_commands.hpp"
 #include "synod/service/detail/wide_log.hpp"
 #include "synod/service/outstanding_calls.hpp"
 #include "synod/service/service_options.hpp"
@@ -119,6 +120,15 @@ class replica_group {
   void start(sessions initial) {
     if (auto const held = node_.log().snapshot(); held && held->bytes >> 20 != 0) {
       inform("loading a snapshot of " + std::to_string(held->bytes >> 20) + " MiB");
+    }
+    if constexpr (requires { initial.inner().types(); }) {
+      node_.calls = synod::detail::call_catalog{initial.inner().types()};
+      node_.own_calls = &calls_;
+      synod::detail::command_scope& scope = sessions::history_access::commands(initial);
+      scope.is_checked = true;
+      rejected_ =
+          synod::detail::rejected_in(node_.log().note(synod::detail::rejected_note).value_or(""));
+      if (!rejected_.empty()) scope.rejected = &rejected_;
     }
     if (error const wrong = node_.start(std::move(initial)); wrong.code != errc::ok) {
       refuse(log_option(), node_.in_words(wrong), failure_kind::data);
@@ -262,6 +272,7 @@ class replica_group {
   std::vector<peer_location> nodes_;
   outstanding_calls& calls_;
   group_observer& observer_;
+  std::vector<synod::detail::command_id> rejected_;
   member_events events_{*this};
   member_type node_;
   command_admission<typename member_type::group_type> admission_{node_.group(), node_.space(),

@@ -26,6 +26,11 @@ std::vector<std::vector<struct_layout>> call_layouts() {
   }(typename routing<Machine>::lists{});
 }
 
+template <class Machine>
+program_types described_calls() {
+  return describe_program<Machine, false>();
+}
+
 class any_typed_machine;
 
 /// Defined in any_typed_machine.hpp, which clients do not need.

@@ -81,7 +81,7 @@ inline void run_everywhere(transaction_runner const& runner, participant const& 
 template <class T>
 reply<T> response_in(byte_view response) {
   if (call_status const why = status_in(response); why != call_status::done) return why;
-  auto value = decode_open<T>(response.subspan(1));
+  auto value = decode_any_form<T>(response.subspan(1));
   if (!value) return call_status::answer_unreadable;
   return *std::move(value);
 }

@@ -67,6 +67,10 @@ class group_state {
   virtual any_typed_machine const* user() const noexcept { return nullptr; }
   /// Whether this program knows more of the state machine than is in force.
   virtual bool is_upgrading() const { return false; }
+  /// Whether the hooks of a prepared call would have to supply members under these versions.
+  virtual bool has_call_without_members_of(std::vector<machine_version> const&) const {
+    return false;
+  }
   virtual bool awaits_restore() const noexcept { return false; }
   /// Whether it has received part of a backup, and no command.
   virtual bool is_restoring() const noexcept { return false; }

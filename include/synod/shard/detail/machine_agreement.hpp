@@ -40,26 +40,43 @@ class machine_agreement {
   /// `created_with` is the signature in the directory; empty on a node that has not joined yet.
   /// Returns why this program must not use the directory. Writes nothing.
   std::optional<std::string> open(local_program const& own,
-                                  std::optional<std::uint64_t> created_with) {
+                                  std::optional<std::uint64_t> created_with, bool is_new = false) {
     own_ = own;
     released_ = own.released;
+    types_ = own.types;
+    calls_ = call_catalog{own.types};
     if (!created_with) return std::nullopt;
     auto stored = decode<machine_history>(storage_.record(record));
-    machine_program const& original = *created_with == own_.signature ? own_ : released_;
+    machine_program original = *created_with == own_.signature ? own_ : released_;
+    if (!is_new) original = original.without_schemas();
     if (!stored && *created_with != original.signature) {
       return "data: another machine type or version than the directory was created with. To "
              "upgrade the state machine, first run this version of synod with the previous one";
     }
     set_history(stored ? *std::move(stored) : machine_history{original, original});
-    char const* const fault = fault_of(own_, history_->required);
-    if (fault == nullptr) return std::nullopt;
-    return std::string{"data: this program has "} + fault;
+    std::string const fault = fault_of(own_, history_->required, types_);
+    if (fault.empty()) return std::nullopt;
+    return "data: this program has " + fault;
   }
   void save() {
     if (history_) storage_.put_record(record, mesh_bytes(*history_));
   }
 
+  call_catalog const& calls() const noexcept { return calls_; }
   machine_notice notice() const { return {own_, history_}; }
+  /// The schemas of a new initial node would stop the nodes of a cluster that runs an older
+  /// release.
+  machine_notice notice_for_older_member() const {
+    if (!history_ || !history_->original.has_schemas()) return notice();
+    return {own_, {{history_->original.without_schemas(), history_->required.without_schemas()}}};
+  }
+  /// Before `check`, for a node that has served no call: it bootstraps as an older release does, if
+  /// the peer has.
+  void yield_to(std::optional<machine_notice> const& theirs) {
+    if (!began_without_own_schemas(theirs)) return;
+    set_history({history_->original.without_schemas(), history_->required.without_schemas()});
+    save();
+  }
   /// See `shard_versions::set_original`.
   std::shared_ptr<machine_versions const> const& original() const noexcept { return original_; }
   version_goal const& goal() const noexcept { return goal_; }
@@ -71,7 +88,9 @@ class machine_agreement {
         !client.calls.empty() &&
         !adapters::first_difference(client.calls, adapters::calls_in(own_.versions));
     std::uint64_t const theirs = client.shard.settings.machine;
-    if (agrees || theirs == own_.signature || theirs == released_.signature)
+    bool const checks_itself = calls_.differs_from(client.peer.from.process);
+    if (client.peer.from.process != 0) ours.peer.from.incarnation = calls_.hash();
+    if (agrees || checks_itself || theirs == own_.signature || theirs == released_.signature)
       ours.shard.settings.machine = theirs;
     return ours;
   }
@@ -79,25 +98,30 @@ class machine_agreement {
   /// Both sides have the same evidence, so the one at fault stops by itself. A peer without a
   /// notice runs cf587d5, and `check_hello` has found that it has the original state machine.
   std::optional<verdict> check(node_id peer, std::optional<machine_notice> const& theirs) const {
+    if (began_without_own_schemas(theirs)) {
+      return verdict{node_text(peer) + " was created with an older release than " +
+                     node_text(self_) + "; bootstrap with one program"};
+    }
     if (!theirs) return std::nullopt;
-    if (history_ && theirs->history &&
-        history_->original.signature != theirs->history->original.signature) {
+    if (history_ && theirs->history && !are_same(history_->original, theirs->history->original) &&
+        !are_same(history_->original, theirs->history->original.without_schemas())) {
       return verdict{"another machine: " + node_text(self_) + " and " + node_text(peer) +
                      " were created with different types or versions; bootstrap with one program"};
     }
     if (history_) {
-      char const* const fault = fault_of(theirs->own, history_->required);
-      if (SYNOD_MUTANT(mesh_admits_older_machine, fault != nullptr, false))
+      std::string const fault = fault_of(theirs->own, history_->required);
+      if (SYNOD_MUTANT(mesh_admits_older_machine, !fault.empty(), false))
         return verdict{node_text(peer) + " has " + fault};
     }
     if (theirs->history) {
-      char const* const fault = fault_of(own_, theirs->history->required);
-      if (SYNOD_MUTANT(mesh_admits_older_machine, fault != nullptr, false))
+      std::string const fault = fault_of(own_, theirs->history->required, types_);
+      if (SYNOD_MUTANT(mesh_admits_older_machine, !fault.empty(), false))
         return verdict{node_text(self_) + " has " + fault, true};
     }
     if (own_.agrees_with(theirs->own)) return std::nullopt;
     return verdict{"another machine: " + node_text(self_) + " and " + node_text(peer) +
-                   " have appended different calls or members"};
+                   " have appended different calls or members" +
+                   mismatch_text(own_.versions, theirs->own.versions, types_)};
   }
   /// After `check`. Call `update` next.
   void learn(node_id peer, std::optional<machine_notice> const& theirs) {
@@ -108,7 +132,7 @@ class machine_agreement {
       machine_program const& original = theirs ? own_ : released_;
       set_history(has_history ? *theirs->history : machine_history{original, original});
       save();
-    } else if (has_history) {
+    } else if (has_history && are_same(history_->original, theirs->history->original)) {
       require(theirs->history->required);
     }
   }
@@ -139,20 +163,32 @@ class machine_agreement {
  private:
   static constexpr std::string_view record = "machine";
 
-  /// Null if the program may run.
-  static char const* fault_of(machine_program const& program, machine_program const& required) {
+  bool began_without_own_schemas(std::optional<machine_notice> const& peer) const {
+    if (!history_ || !history_->original.has_schemas()) return false;
+    return !peer || (peer->history &&
+                     are_same(peer->history->original, history_->original.without_schemas()));
+  }
+  static bool are_same(machine_program const& a, machine_program const& b) {
+    return a.signature == b.signature && synod::equal(a.versions, b.versions);
+  }
+  /// Empty if the program may run.
+  static std::string fault_of(machine_program const& program, machine_program const& required,
+                              program_types types = {}) {
+    std::string const where = mismatch_text(program.versions, required.versions, types);
     if (!program.agrees_with(required)) {
-      return "another machine than the cluster: calls and members may only be appended, and a call "
+      return "another machine than the cluster" + where +
+             ": calls and members may only be appended, and a call "
              "cannot gain or lose `prepare`";
     }
-    if (extends(program.versions, required.versions)) return nullptr;
-    return "an older state machine than the cluster: it lacks a call, a member or the `version` "
+    if (extends(program.versions, required.versions)) return {};
+    return "an older state machine than the cluster" + where +
+           ": it lacks a call, a member or the `version` "
            "that is in force. Run the program that the other nodes run";
   }
 
   void set_history(machine_history history) {
     history_ = std::move(history);
-    if (history_->original.signature != own_.signature)
+    if (!are_same(history_->original, own_))
       original_ = std::make_shared<machine_versions const>(history_->original.versions);
   }
   void require(machine_program const& newer) {
@@ -168,7 +204,7 @@ class machine_agreement {
     for (machine_program const* const each : programs) {
       // Two peers that reject each other have nothing in common beyond what is required.
       auto const differs = [&](auto const* other) {
-        return other->signature != each->signature && !other->agrees_with(*each);
+        return !are_same(*other, *each) && !other->agrees_with(*each);
       };
       if (std::ranges::any_of(programs, differs)) return history_->required;
       common.versions.resize(std::min(common.versions.size(), each->versions.size()));
@@ -205,6 +241,7 @@ class machine_agreement {
       }
     });
     goal.is_original = synod::equal(goal.offered, history_->original.versions);
+    goal.began_with_schemas = history_->original.has_schemas();
     return goal;
   }
   static void for_each_call(machine_versions& in, auto const& visit) {
@@ -218,6 +255,8 @@ class machine_agreement {
   node_id self_;
   machine_program own_;
   machine_program released_;
+  program_types types_;
+  call_catalog calls_;
   std::optional<machine_history> history_;  // empty until the node has joined
   std::shared_ptr<machine_versions const> original_;
   std::map<node_id, machine_program> peers_;  // as last connected

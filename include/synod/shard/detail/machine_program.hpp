@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -28,6 +29,15 @@ inline bool extends(machine_versions const& newer, machine_versions const& older
                                                     });
 }
 
+/// Where `own` does not extend `other`, after a colon; empty if that is not in their types.
+inline std::string mismatch_text(machine_versions const& own, machine_versions const& other,
+                                 program_types types = {}) {
+  std::string text;
+  for (std::size_t n = 0; text.empty() && n < std::min(own.size(), other.size()); ++n)
+    text = version_mismatch(own[n], other[n], types, n);
+  return text;
+}
+
 /// Null if there is no such call.
 inline struct_layout const* find_call(machine_versions const& in, std::size_t number) noexcept {
   std::size_t const list = number / numbers_per_list;
@@ -36,7 +46,7 @@ inline struct_layout const* find_call(machine_versions const& in, std::size_t nu
 }
 
 struct machine_program {
-  std::uint64_t signature = 0;  ///< a hash of the rest; all that cf587d5 stores and sends
+  std::uint64_t signature = 0;  ///< a hash of the rest, without schemas; all that cf587d5 has
   machine_versions versions{};
   std::vector<call_number> transactional{};  ///< the commands with prepare, commit and abort
 
@@ -46,6 +56,13 @@ struct machine_program {
       if (!versions[n].agrees_with(other.versions[n])) return false;
     }
     return !lacks_hooks_of(other) && !other.lacks_hooks_of(*this);
+  }
+  bool has_schemas() const noexcept { return !versions.empty() && schema_of(versions.front()); }
+  /// As a release before 0.3.0 describes it.
+  machine_program without_schemas() const {
+    machine_program older = *this;
+    for (machine_version& each : older.versions) drop_schema(each);
+    return older;
   }
   bool lacks_hooks_of(machine_program const& other) const noexcept {
     return std::ranges::any_of(other.transactional, [this](call_number number) {
@@ -57,11 +74,13 @@ struct machine_program {
 
 /// This process's program. It is neither stored nor sent.
 struct local_program : machine_program {
-  local_program(machine_program own = {}) : machine_program(own), released(std::move(own)) {}
+  local_program(machine_program own = {})
+      : machine_program(std::move(own)), released(without_schemas()) {}
 
   /// What cf587d5 made of the same source: without the calls, members and versions that synod's own
   /// state machines have gained since. To this program, that is an earlier state machine.
   machine_program released;
+  program_types types;
 };
 
 /// What a node asks the shards that it leads to log.
@@ -70,6 +89,7 @@ struct version_goal {
   machine_versions offered;   ///< the same, but with the calls retired that some node has retired
   bool has_met_all = false;   ///< otherwise a further node may have retired further calls
   bool is_original = true;    ///< both are what the service was created with
+  bool began_with_schemas = false;  ///< so a shard reads whole calls before it logs a version
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

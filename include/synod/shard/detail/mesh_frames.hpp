@@ -9,6 +9,10 @@
 // | ready     | mesh_notice                                 |
 // | message   | consensus messages of any number of groups  |
 // | forwarded | call_record, repeated                       |
+//
+// From `schema_version` on, a client's hello has the hash of its `call_catalog` as the `process`,
+// and the node's as the `incarnation`. If they differ, the first ready frame has the node's
+// schemas.
 #pragma once
 
 #include <array>

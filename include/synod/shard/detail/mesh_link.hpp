@@ -18,6 +18,7 @@
 #include "synod/node/report_once.hpp"
 #include "synod/shard/detail/mesh_frames.hpp"
 #include "synod/shard/detail/network_ports.hpp"
+#include "synod/shard/detail/request_adapter.hpp"
 #include "synod/shard/detail/shard_map.hpp"
 #include "synod/wire/detail/peer_link.hpp"
 #include "synod/wire/detail/single_line.hpp"
@@ -113,6 +114,20 @@ class mesh_link {
     return true;
   }
 
+  /// The same, for a record that may have typed calls.
+  bool send_call(call_record record, call_catalog const& calls) {
+    if (hello.peer.protocol >= schema_version || record.group == metadata_group ||
+        record.verb > call_verb::query)
+      return send_call(record);
+    auto const trim = [&](byte_view request) {
+      return adapted_request(request, [&](byte_view call) { return trimmed_call(calls, call); });
+    };
+    byte_string const trimmed = record.verb == call_verb::query
+                                    ? trim(record.bytes)
+                                    : adapted_entries({record.bytes, record.count}, trim);
+    if (!trimmed.empty()) record.bytes = trimmed;
+    return send_call(record);
+  }
   bool is_congested() const noexcept { return queued_bytes_ > max_queued_bytes / 16; }
 
   /// The link ends once the other side has read the reason.

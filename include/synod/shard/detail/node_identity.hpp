@@ -72,7 +72,7 @@ class node_identity {
     if (auto failed = is_new ? create(wanted, peers) : load(wanted)) return failed;
     std::optional<std::uint64_t> created_with;
     if (stored_.settings.origin != 0) created_with = stored_.settings.machine;
-    if (auto const why = machines_.open(machine, created_with)) return service_error(*why);
+    if (auto const why = machines_.open(machine, created_with, is_new)) return service_error(*why);
     machines_.save();
     storage_.put_record("limits", mesh_bytes(limits_));
     stored_.ledger.add_boot(

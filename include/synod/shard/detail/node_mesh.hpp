@@ -239,7 +239,11 @@ class node_mesh final : private adapters::detail::link_protocol {
     link.hello = *hello;
     if (was_accepted) link.send_hello(identity_.hello(link.peer));
     link.raw().open();
-    if (link.hello.history) link.send_notice(identity_.machines().notice());
+    bool const is_older_member =
+        hello->peer.protocol < schema_version && hello->shard.settings.origin != 0;
+    machine_agreement const& machines = identity_.machines();
+    if (link.hello.history)
+      link.send_notice(is_older_member ? machines.notice_for_older_member() : machines.notice());
     if (link.peer < identity_.self()) introduce(link);
     return std::nullopt;
   }
@@ -278,6 +282,7 @@ class node_mesh final : private adapters::detail::link_protocol {
       }
       return false;
     }
+    if (!identity_.may_serve()) identity_.machines().yield_to(link.machine);
     if (auto const verdict = identity_.machines().check(link.peer, link.machine)) {
       reject(link, mesh_refusal(verdict->why, adapters::hello_refusal::another_machine));
       if (verdict->stops_this_node) events_.on_fatal(failure_kind::option, verdict->why);

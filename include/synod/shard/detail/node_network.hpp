@@ -183,9 +183,10 @@ class node_network final : private mesh_events, private router_links, private se
     host_.on_upgraded();
   }
   void on_machine(node_id from, machine_notice const& theirs) {
+    if (!identity_.may_serve()) identity_.machines().yield_to(theirs);
     if (auto const verdict = machines().check(from, theirs)) {
-      if (verdict->stops_this_node) on_fatal(failure_kind::option, verdict->why);
-      return;
+      return verdict->stops_this_node ? on_fatal(failure_kind::option, verdict->why)
+                                      : mesh_.reconnect(from, verdict->why);
     }
     identity_.machines().learn(from, theirs);
     check_machines();
@@ -400,7 +401,7 @@ class node_network final : private mesh_events, private router_links, private se
     note_activity();  // a shard with one replica sends no consensus messages
     if (to == options_.id) return on_call(identity_.self(), record);
     mesh_link* const link = link_to(to);
-    return link != nullptr && link->send_call(record);
+    return link != nullptr && link->send_call(record, machines().calls());
   }
   node_id next_hop(node_id target) override { return is_up(target) ? target : node_id{}; }
   node_id local_reader(group_id group) const override {

@@ -27,12 +27,14 @@ inline std::string divergence_record(group_id group) {
   return "divergence " + std::to_string(group);
 }
 
+inline std::string record_text(group_storage const& storage, std::string_view name) {
+  byte_view const text = storage.record(name);
+  return {reinterpret_cast<char const*>(text.data()), text.size()};
+}
+
 /// The storage outlives the store.
 inline adapters::detail::verdict_store verdicts_in(group_storage& storage, group_id group) {
-  return {[&storage, group] {
-            byte_view const text = storage.record(divergence_record(group));
-            return std::string{reinterpret_cast<char const*>(text.data()), text.size()};
-          },
+  return {[&storage, group] { return record_text(storage, divergence_record(group)); },
           [&storage, group](std::string const& text) -> std::optional<std::string> {
             storage.put_record(divergence_record(group), std::as_bytes(std::span{text}));
             if (storage.sync().code == errc::ok) return std::nullopt;

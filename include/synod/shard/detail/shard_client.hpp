@@ -29,9 +29,10 @@ class shard_client final : public adapters::detail::remote_client, private route
  public:
   shard_client(adapters::detail::cluster_node& node, scheduler& clock, client_options options,
                local_program const& machine, adapters::encryption* tls = nullptr)
-      : remote_client(node, mesh_link_options(client_silence, tls, node.driver().random_bits()),
-                      "no connection with ",
-                      [this](std::string_view event) { log_.report(std::string{event}); }),
+      : remote_client(
+            node, mesh_link_options(client_silence, tls, node.driver().random_bits()),
+            "no connection with ",
+            [this](std::string_view event) { log_.report(std::string{event}); }, machine.types),
         options_(std::move(options)),
         log_(node, options_.events),
         router_(std::make_shared<shard_router>(
@@ -39,6 +40,7 @@ class shard_client final : public adapters::detail::remote_client, private route
             adapters::call_limits{options_.call_timeout, options_.max_calls})) {
     hello_.peer.from.cluster = options_.cluster;
     hello_.peer.from.agrees_by = mesh_protocol;
+    hello_.peer.from.process = catalog_.hash();
     hello_.peer.to = any_sharded_node;
     hello_.shard.settings.machine = machine.released.signature;  // newer nodes go by `calls`
     hello_.calls = adapters::calls_in(machine.versions);
@@ -96,7 +98,7 @@ class shard_client final : public adapters::detail::remote_client, private route
   }
   bool send_call(node_id hop, call_record const& record) override {
     auto const found = connected_.find(hop);
-    return found != connected_.end() && link_to(found->second).send_call(record);
+    return found != connected_.end() && link_to(found->second).send_call(record, catalog_);
   }
   void on_miss() override { fetch_map(); }
   void on_unavailable(group_id group) override { log_.report_unavailable(group); }
@@ -140,6 +142,11 @@ class shard_client final : public adapters::detail::remote_client, private route
   }
   std::optional<error> on_server_frame(node_id server, peer_link& link, frame_kind kind,
                                        byte_view body) override {
+    if (link.established == node_id{} && mesh_link::of(&link)->is_open()) {
+      if (kind != frame_kind::ready) return unexpected_frame;
+      if (check_schemas(link, body, call_status::not_understood)) admit(server, link);
+      return std::nullopt;
+    }
     if (link.established == node_id{})
       return kind == frame_kind::hello ? on_hello(server, link, body) : unexpected_frame;
     if (kind == frame_kind::ready) return on_notice(node_at(server)->second, body);
@@ -153,10 +160,15 @@ class shard_client final : public adapters::detail::remote_client, private route
   std::optional<error> on_hello(node_id server, peer_link& link, byte_view body) {
     auto const hello = read_mesh_hello(body);
     if (!hello) return hello.error();
-    node_id const node = hello->peer.from.node;
-    if (check_hello(*hello, hello_) || node == node_id{}) return unexpected_frame;
+    if (check_hello(*hello, hello_) || hello->peer.from.node == node_id{}) return unexpected_frame;
     mesh_link::of(&link)->hello = *hello;
-    cluster_settings const& theirs = hello->shard.settings;
+    catalog_.differs_from(hello->peer.from.incarnation) ? link.open() : admit(server, link);
+    return std::nullopt;
+  }
+  void admit(node_id server, peer_link& link) {
+    mesh_hello const& hello = mesh_link::of(&link)->hello;
+    node_id const node = hello.peer.from.node;
+    cluster_settings const& theirs = hello.shard.settings;
     if (map_ && theirs.shards != map_->shards()) {
       drop(link, {"it has another shard count than this client has used so far",
                   call_status::wrong_shard});
@@ -173,7 +185,6 @@ class shard_client final : public adapters::detail::remote_client, private route
       router_->set_rejection({});
       router_->on_new_routes();
     }
-    return std::nullopt;
   }
   std::optional<error> on_notice(connected_node& from, byte_view body) {
     auto const notice = decode<mesh_notice>(body);

@@ -81,6 +81,7 @@ class shard_clients final : private adapters::detail::client_codec {
     auto const hello = read_mesh_hello(body);
     if (!hello) return hello.error();
     answer_ = identity_.hello_for_client(*hello);
+    sends_schemas_ = identity_.machines().calls().differs_from(hello->peer.from.process);
     is_probe_ = hello->peer.from.agrees_by == adapters::detail::any_protocol;
     return check(*hello);
   }
@@ -101,6 +102,8 @@ class shard_clients final : private adapters::detail::client_codec {
     auto const link = std::make_shared<mesh_link>(node_, raw, port_->links());
     raw.attachment = link;
     link->send_hello(answer_);
+    if (sends_schemas_)
+      raw.send(2, adapters::frame_kind::ready, {}, identity_.machines().calls().schemas());
     link->send_notice(node_directory{identity_.map_version(), directory_.client_addresses});
   }
   std::optional<error> on_request(origin_id from, peer_link& raw, adapters::frame_kind kind,
@@ -125,8 +128,9 @@ class shard_clients final : private adapters::detail::client_codec {
   event_log& log_;
   std::uint32_t max_clients_;
   adapters::encryption* tls_;
-  mesh_hello answer_;      // to the hello that is being checked
-  bool is_probe_ = false;  // likewise
+  mesh_hello answer_;           // to the hello that is being checked
+  bool is_probe_ = false;       // likewise
+  bool sends_schemas_ = false;  // likewise
   node_directory directory_;
   bool has_new_addresses_ = false;
   std::optional<adapters::detail::client_port> port_;

@@ -19,11 +19,14 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/cluster_node.hpp"
+#include "synod/service/detail/rejected_commands.hpp"
+#include "synod/service/outstanding_calls.hpp"
 #include "synod/shard/detail/group_reports.hpp"
 #include "synod/shard/detail/group_storage.hpp"
 #include "synod/shard/detail/host_port.hpp"
 #include "synod/shard/detail/node_records.hpp"
 #include "synod/shard/detail/node_views.hpp"
+#include "synod/shard/detail/request_adapter.hpp"
 #include "synod/shard/detail/shard_map.hpp"
 #include "synod/shard/detail/snapshot_transfers.hpp"
 #include "synod/shard/options.hpp"
@@ -116,10 +119,13 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
     instant const now = node_.now();
     shard_replica* const group = wake(id, now);
     if (group == nullptr || !group->leads()) return redirect(group, request);
+    auto const respond = [&](answer const& what) { port_.on_answer(request, what); };
+    byte_string const adapted = adapter_(entries, group->state().user(), port_.wanted_version());
+    if (!adapted.empty())
+      entries = fitting_prefix({adapted, entries.entries}, max_proposal_bytes, respond);
     entries = host_.space.admit(
         *group, request, entries,
-        [&](byte_view command) { return group->state().allowed_when_full(command); },
-        [&](answer const& what) { port_.on_answer(request, what); });
+        [&](byte_view command) { return group->state().allowed_when_full(command); }, respond);
     host_.set_busy(*group, true);
     if (entries.entries != 0) group->replica().propose(request, entries, now, flow);
   }
@@ -252,8 +258,11 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
     return chosen;
   }
   group_sessions initial_machine(group_id id) {
-    return {{port_.initial_state(id), responses_.room(group_machine::buffer_bytes)},
-            options_.max_sessions};
+    group_sessions made{{port_.initial_state(id), responses_.room(group_machine::buffer_bytes)},
+                        options_.max_sessions};
+    group_sessions::history_access::commands(made) = {true, id,
+                                                      rejected_.empty() ? nullptr : &rejected_};
+    return made;
   }
   shard_replica* open(group_id id, node_id self, bool is_preferred) {
     if (error const why = host_.check.open(id); why.code != errc::ok) {
@@ -458,6 +467,8 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   sharded_options const& options_;
   host_port& port_;
   shard_workers workers_;
+  proposal_adapter adapter_{max_proposal_bytes - outstanding_calls::proposal_overhead};
+  std::vector<command_id> rejected_ = rejected_in(record_text(storage_, rejected_note));
   bool is_stopped_ = false;
   bool is_turn_due_ = false;
   std::uint64_t era_floor_ = 0;      // the highest of any replica

@@ -25,6 +25,11 @@
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
 enum class hook_phase : std::uint8_t { prepare, commit, abort };
+constexpr char const* hook_name(hook_phase phase) noexcept {
+  return phase == hook_phase::prepare  ? "prepare"
+         : phase == hook_phase::commit ? "commit"
+                                       : "abort";
+}
 /// Runs the user's hook for an encoded command. `prepare` responds as `apply` does.
 using hook_runner = std::size_t (*)(any_typed_machine&, hook_phase, context const&, transaction,
                                     byte_view command, std::span<std::byte> out) noexcept;
@@ -132,6 +137,7 @@ class shard_machine {
     return user;
   }
   error halted() const noexcept {
+    if (undecodable_.code != errc::ok) return undecodable_;
     if (!needs_retired_call_) return user_.halted();
     return {errc::unknown,
             "machine: the log contains a call that this program has retired: stop its callers, "
@@ -162,7 +168,7 @@ class shard_machine {
   }
 
   std::size_t apply_announcement(context const& in, byte_view entry, std::span<std::byte> out) {
-    return user_.apply(in, entry, out);
+    return user_.apply(shifted(in), entry, out);
   }
   std::size_t apply(context const& in, byte_view command, std::span<std::byte> out) {
     if (awaits_restore()) return write_status(call_status::shard_unavailable, out);
@@ -171,6 +177,7 @@ class shard_machine {
     // Its own message advises a clean shutdown, which takes no snapshot here.
     if (size == 1 && user_.halted().code != errc::ok && config_.versions.has_retired(command))
       needs_retired_call_ = true;
+    if (size == 1 && !user_.has_agreed()) halt_if_undecodable(in, command);
     return size;
   }
   std::size_t query(byte_view call, std::span<std::byte> out) const {
@@ -214,7 +221,7 @@ class shard_machine {
       shard_operation const& one = prepared[is_committed ? i : prepared.size() - 1 - i];
       if (one.what == action::prepare) {
         needs_retired_call_ = needs_retired_call_ || config_.versions.has_retired(one.call);
-        config_.run_hook(user_, phase, shifted(in), id, one.call, {});
+        run_hook(phase, in, id, one.call, {});
       }
       if (one.what == action::load && is_committed) commit_load(in, one.call);
       if (one.what == action::load && staged_) staged_->about.is_prepared = false;
@@ -302,15 +309,27 @@ class shard_machine {
     if ((one.what == action::query || one.what == action::prepare) && !is_in_force(one.call))
       return write_status(call_status::not_understood, out);
     switch (one.what) {
-      case action::query: return query_without_waiting(one.call, out);
+      case action::query: return query_without_waiting(in, one.call, out);
       case action::capture: return capture(in, one.call, out);
-      case action::prepare:
-        return config_.run_hook(user_, hook_phase::prepare, shifted(in), id, one.call, out);
+      case action::prepare: return run_hook(hook_phase::prepare, in, id, one.call, out);
       case action::apply: return apply(in, one.call, out);
       case action::load: return write_status(prepare_load(one.call), out);
       case action::none: break;
     }
     return write_status(call_status::done, out);
+  }
+  std::size_t run_hook(hook_phase phase, context const& in, transaction id, byte_view call,
+                       std::span<std::byte> out) {
+    byte_string const kept = config_.versions.keep_agreed_members(user_, call);
+    if (take_rejection(shifted(in), call)) return write_status(call_status::not_supported, out);
+    std::size_t const size = config_.run_hook(user_, phase, shifted(in), id, call, out);
+    if (size == 1) halt_if_undecodable(in, call);
+    return size;
+  }
+  void halt_if_undecodable(context const& in, byte_view call) {
+    if (SYNOD_MUTANT(skips_undecodable_commands, is_checked_command(), false) &&
+        config_.versions.is_undecodable(user_, call))
+      undecodable_ = undecodable_command(shifted(in), call, user_.types());
   }
   bool is_in_force(byte_view call) {
     using enum shard_versions::call_state;
@@ -318,10 +337,13 @@ class shard_machine {
     needs_retired_call_ = needs_retired_call_ || state == retired_here;
     return SYNOD_MUTANT(txn_runs_before_all_know, state == in_force, true);
   }
-  std::size_t query_without_waiting(byte_view call, std::span<std::byte> out) const {
+  std::size_t query_without_waiting(context const& in, byte_view call, std::span<std::byte> out) {
+    byte_string const kept = config_.versions.keep_agreed_members(user_, call);
+    if (take_rejection(shifted(in), call)) return write_status(call_status::not_supported, out);
     wake_sink* const sink = std::exchange(current_wake_sink, nullptr);
     std::size_t const size = user_.query(call, out);
     current_wake_sink = sink;
+    if (size == 1) halt_if_undecodable(in, call);
     return size;
   }
 
@@ -418,6 +440,7 @@ class shard_machine {
   shard_machine_data data_;
   std::optional<staged_image> staged_;
   std::uint64_t loaded_era_ = 0;
+  error undecodable_;
   bool needs_retired_call_ = false;
 };
 

@@ -165,6 +165,15 @@ class shard_state : public group_state {
   }
   any_typed_machine const* user() const noexcept override { return &machine_.user(); }
   bool is_upgrading() const override { return config().versions.is_upgrading(machine_.user()); }
+  bool has_call_without_members_of(machine_versions const& next) const override {
+    for (auto const& [id, record] : table_.open) {
+      for (shard_operation const& one : record.prepared) {
+        if (one.what == action::prepare && shard_versions::lacks_members(one.call, next))
+          return true;
+      }
+    }
+    return false;
+  }
   bool awaits_restore() const noexcept override { return machine_.awaits_restore(); }
   bool is_restoring() const noexcept override {
     return !machine_.data().is_used && !machine_.data().images.empty();

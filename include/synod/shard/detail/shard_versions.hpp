@@ -17,6 +17,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/node/detail/call_adapter.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/shard/detail/machine_program.hpp"
 #include "synod/shard/detail/transaction_messages.hpp"
@@ -75,11 +76,52 @@ class shard_versions {
     if (own == nullptr || place >= agreed.in_force.calls.size() || agreed.is_retired(place))
       return call_state::rejected;
     if (own->is_retired) return call_state::retired_here;
-    // A struct begins with the number of the members that it uses.
-    std::size_t const members = agreed.in_force.calls[place].members.size();
-    bool const uses_more = own->members.size() > members && call.size() > sizeof(call_number) &&
-                           std::to_integer<std::size_t>(call[sizeof(call_number)]) > members;
-    return uses_more ? call_state::rejected : call_state::in_force;
+    byte_view const members = call.subspan(sizeof(call_number));
+    if (type_view const type = agreed_type(user, call))
+      return type.kind() == type_kind::any || scan_call(members, type) ? call_state::in_force
+                                                                       : call_state::rejected;
+    // As a replica before 0.3.0 decides.
+    auto const scanned = scan_call(members, own_type(call));
+    bool const is_known = scanned && scanned->head.form == call_form::trimmed &&
+                          scanned->head.used <= agreed.in_force.calls[place].members.size();
+    return is_known ? call_state::in_force : call_state::rejected;
+  }
+  /// Makes `call` refer to the result, if it has unused members that some replica lacks. The
+  /// version may have risen since it was prepared, so further members count only as far as they are
+  /// valid.
+  byte_string keep_agreed_members(any_typed_machine const& user, byte_view& call) const {
+    type_view const type = user.has_agreed() ? agreed_type(user, call) : own_type(call);
+    byte_string kept;
+    for (std::size_t count = type.children() + 1; type.kind() == type_kind::open && count-- != 0;) {
+      auto const scanned = scan_call(call.subspan(sizeof(call_number)), type, count);
+      if (!scanned && user.has_agreed()) continue;
+      if (scanned &&
+          call[sizeof(call_number) + scanned->head.size() - 1] != std::byte{scanned->head.count})
+        call = kept = encode_scanned(call, type, *scanned);
+      break;
+    }
+    return kept;
+  }
+  /// Whether the call has the types that are in force, although this program cannot decode it.
+  bool is_undecodable(any_typed_machine const& user, byte_view call) const {
+    type_view const type = user.has_agreed() ? agreed_type(user, call) : own_type(call);
+    return type && !has_retired(call) && scan_call(call.subspan(sizeof(call_number)), type) &&
+           user.completed(call).empty();
+  }
+  static bool lacks_members(byte_view call, machine_versions const& next) noexcept {
+    type_view const type = type_in(next, call);
+    if (type.kind() != type_kind::open) return false;
+    call_head head;
+    return head.get(call.subspan(sizeof(call_number))) && head.count < type.children();
+  }
+  /// Of the response of `prepare`, as far as all replicas know it.
+  static std::size_t vote_members(any_typed_machine const& user, byte_view call) noexcept {
+    type_view const type = agreed_type(user, call, call_role::vote);
+    return type.kind() != type_kind::any ? type.children() : all_members;
+  }
+  static bool reads_whole_calls(any_typed_machine const& user, version_goal const& goal) noexcept {
+    return user.has_agreed() ? static_cast<bool>(schema_of(user.agreed().in_force))
+                             : goal.began_with_schemas;
   }
   bool has_retired(byte_view call) const noexcept {
     auto const number = decode_prefix<call_number>(call);
@@ -139,8 +181,21 @@ class shard_versions {
 
  private:
   static constexpr node_id assumed{2};
-  static constexpr call_number announcement_number = 0xffff;
 
+  static type_view agreed_type(any_typed_machine const& user, byte_view call,
+                               call_role role = call_role::request) noexcept {
+    std::size_t const number = number_of_call(call);
+    return type_of_call(schema_of(user.agreed(number / numbers_per_list).in_force),
+                        number % numbers_per_list, role);
+  }
+  type_view own_type(byte_view call) const noexcept {
+    return known_ ? type_in(*known_, call) : type_view{};
+  }
+  static type_view type_in(machine_versions const& versions, byte_view call) noexcept {
+    std::size_t const list = number_of_call(call) / numbers_per_list;
+    if (list >= versions.size()) return {};
+    return type_of_call(schema_of(versions[list]), number_of_call(call) % numbers_per_list);
+  }
   static bool is_assumed(any_typed_machine const& user) noexcept {
     return user.has_agreed() && user.agreed().heard.front().node == assumed;
   }

@@ -18,8 +18,8 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 
 template <class Machine, class Call>
 byte_string call_bytes(Call const& call) {
-  byte_string bytes(typed_machine<Machine>::call_size(call));
-  (void)typed_machine<Machine>::encode_call(call, bytes);
+  byte_string bytes(typed_machine<Machine>::whole_call_size(call));
+  (void)typed_machine<Machine>::encode_whole_call(call, bytes);
   return bytes;
 }
 

@@ -98,7 +98,7 @@ class response_decoder {
     using response = participant_response<Machine, Call>;
     byte_view const bytes = all_[at_++];
     if (!bytes.empty()) {
-      if (auto value = decode_open<response>(bytes.subspan(1))) return *std::move(value);
+      if (auto value = decode_any_form<response>(bytes.subspan(1))) return *std::move(value);
     }
     is_readable_ = false;
     return {};

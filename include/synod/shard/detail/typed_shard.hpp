@@ -38,8 +38,9 @@ class hook_dispatch<Machine, calls<Calls...>> {
     versioned.version =
         held.has_agreed() ? held.agreed().in_force.rules : declared_version<Machine>;
     // `held` is mutable, but exposes its value only as const.
-    invocation const one{
-        const_cast<Machine&>(held.value<Machine>()), phase, versioned, id, command, out};
+    invocation one{
+        const_cast<Machine&>(held.value<Machine>()),           phase, versioned, id, command,
+        {out, {}, shard_versions::vote_members(held, command)}};
     std::size_t size = 0;
     bool const is_known = (try_run<Calls>(one, size) || ...);
     return is_known ? size : write_status(call_status::not_understood, out);
@@ -52,22 +53,32 @@ class hook_dispatch<Machine, calls<Calls...>> {
     context in;
     transaction id;
     byte_view command;
-    std::span<std::byte> out;
+    response_sink vote;
   };
 
   template <class Call>
-  static bool try_run([[maybe_unused]] invocation const& one, [[maybe_unused]] std::size_t& size) {
+  static bool try_run([[maybe_unused]] invocation& one, [[maybe_unused]] std::size_t& size) {
     if constexpr (transactional<Call, Machine>) {
-      auto const call = typed_machine<Machine>::template decode_call<Call>(one.command);
-      if (!call) return false;
+      if (number_of_call(one.command) != number_in<Call>(typename routing<Machine>::lists{}))
+        return false;
+      Call call{};
+      call_head head;
+      if (detail::get_any_form(one.command.subspan(sizeof(call_number)), call, head).code !=
+          errc::ok)
+        return false;
+      one.vote.form = head.form;
 #if defined(__cpp_exceptions)
       try {
-        size = run_phase(one, *call);
+        size = run_phase(one, call);
       } catch (std::exception const& thrown) {
-        thrown_at(one.in.index, qualified_type_name<Call>(), thrown.what());
+        thrown_at(one.in, qualified_type_name<Call>(), thrown.what(), one.command,
+                  hook_name(one.phase));
+      } catch (...) {
+        thrown_at(one.in, qualified_type_name<Call>(), "something", one.command,
+                  hook_name(one.phase));
       }
 #else
-      size = run_phase(one, *call);
+      size = run_phase(one, call);
 #endif
     }
     return transactional<Call, Machine>;
@@ -87,17 +98,11 @@ class hook_dispatch<Machine, calls<Calls...>> {
   template <class Call>
   static std::size_t prepare(invocation const& one, Call const& call) {
     if constexpr (has_leases<Machine> && names_lease<Call>) {
-      if (!one.in.has_lease(call.lease)) return write_status(call_status::lease_expired, one.out);
+      if (!one.in.has_lease(call.lease))
+        return write_status(call_status::lease_expired, one.vote.out);
     }
     auto const vote = sharding::call_prepare(one.whole, one.in, one.id, call);
-    if (!vote.done()) return write_status(vote.status(), one.out);
-    std::size_t const size = 1 + detail::open_size(*vote);
-    if (size <= one.out.size()) {
-      byte_writer to{one.out.data()};
-      to.put(true);
-      detail::put_open(to, *vote);
-    }
-    return size;
+    return vote.done() ? one.vote.write(*vote) : write_status(vote.status(), one.vote.out);
   }
 };
 
@@ -118,7 +123,8 @@ state_factory shard_factory(Machine initial = {}, transaction_limits const& limi
 }
 
 /// `hooks`: whether each call is transactional.
-inline std::uint64_t signature_of(machine_versions const& versions, auto const& hooks) {
+inline std::uint64_t signature_of(machine_versions versions, auto const& hooks) {
+  for (machine_version& each : versions) drop_schema(each);
   fingerprint_fold fold;
   fold.add(versions);
   fold.add(hooks);
@@ -169,6 +175,7 @@ local_program program_of() {
   }
   own.signature = signature_of(own.versions, dispatch::has_hooks);
   local_program program{own};
+  program.types = describe_program<Machine, true>();
   if constexpr (is_composed<Machine>) {
     using owners = typename joined_lists<calls<Machine>, typename routing<Machine>::parts>::type;
     set_released<Machine>(program.released, owners{}, typename routing<Machine>::lists{});

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/shard/detail/group_machine.hpp"
 #include "synod/shard/detail/shard_versions.hpp"
@@ -26,6 +27,11 @@ class version_proposer {
         group_sessions::history_access::awaits_initial_state(state) ||
         group.replica().applied() < group.raft_state().term_start ||
         (!group.has_applied_all() && now < repeat_at_))
+      return;
+    // This leader completes all further calls, unless it must still trim them.
+    if (SYNOD_MUTANT(version_overtakes_prepared_calls,
+                     shard_versions::reads_whole_calls(user, goal), false) &&
+        group.state().has_call_without_members_of(goal.required))
       return;
     repeat_at_ = now + seconds(1);
     byte_string entries = entry_for(goal.required, true);

@@ -91,9 +91,9 @@ template <class Machine, class Call>
 sim_call encoded_call(Call const& call) {
   static_assert(call_of<Call, Machine>,
                 "the generator must return a call of the machine, or a std::variant of them");
-  sim_call made{std::vector<std::byte>(typed_machine<Machine>::call_size(call)),
+  sim_call made{std::vector<std::byte>(typed_machine<Machine>::whole_call_size(call)),
                 question_of<Call, Machine>};
-  typed_machine<Machine>::encode_call(call, made.bytes).value();
+  typed_machine<Machine>::encode_whole_call(call, made.bytes).value();
   return made;
 }
 template <class Machine, class... Calls>

@@ -14,7 +14,8 @@
 // | alive                                              | alive                                    |
 //
 // A service that accepts read_index and cancel_query puts `held_queries_version` in its ready
-// frame.
+// frame. From `schema_version` on, the hello and that frame have the hash of a `call_catalog`. If
+// they differ, a second ready frame has the service's schemas, and the client checks them.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -35,6 +36,7 @@
 #include "synod/machine/session_commands.hpp"
 #include "synod/node/call_limits.hpp"
 #include "synod/node/client_calls.hpp"
+#include "synod/node/detail/call_catalog.hpp"
 #include "synod/node/detail/client_port.hpp"
 #include "synod/node/detail/frame_lanes.hpp"
 #include "synod/node/detail/proposal_filter.hpp"
@@ -81,6 +83,7 @@ class query_holder {
   }
   virtual void cancel_query(ticket id) noexcept = 0;
   virtual void read_barrier(ticket id) noexcept = 0;
+  virtual synod::detail::call_catalog const* catalog() const noexcept { return nullptr; }
   /// Whether only administrators may send this command or query.
   virtual bool is_administrative(std::span<std::byte const>) const { return false; }
   /// Returns the response if the query is for the node and not for its state machine.
@@ -149,17 +152,30 @@ class client_table final : private client_codec {
     if (auto const behind = body.subspan(encoded_size(*hello)); !behind.empty()) {
       auto const theirs = decode_prefix<client_calls>(behind);
       if (!theirs) return theirs.error();
-      if (auto const call = first_difference(theirs->first, known_))
-        return verdict{refused_for(hello_refusal::another_machine, *call, 0)};
+      if (auto const call = first_difference(theirs->first, known_)) {
+        peer_refusal const why = refused_for(hello_refusal::another_machine, *call, 0);
+        if (!sends_schemas(*hello)) return verdict{why};
+        port_.report(link, to_text(why));  // the client will find the member, and leave
+      }
     }
     return verdict{};
+  }
+  synod::detail::call_catalog const* catalog() const {
+    return holder_ != nullptr ? holder_->catalog() : nullptr;
+  }
+  bool sends_schemas(peer_hello const& to) const {
+    return catalog() != nullptr && to.protocol >= schema_version &&
+           catalog()->differs_from(to.from.process);
   }
   peer_refusal refusal_at_limit(std::string const& why) const override {
     return {hello_refusal::stops, why, {}};
   }
   void welcome(peer_link& link) override {
     std::uint32_t const theirs = link.hello->protocol;
-    if (holder_ != nullptr && theirs >= held_queries_version) {
+    if (catalog() != nullptr && theirs >= schema_version) {
+      link.send(2, frame_kind::ready, {}, schema_version, catalog()->hash());
+      if (sends_schemas(*link.hello)) link.send(2, frame_kind::ready, {}, catalog()->schemas());
+    } else if (holder_ != nullptr && theirs >= held_queries_version) {
       link.send(2, frame_kind::ready, {},
                 theirs >= history_version ? history_version : held_queries_version);
     } else {

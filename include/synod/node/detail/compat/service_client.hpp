@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/call_adapter.hpp"
 #include "synod/node/detail/compat/client_table.hpp"
 #include "synod/node/detail/frame_lanes.hpp"
 #include "synod/node/detail/remote_client.hpp"
@@ -36,18 +37,20 @@ class service_client final : public remote_client {
     std::function<void()> on_activity;  ///< `serve` is due
     /// If set, it is called when a server turns out to be a sharded node.
     std::function<void()> on_sharded{};
+    synod::detail::program_types types{};
   };
 
   /// The references outlive the client.
   service_client(cluster_node& host, outstanding_calls& calls, setup chosen)
       : remote_client(host, client_limits(chosen.tls, host.driver().random_bits()),
-                      "no response from ", std::move(chosen.events)),
+                      "no response from ", std::move(chosen.events), chosen.types),
         calls_(calls),
         on_activity_(std::move(chosen.on_activity)),
         on_sharded_(std::move(chosen.on_sharded)) {
     if (on_sharded_) hello_.from.agrees_by = any_protocol;
     for (peer_address const& at : chosen.servers) server_at(at);
     current_ = {1 + host.driver().random_bits() % servers()};
+    hello_.from.process = catalog_.hash();
     hello_.from.cluster = chosen.cluster;
     machine::detail::append(behind_hello_,
                             shortened(chosen.calls, max_hello_bytes - peer_frame_bytes(0, hello_)));
@@ -115,6 +118,13 @@ class service_client final : public remote_client {
   }
   void ask(forwarded_type type, ticket id, payload content, flow_id flow = {},
            std::optional<node_id> min_index = {}) noexcept {
+    std::vector<std::byte> trimmed;
+    if (node_version_ < schema_version && link() != nullptr) {
+      auto const trim = [this](auto call) { return synod::detail::trimmed_call(catalog_, call); };
+      trimmed = content.entries == 0 ? trim(content.bytes)
+                                     : synod::detail::adapted_entries(content, trim);
+      if (!trimmed.empty()) content.bytes = trimmed;
+    }
     if (send(type, id, content, flow, min_index)) return;
     calls_.on_answer(id, refused(link() != nullptr ? refusal::overloaded : refusal::not_leader));
   }
@@ -148,11 +158,17 @@ class service_client final : public remote_client {
   void greet(peer_link& to) override { to.send(2, frame_kind::hello, behind_hello_, hello_); }
   std::optional<error> on_server_frame(node_id server, peer_link& from, frame_kind kind,
                                        std::span<std::byte const> body) override {
-    bool const is_open = from.stage == link_stage::open;
+    bool const is_open = from.established != node_id{};
     if (kind == frame_kind::ready && !is_open) {
+      if (from.stage == link_stage::open) {
+        if (!check_schemas(from, body)) return std::nullopt;
+      } else {
+        synod::detail::byte_reader ready{body};
+        std::uint64_t hash = 0;
+        if (!ready.get(node_version_)) node_version_ = 0;
+        if (ready.get(hash) && catalog_.differs_from(hash)) return from.open(), std::nullopt;
+      }
       connected(server, from);
-      auto const version = decode_prefix<std::uint32_t>(body);
-      node_version_ = version ? version->first : 0;
       calls_.set_connection_rejected(false);
       answered_at_ = host_.now();
       if (std::exchange(is_in_trouble_, false) && events_)

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: BSL-1.0
+// What a typed machine needs to know of the entry that `sessions` is applying, beside its context.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// Names one execution of a command, alike on all replicas.
+struct command_id {
+  static constexpr std::uint32_t no_shard = UINT32_MAX;
+
+  std::uint32_t shard = no_shard;
+  std::uint64_t index = 0;  ///< in the log
+  std::uint32_t hash = 0;
+
+  friend bool operator==(command_id const&, command_id const&) = default;
+};
+
+/// Not replicated.
+struct command_scope {
+  bool is_checked = false;  ///< all commands have passed the `call_adapter` of some node
+  std::uint32_t shard = command_id::no_shard;
+  std::vector<command_id> const* rejected = nullptr;  ///< by the operator; the node owns them
+  std::uint64_t era_floor = 0;
+  std::uint64_t index = 0;
+  std::uint32_t executions = 0;  ///< in this entry, which may run many hooks of transactions
+  bool needs_snapshot = false;   ///< so that no node replays the log up to this entry
+};
+
+/// Null unless `sessions` is applying a command.
+SYNOD_SHARED inline thread_local command_scope* current_command = nullptr;
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

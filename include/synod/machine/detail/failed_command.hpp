@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: BSL-1.0
+// Reports a committed command that a node cannot execute, and finds the operator's rejection of it.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <cstdio>
+#include <span>
+#include <string_view>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
+#include "synod/base/contract.hpp"
+#include "synod/base/error.hpp"
+#include "synod/machine/context.hpp"
+#include "synod/machine/detail/call_encoding.hpp"
+#include "synod/machine/detail/command_scope.hpp"
+#include "synod/machine/detail/schema_mismatch.hpp"
+#include "synod/reflect/fingerprint.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+inline bool is_checked_command() noexcept {
+  return current_command != nullptr && current_command->is_checked;
+}
+
+/// Of the execution that `take_rejection` has counted last. Requires a `current_command`.
+inline command_id identify_command(context const& in, std::span<std::byte const> call) noexcept {
+  fingerprint_fold fold;
+  fold.number(in.session.value);
+  fold.number(current_command->executions);
+  fold.add(call);
+  return {current_command->shard, current_command->index, static_cast<std::uint32_t>(fold.value())};
+}
+
+SYNOD_NOINLINE inline bool match_rejection(context const& in,
+                                           std::span<std::byte const> call) noexcept {
+  for (command_id const& each : *current_command->rejected) {
+    if (each.index == current_command->index && each == identify_command(in, call))
+      return current_command->needs_snapshot = true;
+  }
+  return false;
+}
+/// Whether the caller must skip this execution.
+inline bool take_rejection(context const& in, std::span<std::byte const> call) noexcept {
+  if (current_command == nullptr) return false;
+  ++current_command->executions;
+  return current_command->rejected != nullptr && match_rejection(in, call);
+}
+
+/// A sentence with the command's ID; empty outside a node. It allocates nothing.
+struct rejection_advice {
+  char text[224] = {};
+
+  rejection_advice(context const& in, std::span<std::byte const> call) noexcept {
+    if (!is_checked_command()) return;
+    command_id const id = identify_command(in, call);
+    char shard[16] = {};
+    if (id.shard != command_id::no_shard)
+      std::snprintf(shard, sizeof shard, "%u:", unsigned{id.shard});
+    std::snprintf(text, sizeof text,
+                  ". If no node can execute this command, run `synod-log reject DIRECTORY "
+                  "%s%llu-%08x` for each node (docs/poison-commands.md)",
+                  shard, static_cast<unsigned long long>(id.index), unsigned{id.hash});
+  }
+};
+
+/// Ends the program: a command has thrown, and would do so on every node.
+[[noreturn]] SYNOD_COLD SYNOD_NOINLINE inline void thrown_at(context const& in,
+                                                             std::string_view name,
+                                                             char const* what,
+                                                             std::span<std::byte const> call,
+                                                             char const* hook = "apply") noexcept {
+  static char text[896];
+  std::snprintf(text, sizeof text,
+                "machine: %s(%.*s) threw %.200s. Every node aborts at this log entry, also "
+                "after a restart, until the program is fixed%s",
+                hook, static_cast<int>(name.size() < 300 ? name.size() : 300), name.data(), what,
+                rejection_advice{in, call}.text);
+  violated(error{errc::broken_invariant, text, in.index.value}, {});
+}
+
+/// `call` has the agreed types, and a node has decoded it before it was logged.
+SYNOD_COLD inline error undecodable_command(context const& in, std::span<std::byte const> call,
+                                            program_types types) {
+  std::size_t const number = number_of_call(call);
+  return {errc::unknown,
+          kept_text("machine: a committed " +
+                    call_text(types, number / numbers_per_list, number % numbers_per_list) +
+                    " no longer decodes: has the order or equality of a map's keys changed? Run "
+                    "the previous program" +
+                    rejection_advice{in, call}.text),
+          in.index.value};
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"
