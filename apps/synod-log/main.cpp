@@ -21,6 +21,7 @@
 #include "synod/paxos.hpp"
 #include "synod/raft/print.hpp"
 #include "synod/service/go_on_alone.hpp"
+#include "synod/service/reject_command.hpp"
 #include "synod/sim/raft_trace.hpp"
 #include "synod/store/file_log/recovery.hpp"
 #include "synod/text.hpp"
@@ -35,7 +36,8 @@ using recovered = wal::recovered_directory<adapters::posix_files, largest_group_
 
 constexpr char about[] =
     "Reads and verifies the log of a stopped node.\n"
-    "DIRECTORY is the `data` of a service or of synod-server. Only `alone` changes it.\n"
+    "DIRECTORY is the `data` of a service or of synod-server. Only `alone` and `reject` change "
+    "it.\n"
     "`verify` and `restore` work on backups.";
 
 using player = std::size_t (*)(std::span<std::string const>);
@@ -48,6 +50,7 @@ struct wishes {
   std::string directory;
   std::string address;
   std::string shard;
+  std::string command;
   std::vector<std::uint32_t> lost;
   era_options next_era;
   std::uint64_t from = 0;
@@ -160,6 +163,34 @@ void list(auto const& log, wishes const& wanted, std::ostream& out) {
   }
 }
 
+any_log open_log(wishes const& wanted, log_identity const& owner) {
+  std::string why;
+  any_log log = adapters::open_data(wanted.directory,
+                                    {owner.cluster, owner.node, adapters::random_bits(), {}}, why);
+  if (!log) throw bad_input{why};
+  return log;
+}
+
+void reject(wishes const& wanted) {
+  if (std::error_code unknown; std::filesystem::exists(wanted.directory + "/CURRENT", unknown))
+    throw bad_input{wanted.directory + ": for a log on RocksDB, call synod::reject_command"};
+  std::optional<synod_log::shard_logs> shards;
+  log_identity const owner = [&] {  // the directory must be closed again
+    recovered held = read(wanted.directory);
+    if (synod_log::is_sharded(held.header.owner)) shards.emplace(held.log, wanted.directory);
+    return held.header.owner;
+  }();
+  if (shards) {
+    synod_log::reject_in_shard(wanted.directory, owner, *shards, wanted.command);
+  } else {
+    any_log log = open_log(wanted, owner);
+    if (error const wrong = reject_command(log, wanted.command); wrong.code != errc::ok)
+      throw bad_input{wanted.directory + ": " + wrong.what};
+  }
+  std::cout << ::text::escaped(to_text(owner)) << " will reject command " << wanted.command
+            << ". Do this for every node before you start any.\n";
+}
+
 void leave_alone(wishes const& wanted) {
   auto const at = adapters::parse_peer_address(wanted.address);
   if (!at) throw bad_input{"'" + wanted.address + "': " + at.error().what};
@@ -169,10 +200,7 @@ void leave_alone(wishes const& wanted) {
                                      wanted.next_era);
   }
   if (!wanted.lost.empty()) throw bad_input{"--lost: the node is not sharded"};
-  std::string why;
-  any_log log = adapters::open_data(wanted.directory,
-                                    {owner.cluster, owner.node, adapters::random_bits(), {}}, why);
-  if (!log) throw bad_input{why};
+  any_log log = open_log(wanted, owner);
   if (error const wrong =
           go_on_alone(log, owner.node, wanted.address, adapters::random_bits(), wanted.next_era);
       wrong.code != errc::ok) {
@@ -213,9 +241,13 @@ int main(int count, char** words) {
   auto& alone = *command_line.add_subcommand(
       "alone",
       "force a single-node cluster after the loss of a majority; may lose acknowledged writes");
-  for (CLI::App* const each : {&summary, &entries, &alone}) {
+  auto& rejects =
+      *command_line.add_subcommand("reject", "reject a committed command that stops every node");
+  for (CLI::App* const each : {&summary, &entries, &alone, &rejects}) {
     each->add_option("DIRECTORY", wanted.directory, "data directory")->required();
   }
+  rejects.add_option("ID", wanted.command, "from the message with which a node stopped")
+      ->required();
   entries.add_option("--from", wanted.from, "the first index");
   entries.add_option("--most", wanted.most, "maximum number of entries")->capture_default_str();
   entries.add_option("--shard", wanted.shard, "of a sharded node: a number, or `metadata`");
@@ -242,6 +274,7 @@ int main(int count, char** words) {
         std::filesystem::is_directory(wanted.directory + "/log", unknown)) {
       wanted.directory += "/log";  // of synod-server
     }
+    if (rejects.parsed()) return reject(wanted);
     if (alone.parsed()) return leave_alone(wanted);
     recovered held = read(wanted.directory);
     if (synod_log::is_sharded(held.header.owner)) {

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/synod-log/shards.hpp"
 
+#include <algorithm>
 #include <iostream>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "apps/text/escape.hpp"
 #include "apps/tool/command_line.hpp"
 #include "apps/tool/era_flags.hpp"
 #include "synod/adapters/files/shared_log.hpp"
 #include "synod/adapters/random_bits.hpp"
+#include "synod/service/detail/rejected_commands.hpp"
 #include "synod/shard/detail/forced_recovery.hpp"
 #include "synod/text.hpp"
 
@@ -38,6 +41,15 @@ void print_groups(char const* label, std::vector<group_id> const& groups) {
   std::cout << label << ':';
   for (group_id const group : groups) std::cout << ' ' << name_of(group);
   std::cout << '\n';
+}
+
+auto open_storage(std::string const& directory, synod::log_identity owner) {
+  owner.cluster.resize(owner.cluster.size() - std::string_view{sharded_suffix}.size());
+  std::string why;
+  auto storage = synod::adapters::open_shared_log(directory, owner,
+                                                  {.entropy = synod::adapters::random_bits()}, why);
+  if (!storage) throw tool::bad_input{why};
+  return std::move(storage).value();
 }
 
 }  // namespace
@@ -85,17 +97,31 @@ synod::log_table const& shard_logs::log_of(std::string const& name) const {
   throw tool::bad_input{"--shard: this node has no replica of '" + name + "'"};
 }
 
-void recover_shards(std::string const& directory, synod::log_identity owner,
+synod::log_index shard_logs::applied(std::uint32_t shard) const {
+  auto const found = stored_.groups.find(shard);
+  if (found == stored_.groups.end() || !found->second.contents) return {};
+  group_contents const& held = *found->second.contents;
+  return std::max(held.commit(), held.snapshot().value_or(synod::snapshot_info{}).at.index);
+}
+
+void reject_in_shard(std::string const& directory, synod::log_identity const& owner,
+                     shard_logs const& logs, std::string const& id) {
+  auto const storage = open_storage(directory, owner);
+  std::string record = record_text(*storage, synod::detail::rejected_note);
+  synod::error const wrong = synod::detail::add_rejection(
+      record, id, true, [&](std::uint32_t shard) { return logs.applied(shard); });
+  if (wrong.code != synod::errc::ok) throw tool::bad_input{directory + ": " + wrong.what};
+  storage->put_record(synod::detail::rejected_note, std::as_bytes(std::span{record}));
+  if (storage->sync().code != synod::errc::ok) throw tool::bad_input{storage->failure_text()};
+}
+
+void recover_shards(std::string const& directory, synod::log_identity const& owner,
                     std::string const& address, std::vector<std::uint32_t> const& lost,
                     synod::era_options const& next_era) {
-  owner.cluster.resize(owner.cluster.size() - std::string_view{sharded_suffix}.size());
-  std::string why;
-  auto const storage = synod::adapters::open_shared_log(
-      directory, owner, {.entropy = synod::adapters::random_bits()}, why);
-  if (!storage) throw tool::bad_input{why};
+  auto const storage = open_storage(directory, owner);
   recovery_request request{owner.node, address, {}, next_era};
   for (std::uint32_t const node : lost) request.lost.push_back({node});
-  forced_recovery recovery{**storage, request};
+  forced_recovery recovery{*storage, request};
   if (auto const wrong = recovery.run()) throw tool::bad_input{directory + ": " + *wrong};
 
   recovery_report const& report = recovery.report();

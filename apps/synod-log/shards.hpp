@@ -24,13 +24,19 @@ class shard_logs {
   void show(synod::log_identity const& owner, std::ostream& out) const;
   /// `name` is a shard's number, or "metadata".
   synod::log_table const& log_of(std::string const& name) const;
+  /// 0 without a replica.
+  synod::log_index applied(std::uint32_t shard) const;
 
  private:
   synod::detail::sharding::log_replay stored_;
 };
 
+/// Throws `tool::bad_input`. `logs` were read from the directory.
+void reject_in_shard(std::string const& directory, synod::log_identity const& owner,
+                     shard_logs const& logs, std::string const& id);
+
 /// Throws `tool::bad_input`. `lost` is empty for all other nodes.
-void recover_shards(std::string const& directory, synod::log_identity owner,
+void recover_shards(std::string const& directory, synod::log_identity const& owner,
                     std::string const& address, std::vector<std::uint32_t> const& lost,
                     synod::era_options const& next_era);
 

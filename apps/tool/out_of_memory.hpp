@@ -3,6 +3,8 @@
 #pragma once
 
 #include <unistd.h>
+#include <atomic>
+#include <csignal>
 
 #include <cstdlib>
 #include <exception>
@@ -11,12 +13,26 @@
 
 namespace tool {
 
+[[noreturn]] inline void exit_for_memory() noexcept {
+  constexpr std::string_view line = "error: out of memory\n";
+  [[maybe_unused]] auto const written = ::write(STDERR_FILENO, line.data(), line.size());
+  std::_Exit(1);
+}
+
 /// Call it once, before any thread starts. An allocation that fails in a thread or in a `noexcept`
 /// function then ends the program with status 1, instead of aborting it.
 inline void exit_when_out_of_memory() {
   // g++ before 14 may call `std::terminate` without a current exception.
   static thread_local bool has_failed = false;
+  static std::atomic<bool> has_failed_anywhere{false};
+  // RocksDB fails assertions while it unwinds, and a command that throws aborts.
+  (void)std::signal(SIGABRT, [](int) {
+    if (has_failed_anywhere) exit_for_memory();
+    (void)std::signal(SIGABRT, SIG_DFL);
+    (void)std::raise(SIGABRT);
+  });
   std::set_new_handler([] {
+    has_failed_anywhere = true;
     has_failed = true;
     throw std::bad_alloc{};
   });
@@ -30,9 +46,7 @@ inline void exit_when_out_of_memory() {
       is_out_of_memory = false;
     }
     if (!is_out_of_memory) previous();
-    constexpr std::string_view line = "error: out of memory\n";
-    [[maybe_unused]] auto const written = ::write(STDERR_FILENO, line.data(), line.size());
-    std::_Exit(1);
+    exit_for_memory();
   });
 }
 
