@@ -27,7 +27,7 @@ older_server() { # builds release 0.1.1; false, and says why, where it cannot
 
 rolling_upgrade() { # [--from COMMIT]
   need server rocksdb python git pkg-config
-  build "${programs_preset:?}" synod-server synod-upgrade-roles
+  build "${programs_preset:?}" synod-server synod-upgrade-roles synod-payment-roles
   local compiler=${CXX:-c++}
   if [[ $programs_preset == ?san ]]; then compiler=$(scripts/find-clang); fi # which builds the release sooner
   CXX=$compiler with_sanitizer_reports python3 -B tests/compatibility/rolling_upgrade.py "$@" build/releases \

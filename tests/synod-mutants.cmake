@@ -162,6 +162,7 @@ if(TEST shard)
     log_outgrows_the_disk diverged_replica_keeps_serving ready_without_majority
     shard_recovery_begins_no_era mesh_admits_lost_node machine_upgrades_early
     mesh_admits_older_machine shard_acts_by_own_version txn_runs_before_all_know
+    version_overtakes_prepared_calls
     commands_never_yield log_takes_all_commands renewals_wait_for_calls late_calls_are_sent
     queued_proposals_never_expire callers_never_back_off queries_never_yield deferred_queries_never_expire
     renewals_wait_for_the_log commands_starve_queries reads_chase_the_backlog first_groups_take_the_budget
@@ -181,6 +182,7 @@ synod_mutants(NAME check MUTANTS
   lin_open_never_happens lin_orders_ties lin_repeats_are_one lin_settles_untold
   lin_writes_only_look)
 synod_mutants(NAME machine MUTANTS
+  invalid_keys_reach_the_log layouts_lack_the_schema skips_undecodable_commands
   initial_state_is_ignored era_keeps_sessions era_repeats_indexes upgrade_keeps_first_entries
   client_forgets_attempts client_leaves_late_copies
   frozen_deadlines_change frozen_tables_change frozen_values_change kv_refuses_ended_keys

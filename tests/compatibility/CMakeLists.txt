@@ -3,8 +3,11 @@ if(TARGET synod-library-sharded)
   # Today's side of rolling_upgrade.py, and the services of released_output.py.
   add_executable(synod-upgrade-roles fixtures/upgrade_roles.cpp)
   target_link_libraries(synod-upgrade-roles PRIVATE synod-library-node synod-library-sharded synod-library-coordination)
+  add_executable(synod-payment-roles fixtures/payment_roles.cpp)
+  target_link_libraries(synod-payment-roles PRIVATE synod-library-node synod-library-sharded)
   if(NOT CMAKE_RUNTIME_OUTPUT_DIRECTORY) # with the programs of apps/
-    set_target_properties(synod-upgrade-roles PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/examples")
+    set_target_properties(synod-upgrade-roles synod-payment-roles
+      PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/examples")
   endif()
 endif()
 
@@ -30,6 +33,7 @@ if(NOT TARGET synod::rocksdb)
   set(store --without-rocksdb)
 endif()
 synod_compatibility_test(stored_data RUN stored_data.py ${store} PROGRAMS synod-server synod-log)
+synod_compatibility_test(replay RUN replay.py PROGRAMS synod-payment-roles synod-log)
 
 foreach(program server etcd proxy)
   synod_compatibility_test(output.${program} RUN released_output.py --only ${program} PROGRAMS synod-${program})

@@ -7,14 +7,13 @@ Builds only the release's programs; see release_build.py. Further arguments go t
 import argparse
 import contextlib
 import re
-import subprocess
 import sys
-import tempfile
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from payment_cluster import PaymentCluster, ProcessCase, ask
 from release_build import FIXTURES, LAST_RELEASE, ReleaseWithApps, ReleaseWithCoordinator
 from server_process import cluster, free_addresses, http_text, start_all, wait_until
 
@@ -28,11 +27,6 @@ LIMITS_PROTOCOL = 9
 def protocol_of(tree):
     header = (tree / "include/synod/base/protocol_version.hpp").read_text()
     return int(re.search(r" protocol_version = (\d+);", header)[1])
-
-
-def ask(client, line):
-    print(line, file=client.stdin, flush=True)
-    return client.stdout.readline().strip()
 
 
 @contextlib.contextmanager
@@ -61,28 +55,11 @@ def load(*writers):
             list(running)
 
 
-class Upgrade(unittest.TestCase):
+class Upgrade(ProcessCase):
     # Each by "old" and "new".
     roles: dict[str, Path]
     servers: dict[str, Path]
     protocols: dict[str, int]
-
-    def setUp(self):
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-
-    def tearDown(self):
-        self.assertNotRegex(self.output(), "Sanitizer|runtime error:")
-
-    def output(self):
-        return "".join(file.read_text() for file in sorted(self.folder.glob("output*")))
-
-    def spawn(self, *words):
-        with (self.folder / "output").open("a") as output:
-            pipe = subprocess.PIPE
-            process = subprocess.Popen(list(map(str, words)), stdin=pipe, stdout=pipe, stderr=output, text=True)
-        self.enterContext(process)
-        self.addCleanup(process.kill)
-        return process
 
     def upgrade_service(self, kind):
         addresses = free_addresses(9)
@@ -185,11 +162,69 @@ class Upgrade(unittest.TestCase):
             self.assertGreaterEqual(int(node.call("GET", "n")), max(values))
 
 
+class PaymentUpgrade(ProcessCase):
+    """From 0.2.0, whose callers leave out a member that has its default value."""
+
+    roles: dict[str, Path]
+
+    def upgrade(self, kind, verb="pay"):
+        cluster = PaymentCluster(self, kind)
+        cluster.start(self.roles["old"], FEE="5")
+        old, new = (cluster.client(self.roles[version], FEE="5") for version in ("old", "new"))
+        line = f"{verb} ann 5"
+        local = []
+        with load(lambda: ask(old, line), lambda: ask(new, line)) as (results, progress):
+            for n, version in STEPS:
+                progress()
+                cluster.start(self.roles[version], n, FEE="5")
+                local += [ask(node, line) for node in cluster.nodes.values()]
+                cluster.wait_until_ready()
+            progress()
+        receipts = local + results[0] + results[1]
+        total = 5 * len(receipts)
+        self.assertCountEqual(receipts, [f"{n + 5} 5" for n in range(0, total, 5)])
+        other = cluster.client(self.roles["new"], FEE="9")
+
+        def has_whole_response():
+            receipts.append(ask(other, line))
+            return receipts[-1].endswith(" 5")
+
+        wait_until(has_whole_response, "the end of the upgrade")
+        receipts += [ask(old, line) for _ in range(WRITES_PER_STEP)]
+        for fee in ("5", "7"):  # by the second start, snapshots cover what 0.2.0 has logged
+            cluster.start(self.roles["new"], FEE=fee)
+            cluster.wait_until_ready()
+            self.assertEqual(cluster.totals(), {str(5 * len(receipts))})
+        cluster.start(self.roles["new"], 0, UNSIGNED="1")
+        self.wait_for_output("is uint32 here, but int32")
+
+    def test_plain_service(self):
+        self.upgrade("plain")
+
+    def test_sharded_service(self):
+        self.upgrade("sharded", "transact")
+
+    def test_disk_machine(self):
+        self.upgrade("disk")
+
+    def test_bootstrap_with_both_releases(self):
+        for kind in ("plain", "sharded"):
+            cluster = PaymentCluster(self, kind)
+            cluster.start(self.roles["new"], 0)
+            cluster.start(self.roles["old"], 1)
+            self.assertEqual(ask(cluster.nodes[0], "pay ann 1"), "1 1")
+            for n in (2, 1):
+                cluster.wait_until_ready()
+                cluster.start(self.roles["new"], n)
+                self.assertEqual(cluster.totals(), {"1"})
+            cluster.kill()
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--from", dest="release", choices=RELEASES, default=LAST_RELEASE, help="default: %(default)s")
     parser.add_argument("work", type=Path, help="keeps the release's programs")
-    parser.add_argument("bin", type=Path, help="has today's synod-server and synod-upgrade-roles")
+    parser.add_argument("bin", type=Path, help="has today's synod-server and synod-*-roles")
     arguments, rest = parser.parse_known_args()
     roles, server = (arguments.bin.resolve() / name for name in ("synod-upgrade-roles", "synod-server"))
     for program in (roles, server):
@@ -199,7 +234,11 @@ def main():
     old_roles, old_server = release.upgrade_programs()
     Upgrade.roles, Upgrade.servers = {"old": old_roles, "new": roles}, {"old": old_server, "new": server}
     Upgrade.protocols = {"old": protocol_of(release.root), "new": protocol_of(FIXTURES.parents[2])}
-    unittest.main(argv=[sys.argv[0], *rest])
+    cases = ["Upgrade"]
+    if isinstance(release, ReleaseWithCoordinator):
+        PaymentUpgrade.roles = {"old": release.writer("payment_roles"), "new": roles.with_name("synod-payment-roles")}
+        cases.append("PaymentUpgrade")
+    unittest.main(argv=[sys.argv[0], *rest], defaultTest=cases)
 
 
 if __name__ == "__main__":

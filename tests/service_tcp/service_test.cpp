@@ -449,7 +449,7 @@ TEST_CASE("a client of another machine is refused, one of a later program is not
   client_options other{.servers = o.clients, .call_timeout = milliseconds(500)};
   std::atomic<bool> was_refused{false};
   other.events = [&](std::string_view what) {
-    if (what.find("another machine: call 0 has different types") != what.npos) was_refused = true;
+    if (what.find("another machine: member 3 of call 0") != what.npos) was_refused = true;
   };
   client<notes> stranger{other};
   CHECK(stranger.call(note{{'a'}, {'b'}, 1.5}).status() == call_status::timed_out);

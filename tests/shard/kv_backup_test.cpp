@@ -101,7 +101,8 @@ TEST_CASE_METHOD(backed_up, "sharded restore: rejects the wrong service") {
   shard_test::fake_sharded<machine> larger{shards + 1};
   CHECK(restore_error(larger).ends_with("4 shards, but the service has 5"));
   shard_test::fake_sharded<banking::sharded_accounts> other{shards};
-  CHECK(restore_error(other).ends_with("another state machine, or of a newer version of it"));
+  CHECK(restore_error(other).find("another state machine, or of a newer version of it: ") !=
+        std::string::npos);
   fake_store used;
   used.db.put(key(2), "mine").value();
   CHECK(restore_error(used.service).ends_with("started with awaits_restore"));
@@ -170,7 +171,7 @@ TEST_CASE_METHOD(backed_up, "sharded restore: upgrades a state machine, but does
   CHECK(*later.call("a", count_twice{}) == 21);
   fs::remove(file);
   synod::backup(later, file);
-  CHECK(restore_error(first_again).ends_with("a newer version of it"));
+  CHECK(restore_error(first_again).find("a newer version of it: ") != std::string::npos);
 }
 
 TEST_CASE("sharded restore: reads format 1") {

@@ -222,7 +222,8 @@ TEST_CASE("mesh: rejected clients learn why") {
   net_rig rig;
   rig.hosts[1].options.max_clients = 1;
   rig.start({1, 2, 3});
-  CHECK(write_to(rig.client({.servers = "h:21"}, {2})) == call_status::not_understood);
+  CHECK(write_to(rig.client({.servers = "h:21"}, machine_program{2})) ==
+        call_status::not_understood);
   CHECK(write_to(rig.client({.servers = "h:11"})) == call_status::timed_out);
   CHECK(rig.has_reported("this is a peer port"));
   CHECK(write_to(rig.client()) == call_status::done);

@@ -92,7 +92,7 @@ class net_rig {
   }
 
   board& client(client_options options = {.servers = "h:21"},
-                machine_program const& machine = {1}) {
+                local_program const& machine = machine_program{1}) {
     options.events = recorder();
     shard_process& process = processes_.emplace_back(world, net, client_host);
     process.client = std::make_unique<shard_client>(process.alarms(), process, options, machine);

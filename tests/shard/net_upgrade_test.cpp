@@ -22,7 +22,7 @@ using ids = std::initializer_list<std::size_t>;
 struct upgrade_rig : net_rig {
   template <class Machine>
   struct caller final : sharded<Machine> {
-    explicit caller(net_rig& in, machine_program const& program = program_of<Machine>())
+    explicit caller(net_rig& in, local_program const& program = program_of<Machine>())
         : sharded<Machine>(runner_of(in.client({.servers = "h:21,h:22,h:23"}, program)).calls()) {}
   };
 
@@ -47,12 +47,14 @@ struct upgrade_rig : net_rig {
       start({id});
     }
   }
+  /// Those in `older` describe the machine as a release before 0.3.0 does.
   template <class Machine>
-  void bootstrap() {
+  void bootstrap(ids older = {}) {
     for (std::size_t const id : {1U, 2U, 3U}) {
       wipe(id);
       install<Machine>(id);
     }
+    for (std::size_t const id : older) hosts[id].machine = hosts[id].machine.without_schemas();
     start({1, 2, 3});
   }
 
@@ -153,6 +155,32 @@ TEST_CASE_METHOD(upgrade_rig, "machine upgrade: loses no transaction under load"
   check_replicas();
 }
 
+TEST_CASE_METHOD(upgrade_rig, "machine upgrade: waits for a prepared call that lacks a new member",
+                 "[version_overtakes_prepared_calls]") {
+  for (auto& [id, each] : hosts) each.options.abandon_after = hours(1);
+  bootstrap<v1::bank>();
+  REQUIRE(balance(ann) == 0);
+  auto const send = [&](data_request const& request) {
+    runner_of(old_client)
+        .calls()
+        .send(0, delivery::exactly_once, request_bytes(request), {}, [](call_status, byte_view) {});
+    world.pass(seconds(5));
+  };
+  send(transaction_step{{1, 2},
+                        shards,
+                        step_kind::prepare,
+                        false,
+                        {lock_request{7, true}},
+                        {{action::prepare, call_bytes<v1::bank>(v1::deposit{ann, 10})}},
+                        decider_ref{0, 0}});
+  roll<v2::bank>({1, 2, 3});
+  CHECK(new_client.call(bob, v2::close_account{"x"}).done());
+  send(decide_commit{{1, 2}});
+  CHECK(balance(ann) == 10);  // without the new fee
+  check_new_calls(call_status::done);
+  check_replicas();
+}
+
 TEST_CASE_METHOD(upgrade_rig, "machine upgrade: can be rolled back until it is in force",
                  "[mesh_admits_older_machine]") {
   bootstrap<v1::bank>();
@@ -222,7 +250,7 @@ TEST_CASE_METHOD(upgrade_rig, "machine upgrade: an incompatible program changes 
 
 // As when one of synod's own state machines has grown since cf587d5, which stored only a signature.
 TEST_CASE_METHOD(upgrade_rig, "machine upgrade: from the released form of the same source") {
-  bootstrap<v1::bank>();
+  bootstrap<v1::bank>({1, 2, 3});
   old_client.call(ann, v1::deposit{ann, 10}).value();
   for (std::size_t const id : {1U, 2U, 3U}) {
     check_new_calls(call_status::not_understood);
@@ -239,8 +267,8 @@ TEST_CASE_METHOD(upgrade_rig, "machine upgrade: from the released form of the sa
 }
 
 TEST_CASE_METHOD(upgrade_rig, "machine upgrade: a directory and a client of cf587d5") {
-  bootstrap<v1::bank>();
-  caller<v1::bank> const released{*this, {program_of<v1::bank>().signature}};
+  bootstrap<v1::bank>({1, 2, 3});
+  caller<v1::bank> const released{*this, machine_program{program_of<v1::bank>().signature}};
   released.call(ann, v1::deposit{ann, 10}).value();
   kill(1);
   hosts[1].disk->put_record("machine", {});

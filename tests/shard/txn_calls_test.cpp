@@ -140,14 +140,16 @@ TEST_CASE("txn: a shard rejects malformed, misrouted and overtaken requests") {
   auto const status = [&](sh::data_request const& request) {
     return call_status{apply(sh::request_bytes(request)).status};
   };
-  sh::transaction_step step{
-      {1, 2},
-      shard_count,
-      sh::step_kind::prepare,
-      false,
-      {sh::lock_request{7, true}},
-      {{sh::action::prepare, sh::call_bytes<banking::sharded_accounts>(credit{"a", 1})}},
-      sh::decider_ref{1, 0}};
+  sh::byte_string call(64);  // as every release reads it
+  call.resize(
+      synod::typed_machine<banking::sharded_accounts>::encode_call(credit{"a", 1}, call).value());
+  sh::transaction_step step{{1, 2},
+                            shard_count,
+                            sh::step_kind::prepare,
+                            false,
+                            {sh::lock_request{7, true}},
+                            {{sh::action::prepare, call}},
+                            sh::decider_ref{1, 0}};
   sh::byte_string const bytes = sh::request_bytes(step);
   std::uint64_t const before = shard->fingerprint();
   for (std::size_t size = 0; size < bytes.size(); ++size)

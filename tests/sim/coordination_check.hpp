@@ -49,13 +49,6 @@ class coordination_check {
     ++era_;
     known_ = {};
   }
-  /// Known fault: parts that come into force after a recovery do not begin its era
-  /// (docs/backups.md#after-a-restore).
-  void forget_numbers() {
-    for (issued_numbers* each : {&tokens_, &revisions_, &versions_, &offsets_})
-      *each = {each->name};
-    body_at_.clear();
-  }
 
   /// After the faults. Returns what is still missing since `healed`, and asks for it.
   std::string probe(Caller const& via, instant healed) {

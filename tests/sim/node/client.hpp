@@ -22,16 +22,22 @@ class simulated_client final : public caller,
                                private adapters::detail::peer_network {
  public:
   /// `find_node` returns the address of a running member's client port, if there is one.
-  simulated_client(world& in, network& net, call_oracle& oracle,
+  simulated_client(world& in, network& net, call_oracle& oracle, program_types types,
                    std::function<std::optional<adapters::peer_address>()> find_node)
       : simulated_driver(in, {}),
         net_(net),
         oracle_(oracle),
         find_node_(std::move(find_node)),
         calls_(seconds(60), milliseconds(100), {.window = 4, .max_sessions = 2, .seed = in.bits()}),
-        client_(
-            node_, calls_,
-            {{{"balancer", 1}}, service_options{}.cluster, {}, nullptr, {}, [this] { turn(); }}) {
+        client_(node_, calls_,
+                {{{"balancer", 1}},
+                 service_options{}.cluster,
+                 {},
+                 nullptr,
+                 {},
+                 [this] { turn(); },
+                 {},
+                 types}) {
     client_.start();
   }
   ~simulated_client() { endpoint_->kill(false); }

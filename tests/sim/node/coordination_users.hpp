@@ -25,10 +25,9 @@ class coordination_users final : private reply_handler {
   using check = test::coordination_check<node_caller>;
 
   coordination_users(world& sim, deployment& service) : sim_(sim), service_(service) {
-    service.on_recovery = [this, is_upgraded = service.group().has_older_machine] {
+    service.on_recovery = [this] {
       had_strays_ = has_strays();
       check_.begin_era();
-      if (is_upgraded) check_.forget_numbers();
     };
   }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +14,9 @@
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
 struct chain_database {
+  /// A command with this token throws.
+  static constexpr std::uint64_t poison = 0xdead;
+
   struct commit {
     std::string checkpoint;
     std::string record;  ///< the only one; empty: none

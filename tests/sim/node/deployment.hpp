@@ -40,7 +40,8 @@ class deployment {
 
   void add_clients() {
     while (clients_.size() < 2)
-      clients_.emplace_back(sim_, net_, group().calls(), [this] { return node_for_client(); });
+      clients_.emplace_back(sim_, net_, group().calls(), group().kind.client_types(),
+                            [this] { return node_for_client(); });
   }
   void take_backup() {
     node_slot const& slot = group().slots[admin().any_node()];

@@ -98,6 +98,8 @@ struct group_facts {
   std::uint32_t protocol = protocol_version;
   bool has_older_machine = false;   ///< likewise
   bool had_older_programs = false;  ///< with an older protocol
+  bool has_poison = false;          ///< a command throws, and has not been rejected
+  std::string last_failure;         ///< of any node
   std::deque<disk_record> disks;
   std::deque<member_run> runs;
   std::array<node_slot, max_hosts> slots;

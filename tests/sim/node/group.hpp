@@ -239,7 +239,8 @@ class simulated_group : public group_facts {
     setup.on_failure = [this, &run](std::string const& why, failure_kind cause) {
       trace(run.disk->node, "stopped: " + why);
       run.has_failed = true;
-      identity_.stopped(run, why, cause);
+      last_failure = why;
+      if (!has_poison) identity_.stopped(run, why, cause);
       sim.after({}, [this, &run] { end(run, ending::orderly); });
     };
     return setup;

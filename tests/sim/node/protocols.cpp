@@ -44,15 +44,19 @@ constexpr char const* protocol<zab_core> = "feature: Zab";
 constexpr service_kind on_bytes{protocol<raft_core>, "feature: machine on bytes",
                                 machine_kind::bytes, start_on_bytes, chain_machine::encode};
 template <class Core>
-constexpr service_kind typed{protocol<Core>, "feature: typed machine", machine_kind::typed,
-                             start<Core, make_typed>, encode_typed_call};
+constexpr service_kind typed{protocol<Core>,          "feature: typed machine", machine_kind::typed,
+                             start<Core, make_typed>, encode_typed_call,        typed_calls};
 template <class Core>
-constexpr service_kind on_disk{protocol<Core>, "feature: disk machine", machine_kind::disk,
-                               start<Core, make_on_disk>, encode_typed_call};
+constexpr service_kind on_disk{protocol<Core>,     "feature: disk machine",
+                               machine_kind::disk, start<Core, make_on_disk>,
+                               encode_typed_call,  typed_calls};
 template <class Core>
-constexpr service_kind coordinated{protocol<Core>, "feature: coordination",
-                                   machine_kind::coordination, start<Core, make_coordinated>,
-                                   encode_coordinated_call};
+constexpr service_kind coordinated{protocol<Core>,
+                                   "feature: coordination",
+                                   machine_kind::coordination,
+                                   start<Core, make_coordinated>,
+                                   encode_coordinated_call,
+                                   coordinated_calls};
 
 }  // namespace
 

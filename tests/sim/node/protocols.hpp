@@ -27,6 +27,10 @@ typed_setup make_typed(detail::node_sim::service_setup const& setup);
 typed_setup make_on_disk(detail::node_sim::service_setup const& setup);
 typed_setup make_coordinated(detail::node_sim::service_setup const& setup);
 
+detail::program_types typed_calls();
+detail::program_types coordinated_calls();
+
+/// A quarter of the commands are trimmed, as by a client of 0.2.0.
 std::vector<std::byte> encode_typed_call(detail::node_sim::chain_call what, std::uint64_t token);
 std::vector<std::byte> encode_coordinated_call(detail::node_sim::chain_call what,
                                                std::uint64_t token);

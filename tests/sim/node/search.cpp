@@ -17,6 +17,7 @@
 #include "synod/base/mutant.hpp"
 #include "tests/sim/node/first_snapshot_scripts.hpp"
 #include "tests/sim/node/lagging_scripts.hpp"
+#include "tests/sim/node/poison_scripts.hpp"
 #include "tests/sim/node/protocols.hpp"
 #include "tests/sim/node/scenarios.hpp"
 #include "tests/sim/node/simulation.hpp"
@@ -60,6 +61,9 @@ constexpr mutant_with_symptom history_mutants[] = {
     {"full_snapshot_needs_a_commit", ""},
     {"full_snapshot_waits_for_the_core", "progress"},
     {"hung_snapshot_keeps_the_leader", "liveness"},
+    {"late_parts_miss_the_era", ""},
+    {"short_calls_reach_the_log", "nobody sent"},
+    {"older_nodes_get_whole_calls", ""},
     {"era_keeps_sessions", "both the lost history and the new era"}};
 
 /// These must fail a script.
@@ -88,6 +92,7 @@ constexpr char const* script_mutants[] = {"reused_ids_lead_early",
                                           "outsiders_set_the_quota",
                                           "quota_restarts_transfers",
                                           "checks_hide_a_hung_scan",
+                                          "rejections_stay_in_the_log",
                                           "recovery_serves_unsaved_state",
                                           "backup_outruns_the_snapshot",
                                           "newcomers_outrun_the_snapshot"};
@@ -214,7 +219,7 @@ std::uint64_t run_each(std::span<test::node_scenario const> scripts, std::uint64
 std::uint64_t run_scripts() {
   return run_each(test::node_scenarios, 24) + run_each(test::lagging_scenarios, 6) +
          run_each(test::first_snapshot_scenarios, 3, 1) +
-         run_each(test::lagging_disk_scenarios, 3, 4);
+         run_each(test::lagging_disk_scenarios, 3, 4) + run_each(test::poison_scenarios, 12, 4);
 }
 bool fails_a_script(char const* name) {
   std::cout << name << ": ";

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/machine/detail/program_types.hpp"
 #include "synod/node/node_list.hpp"
 #include "synod/node/service_tuning.hpp"
 #include "synod/replica/answer.hpp"
@@ -84,6 +85,7 @@ struct service_kind {
   /// Throws `service_error`.
   std::unique_ptr<running_service> (*start)(simulated_driver&, service_setup const&);
   std::vector<std::byte> (*encode)(chain_call, std::uint64_t token);
+  program_types (*client_types)() = [] { return program_types{}; };
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim

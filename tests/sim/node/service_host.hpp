@@ -177,6 +177,7 @@ class simulated_service final : public running_service,
     clients_->on_answer(id, what);
   }
   void cancel_query(ticket id) noexcept override { group_.member().cancel_query(id); }
+  call_catalog const* catalog() const noexcept override { return &group_.member().calls; }
   void read_barrier(ticket id) noexcept override { group_.member().read_barrier(id); }
   void on_activity() noexcept override { turn(); }
   void on_failure(std::string const& why, failure_kind kind) override {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,6 +22,7 @@ namespace synod::inline SYNOD_ABI::detail::node_sim {
 
 struct append_token {
   std::uint64_t token = 0;
+  bool is_from_replica = current_command != nullptr;  ///< if the log lacks this member
 };
 struct append_token_when_full {
   static constexpr bool allowed_when_full = true;
@@ -43,11 +45,11 @@ struct typed_chain {
 
   std::string apply(context const& in, append_token const& call) {
     chain_state next = state();
-    append_to_chain(next, call.token, in.index, limit);
+    append_to_chain(next, call.is_from_replica ? 0 : call.token, in.index, limit);
     return record = chain_record(next);
   }
   std::string apply(context const& in, append_token_when_full const& call) {
-    return apply(in, append_token{call.token});
+    return apply(in, append_token{call.token, false});
   }
   std::string query(read_state const&) const { return chain_record(state()); }
   void era_began(context const&, era const& begun) {
@@ -90,11 +92,12 @@ class disk_chain final : public disk_machine {
 
   std::string apply(context const& in, append_token const& call) {
     std::string response = open_.apply(in, call);
+    if (call.token == chain_database::poison) throw std::runtime_error("poison");
     (*on_apply_)(state());
     return response;
   }
   std::string apply(context const& in, append_token_when_full const& call) {
-    return apply(in, append_token{call.token});
+    return apply(in, append_token{call.token, false});
   }
   std::string query(read_state const& call) const { return open_.query(call); }
   void era_began(context const& in, era const& begun) { open_.era_began(in, begun); }
@@ -126,9 +129,10 @@ class disk_chain final : public disk_machine {
 };
 
 template <class Machine, class Call>
-std::vector<std::byte> bytes_of_call(Call const& call) {
-  std::vector<std::byte> bytes(typed_machine<Machine>::call_size(call));
-  typed_machine<Machine>::encode_call(call, bytes).value();
+std::vector<std::byte> bytes_of_call(Call const& call, bool is_trimmed = false) {
+  std::vector<std::byte> bytes(typed_machine<Machine>::whole_call_size(call));
+  bytes.resize(is_trimmed ? typed_machine<Machine>::encode_call(call, bytes).value()
+                          : typed_machine<Machine>::encode_whole_call(call, bytes).value());
   return bytes;
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "synod/disk_machine.hpp"
+#include "synod/node/detail/call_adapter.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "tests/sim/node/protocols.hpp"
 #include "tests/sim/node/typed_machines.hpp"
@@ -22,8 +23,9 @@ class observed final : public any_typed_machine::holder<Machine> {
   using holder = any_typed_machine::holder<Machine>;
 
  public:
-  observed(typed_machine<Machine> initial, chain_machine::observer const& on_apply)
-      : holder(std::move(initial)), on_apply_(on_apply) {}
+  observed(typed_machine<Machine> initial, chain_machine::observer const& on_apply,
+           bool has_schemas)
+      : holder(std::move(initial)), on_apply_(on_apply), has_schemas_(has_schemas) {}
 
   any_typed_machine::base* copy() const override { return new observed(*this); }
   std::size_t apply(context const& in, std::span<std::byte const> command,
@@ -37,17 +39,31 @@ class observed final : public any_typed_machine::holder<Machine> {
   result<any_typed_machine> restored(std::span<std::byte const> bytes) const override {
     auto made = this->value.restored(bytes);
     if (!made) return made.error();
-    return any_typed_machine{std::make_unique<observed>(std::move(made).value(), on_apply_)};
+    return any_typed_machine{
+        std::make_unique<observed>(std::move(made).value(), on_apply_, has_schemas_)};
+  }
+  std::vector<machine_version> known_versions() const override {
+    std::vector<machine_version> known = holder::known_versions();
+    for (machine_version& each : known) {
+      if (!has_schemas_) detail::drop_schema(each);
+    }
+    return known;
+  }
+  std::vector<std::byte> announcement(node_id from, std::vector<node_id> nodes) const override {
+    std::vector<std::byte> const bytes = holder::announcement(from, std::move(nodes));
+    return has_schemas_ ? bytes : detail::without_schemas(bytes);
   }
 
  private:
   chain_machine::observer const& on_apply_;
+  bool has_schemas_;
 };
 
 template <class Machine>
 typed_setup in_memory(service_setup const& setup, Machine initial) {
   return {any_typed_machine{std::make_unique<observed<Machine>>(
-              typed_machine<Machine>{std::move(initial)}, *setup.on_apply)},
+              typed_machine<Machine>{std::move(initial)}, *setup.on_apply,
+              setup.tuning.limits.known_protocol >= schema_version)},
           [](any_typed_machine const& machine) { return state_of(machine.value<Machine>()); },
           detail::call_table<Machine>()};
 }
@@ -55,8 +71,9 @@ typed_setup in_memory(service_setup const& setup, Machine initial) {
 template <class Machine>
 std::vector<std::byte> encode_chain_call(chain_call what, std::uint64_t token) {
   if (what == chain_call::query) return bytes_of_call<Machine>(read_state{});
-  return what == chain_call::command ? bytes_of_call<Machine>(append_token{token})
-                                     : bytes_of_call<Machine>(append_token_when_full{token});
+  return what == chain_call::command
+             ? bytes_of_call<Machine>(append_token{token, false}, token % 4 == 0)
+             : bytes_of_call<Machine>(append_token_when_full{token});
 }
 
 }  // namespace
@@ -78,6 +95,9 @@ typed_setup make_on_disk(service_setup const& setup) {
           },
           detail::call_table<disk_chain>()};
 }
+
+detail::program_types typed_calls() { return detail::described_calls<typed_chain>(); }
+detail::program_types coordinated_calls() { return detail::described_calls<uncoordinated_chain>(); }
 
 std::vector<std::byte> encode_typed_call(chain_call what, std::uint64_t token) {
   return encode_chain_call<typed_chain>(what, token);

@@ -43,9 +43,8 @@ class coordination_users {
     world_.one_in(4) ? transfer(*via.bank) : check_.use_any(via);
   }
   /// A forced shard may also lose its part of a transaction.
-  void begin_era(bool is_upgraded) {
+  void begin_era() {
     check_.begin_era();
-    if (is_upgraded) check_.forget_numbers();
     may_be_torn_ = true;
   }
   /// After healing. It also shows that an upgrade has taken effect.

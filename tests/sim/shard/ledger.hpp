@@ -10,6 +10,7 @@
 
 #include "synod/machine/calls.hpp"
 #include "synod/machine/context.hpp"
+#include "synod/machine/detail/command_scope.hpp"
 #include "synod/machine/fallible.hpp"
 #include "synod/reflect/time_types.hpp"
 #include "synod/shard/transaction.hpp"
@@ -21,6 +22,7 @@ struct change_account {
   std::uint32_t operation;
   std::uint32_t account;
   std::int64_t amount;
+  bool is_from_replica = detail::current_command != nullptr;  ///< if the log lacks this member
 };
 struct read_account {
   std::uint32_t account;
@@ -87,7 +89,7 @@ struct ledger {
     return before;
   }
   void write(change_account const& change) {
-    accounts[change.account].balance += change.amount;
+    accounts[change.account].balance += change.is_from_replica ? 0 : change.amount;
     accounts[change.account].writers.push_back(change.operation);
   }
 };

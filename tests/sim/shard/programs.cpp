@@ -8,14 +8,16 @@ namespace synod::test::shard_sim {
 using namespace detail::sharding;
 
 local_program describe(program which) {
+  if (which == program::without_schemas) return program_of<plain_bank>().without_schemas();
   return which == program::plain ? program_of<plain_bank>() : program_of<coordinated_bank>();
 }
 state_factory state_factory_of(program which, ledger initial, transaction_limits const& limits) {
-  return which == program::plain ? shard_factory(plain_bank{{std::move(initial)}}, limits)
-                                 : shard_factory(coordinated_bank{{std::move(initial)}}, limits);
+  return which != program::coordinated
+             ? shard_factory(plain_bank{{std::move(initial)}}, limits)
+             : shard_factory(coordinated_bank{{std::move(initial)}}, limits);
 }
 program program_in(shard_state const& state) {
-  std::size_t const parts = state.contents().user().known_versions().size() - 1;
+  std::size_t const parts = state.contents().user().types().size() - 1;
   return parts == 1 ? program::plain : program::coordinated;
 }
 ledger const& ledger_in(shard_state const& state) {

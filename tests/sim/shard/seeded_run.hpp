@@ -37,14 +37,14 @@ class seeded_run final : private state_observer {
     if (!plan.is_bootstrapping) oracle_.expect_deposits("before the faults", work_, admin_);
     sample();
     target_.on_recovery = [this](prepared_recovery const& done) {
-      coordination_.begin_era(!features_.has_coordination);
+      coordination_.begin_era();
       work_.on_recovery(done.forced, hosts_.shards());
       for (group_id const shard : done.forced) era_floors_[shard] = {done.era_floor};
     };
     target_.begin(plan);
     aimed_.begin();
     // Initial nodes with different programs reject each other.
-    if (program_ == program::plain && !plan.is_bootstrapping && world_.one_in(4))
+    if (program_ != program::coordinated && !plan.is_bootstrapping && world_.one_in(4))
       world_.after(world_.up_to(duration{plan.span.ns / 2}), [this] { upgrade(); });
     for (std::size_t n = 2 + world_.below(3); n > 0; --n) start_user();
     instant const end = world_.now() + plan.span;
@@ -273,7 +273,9 @@ class seeded_run final : private state_observer {
   shard_world world_;
   identity_oracle identity_{world_, &hosts_};
   shard_features features_ = detail::node_sim::draw_features<shard_features>(world_);
-  program program_ = features_.has_coordination ? program::coordinated : program::plain;
+  program program_ = features_.has_coordination ? program::coordinated
+                     : world_.one_in(3)         ? program::without_schemas
+                                                : program::plain;
   coordination_users coordination_{world_};
   shard_hosts_setup setup_ = random_setup();
   shard_hosts hosts_{world_, setup_};

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: BSL-1.0
+// Any bytes as a schema, as a call of it, as a request to a shard, and as a list of command IDs.
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "synod/service/detail/rejected_commands.hpp"
+#include "synod/shard/detail/request_adapter.hpp"
+
+namespace {
+
+namespace detail = synod::detail;
+
+struct tree {
+  std::variant<bool, std::optional<std::string>> value;
+  std::vector<tree> children;
+};
+struct forest {
+  using calls = synod::calls<tree>;
+  std::map<int, tree> all;
+  static tree apply(tree const& call) { return call; }
+};
+
+/// Each pair of bytes flips a bit of a valid schema.
+void check_schema(std::span<std::uint8_t const> flips, std::span<std::byte const> call) {
+  auto const types = detail::describe_program<forest, true>();
+  detail::type_words own;
+  detail::append_schema(own, types[0]);
+  detail::type_words other = own;
+  for (; flips.size() >= 2; flips = flips.subspan(2))
+    other[flips[0] % other.size()] ^= 1U << flips[1] % 32;
+  detail::type_view const a{own};
+  detail::type_view const b{other};
+  bool const covers = detail::match_types(a, b) == detail::type_match::covers;
+  if (detail::schema_mismatch(a, b, types, 0).empty() != covers) std::abort();
+  (void)detail::schema_mismatch(b, a, {}, 0);
+  detail::type_words common;
+  detail::append_common_type(common, b, a);
+  (void)detail::scan_call(call, detail::type_of_call(b, 0));
+  bool const is_valid = detail::scan_call(call, detail::type_of_call(a, 0)).has_value();
+  if (is_valid != static_cast<bool>(detail::decode_any_form<tree>(call))) std::abort();
+}
+
+void check_request(std::span<std::byte const> bytes) {
+  using detail::sharding::data_request;
+  auto const adapted = detail::sharding::adapted_request(
+      bytes, [](auto call) { return std::vector<std::byte>(call.size() + 1); });
+  if (!adapted.empty() && static_cast<bool>(synod::decode<data_request>(adapted)) !=
+                              static_cast<bool>(synod::decode<data_request>(bytes)))
+    std::abort();
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
+  std::span const all{data, size};
+  std::size_t const flips = size == 0 ? 0 : data[0] % size;
+  check_schema(all.first(flips), std::as_bytes(all.subspan(flips)));
+  check_request(std::as_bytes(all));
+  (void)detail::rejected_in({reinterpret_cast<char const*>(data), size});
+  return 0;
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: BSL-1.0
+// The programs exit with status 1 however a failed allocation ends them.
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdlib>
+#include <new>
+#include <thread>
+
+#include "apps/tool/out_of_memory.hpp"
+#include "tests/support/catch.hpp"
+
+// NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
+namespace {
+
+/// The exit status, or the negated signal.
+int end_of(void (*body)()) {
+  pid_t const child = fork();
+  REQUIRE(child >= 0);
+  if (child == 0) {
+    tool::exit_when_out_of_memory();
+    body();
+    std::_Exit(0);
+  }
+  int status = 0;
+  waitpid(child, &status, 0);
+  return WIFEXITED(status) ? WEXITSTATUS(status) : -WTERMSIG(status);
+}
+
+void abort_while_unwinding() {
+  try {
+    std::get_new_handler()();
+  } catch (std::bad_alloc const&) {
+    std::abort();
+  }
+}
+
+}  // namespace
+
+TEST_CASE("a program exits with 1 for lack of memory, and aborts for anything else") {
+  CHECK(end_of([] { std::thread{std::get_new_handler()}.join(); }) == 1);
+  CHECK(end_of(abort_while_unwinding) == 1);
+  CHECK(end_of([] { std::abort(); }) == -SIGABRT);
+}
+// NOLINTEND(bugprone-chained-comparison)
