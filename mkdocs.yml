@@ -78,6 +78,7 @@ nav:
       - load.md
       - data-safety.md
       - divergence.md
+      - poison-commands.md
   - Programs:
       - server.md
       - server-transactions.md
@@ -151,6 +152,7 @@ nav:
           - decisions/0034-the-database-is-the-snapshot.md
           - decisions/0035-operators-need-no-types.md
           - decisions/0036-leases-of-other-systems.md
+          - decisions/0037-calls-are-whole-and-types-exact.md
 
 theme:
   name: material
