@@ -61,7 +61,7 @@ struct rejection_advice {
     if (id.shard != command_id::no_shard)
       std::snprintf(shard, sizeof shard, "%u:", unsigned{id.shard});
     std::snprintf(text, sizeof text,
-                  ". If no node can execute this command, run `synod-log reject DIRECTORY "
+                  ". If no node has ever executed this command, run `synod-log reject DIRECTORY "
                   "%s%llu-%08x` for each node (docs/poison-commands.md)",
                   shard, static_cast<unsigned long long>(id.index), unsigned{id.hash});
   }
@@ -75,7 +75,7 @@ struct rejection_advice {
                                                              char const* hook = "apply") noexcept {
   static char text[896];
   std::snprintf(text, sizeof text,
-                "machine: %s(%.*s) threw %.200s. Every node aborts at this log entry, also "
+                "machine: %s(%.*s) threw %.200s. This node aborts at this log entry, also "
                 "after a restart, until the program is fixed%s",
                 hook, static_cast<int>(name.size() < 300 ? name.size() : 300), name.data(), what,
                 rejection_advice{in, call}.text);
