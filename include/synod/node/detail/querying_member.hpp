@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/protocol_version.hpp"
 #include "synod/node/call_limits.hpp"
 #include "synod/node/detail/call_adapter.hpp"
 #include "synod/replica/answer.hpp"
