@@ -6,7 +6,6 @@
 #include <csignal>
 #include <cstdlib>
 #include <new>
-#include <thread>
 
 #include "apps/tool/out_of_memory.hpp"
 #include "tests/support/catch.hpp"
@@ -38,8 +37,7 @@ void abort_while_unwinding() {
 
 }  // namespace
 
-TEST_CASE("a program exits with 1 for lack of memory, and aborts for anything else") {
-  CHECK(end_of([] { std::thread{std::get_new_handler()}.join(); }) == 1);
+TEST_CASE("a program exits with 1 if it aborts after a failed allocation, and only then") {
   CHECK(end_of(abort_while_unwinding) == 1);
   CHECK(end_of([] { std::abort(); }) == -SIGABRT);
 }

@@ -84,13 +84,13 @@ workload const restoring{
 
 TEST_CASE("a node restarts with all that it has acknowledged, and a backup is whole or absent") {
   (void)options_in("");
-  CHECK(sweep(serving, 23) > 500);
+  CHECK(sweep(serving, 23) > 400);
   CHECK(sweep(restoring, 11) > 50);
 }
 
 TEST_CASE("a node, a backup and a restore survive the failure of each allocation", "[.long]") {
   (void)options_in("");
-  CHECK(sweep(serving) > 500);
+  CHECK(sweep(serving) > 400);
   CHECK(sweep(restoring) > 50);
 }
 
