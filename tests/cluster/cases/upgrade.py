@@ -39,9 +39,9 @@ def upgrade(context):
             run(order[1], cluster.server, "is upgraded once more")
             wait_until(lambda: "needs protocol version 8" in str(try_script(order[0])), 15,
                        "scripts are rejected beside the older version")
-            before = order[0].status()["protocol_version"]
+            before = int(order[0].status()["protocol_version"])
             run(order[2], cluster.server, "is upgraded as the last one")
-            wait_until(lambda: all(node.status()["protocol_version"] > before for node in order), 15,
+            wait_until(lambda: all(int(node.status()["protocol_version"]) > before for node in order), 15,
                        "the new version is in force")
             cluster.wait_ready()
             expect_equal(try_script(order[0]), 1, "the first script that is executed")
