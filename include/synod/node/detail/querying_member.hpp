@@ -32,7 +32,8 @@ class querying_member final : public Member {
     bool must_wait = false;
     with_adapter([&](auto const& adapt) {
       bool const knows_version = adapt.all_read_whole_calls || adapt.machine.has_agreed();
-      must_wait = !knows_version && own_calls->is_settled();
+      // No call is sent before the first announcement has its response.
+      must_wait = !knows_version && own_calls->first_response_bytes() != 0;
       // The first announcement in a log comes into force, and would stop an older peer.
       adapted = !knows_version && has_peer_without_schemas()
                     ? synod::detail::adapted_entries(entries, synod::detail::without_schemas)
