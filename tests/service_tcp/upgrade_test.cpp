@@ -157,7 +157,7 @@ struct adds_no_more {
 
 }  // namespace
 
-TEST_CASE("a newcomer joins after a call was retired", "[service][newcomers_get_retired_calls]") {
+TEST_CASE("a newcomer joins after a call was retired", "[service]") {
   test::three_nodes const net;
   test::scratch_directory here;
   auto [founds, joins] = founder_and_newcomer(net);
@@ -170,6 +170,26 @@ TEST_CASE("a newcomer joins after a call was retired", "[service][newcomers_get_
   auto const found = newcomer.call(sum{});
   REQUIRE(newcomer.failure() == "");
   CHECK(found.value() == 1);
+}
+
+TEST_CASE("retired calls leave the log before the nodes agree on the new types",
+          "[service][newcomers_get_retired_calls]") {
+  test::three_nodes const net;
+  test::scratch_directory here;
+  service_options durable = net.options(1);
+  durable.open_log = {};
+  durable.data = here / "1";
+  log_index added;
+  {
+    service<adds> const two{net.options(2)};
+    service<adds> const three{net.options(3)};
+    service<adds> one{durable};
+    REQUIRE(one.call(add{1}).done());
+    REQUIRE(one.call(sum{}).value() == 1);
+    added = one.metrics().applied;
+  }
+  service<adds_no_more> alone{durable};
+  CHECK(test::eventually([&] { return alone.metrics().compacted >= added; }));
 }
 
 TEST_CASE("the log is cut only at the first start after a call was retired",
@@ -185,6 +205,11 @@ TEST_CASE("the log is cut only at the first start after a call was retired",
     return node.metrics().compacted;
   };
   REQUIRE(service<adds>{alone}.call(add{1}).done());
+  {
+    // The agreement on the new types cuts the log too, some time after the start.
+    service<adds_no_more> upgraded{alone};
+    REQUIRE(test::eventually([&] { return upgraded.metrics().counters.snapshots_taken != 0; }));
+  }
   log_index const first = base_at_start();
   CHECK(first > log_index{});
   CHECK(base_at_start() == first);
