@@ -9,6 +9,7 @@ set(SYNOD_HEADERS
   synod/disk_machine.hpp
   synod/election.hpp
   synod/check.hpp
+  synod/fmt.hpp
   synod/format.hpp
   synod/kv.hpp
   synod/local_cluster.hpp
@@ -38,6 +39,7 @@ set(SYNOD_HEADERS
   synod/base/compiler.hpp
   synod/base/contract.hpp
   synod/base/detail/or_else_abandon.hpp
+  synod/base/detail/owning_span.hpp
   synod/base/detail/portable_integers.hpp
   synod/base/detail/byte_window.hpp
   synod/base/detail/portable_uint128.hpp
@@ -84,6 +86,9 @@ set(SYNOD_HEADERS
   synod/balance/zone_load.hpp
   # hash
   synod/hash/colliding.hpp
+  synod/hash/detail/private_xxhash.hpp
+  synod/hash/detail/pop_macros.inc
+  synod/hash/detail/push_macros.inc
   synod/hash/little_endian.hpp
   synod/hash/md5.hpp
   synod/hash/one_at_a_time.hpp
@@ -121,6 +126,7 @@ set(SYNOD_HEADERS
   synod/ring/bucket_placement.hpp
   synod/ring/copies.hpp
   synod/ring/detail/anchor_table.hpp
+  synod/ring/detail/any_placement.hpp
   synod/ring/detail/bucket_cursor.hpp
   synod/ring/detail/crc32_hash.hpp
   synod/ring/detail/flat_points.hpp
@@ -140,7 +146,10 @@ set(SYNOD_HEADERS
   synod/ring/detail/point_store.hpp
   synod/ring/detail/remade_placement.hpp
   synod/ring/detail/rendezvous_scores.hpp
+  synod/ring/detail/ring_record.hpp
+  synod/ring/detail/ring_state.hpp
   synod/ring/detail/shared_array.hpp
+  synod/ring/detail/shared_object.hpp
   synod/ring/detail/thinning.hpp
   synod/ring/detail/token_allocation.hpp
   synod/ring/detail/token_founding.hpp
@@ -169,6 +178,7 @@ set(SYNOD_HEADERS
   synod/ring/print.hpp
   synod/ring/rendezvous.hpp
   synod/ring/replicas.hpp
+  synod/ring/serialize.hpp
   synod/ring/static_ring.hpp
   synod/ring/thinned_ring.hpp
   synod/ring/token_ring.hpp
@@ -268,6 +278,7 @@ set(SYNOD_HEADERS
   synod/raft/append.hpp
   synod/raft/core.hpp
   synod/raft/description.hpp
+  synod/raft/detail/host_checks.hpp
   synod/raft/failover.hpp
   synod/raft/hard_state.hpp
   synod/raft/heartbeat.hpp
@@ -275,6 +286,7 @@ set(SYNOD_HEADERS
   synod/raft/lease.hpp
   synod/raft/members.hpp
   synod/raft/message.hpp
+  synod/raft/message_fields.hpp
   synod/raft/options.hpp
   synod/raft/print.hpp
   synod/raft/quorums.hpp
@@ -629,6 +641,7 @@ set(SYNOD_HEADERS
   synod/service/detail/narrow_reads.hpp
   synod/service/detail/parked_queries.hpp
   synod/service/pages.hpp
+  synod/sim/detail/trace_records.hpp
   synod/sim/detail/wake_oracle.hpp
   synod/adapters/files/sharded_backup.hpp
   synod/adapters/files/shared_log.hpp

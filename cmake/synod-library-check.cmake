@@ -15,12 +15,15 @@ set(synod_settings_prologue [[
 
 function(synod_write_settings_probe file)
   set(conditions
-    __AVX512F__ __AVX2__ __AVX__ __SSE4_2__ SYNOD_PORTABLE SYNOD_MUTANTS # see base/abi.hpp
+    SYNOD_PORTABLE SYNOD_MUTANTS # see base/abi.hpp
     _LIBCPP_VERSION _GLIBCXX_DEBUG __cpp_exceptions __cpp_rtti
     BOOST_ASIO_DISABLE_EPOLL BOOST_ASIO_DISABLE_EVENTFD BOOST_ASIO_DISABLE_KQUEUE BOOST_ASIO_DISABLE_THREADS
     BOOST_ASIO_DYN_LINK BOOST_ASIO_ENABLE_BUFFER_DEBUGGING BOOST_ASIO_ENABLE_HANDLER_TRACKING
     BOOST_ASIO_HAS_IO_URING BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_USE_TS_EXECUTOR_AS_DEFAULT)
   list(TRANSFORM conditions REPLACE ".+" "\\0: defined(\\0)")
+  foreach(isa IN ITEMS __AVX512F__ __AVX2__ __AVX__ __SSE4_2__)
+    list(APPEND conditions "SYNOD_ISA_NAMESPACES and ${isa}: defined(SYNOD_ISA_NAMESPACES) && defined(${isa})")
+  endforeach()
   list(APPEND conditions
     "_GLIBCXX_USE_CXX11_ABI=0: defined(_GLIBCXX_USE_CXX11_ABI) && !_GLIBCXX_USE_CXX11_ABI"
     "the address sanitizer: defined(__SANITIZE_ADDRESS__) || SYNOD_DETAIL_HAS(address_sanitizer)"

@@ -47,16 +47,16 @@ target_link_options(synod-two-units PRIVATE $<TARGET_OBJECTS:synod-all-headers>)
 set_target_properties(synod-all-headers synod-two-units PROPERTIES SYNOD_OWN_CODE ON)
 add_test(NAME two_units COMMAND synod-two-units)
 
-# What users do with rings, compiled for the plain instruction set and for AVX2, in one program: it
-# runs, and the disassembly shows that no function can be taken for its namesake. Without
-# optimisation there are most functions to be taken for one.
+# What users do with rings, compiled for the plain instruction set and for AVX2, in one program
+# with SYNOD_ISA_NAMESPACES: it runs, and the disassembly shows that no function can be taken for its namesake.
+# Without optimisation there are most functions to be taken for one.
 find_package(Python3 COMPONENTS Interpreter)
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   foreach(level 0 2)
     foreach(unit plain avx2)
       add_library(synod-two-isas-${level}-${unit} OBJECT two_isas/unit.cpp)
       target_link_libraries(synod-two-isas-${level}-${unit} PRIVATE synod::synod)
-      target_compile_definitions(synod-two-isas-${level}-${unit} PRIVATE UNIT=${unit})
+      target_compile_definitions(synod-two-isas-${level}-${unit} PRIVATE UNIT=${unit} SYNOD_ISA_NAMESPACES)
       target_compile_options(synod-two-isas-${level}-${unit} PRIVATE -O${level} -fno-sanitize=all)
       set_target_properties(synod-two-isas-${level}-${unit} PROPERTIES SYNOD_OWN_CODE ON)
     endforeach()

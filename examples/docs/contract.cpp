@@ -77,7 +77,7 @@ struct node {
   bool start(synod::instant now) {
     auto const recovered = log.recover();
     if (!recovered) return false;
-    auto started = core::start({.self = self, .seed = self.value}, *recovered, now);
+    auto started = core::start({.self = self}, *recovered, now);
     if (!started) return false;
     raft = *started;
     return true;
@@ -175,7 +175,8 @@ int main() {
     for (; !network.empty(); network.pop_front()) {
       packet const& p = network.front();
       node& to = nodes[p.to.value - 1];
-      to.step(synod::received<core::message>{p.from, p.what, p.entries}, now, {p.bytes, p.entries});
+      to.step(synod::received<core::message>{p.from, p.what, p.entries, p.bytes.size()}, now,
+              {p.bytes, p.entries});
     }
   };
   // end loop

@@ -10,6 +10,7 @@
 
 #include "synod/ring.hpp"
 #include "synod/ring/holder.hpp"
+#include "synod/ring/serialize.hpp"
 #include "synod/text.hpp"
 
 // begin policy
@@ -21,6 +22,17 @@ struct salted {
 };
 using salted_ring = synod::basic_hash_ring<salted>;
 // end policy
+
+// begin key_hook
+class user_id {
+ public:
+  friend std::uint64_t synod_key(user_id const& key) { return key.number_; }
+
+ private:
+  std::uint64_t number_ = 42;
+};
+// end key_hook
+static_assert(synod::hashable_key<user_id>);
 
 int main() {
   // begin make
@@ -124,6 +136,12 @@ int main() {
   std::cout << latest->owner("user:42") << '\n';
   // end holder
   if (latest->size() != 4) return 1;
+
+  // begin save
+  std::vector<std::byte> const bytes = save_ring(ring);
+  auto const loaded = synod::load_ring<synod::hash_ring>(bytes).value();
+  if (ring_checksum(loaded) != ring_checksum(ring)) return 1;
+  // end save
 
   // begin balance
   synod::ring_share all;

@@ -2,6 +2,8 @@
 // Operates any running service, plain or sharded, without its types (docs/synodctl.md).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -104,3 +106,5 @@ class admin {
 }  // namespace synod::inline SYNOD_ABI
 
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

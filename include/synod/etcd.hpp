@@ -2,6 +2,8 @@
 // The coordination handles on an existing etcd cluster. Link with `synod::etcd`.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -113,3 +115,5 @@ class etcd_client {
 }  // namespace synod::inline SYNOD_ABI
 
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // specification between the braces is that of a text: `{:>20}`.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <version>
 
 #if defined(__cpp_lib_format)
@@ -28,3 +30,5 @@ template <std::ranges::input_range T>
 inline constexpr std::range_format std::format_kind<T> = std::range_format::disabled;
 #endif
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

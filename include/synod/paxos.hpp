@@ -6,3 +6,4 @@
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/paxos/core.hpp"
 #include "synod/paxos/with.hpp"
+#include "synod/raft/message_fields.hpp"

@@ -3,3 +3,4 @@
 #pragma once
 
 #include "synod/raft/core.hpp"
+#include "synod/raft/message_fields.hpp"

@@ -2,6 +2,8 @@
 // Mutexes and counters on an existing Redis. Link synod::redis, or -lhiredis.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -80,3 +82,5 @@ class redis_client {
 }  // namespace synod::inline SYNOD_ABI
 
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // sleeps, locks and throws.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <chrono>
 #include <concepts>
 #include <exception>
@@ -181,3 +183,5 @@ class resilient_caller {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

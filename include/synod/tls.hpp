@@ -2,6 +2,8 @@
 // TLS for services, their clients and servers. Needs OpenSSL; what does not include it, does not.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -168,3 +170,5 @@ struct tls {
 }  // namespace synod::inline SYNOD_ABI
 
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,5 +3,6 @@
 #pragma once
 
 #include "synod/consensus/log_protocol.hpp"
+#include "synod/raft/message_fields.hpp"
 #include "synod/zab/core.hpp"
 #include "synod/zab/with.hpp"

@@ -144,7 +144,8 @@ def included_headers(include: Path, header: str, flags: tuple[str, ...]) -> set[
     compiler = shlex.split(os.environ.get("CXX") or "c++")
     rule = subprocess.check_output([*compiler, "-std=c++20", "-MM", "-MG", "-I.", *flags, "-xc++", header],
                                    cwd=include, text=True)
-    return {path for path in re.findall(r"synod/\S+\.hpp", rule) if "/detail/" not in path}
+    paths = {path for path in re.findall(r"synod/\S+\.hpp", rule) if "/detail/" not in path}
+    return paths - {"synod/hash/xxhash.hpp"}  # it has only xxHash's names: see docs/compatibility.md
 
 
 def lost_includes(tree: Path) -> list[str]:

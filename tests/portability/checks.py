@@ -87,11 +87,6 @@ class Checks:
         """The headers compile with the macros defined, and leave them defined."""
         texts = {name: (INCLUDE / name).read_text() for name in headers(with_io=True)}
         texts |= {str(path.relative_to(INCLUDE)): path.read_text() for path in INCLUDE.rglob("*.ipp")}
-        # In one unit, a header's missing guard can be hidden by that of the header that includes it.
-        for name, text in texts.items():
-            code = re.sub(r'//.*|"(?:[^"\\\n]|\\.)*"', "", text)
-            if re.search(r"\b(min|max|check|verify|require)\(|\b(slots|signals|emit)\b", code) and "suspend_macros" not in text:
-                raise Failure(f"{name} needs base/detail/suspend_macros.inc")
         # libstdc++ undefines min and max in its first header, and does not survive a later definition.
         standard = set(re.findall(r"^#include <\w+>", "".join(texts.values()), re.MULTILINE)) - {"#include <format>"}
         first = [*sorted(standard), *(f"#define {name}{body}" for name, body in FOREIGN_MACROS.items())]

@@ -174,9 +174,9 @@ TEST_CASE("witnesses vote, hold nothing, and stay what they are", "[quorum][memb
   CHECK(group.changed(changes{{{9}, role_change::updated}, {{1}, role_change::witness}}).error() ==
         kept);
   CHECK(group.changed(changes{{{4}, role_change::witness}}).value() == group);
-  CHECK(after(after(three, {{{8}, role_change::learner}}), {{{8}, role_change::witness}})
-            .find({8})
-            ->witness);
+  auto const promoted =
+      after(after(three, {{{8}, role_change::learner}}), {{{8}, role_change::witness}});
+  CHECK(promoted.find({8})->witness);
 }
 
 TEST_CASE("a group in which only witnesses vote is refused", "[quorum][membership]") {

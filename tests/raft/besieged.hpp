@@ -134,7 +134,7 @@ class besieged {
     framed const with(std::vector<std::string>(entries, "y"));
     auto const before = core_;
     bool const possible = raft::plausible(f, entries, 0, also);
-    tell(received<message>{from, f, entries}, with);
+    tell(received<message>{from, f, entries, 0}, with);
     if (!possible) {
       ++dropped;
       CHECK(core_ == before);

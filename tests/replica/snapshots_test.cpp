@@ -295,7 +295,7 @@ TEST_CASE("a store that lacks its first entries, or has a wrong snapshot, does n
     log = s.log;
     info.at.index = s.node->applied();
     info.bytes = bytes.size();
-    log.keep_snapshot(info, bytes);
+    log.keep_snapshot(info, bytes, 0, {});  // unchecked, as if the disk had damaged it
     return started(log);
   };
   s.node->take_snapshot(s.now);

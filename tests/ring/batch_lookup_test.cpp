@@ -85,7 +85,8 @@ void compare_keys(P const& from, std::vector<Key> const& keys) {
   index_list expected(keys.size() + 1, untouched);
   index_list found = expected;
   index_list portable = expected;
-  for (std::size_t i = 0; i < keys.size(); ++i) expected[i] = from.owner_index(keys[i]);
+  for (std::size_t i = 0; i < keys.size(); ++i)
+    expected[i] = from.owner_index_of(synod::hash_key<typename P::hasher>(keys[i]));
   synod::owners(from, keys, found);
   REQUIRE(found == expected);
   auto next = keys.begin();

@@ -174,7 +174,8 @@ TEST_CASE("what is made with something besides the nodes takes lists too", "[rin
   CHECK(synod::envoy_ring::make(names, {.min_ring_size = 64}).value().point_count() == 64);
   CHECK(synod::anchor::make(names, 10).value().capacity() == 10);
   std::vector<synod::ring_point> const tokens{{10, 0}, {20, 1}};
-  CHECK(synod::token_ring::make(names, tokens).value().owner_of(15) == names[1]);
+  auto const of_tokens = synod::token_ring::make(names, tokens).value();
+  CHECK(of_tokens.owner_of(15) == names[1]);
 }
 
 TEST_CASE("a static ring refers to names that last", "[ring][names][static]") {

@@ -137,7 +137,7 @@ TEST_CASE("holder: a failed update changes nothing") {
   synod::set_contract_handler(previous);
 
   CHECK((holder.current() == only("a")));
-  CHECK(holder.update([](hash_ring const& ring) { return ring.with("c"); })->size() == 2);
+  CHECK(holder.update([](hash_ring const& ring) { return ring.with("c"); }).value().size() == 2);
 }
 
 }  // namespace

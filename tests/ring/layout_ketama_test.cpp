@@ -153,12 +153,13 @@ TEST_CASE("where points fall together, the first server owns, with spymemcached 
   constexpr std::string_view one = "h521";
   constexpr std::string_view two = "h543";
   constexpr std::uint64_t together = std::uint64_t{4139143580} << 32;
-  CHECK(libmemcached::make({{one}, {two}}).value().owner_of(together) == one);
-  CHECK(libmemcached::make({{two}, {one}}).value().owner_of(together) == two);
-  CHECK(libketama::make({{two}, {one}}).value().owner_of(together) == two);
+  auto const owner_in = [](auto const& made) { return std::string{made->owner_of(together)}; };
+  CHECK(owner_in(libmemcached::make({{one}, {two}})) == one);
+  CHECK(owner_in(libmemcached::make({{two}, {one}})) == two);
+  CHECK(owner_in(libketama::make({{two}, {one}})) == two);
   CHECK(libmemcached::make({{two}, {one}}).value().point_count() == 320);
-  CHECK(spymemcached::make({{one}, {two}}).value().owner_of(together) == two);
-  CHECK(spymemcached::make({{two}, {one}}).value().owner_of(together) == one);
+  CHECK(owner_in(spymemcached::make({{one}, {two}})) == two);
+  CHECK(owner_in(spymemcached::make({{two}, {one}})) == one);
 
   auto const ring = spymemcached::make({{one}, {two}, {"other"}}).value();
   CHECK(ring.point_count() == 479);
@@ -166,8 +167,7 @@ TEST_CASE("where points fall together, the first server owns, with spymemcached 
   CHECK(ring.balance()[1].points == 160);
   // Removal is by identity: what was hidden comes back.
   CHECK(ring.without(two).value() == spymemcached::make({{one}, {"other"}}).value());
-  CHECK(ring.without(two).value().owner_of(together) ==
-        spymemcached::make({{one}, {"other"}}).value().owner_of(together));
+  CHECK(owner_in(ring.without(two)) == owner_in(spymemcached::make({{one}, {"other"}})));
   CHECK(ring.without(two).value().point_count() == 320);
 }
 
@@ -176,7 +176,7 @@ TEST_CASE("a server of too small a weight has no point, and comes last", "[ring]
   CHECK(ring.balance()[1].points == 0);
   CHECK(ring.balance()[1].share.hashes == 0);
   for (int key = 0; key < 200; ++key) {
-    CHECK(ring.owner(key) != "tiny");
+    CHECK(ring.owner(std::to_string(key)) != "tiny");
     std::array<std::string_view, 4> names;
     auto const [found, shortfall] = ring.replicas(key, names);
     CHECK(found == 3);

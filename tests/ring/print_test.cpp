@@ -108,7 +108,7 @@ TEST_CASE("plans print what moves", "[print]") {
   CHECK(shown(all) == moved + " moves, in " + count + " intervals");
   CHECK(shown(totals(all).value()) ==
         moved + " moves\nb to a: " + moved + " in " + count + " intervals");
-  CHECK(shown(totals(all)->nodes()[0]) == "a gains " + moved + ", loses 0.00 %");
+  CHECK(shown(totals(all).value().nodes()[0]) == "a gains " + moved + ", loses 0.00 %");
   CHECK(shown(ring_move{{0, 1}, {}, "a"}) ==
         "nobody to a: 0x0000000000000000 to 0x0000000000000001");
 }

@@ -98,7 +98,8 @@ TEST_CASE("tokens of your own are taken as they are", "[ring][tokens]") {
   CHECK(token_ring::make(ring.nodes(), tokens_of(ring)).value() == ring);
 
   std::vector<ring_point> const late{{100, 0}, {300, 1}};
-  CHECK(token_ring::make(nodes, late).value().owner_of(301) == "b");  // wraps to the first
+  auto const of_late = token_ring::make(nodes, late).value();
+  CHECK(of_late.owner_of(301) == "b");  // wraps to the first
 }
 
 TEST_CASE("bad tokens are refused, with their place", "[ring][tokens]") {

@@ -126,7 +126,7 @@ TEST_CASE("a snapshot and a compaction reach the disk in their order, or are los
     disk d = founded();
     life const of = d.recover().value().life;
     append(d, 2, {of, 1});
-    d.keep_snapshot({{{2}, {1}}, {}, bytes.size()}, bytes);
+    d.keep_snapshot({{{2}, {1}}, d.live().configuration_before({2})->who, bytes.size()}, bytes);
     d.compact({2});
     append(d, 3, {of, 2});
     CHECK(d.snapshot()->at.index == log_index{2});
@@ -151,7 +151,7 @@ TEST_CASE("a completion settles no snapshot that was kept behind it") {
   std::vector<std::byte> bytes(frame_overhead);
   REQUIRE(seal_frame(1, 0, bytes));
   append(d, 2, {of, 1});
-  d.keep_snapshot({{{2}, {1}}, {}, bytes.size()}, bytes);
+  d.keep_snapshot({{{2}, {1}}, d.live().configuration_before({2})->who, bytes.size()}, bytes);
   d.settle_through({of, 1});
   CHECK(d.outstanding() == 1);
   CHECK_FALSE(d.image().snapshot());

@@ -2,6 +2,8 @@
 // Random bits of the system, for seeds and for what must differ between processes.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #if defined(__linux__) || defined(__APPLE__)
 #include <sys/random.h>
 #include <unistd.h>
@@ -30,3 +32,5 @@ inline std::uint64_t random_bits() {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

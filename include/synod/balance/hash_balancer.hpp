@@ -45,7 +45,7 @@ class alignas(64) hashed_calls : public permit_pool<hashed_calls<Loads>> {
     auto kept = shared_array<host>::allocate(next.size());
     if (!kept) return ring_out_of_memory;
     for (std::uint32_t i = 0; i < next.size(); ++i) {
-      std::uint32_t const old = loads_.placement().index_of(next.nodes()[i].name);
+      std::uint32_t const old = loads_.placement().index_of(untyped(next).nodes()[i].name);
       kept[i] = old == no_node ? host{} : hosts_[old];
     }
     std::uint64_t const before = loads_.items();
@@ -129,7 +129,7 @@ class alignas(64) hashed_calls : public permit_pool<hashed_calls<Loads>> {
 ///
 /// A backend is a node of the placement; its number is the index in `placement().nodes()`, good
 /// until the next `change`. Only `make` and `change` allocate. One thread at a time.
-template <placement Placement, class Overflow = linear_walk>
+template <detail::any_placement Placement, class Overflow = linear_walk>
 class hash_balancer {
   using bounded = bounded_loads<Placement, Overflow>;
   using calls = detail::hashed_calls<bounded>;
@@ -152,7 +152,9 @@ class hash_balancer {
   }
 
   /// For a request with a key. Without a backend only where no healthy one is there.
-  permit pick(hashable_key auto const& key) noexcept { return pick_hash(Placement::hash_of(key)); }
+  permit pick(detail::key_for<Placement> auto const& key) noexcept {
+    return pick_hash(Placement::hash_of(key));
+  }
   permit pick_hash(std::uint64_t hash) noexcept { return calls_ ? calls_->pick(hash) : permit{}; }
   /// For a request without a key: at random, by the backends' shares.
   permit pick(instant, splitmix64& random) noexcept { return pick_hash(random()); }
@@ -174,7 +176,8 @@ class hash_balancer {
   }
 
   /// Not of what was moved from.
-  Placement const& placement() const noexcept { return calls_->loads().placement(); }
+  Placement const& placement() const& noexcept { return calls_->loads().placement(); }
+  Placement placement() const&& noexcept { return calls_->loads().placement(); }
   /// The requests that a backend has now.
   std::uint64_t active(std::uint32_t backend) const noexcept {
     return calls_->loads().items_on(backend);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
 // The inline namespace every synod name lives in.
 //
-// What is compiled differently has a different name: the namespace carries the version, the
-// instruction set and every configuration macro, so that two translation units built with
-// different flags link safely side by side instead of silently sharing one of two definitions.
+// The namespace carries the version and every configuration macro, so that translation units with
+// different ones link safely side by side. It carries the instruction set only with
+// SYNOD_ISA_NAMESPACES: no object's layout depends on that (docs/platforms.md).
 #pragma once
 
 // MSVC reports the standard in __cplusplus only with /Zc:__cplusplus.
@@ -28,7 +28,9 @@
 #define SYNOD_ABI_PASTE(major, minor, isa, mutants, portable) \
   SYNOD_ABI_PASTE_(major, minor, isa, mutants, portable)
 
-#if defined(__AVX512F__)
+#if !defined(SYNOD_ISA_NAMESPACES)
+#define SYNOD_ABI_ISA
+#elif defined(__AVX512F__)
 #define SYNOD_ABI_ISA _avx512
 #elif defined(__AVX2__)
 #define SYNOD_ABI_ISA _avx2

@@ -2,6 +2,8 @@
 // Conversions between synod's instants and durations and std::chrono, in a header of their own.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <chrono>
 
 #include "synod/base/time.hpp"
@@ -29,3 +31,5 @@ inline std::chrono::steady_clock::time_point to_chrono(instant at) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

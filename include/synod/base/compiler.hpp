@@ -4,6 +4,8 @@
 // The fallbacks serve compilers other than GCC and Clang; defining SYNOD_PORTABLE forces them.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/abi.hpp"
 
 #if defined(__GNUC__) && !defined(SYNOD_PORTABLE)
@@ -89,6 +91,11 @@
 
 #endif
 
+// On the overload for a temporary, where deleting it would stop programs that use the result in
+// time.
+#define SYNOD_DANGLES \
+  [[deprecated("the result refers to a temporary: store that in a variable first")]]
+
 // A definition that the linker merges with its copies. It has no standard form.
 #if defined(__GNUC__)
 #define SYNOD_WEAK [[gnu::weak]]
@@ -110,3 +117,5 @@
 #include <source_location>
 #define SYNOD_FUNCTION_SIGNATURE ::std::source_location::current().function_name()
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -28,6 +28,9 @@ struct dereferenced {
   Result result;
   std::source_location caller;
 };
+
+template <class T>
+concept lends_references = requires { typename T::lends_references; };
 }  // namespace detail
 
 /// A value of T or an error. Taking the value of an error ends the program with that error and the
@@ -42,6 +45,9 @@ class [[nodiscard]] result {
   constexpr result(synod::error failure) : error_(failure) {}
 
   constexpr explicit operator bool() const noexcept { return value_.has_value(); }
+  constexpr bool has_value() const noexcept { return value_.has_value(); }
+  constexpr T value_or(T other) const& { return value_.value_or(std::move(other)); }
+  constexpr T value_or(T other) && { return std::move(value_).value_or(std::move(other)); }
 
   constexpr T& value(std::source_location by = std::source_location::current()) & {
     return expects_value(by), *value_;
@@ -63,11 +69,22 @@ class [[nodiscard]] result {
   friend constexpr T operator*(detail::dereferenced<result&&> it) {
     return std::move(it.result).value(it.caller);
   }
-  constexpr T* operator->() { return expects_value({}), &*value_; }
-  constexpr T const* operator->() const { return expects_value({}), &*value_; }
+  constexpr T* operator->() & { return expects_value({}), &*value_; }
+  constexpr T const* operator->() const& { return expects_value({}), &*value_; }
+  constexpr T* operator->() &&
+      requires(!detail::lends_references<T>) { return operator->(); }
+      /// Behind `->`, a ring cannot tell that it is a temporary.
+      [[deprecated(
+          "what this temporary returns may dangle: write .value(). instead of ->")]] constexpr T*
+      operator-> () &&
+        requires detail::lends_references<T>
+  {
+    return operator->();
+  }
 
   /// `errc::ok` where there is a value.
-  constexpr synod::error const& error() const noexcept { return error_; }
+  constexpr synod::error const& error() const& noexcept { return error_; }
+  constexpr synod::error error() const&& noexcept { return error_; }
 
   /// The value, where it prints itself, or the error.
   template <text_stream Stream>

@@ -36,9 +36,18 @@ class decimal_text {
 };
 }  // namespace detail
 
+struct any_duration;
+
 /// A span of time in nanoseconds, never negative.
 struct duration {
   std::uint64_t ns = 0;
+
+  /// `options.heartbeat = 50ms`, as any_duration.hpp converts it.
+  template <class Span, class Converted = any_duration, class = typename Span::period>
+  constexpr duration& operator=(Span const& span) noexcept {
+    ns = Converted{span}.ns;
+    return *this;
+  }
 
   friend constexpr auto operator<=>(duration, duration) = default;
 

@@ -121,8 +121,8 @@ class core {
     }
     made.options_ = o;
     made.writes_ = write_ledger{r.life};
-    made.timeouts_ = paxos::retry_timer{o.timeout, o.seed};
-    made.conflicts_ = paxos::retry_timer{o.backoff, ~o.seed};
+    made.timeouts_ = paxos::retry_timer{o.timeout, synod::detail::seed_of_node(o.seed, o.self)};
+    made.conflicts_ = paxos::retry_timer{o.backoff, ~synod::detail::seed_of_node(o.seed, o.self)};
     return made;
   }
 

@@ -2,6 +2,8 @@
 // The evidence of a check, for people.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -73,3 +75,5 @@ std::string explain(linearizability_report const& report, History const& history
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What clients did and saw, and the sequential object it is held against.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstdint>
 #include <iterator>
@@ -141,3 +143,5 @@ concept is_history = !std::same_as<model_of<History>, not_a_history>;
 }  // namespace detail
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -7,6 +7,8 @@
 // Computation, 2017), part by part (Horn and Kroening, FORTE 2015); see check/detail/search.hpp.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <numeric>
@@ -103,3 +105,5 @@ result<linearizability_report> check_linearizability(
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What a check found, and how far it may go.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -73,3 +75,5 @@ struct linearizability_report {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

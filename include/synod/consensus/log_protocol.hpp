@@ -28,7 +28,7 @@ enum class refusal : std::uint8_t {
   full,        ///< too much is outstanding: try again later
   too_large,   ///< more bytes than a message carries, or more entries than may be uncommitted
   stopped,     ///< this node has stopped
-  impossible,  ///< a change that makes no sense for this group, or a proposal without entries
+  impossible,  ///< a change that makes no sense for this group, or no framed entries
   no_quorum,   ///< of a change of the group: too few of those who would vote are heard
   overloaded,  ///< a request with a `flow_id` has waited too long: send less
 };
@@ -69,6 +69,13 @@ struct transfer_leadership {
   node_id to;
 };
 
+/// Starts an election without waiting for the time-out. Nodes that hear a leader still reject it:
+/// use `transfer_leadership` then. Leaders and learners ignore it.
+struct campaign_now {};
+
+/// A storage has loaded entries for which its `fetch_entries` had returned false.
+struct entries_fetched {};
+
 /// What the outside may know of who leads in `ballot`, as far as this node knows.
 struct leadership {
   synod::ballot ballot;
@@ -107,6 +114,11 @@ entry_run one_piece(S const& storage, entry_run which) noexcept {
 }
 
 namespace detail {
+
+template <class S>
+concept fetches_entries = requires(S const& storage, entry_run const& which) {
+  { storage.fetch_entries(which) } -> std::same_as<bool>;
+};
 
 template <class Host>
 concept has_appended = requires(Host& host, ticket id, log_position first) {

@@ -10,6 +10,7 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -63,6 +64,29 @@ class payload_reader {
   std::byte const* at_;
   std::uint32_t left_;
 };
+
+namespace detail {
+inline constexpr char const* unframed_payload =
+    "payload: the bytes are not that many framed entries; write each command with frame_entry";
+
+/// The bytes that the entries take, or more than there are. Reads only the payload.
+/// `on_end` gets the offset behind each entry.
+SYNOD_ALWAYS_INLINE inline std::uint64_t framed_size(payload const& given, auto on_end) noexcept {
+  auto const last_header =
+      static_cast<std::int64_t>(given.bytes.size()) - std::int64_t{entry_header_bytes};
+  std::int64_t end = 0;
+  for (std::uint32_t left = given.entries; left != 0; --left) {
+    if (end > last_header) [[unlikely]]
+      return ~std::uint64_t{0};
+    end += std::int64_t{entry_header_bytes} + framed_length(given.bytes.data() + end);
+    on_end(end);
+  }
+  return static_cast<std::uint64_t>(end);
+}
+inline std::uint64_t framed_size(payload const& given) noexcept {
+  return framed_size(given, [](std::int64_t) {});
+}
+}  // namespace detail
 
 /// The payload in bytes from outside: empty unless they are exactly whole entries.
 inline std::optional<payload> parse_payload(std::span<std::byte const> bytes) noexcept {

@@ -13,12 +13,25 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/base/random.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
 #include "synod/consensus/durability.hpp"
 #include "synod/consensus/sealed.hpp"
 
 namespace synod::inline SYNOD_ABI {
+
+namespace detail {
+/// Nodes that draw the same time-outs split their votes for ever. A small seed is a default or a
+/// constant that they may share, so the ID goes into it; a drawn one stays as it is.
+constexpr std::uint64_t seed_of_node(std::uint64_t seed, node_id self) noexcept {
+  return seed >> 32 == 0 ? seed ^ mix64(seed ^ self.value) : seed;
+}
+
+/// Tells a host that forgot a field from a message that has lost its payload.
+template <class Number>
+inline constexpr Number omitted = ~Number{0};
+}  // namespace detail
 
 /// Time has passed: `next_deadline` is due. An earlier one does nothing.
 struct timer_expired {};
@@ -34,13 +47,14 @@ struct write_failed {
 };
 
 /// A message arrived, with so many payload entries, of so many bytes together, beside it. A part of
-/// a snapshot has bytes and no entries. The reference lives as long as the step does.
+/// a snapshot has bytes and no entries. Omitting a number that the message needs is a contract
+/// violation; `core_host` fills both in. This refers to the message: queue that, not the event.
 template <class Message>
 struct received {
   node_id from;
   Message const& message;
-  std::uint32_t entries = 0;
-  std::uint64_t bytes = 0;
+  std::uint32_t entries = detail::omitted<std::uint32_t>;
+  std::uint64_t bytes = detail::omitted<std::uint64_t>;
 };
 
 /// The connection to a node has ended, and what came by it was stepped before. A hint: the node may

@@ -2,6 +2,8 @@
 // A distributed counter.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -60,3 +62,5 @@ class counter {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#include "synod/base/detail/restore_macros.inc"

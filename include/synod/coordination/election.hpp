@@ -2,6 +2,8 @@
 // Leader election among the clients of a cluster.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <functional>
 #include <memory>
 #include <optional>
@@ -98,3 +100,5 @@ class election {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/election.ipp"
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

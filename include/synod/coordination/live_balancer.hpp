@@ -2,6 +2,8 @@
 // A load balancer over a service's current instances.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -94,3 +96,5 @@ class live_balancer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A hash ring of a service's current instances.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <memory>
 #include <string>
 #include <utility>
@@ -49,3 +51,5 @@ class live_ring {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/live_ring.ipp"
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

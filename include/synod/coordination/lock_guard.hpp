@@ -2,6 +2,8 @@
 // Ownership of a distributed lock.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <functional>
 #include <memory>
 #include <optional>
@@ -76,3 +78,5 @@ class [[nodiscard]] lock_guard {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Replicated message queues: `queue`, `consumer` and `producer` (docs/queues.md).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <atomic>
 #include <concepts>
 #include <cstdint>
@@ -356,3 +358,5 @@ class queue {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#include "synod/base/detail/restore_macros.inc"

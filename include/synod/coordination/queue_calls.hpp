@@ -2,6 +2,8 @@
 // The commands, queries and responses of `queue_machine`.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -243,3 +245,5 @@ struct purge_result {
 
 }  // namespace queue_calls
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Service discovery.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <functional>
 #include <memory>
 #include <optional>
@@ -115,3 +117,5 @@ class registry {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/registry.ipp"
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

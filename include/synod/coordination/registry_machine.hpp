@@ -2,6 +2,8 @@
 // The live instances of named services, as a state machine.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -131,3 +133,5 @@ struct registry_machine {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/registry_machine.ipp"
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A local copy of a service's instances.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -51,3 +53,5 @@ class service_view {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#include "synod/base/detail/restore_macros.inc"

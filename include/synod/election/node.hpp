@@ -2,6 +2,8 @@
 // A node of a group that elects a leader, as a program uses it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <functional>
 #include <optional>
 #include <utility>
@@ -74,3 +76,5 @@ class node {
 };
 
 }  // namespace synod::inline SYNOD_ABI::election
+
+#include "synod/base/detail/restore_macros.inc"

@@ -54,17 +54,40 @@ concept integer_key =
     !std::same_as<Key, wchar_t> && !std::same_as<Key, char8_t> && !std::same_as<Key, char16_t> &&
     !std::same_as<Key, char32_t> && sizeof(Key) <= sizeof(std::uint64_t);
 
+namespace detail {
 template <class Key>
-concept hashable_key = text_key<Key> || bytes_key<Key> || integer_key<Key>;
+concept builtin_key = text_key<Key> || bytes_key<Key> || integer_key<Key>;
+template <class Key>
+concept has_key_hook = requires(Key const& key) { synod_key(key); };
+
+/// An array ends at its first zero, or else at its last element.
+template <class Text>
+constexpr std::string_view text_of_key(Text const& text) noexcept {
+  if constexpr (std::is_bounded_array_v<Text>) {
+    char const* const zero = std::char_traits<char>::find(text, sizeof text, '\0');
+    return {text, zero == nullptr ? sizeof text : static_cast<std::size_t>(zero - text)};
+  } else {
+    return static_cast<std::string_view>(text);
+  }
+}
+}  // namespace detail
+
+/// One of these, or a type with a function `synod_key(key)` in its namespace that returns one.
+template <class Key>
+concept hashable_key =
+    (detail::builtin_key<Key> && !detail::has_key_hook<Key>) ||
+    detail::builtin_key<std::remove_cvref_t<decltype(synod_key(std::declval<Key const&>()))>>;
 
 /// The hash of a key under a policy. O(bytes of the key), no allocation.
 template <hash_policy Hash, hashable_key Key>
 constexpr std::uint64_t hash_key(Key const& key, std::uint64_t seed = 0) noexcept {
-  if constexpr (text_key<Key>) {
+  if constexpr (detail::has_key_hook<Key>) {
+    return hash_key<Hash>(synod_key(key), seed);
+  } else if constexpr (text_key<Key>) {
     if constexpr (std::is_pointer_v<Key>) {
       SYNOD_EXPECTS_OF(std::source_location{}, key != nullptr, "ring: the key is null");
     }
-    return Hash::hash(static_cast<std::string_view>(key), seed);
+    return Hash::hash(detail::text_of_key(key), seed);
   } else if constexpr (bytes_key<Key>) {
     std::span<std::byte const> const bytes = key;
     return Hash::hash({reinterpret_cast<char const*>(bytes.data()), bytes.size()}, seed);

@@ -6,9 +6,9 @@
 #include <string_view>
 
 #include "synod/base/compiler.hpp"
+#include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/hash/policy.hpp"
 #include "synod/hash/xxh3_constexpr.hpp"
-#include "synod/hash/xxhash.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -17,8 +17,8 @@ namespace synod::inline SYNOD_ABI {
 struct xxh3 {
   static constexpr std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept {
     if (SYNOD_STD(is_constant_evaluated)()) return detail::constexpr_xxh3(bytes, seed);
-    if (seed == 0) return XXH3_64bits(bytes.data(), bytes.size());  // keys: shorter
-    return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
+    if (seed == 0) return detail::xxhash::xxh3(bytes.data(), bytes.size());  // keys: shorter
+    return detail::xxhash::xxh3(bytes.data(), bytes.size(), seed);
   }
 };
 

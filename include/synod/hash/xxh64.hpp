@@ -6,9 +6,9 @@
 #include <string_view>
 
 #include "synod/base/compiler.hpp"
+#include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/hash/policy.hpp"
 #include "synod/hash/xxh64_constexpr.hpp"
-#include "synod/hash/xxhash.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -16,7 +16,7 @@ namespace synod::inline SYNOD_ABI {
 struct xxh64 {
   static constexpr std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept {
     if (SYNOD_STD(is_constant_evaluated)()) return detail::constexpr_xxh64(bytes, seed);
-    return XXH64(bytes.data(), bytes.size(), seed);
+    return detail::xxhash::xxh64(bytes.data(), bytes.size(), seed);
   }
 };
 

@@ -2,6 +2,8 @@
 // The events that a machine has published, for those who watch it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -68,3 +70,5 @@ struct event_history {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

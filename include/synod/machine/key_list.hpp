@@ -2,6 +2,8 @@
 // Several keys in the bytes of one command.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <vector>
 
 #include "synod/reflect/decode.hpp"
@@ -43,3 +45,5 @@ inline void append_key(std::vector<std::byte>& list, std::span<std::byte const> 
 }
 
 }  // namespace synod::inline SYNOD_ABI::machine
+
+#include "synod/base/detail/restore_macros.inc"

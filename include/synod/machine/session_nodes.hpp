@@ -3,6 +3,8 @@
 // their own: few send them, and their codec is dear to compile.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -74,3 +76,5 @@ BOOST_HANA_ADAPT_STRUCT(synod::machine::session_amend_nodes, list, instead_of);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::session_protocol, version);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::session_cluster_id, id, expected);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::detail::session_era, floor);
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The sessions that are open, with the responses that their clients may still ask for.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <utility>
 #include <vector>
 
@@ -248,3 +250,5 @@ class session_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine
+
+#include "synod/base/detail/restore_macros.inc"

@@ -362,7 +362,7 @@ class sessions {
   }
 
   // A `session_protocol`.
-  session_response take_protocol(std::span<std::byte const> body) noexcept {
+  session_response take_protocol(auto const& body) noexcept {
     auto const version = decode<std::uint32_t>(body);
     if (!version) return answered(session_status::bad_command);
     if (SYNOD_MUTANT(protocol_falls, *version > protocol_, true)) protocol_ = *version;

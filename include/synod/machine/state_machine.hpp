@@ -2,6 +2,8 @@
 // What a replicated state machine is.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -107,3 +109,5 @@ concept expires = requires(M machine, M const same, instant now) {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

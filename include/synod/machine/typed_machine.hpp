@@ -2,6 +2,8 @@
 // A struct with typed commands as a replicated state machine.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <concepts>
 #include <cstddef>
@@ -490,3 +492,5 @@ class typed_machine {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

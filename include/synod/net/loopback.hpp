@@ -2,6 +2,8 @@
 // A network inside one process and thread: messages are really passed, by value, in order.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -171,3 +173,5 @@ class loopback {
 using errand_arrival [[deprecated("use forwarded_arrival")]] = forwarded_arrival;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

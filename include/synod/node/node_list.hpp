@@ -2,6 +2,8 @@
 // What follows from a list of nodes: the next one, the changes that lead to it, and who is to lead.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <optional>
@@ -157,3 +159,5 @@ node_id preferred_leader(node_list const& nodes, node_id leader, CouldLead&& cou
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

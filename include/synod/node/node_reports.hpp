@@ -2,6 +2,8 @@
 // What happens to a node and its connections, in words, for logs.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -119,3 +121,5 @@ class node_reports {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The proposer of single-decree Paxos (Lamport, "Paxos Made Simple", 2001, section 2.2).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -91,3 +93,5 @@ class retry_timer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::paxos
+
+#include "synod/base/detail/restore_macros.inc"

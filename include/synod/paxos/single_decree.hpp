@@ -101,7 +101,7 @@ class single_decree {
     made.writes_ = write_ledger{r.life};
     made.life_ = r.life;
     made.learner_ = learner<Value, Quorum>{o.who.members.size()};
-    made.retry_ = retry_timer{o.backoff, o.seed};
+    made.retry_ = retry_timer{o.backoff, synod::detail::seed_of_node(o.seed, o.self)};
     return made;
   }
 

@@ -2,6 +2,8 @@
 // How likely it is that the members that are up are a quorum.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -136,3 +138,5 @@ result<availability<double>> find_availability(System const& system, double fail
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

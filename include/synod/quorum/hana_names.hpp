@@ -2,6 +2,8 @@
 // The names of an expression known while compiling, for Boost.Hana to work on.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/hana/string.hpp>
 #include <boost/hana/tuple.hpp>
 #include <cstddef>
@@ -33,3 +35,5 @@ constexpr auto hana_names(quorum_formula<Tree>) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

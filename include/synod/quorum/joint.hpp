@@ -55,8 +55,10 @@ class joint {
     return SYNOD_MUTANT(Q04, by_old && by_new && size_ > 0, 2 * set.within(size_).size() > size_);
   }
 
-  constexpr Old const& old_half() const noexcept { return old_; }
-  constexpr New const& new_half() const noexcept { return next_; }
+  constexpr Old const& old_half() const& noexcept { return old_; }
+  constexpr Old old_half() const&& noexcept { return old_; }
+  constexpr New const& new_half() const& noexcept { return next_; }
+  constexpr New new_half() const&& noexcept { return next_; }
   /// The slot here of the new system's slot 0; the old one's is 0.
   constexpr std::size_t first_new() const noexcept { return size_ - next_.size(); }
 

@@ -10,6 +10,7 @@
 #include <source_location>
 #include <span>
 
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/fixed_vector.hpp"
 #include "synod/base/ids.hpp"
@@ -205,11 +206,14 @@ struct basic_membership {
     return false;
   }
   /// Returns null for a non-member.
-  constexpr group_member const* find(node_id node) const noexcept {
+  constexpr group_member const* find(node_id node) const& noexcept {
     for (group_member const& one : members) {
       if (one.node == node) return &one;
     }
     return nullptr;
+  }
+  SYNOD_DANGLES constexpr group_member const* find(node_id node) const&& noexcept {
+    return find(node);
   }
 
   /// Returns the node's index in `members`, or `members.size()` for a non-member.

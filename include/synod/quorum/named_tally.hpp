@@ -5,6 +5,7 @@
 #include <array>
 #include <concepts>
 #include <cstddef>
+#include <cstdint>
 #include <span>
 
 #include "synod/base/ids.hpp"
@@ -12,6 +13,21 @@
 #include "synod/quorum/tally.hpp"
 
 namespace synod::inline SYNOD_ABI {
+
+namespace detail {
+template <class Given, class Voter>
+concept names_voter = std::convertible_to<Given const&, Voter> ||
+                      (std::integral<Given> && std::same_as<Voter, node_id>);
+
+template <class Voter, class Given>
+constexpr Voter as_voter(Given const& given) {
+  if constexpr (std::integral<Given> && std::same_as<Voter, node_id>) {
+    return {static_cast<std::uint64_t>(given)};
+  } else {
+    return static_cast<Voter>(given);
+  }
+}
+}  // namespace detail
 
 /// A tally that knows its members' names: member i of the list it was made with is slot i. Holds
 /// up to `Capacity` names in place; finding a name is linear in the members.
@@ -55,6 +71,19 @@ class named_tally {
     return system ? make(*system, members) : system.error();
   }
 
+  /// The same of a braced list of anything that a `Voter` can be made from: `make({"a", "b"})`.
+  template <detail::names_voter<Voter> Given, std::size_t N>
+  static constexpr result<named_tally> make(System const& system, Given (&&members)[N]) noexcept {
+    Voter voters[N]{};
+    for (std::size_t i = 0; i < N; ++i) voters[i] = detail::as_voter<Voter>(members[i]);
+    return make(system, std::span<Voter const>{voters});
+  }
+  template <detail::names_voter<Voter> Given, std::size_t N>
+    requires std::same_as<System, majority>
+  static constexpr result<named_tally> make(Given (&&members)[N]) noexcept {
+    return make(majority{N}, static_cast<Given(&&)[N]>(members));
+  }
+
   /// Records the vote of the node with this name and judges. Errors: `unknown` (no member has it;
   /// place: its `node_id`), and nothing has changed: what a stranger sent, or a name misspelt.
   constexpr result<verdict> vote(Voter const& voter, bool yes) noexcept {
@@ -67,9 +96,16 @@ class named_tally {
     return votes_.vote(slot, yes);
   }
   constexpr verdict now() const noexcept { return votes_.now(); }
+  /// Calls `visit(voter)` for each member that has not voted, in the order of the list.
+  constexpr void for_each_pending(auto visit) const {
+    for (std::size_t slot = 0; slot < votes_.system().size(); ++slot) {
+      if (!votes_.heard().contains(slot)) visit(names_[slot]);
+    }
+  }
   /// Forgets all votes, for the next ballot.
   constexpr void reset() noexcept { votes_ = votes{votes_.system()}; }
-  constexpr votes const& by_slot() const noexcept { return votes_; }
+  constexpr votes const& by_slot() const& noexcept { return votes_; }
+  constexpr votes by_slot() const&& noexcept { return votes_; }
 
   friend constexpr bool operator==(named_tally const&, named_tally const&) = default;
 

@@ -4,6 +4,8 @@
 // printed.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 
@@ -145,3 +147,5 @@ Stream& operator<<(Stream& out, witnessed<System, Set> const& system) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/base/detail/owning_span.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/detail/expression_parser.hpp"
 #include "synod/quorum/detail/quorum_tree.hpp"
@@ -74,7 +75,9 @@ class quorum_expression {
   }
 
   /// The members by slot.
-  std::span<std::string const> names() const noexcept { return names_; }
+  std::span<std::string const> names() const& noexcept { return names_; }
+  auto names() const&& { return detail::owning_span_of(names_); }
+  using lends_references = void;  ///< see `result::operator->`
   /// The slot of the member of this name, which there must be; `find` is for names from outside.
   std::size_t slot_of(std::string_view name,
                       std::source_location by = std::source_location::current()) const noexcept {

@@ -108,10 +108,13 @@ class tally {
     return static_cast<verdict>(int{won} | int{lost && !won} << 1);  // again no branch
   }
 
-  constexpr Set const& yes() const noexcept { return yes_; }
+  constexpr Set const& yes() const& noexcept { return yes_; }
+  constexpr Set yes() const&& noexcept { return yes_; }
   constexpr Set no() const noexcept { return heard_.without(yes_); }
-  constexpr Set const& heard() const noexcept { return heard_; }
-  constexpr System const& system() const noexcept { return system_; }
+  constexpr Set const& heard() const& noexcept { return heard_; }
+  constexpr Set heard() const&& noexcept { return heard_; }
+  constexpr System const& system() const& noexcept { return system_; }
+  constexpr System system() const&& noexcept { return system_; }
 
   friend constexpr bool operator==(tally const&, tally const&) = default;
 

@@ -11,6 +11,7 @@
 #include <numeric>
 #include <span>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -47,6 +48,18 @@ class dynamic_tally {
     return system ? make(*system, members) : system.error();
   }
 
+  template <names_voter<Voter> Given, std::size_t N>
+  static result<dynamic_tally> make(System const& system, Given (&&members)[N]) {
+    std::vector<Voter> voters;
+    for (Given const& each : members) voters.push_back(as_voter<Voter>(each));
+    return make(system, voters);
+  }
+  template <names_voter<Voter> Given, std::size_t N>
+    requires std::same_as<System, majority>
+  static result<dynamic_tally> make(Given (&&members)[N]) {
+    return make(majority{N}, std::move(members));
+  }
+
   result<verdict> vote(Voter const& voter, bool yes) {
     std::size_t const slot = slot_of(voter);
     if (slot == voters_.size())
@@ -58,6 +71,11 @@ class dynamic_tally {
   verdict now() const noexcept {
     if (yes_ >= system_.votes_needed()) return verdict::won;
     return total_ - no_ < system_.votes_needed() ? verdict::lost : verdict::pending;
+  }
+  void for_each_pending(auto visit) const {
+    for (std::size_t slot = 0; slot < voters_.size(); ++slot) {
+      if (!has_voted_[slot]) visit(voters_[slot]);
+    }
   }
   void reset() noexcept {
     std::fill(has_voted_.begin(), has_voted_.end(), false);
@@ -116,8 +134,9 @@ struct tally_for<Voter, std::dynamic_extent, System> {
 
 }  // namespace detail
 
-/// A `named_tally` of any copyable `Voter` with `==`: `make`, `vote`, `now` and `reset`. With the
-/// capacity `std::dynamic_extent` it allocates, and takes as many voters as `System` does.
+/// A `named_tally` of any copyable `Voter` with `==`: `make`, `vote`, `now`, `for_each_pending` and
+/// `reset`. With the capacity `std::dynamic_extent` it allocates, and takes as many voters as
+/// `System` does.
 template <std::equality_comparable Voter, std::size_t Capacity = voter_set::max_slots,
           class System = majority>
 using typed_tally = typename detail::tally_for<Voter, Capacity, System>::type;

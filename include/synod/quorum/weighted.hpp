@@ -124,8 +124,10 @@ class basic_weighted_pair {
               basic_weighted<Capacity>::make(votes, writes));
   }
 
-  constexpr basic_weighted<Capacity> const& reads() const noexcept { return reads_; }
-  constexpr basic_weighted<Capacity> const& writes() const noexcept { return writes_; }
+  constexpr basic_weighted<Capacity> const& reads() const& noexcept { return reads_; }
+  constexpr basic_weighted<Capacity> reads() const&& noexcept { return reads_; }
+  constexpr basic_weighted<Capacity> const& writes() const& noexcept { return writes_; }
+  constexpr basic_weighted<Capacity> writes() const&& noexcept { return writes_; }
 
   friend constexpr bool operator==(basic_weighted_pair const&,
                                    basic_weighted_pair const&) = default;

@@ -56,9 +56,11 @@ class witnessed {
     return SYNOD_MUTANT(witnesses_are_enough, held >= copies_, true) && system_.is_quorum(set);
   }
   /// The system without the rule, which elects.
-  constexpr System const& plain() const noexcept { return system_; }
+  constexpr System const& plain() const& noexcept { return system_; }
+  constexpr System plain() const&& noexcept { return system_; }
   /// The members that store payload.
-  constexpr Set const& storing() const noexcept { return storing_; }
+  constexpr Set const& storing() const& noexcept { return storing_; }
+  constexpr Set storing() const&& noexcept { return storing_; }
 
   friend constexpr bool operator==(witnessed const&, witnessed const&) = default;
 

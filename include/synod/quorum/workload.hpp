@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/base/detail/owning_span.hpp"
 #include "synod/quorum/bounded_search.hpp"
 #include "synod/quorum/rational.hpp"
 
@@ -89,8 +90,11 @@ class read_write_quorums {
   std::size_t size() const noexcept { return size_; }
   /// What a strategy chooses from: the minimal quorums, or with `failures` the minimal sets that
   /// survive them. Ordered by their masks.
-  std::span<voter_set const> reads() const noexcept { return reads_.choices; }
-  std::span<voter_set const> writes() const noexcept { return writes_.choices; }
+  std::span<voter_set const> reads() const& noexcept { return reads_.choices; }
+  auto reads() const&& { return detail::owning_span_of(reads_.choices); }
+  std::span<voter_set const> writes() const& noexcept { return writes_.choices; }
+  auto writes() const&& { return detail::owning_span_of(writes_.choices); }
+  using lends_references = void;  ///< see `result::operator->`
   /// How many sets have to be looked at to know the latencies of all choices.
   std::size_t latency_cost() const noexcept {
     return reads_.latency_cost() + writes_.latency_cost();

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <type_traits>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
@@ -90,12 +91,18 @@ SYNOD_ALWAYS_INLINE inline bool next_append(auto const& node, std::size_t place,
   return true;
 }
 
-/// Sends an append. If the needed entries were compacted, starts a snapshot and returns false.
+/// Sends an append. Returns false if its entries are being fetched, or if they were compacted: then
+/// it starts a snapshot.
 inline bool send_append(auto& node, std::size_t place, bool with_entries) noexcept {
   append_content next;
   if (!next_append(node, place, with_entries, next)) {
     start_snapshot(node, place);
     return false;
+  }
+  if constexpr (detail::fetches_entries<std::remove_cvref_t<decltype(node.host.storage())>>) {
+    entry_run const which{{{next.previous.index.value + 1}, next.entry_term}, next.last()};
+    bool const has_bytes = next.count != 0 && next.kind == entry_kind::payload;
+    if (has_bytes && !node.host.storage().fetch_entries(which)) return false;
   }
   if (with_entries) node.state.peers[place].sent(next.last());
   node.send(node.peer(place), node.needs_nothing(), message_type::append, [&](auto& request) {

@@ -41,6 +41,7 @@
 #include "synod/consensus/protocol.hpp"
 #include "synod/quorum/system.hpp"
 #include "synod/raft/append.hpp"
+#include "synod/raft/detail/host_checks.hpp"
 #include "synod/raft/hard_state.hpp"
 #include "synod/raft/heartbeat.hpp"
 #include "synod/raft/invariants.hpp"
@@ -129,6 +130,20 @@ class core {
     }
   }
 
+  template <log_host<core> Host>
+  void step(campaign_now, instant now, Host& host) noexcept {
+    step_context<Config, Host> node{s_, host, now};
+    if (is_running() && !leads() && may_campaign(node)) elections_.begin(node);
+  }
+
+  template <log_host<core> Host>
+  void step(entries_fetched, instant now, Host& host) noexcept {
+    static_assert(detail::fetches_entries<storage> || sizeof(Host) == 0,
+                  "raft: storage lacks: bool fetch_entries(entry_run const&) const noexcept");
+    step_context<Config, Host> node{s_, host, now};
+    if (is_running() && leads()) replicate_to_all(node);
+  }
+
   /// Handles a message, which may be stale, duplicated or from any sender. While 64 writes are
   /// outstanding, a message that would need a write is dropped, as if lost.
   template <log_host<core> Host>
@@ -139,8 +154,11 @@ class core {
     if (!read || event.from == s_.options.self) [[unlikely]]
       return;
     own_message const& f = *read;
-    if (!plausible(f, event.entries, event.bytes, elections::entries_also_in)) [[unlikely]]
-      return;
+    if (!plausible(f, event.entries, event.bytes, elections::entries_also_in)) [[unlikely]] {
+      if (!detail::needs_no_omitted_field(f, event.entries, event.bytes, elections::entries_also_in,
+                                          snapshot_reader<storage>))
+        return;
+    }
     step_context<Config, Host> node{s_, host, now};
     bool const asks = f.type == message_type::vote || f.type == message_type::pre_vote;
     if (asks && !is_by_transfer(f) && in_lease(node)) return reject_vote(node, event.from, f);
@@ -177,6 +195,7 @@ class core {
   template <log_host<core> Host>
   void step(write_failed const& event, instant now, Host& host) noexcept {
     if (!is_running() || event.which.life != s_.writes.latest().life) return;
+    detail::revert_rejected_snapshot(s_, host.storage());
     step_context<Config, Host>{s_, host, now}.stop(
         {errc::write_failed, "raft: a write failed (its number)", event.which.sequence});
   }

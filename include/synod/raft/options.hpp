@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/any_duration.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
@@ -17,7 +18,7 @@ struct options {
   /// This node's id. A new node needs an id that its group has never used: it replays the old
   /// configurations, and would mistake the votes of an earlier node with that id for its own.
   node_id self;
-  /// Seeds the random election time-outs. Give each node a different seed.
+  /// Seeds the random election time-outs. Nodes may share a seed below 2^32.
   std::uint64_t seed = 0;
   /// Allows a start with an empty log: this node joins a group, whose leader will fill the log.
   bool joins = false;

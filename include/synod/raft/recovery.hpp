@@ -11,6 +11,7 @@
 #include "synod/base/random.hpp"
 #include "synod/base/result.hpp"
 #include "synod/consensus/log.hpp"
+#include "synod/consensus/protocol.hpp"
 #include "synod/raft/hard_state.hpp"
 #include "synod/raft/options.hpp"
 #include "synod/raft/state.hpp"
@@ -73,7 +74,7 @@ template <class System, std::size_t N = max_group_size>
 state<System, N> restore(options const& chosen, basic_recovered_log<N> const& stored) noexcept {
   state<System, N> s;
   s.options = chosen;
-  s.random = splitmix64{mix64(chosen.seed) ^ stored.life.value};
+  s.random = splitmix64{mix64(detail::seed_of_node(chosen.seed, chosen.self)) ^ stored.life.value};
   s.writes = write_ledger{stored.life};
   auto const [term, vote] = term_and_vote::of(stored.hard);
   s.term = term;

@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/consensus/log.hpp"
@@ -21,6 +22,17 @@
 #include "synod/raft/role.hpp"
 #include "synod/raft/state.hpp"
 #include "synod/raft/step_context.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+/// A node that stops must not report entries as committed that its store never got.
+void revert_rejected_snapshot(auto& state, auto const& storage) noexcept {
+  log_position const installed = state.log.before();
+  if (installed != state.log.last() || installed.index != state.commit) return;
+  std::optional<entry_run> const held = storage.run_at(installed.index);
+  if (storage.base() != installed && !(held && held->first.ballot == installed.ballot))
+    state.commit = state.commit_before_snapshot();
+}
+}  // namespace synod::inline SYNOD_ABI::detail
 
 namespace synod::inline SYNOD_ABI::raft {
 
@@ -51,6 +63,9 @@ constexpr snapshot_chunk chunk_at(std::uint64_t offset, basic_snapshot_info<N> c
 inline void send_snapshot(auto& node, std::size_t place) noexcept {
   auto const whole = newest_snapshot(node);
   if (!whole) return;
+  SYNOD_EXPECTS(whole->bytes != 0, "raft: set snapshot_info::bytes; a snapshot has at least one");
+  SYNOD_EXPECTS(!whole->who.members.empty(),
+                "raft: set snapshot_info::who to the members at its index");
   progress& peer = node.state.peers[place];
   if (peer.snapshot_offset() >= whole->bytes) peer.become_snapshot(0);
   snapshot_chunk const chunk =
@@ -94,6 +109,7 @@ template <class System, std::size_t N>
 void install_snapshot(state<System, N>& s, log_position at, basic_membership<N> const& who,
                       bool holds) noexcept {
   s.receiving = {};
+  s.commit_before_snapshot() = s.commit;
   if (SYNOD_MUTANT(R23, holds, at.index <= s.log.last_index())) {
     if (s.in_force.at.index <= at.index) s.adopt({at, who});
   } else {

@@ -115,6 +115,8 @@ struct state {
   pending_reads reads;
   node_id successor;  ///< target of the leadership transfer; 0 if none
 
+  /// For a follower whose store rejects the snapshot. It shares a field that only leaders use.
+  log_index& commit_before_snapshot() noexcept { return reads.at; }
   std::size_t member_count() const noexcept { return in_force.who.members.size(); }
   std::size_t own_place() const noexcept { return place_of_self; }
   bool is_voter() const noexcept { return all_vote || votes_in(in_force.who, options.self); }

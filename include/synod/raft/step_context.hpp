@@ -21,6 +21,7 @@
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/log_view.hpp"
 #include "synod/consensus/sealed.hpp"
+#include "synod/raft/detail/host_checks.hpp"
 #include "synod/raft/hard_state.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/state.hpp"
@@ -112,7 +113,11 @@ struct step_context {
       return f;
     };
     if constexpr (!std::same_as<message, own_message>) {
-      host.send(to, sealed<message>{messages::make(build()), needs});
+      own_message const built = build();
+      message const made = messages::make(built);
+      if (type == message_type::snapshot || built.kind == entry_kind::configuration) [[unlikely]]
+        detail::expect_rare_fields<messages>(built, made);
+      host.send(to, sealed<message>{made, needs});
     } else if constexpr (requires { host.emplace_message(to, needs, build); }) {
       host.emplace_message(to, needs, build);
     } else {

@@ -153,8 +153,13 @@ struct checked {
   static_assert(!has_storage || member_capacity_of<storage> == member_capacity_of<Config>,
                 "raft: the storage has another capacity than max_members<N>; use "
                 "sized_memory_log<N>, sized_file_log<N> or sized_rocksdb_log<N>");
-  static_assert(has_make, "raft: message lacks: static M make(raft::message const&) noexcept");
-  static_assert(has_read,
+  static constexpr bool has_narrow_messages =
+      !(has_make && has_read) && messages_have_make<messages> && messages_have_read<messages>;
+  static_assert(!has_narrow_messages,
+                "raft: with max_members<N>, the message policy converts raft::basic_message<N>");
+  static_assert(has_make || has_narrow_messages,
+                "raft: message lacks: static M make(raft::message const&) noexcept");
+  static_assert(has_read || has_narrow_messages,
                 "raft: message lacks: static optional<raft::message> read(M const&) noexcept");
   static_assert(has_quorum, "raft: quorum satisfies neither quorum_system nor quorum_rule");
   static_assert(pair_has_owned_terms,

@@ -16,7 +16,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/xxhash.hpp"
+#include "synod/hash/detail/private_xxhash.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -37,12 +37,12 @@ inline constexpr std::size_t checksum_offset = 16;
 
 // The checksum of the payload is seeded with what stands before it in the header.
 inline std::uint64_t frame_seed(std::byte const* head) noexcept {
-  return XXH3_64bits(head, checksum_offset);
+  return detail::xxhash::xxh3(head, checksum_offset);
 }
 
 // `bytes` begin with a header and end with the payload.
 inline std::uint64_t frame_checksum(std::span<std::byte const> bytes) noexcept {
-  return XXH3_64bits_withSeed(bytes.data() + frame_overhead, bytes.size() - frame_overhead,
+  return detail::xxhash::xxh3(bytes.data() + frame_overhead, bytes.size() - frame_overhead,
                               frame_seed(bytes.data()));
 }
 

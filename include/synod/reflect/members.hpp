@@ -9,9 +9,15 @@
 // stateless getters.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
+// Without Boost nothing is described, and plain structs still work.
+#if __has_include(<boost/hana/accessors.hpp>)
+#define SYNOD_HAS_HANA
 #include <boost/hana/accessors.hpp>
 #include <boost/hana/adapt_struct.hpp>
 #include <boost/hana/concept/struct.hpp>
+#endif
 #include <cstddef>
 #include <type_traits>
 #include <utility>
@@ -24,10 +30,15 @@ namespace synod::inline SYNOD_ABI {
 /// A type described with BOOST_HANA_ADAPT_STRUCT (public members of a struct that is no template,
 /// at most 39 of them) or with Hana's nested `hana_accessors_impl` (templates, private state).
 template <class T>
+#if defined(SYNOD_HAS_HANA)
 concept described = boost::hana::Struct<T>::value;
+#else
+concept described = false;
+#endif
 
 namespace detail {
 
+#if defined(SYNOD_HAS_HANA)
 // Hana drops a member that is left out without a word; an aggregate tells, because it takes exactly
 // as many initialisers as it has members.
 template <class T, class... Members>
@@ -67,16 +78,19 @@ struct member_list<T, boost::hana::tuple<boost::hana::pair<Names, Getters>...>> 
     return member_types<std::remove_cvref_t<decltype(Getters{}(std::declval<T&>()))>...>{};
   }
 };
+#endif
 
 // Described, or plain: an aggregate that needs no description.
 template <class T>
 struct find_members {
   using type = plain_member_list<T>;
 };
+#if defined(SYNOD_HAS_HANA)
 template <described T>
 struct find_members<T> {
   using type = member_list<T, decltype(boost::hana::accessors<T>())>;
 };
+#endif
 template <class T>
 using members_of = typename find_members<T>::type;
 
@@ -94,3 +108,5 @@ constexpr void for_each_member(T&& value, F&& f) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

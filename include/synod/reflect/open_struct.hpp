@@ -5,6 +5,8 @@
 // as the new members are not used. What is no struct is written as ever.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -173,3 +175,5 @@ constexpr result<T> decode_open(std::span<std::byte const> bytes, std::size_t kn
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

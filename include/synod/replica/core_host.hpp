@@ -2,14 +2,18 @@
 // Drives a consensus core: performs the writes and sends the messages that each step requests.
 #pragma once
 
+#include <concepts>
+#include <cstdint>
 #include <new>
 #include <optional>
+#include <source_location>
 #include <type_traits>
 #include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/array_queue.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
@@ -54,12 +58,32 @@ class core_host {
   /// Marks the node as stopped by the fatal error `why`.
   void stop(error why) noexcept { stopped_ = why; }
 
-  /// Passes `event` to the core. `content` is a proposal's entries or a message's attached bytes.
+  /// Passes `event` to the core. `content` is a proposal's entries or a message's attached bytes,
+  /// and supplies the sizes that the event omits. An unframed proposal is a contract violation; a
+  /// message with such entries is dropped.
   template <class Event, class Sink>
-  void step(Event const& event, payload content, instant now, Sink&& sink) noexcept {
+  void step(Event const& event, payload content, instant now, Sink&& sink,
+            [[maybe_unused]] std::source_location by = std::source_location::current()) noexcept {
     detail::check_sink_hooks<Sink, typename Core::decision>();
     effects<Sink> host{*this, sink, content};
-    core_.step(event, now, host);
+    if constexpr (std::same_as<Event, propose>) {
+      propose const whole{event.id, event.count,
+                          event.bytes != 0 ? event.bytes : content.bytes.size()};
+      SYNOD_EXPECTS_OF(
+          by, whole.count == content.entries,
+          "core_host: set propose::count and payload::entries to the number of entries");
+      std::uint64_t const framed = detail::framed_size(content);
+      SYNOD_EXPECTS_OF(by, whole.bytes <= framed && framed <= content.bytes.size(),
+                       detail::unframed_payload);
+      core_.step(whole, now, host);
+    } else if constexpr (std::same_as<Event, received<message>>) {
+      if (on_log && detail::framed_size(content) > content.bytes.size()) [[unlikely]]
+        return;
+      core_.step(Event{event.from, event.message, content.entries, content.bytes.size()}, now,
+                 host);
+    } else {
+      core_.step(event, now, host);
+    }
     // A store that rejects a snapshot chunk or a configuration is left unchanged, so the node must
     // stop immediately.
     if (host.may_be_rejected) look_for_failure(now, sink);
@@ -129,7 +153,12 @@ class core_host {
       new (&self.held_.extend()) held_message{to, {build, needs}};
     }
     void decided(typename Core::decision const& decision) noexcept {
-      if constexpr (requires { sink.decided(decision); }) sink.decided(decision);
+      if constexpr (requires { sink.decided(decision); }) {
+        if constexpr (fallible_store<Store>) {
+          if (may_be_rejected && self.store_->failure()) return;
+        }
+        sink.decided(decision);
+      }
     }
     void stopped(error why) noexcept { self.stopped_ = why; }
     bool may_campaign() const noexcept {

@@ -2,6 +2,8 @@
 // Tracks requests that were forwarded to a leader and await its answer.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -234,3 +236,5 @@ class forwarding {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

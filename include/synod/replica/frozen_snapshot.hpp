@@ -46,11 +46,10 @@ void stream_snapshot(View& view, Sink&& sink) {
 
   std::array<std::byte, frame_overhead> head{};
   detail::put_frame_head(head.data(), snapshot_version, length);
-  XXH3_state_t sum{};
-  XXH3_64bits_reset_withSeed(&sum, detail::frame_seed(head.data()));
-  view.save(
-      [&](bytes chunk) { return XXH3_64bits_update(&sum, chunk.data(), chunk.size()), true; });
-  detail::put_number(head.data() + detail::checksum_offset, detail::xxh3_digest(sum), 8);
+  detail::xxhash::xxh3_stream sum;
+  sum.reset(detail::frame_seed(head.data()));
+  view.save([&](bytes chunk) { return sum.add(chunk.data(), chunk.size()), true; });
+  detail::put_number(head.data() + detail::checksum_offset, sum.digest(), 8);
 
   auto const pass_on = [&](bytes chunk) -> bool { return sink(chunk, frame_overhead + length); };
   if (pass_on(head)) view.save(pass_on);

@@ -735,7 +735,8 @@ class replica {
 
   void propose_for(requester const& who, payload entries, instant now) noexcept {
     if (!is_running()) return refuse(who, refusal::stopped);
-    if (entries.entries == 0) return refuse(who, refusal::impossible);
+    if (entries.entries == 0 || detail::framed_size(entries) != entries.bytes.size())
+      return refuse(who, refusal::impossible);
     // Reserve room for a leading time entry.
     if (entries.bytes.size() > max_batch_bytes_ ||
         entries.entries > max_uncommitted_ - (moves_time ? 1 : 0)) {

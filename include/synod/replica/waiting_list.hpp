@@ -2,6 +2,8 @@
 // The proposals that a node has accepted and not yet answered.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -168,3 +170,5 @@ class waiting_list {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

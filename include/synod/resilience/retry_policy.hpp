@@ -48,7 +48,8 @@ class retry_policy {
 
   constexpr std::uint32_t max_attempts() const noexcept { return max_attempts_; }
   constexpr duration attempt_timeout() const noexcept { return attempt_timeout_; }
-  constexpr exponential_backoff const& backoff() const noexcept { return backoff_; }
+  constexpr exponential_backoff const& backoff() const& noexcept { return backoff_; }
+  constexpr exponential_backoff backoff() const&& noexcept { return backoff_; }
 
  private:
   std::uint32_t max_attempts_ = retry_options{}.max_attempts;

@@ -3,6 +3,8 @@
 // buckets, any of which may be removed.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -25,7 +27,8 @@ namespace synod::inline SYNOD_ABI {
 
 namespace detail {
 struct batch_lookup;
-}
+struct ring_state;
+}  // namespace detail
 
 /// Places keys on nodes that may fail in any order: perfectly balanced but for chance, 8 bytes a
 /// bucket, and a change of a node moves only keys to or from it, exactly.
@@ -48,6 +51,7 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
   using node = basic_ring_node<Name>;
   using make_option = std::size_t;
   using basic_anchor::placement_base::make;
+  using basic_anchor::placement_base::with;
   using basic_anchor::placement_base::without;
 
   basic_anchor() = default;
@@ -64,26 +68,15 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
     return place(nodes, static_cast<std::uint32_t>(capacity));
   }
 
-  /// This anchor with a node in the bucket that was removed last; where none is removed, in a new
-  /// one. Errors as of `make`, with place 0; `too_large` where the capacity is used up. O(n log n).
-  result<basic_anchor> with(node const& added) const noexcept {
-    if (auto const wrong = detail::find_weight(std::span{&added, 1}, has_no_weights);
-        wrong.code != errc::ok) {
-      return wrong;
+  /// This anchor with each node in the bucket that was removed last; where none is removed, in a
+  /// new one. Errors as of `make`; `too_large` where the capacity is used up. O(n log n) a node.
+  result<basic_anchor> with(std::span<node const> added) const noexcept {
+    result<basic_anchor> grown{*this};
+    for (std::size_t i = 0; i < added.size(); ++i) {
+      grown = grown->with_one(added[i]);
+      if (!grown) return error{grown.error().code, grown.error().what, i};
     }
-    if (!table_.has_room()) return error{errc::too_large, full, 0};
-    auto all = detail::shared_array<node>::allocate(this->size() + 1);
-    if (!all) return detail::ring_out_of_memory;
-    auto const behind = nodes().begin() + static_cast<std::ptrdiff_t>(node_of_next_bucket());
-    auto* const middle = std::copy(nodes().begin(), behind, all.data());
-    *middle = added;
-    std::copy(behind, nodes().end(), middle + 1);
-    basic_anchor made;
-    auto const wrong = made.nodes_.build(std::span<node const>{all.data(), all.size()},
-                                         detail::node_order::as_given);
-    if (wrong.code != errc::ok) return error{wrong.code, wrong.what, 0};
-    if (!made.table_.add_to(table_)) return detail::ring_out_of_memory;
-    return made;
+    return grown;
   }
 
   /// This anchor with a node's bucket removed. Errors: no such node (`unknown`), also when it was
@@ -95,9 +88,9 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
   result<basic_anchor> without(std::span<Name const> names) const noexcept {
     if (names.empty()) return *this;
     detail::node_removal<Name> removal;
-    auto wrong = removal.build(*this, names, "anchor: the last node cannot be removed");
+    auto wrong = removal.build(*this, names);
     if (wrong.code != errc::ok) return wrong;
-    basic_anchor made;
+    basic_anchor made = detail::placement_options::without_nodes(*this);
     wrong = made.nodes_.build(removal.rest(), detail::node_order::as_given);
     if (wrong.code != errc::ok) return wrong;
 
@@ -141,17 +134,19 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
   /// Number of buckets, working and removed.
   std::size_t bucket_count() const noexcept { return table_.count(); }
   /// The capacity it was made with; 0: as many as anybody wants.
-  std::size_t capacity() const noexcept { return table_.capacity(); }
+  std::size_t capacity() const noexcept { return options_.capacity; }
 
   /// Equal nodes in equal buckets, and the same buckets removed in the same order: hence equal
   /// placement of everything, now and after the same changes.
   friend bool operator==(basic_anchor const& a, basic_anchor const& b) noexcept {
-    return a.table_ == b.table_ &&
+    return a.capacity() == b.capacity() && a.table_ == b.table_ &&
            std::equal(a.nodes().begin(), a.nodes().end(), b.nodes().begin(), b.nodes().end());
   }
 
  private:
   friend detail::batch_lookup;
+  friend detail::placement_options;
+  friend detail::ring_state;
 
   static constexpr char const* full = "anchor: more nodes than its capacity";
   static constexpr char const* has_no_weights = "anchor: weights must be 1";
@@ -161,11 +156,33 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
       return wrong;
     }
     basic_anchor made;
+    made.options_.capacity = capacity;
     auto const wrong = made.nodes_.build(nodes, detail::node_order::as_given);
     if (wrong.code != errc::ok) return wrong;
     if (!made.table_.build(static_cast<std::uint32_t>(nodes.size()), capacity)) {
       return detail::ring_out_of_memory;
     }
+    return made;
+  }
+
+  result<basic_anchor> with_one(node const& added) const noexcept {
+    if (this->empty()) return place({&added, 1}, options_.capacity);
+    if (auto const wrong = detail::find_weight(std::span{&added, 1}, has_no_weights);
+        wrong.code != errc::ok) {
+      return wrong;
+    }
+    if (!table_.has_room()) return error{errc::too_large, full, 0};
+    auto all = detail::shared_array<node>::allocate(this->size() + 1);
+    if (!all) return detail::ring_out_of_memory;
+    auto const behind = nodes().begin() + static_cast<std::ptrdiff_t>(node_of_next_bucket());
+    auto* const middle = std::copy(nodes().begin(), behind, all.data());
+    *middle = added;
+    std::copy(behind, nodes().end(), middle + 1);
+    basic_anchor made = detail::placement_options::without_nodes(*this);
+    auto const wrong = made.nodes_.build(std::span<node const>{all.data(), all.size()},
+                                         detail::node_order::as_given);
+    if (wrong.code != errc::ok) return error{wrong.code, wrong.what, 0};
+    if (!made.table_.add_to(table_)) return detail::ring_out_of_memory;
     return made;
   }
 
@@ -180,9 +197,14 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
 
   detail::node_table<Name> nodes_;
   detail::anchor_table table_;
+  struct {
+    std::uint32_t capacity = 0;
+  } options_;
 };
 
 using anchor = basic_anchor<>;
 using numbered_anchor = basic_anchor<xxh3, node_id>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // On x86-64, AVX2 is selected at run time. Lazy views are in synod/ring/batch_view.hpp.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstdint>
 #include <ranges>
@@ -35,9 +37,9 @@ void owners_of(P const& from, std::span<std::uint64_t const> hashes, std::span<s
   detail::batch_lookup{}.by_hash(from, hashes, out.data());
 }
 
-/// `owners_of` for a sized range of keys: text, bytes or integers.
+/// `owners_of` for a sized range of keys: whatever `from.owner` takes.
 template <owner_lookup P, std::ranges::sized_range Keys>
-  requires hashable_key<std::remove_cvref_t<std::ranges::range_reference_t<Keys>>>
+  requires detail::key_for<std::remove_cvref_t<std::ranges::range_reference_t<Keys>>, P>
 void owners(P const& from, Keys&& keys, std::span<std::uint32_t> out,
             std::source_location by = std::source_location::current()) {
   SYNOD_EXPECTS_OF(by, out.size() >= static_cast<std::uint64_t>(std::ranges::size(keys)),
@@ -69,3 +71,5 @@ inline void jump_back_buckets_of(
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -120,9 +120,9 @@ class owners_view : public std::ranges::view_base, public ::ranges::view_base {
 
 namespace detail {
 
-template <class T, bool Hashed>
+template <class T, class Placement, bool Hashed>
 concept lookup_input =
-    (Hashed && std::unsigned_integral<T> && sizeof(T) == 8) || (!Hashed && hashable_key<T>);
+    (Hashed && std::unsigned_integral<T> && sizeof(T) == 8) || (!Hashed && key_for<T, Placement>);
 
 template <class Placement, bool Hashed>
 struct owners_adaptor {
@@ -130,7 +130,8 @@ struct owners_adaptor {
 
   /// Refers to a named container; holds a view or a temporary container.
   template <std::ranges::input_range Range>
-    requires lookup_input<std::remove_cvref_t<std::ranges::range_reference_t<Range>>, Hashed>
+    requires lookup_input<std::remove_cvref_t<std::ranges::range_reference_t<Range>>, Placement,
+                          Hashed>
   friend auto operator|(Range&& input, owners_adaptor self) {
     using plain = std::remove_cvref_t<Range>;
     if constexpr (!std::is_reference_v<Range> || std::ranges::view<plain> ||

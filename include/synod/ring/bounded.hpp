@@ -17,6 +17,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/hash/policy.hpp"
+#include "synod/ring/detail/any_placement.hpp"
 #include "synod/ring/detail/node_list.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/load_factor.hpp"
@@ -54,7 +55,7 @@ class [[nodiscard]] load_place {
   constexpr bool empty() const noexcept { return life_ == 0; }
 
  private:
-  template <placement Placement, class Overflow>
+  template <detail::any_placement Placement, class Overflow>
   friend class bounded_loads;
 
   constexpr load_place(std::uint32_t slot, std::uint64_t in_life) noexcept
@@ -76,11 +77,11 @@ class [[nodiscard]] load_place {
 /// joined) moves nothing, the node only gets no more until it has room again.
 ///
 /// `assign` and `release` neither allocate nor throw. At most 2^47 items.
-template <placement Placement, class Overflow = linear_walk>
+template <detail::any_placement Placement, class Overflow = linear_walk>
 class bounded_loads {
  public:
   using placement_type = Placement;
-  using name_type = decltype(Placement::node::name);
+  using name_type = decltype(detail::untyped_t<Placement>::node::name);
 
   /// Over this placement, without items. Errors: `exhausted`.
   static result<bounded_loads> make(Placement placement, load_factor factor = {}) noexcept {
@@ -94,7 +95,7 @@ class bounded_loads {
   /// Puts an item of that key, or hash, on a node; nowhere only if there are no open nodes. As many
   /// candidates are passed, or look-ups made, as it takes to find room: few unless the factor is
   /// close to 1, at worst O(all candidates).
-  load_place assign(hashable_key auto const& key) noexcept {
+  load_place assign(detail::key_for<Placement> auto const& key) noexcept {
     return assign_hash(Placement::hash_of(key));
   }
   load_place assign_hash(std::uint64_t hash) noexcept {
@@ -102,7 +103,7 @@ class bounded_loads {
     SYNOD_EXPECTS(items_ < max_items, "bounded loads: more than 2^47 items");
     std::uint64_t const then = items_ + SYNOD_MUTANT(room_before_counting, 1u, 0u);
     auto const has_room = [&](std::uint32_t node) { return takes(load_of(node), then); };
-    std::uint32_t const node = Overflow::find(placement_, hash, has_room);
+    std::uint32_t const node = Overflow::find(detail::untyped(placement_), hash, has_room);
     SYNOD_EXPECTS(node != no_node, "bounded loads: no node has room");
     ++items_;
     ++load_of(node).items;
@@ -126,7 +127,7 @@ class bounded_loads {
   }
   name_type node_of(load_place const& place) const noexcept {
     std::uint32_t const index = index_of(place);
-    return index == no_node ? name_type{} : placement_.nodes()[index].name;
+    return index == no_node ? name_type{} : detail::untyped(placement_).nodes()[index].name;
   }
 
   /// Whether the node at an index of `placement().nodes()` gets items; all do until told otherwise.
@@ -150,10 +151,11 @@ class bounded_loads {
     if (!loads || !slots) return detail::ring_out_of_memory;
     std::fill(loads.data(), loads.data() + room, detail::node_load{});
 
-    detail::whole_weights const weights{next.nodes()};
+    auto const nodes = detail::untyped(next).nodes();
+    detail::whole_weights const weights{nodes};
     std::uint64_t items = 0;
     for (std::uint32_t i = 0; i < next.size(); ++i) {
-      std::uint32_t const old = placement_.index_of(next.nodes()[i].name);
+      std::uint32_t const old = placement_.index_of(nodes[i].name);
       slots[i] = old == no_node ? no_node : slots_[old];
       if (old == no_node) continue;
       loads[slots[i]] = load_of(old);
@@ -166,7 +168,7 @@ class bounded_loads {
         slots[i] = free;
         loads[free].life = ++lives_;
       }
-      loads[slots[i]].weight = weights.of(next.nodes()[i].weight);
+      loads[slots[i]].weight = weights.of(nodes[i].weight);
       loads[slots[i]].index = i;
     }
     weight_ = 0;
@@ -180,7 +182,8 @@ class bounded_loads {
     return {};
   }
 
-  Placement const& placement() const noexcept { return placement_; }
+  Placement const& placement() const& noexcept { return placement_; }
+  Placement placement() const&& noexcept { return placement_; }
   load_factor factor() const noexcept { return factor_; }
   /// Items on all nodes together, and on the node at an index of `placement().nodes()`.
   std::uint64_t items() const noexcept { return items_; }

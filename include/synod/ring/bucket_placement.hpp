@@ -2,6 +2,8 @@
 // Nodes behind numbered buckets: the placement that jump and jump_back have in common.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -79,6 +81,7 @@ class bucket_placement
     std::uint32_t const gone = index_of(name);
     if (gone == no_node) return detail::ring_unknown_node;
     if (gone + 1 != this->size()) return error{errc::bad_input, Rule::only_the_last, gone};
+    if (gone == 0) return detail::ring_last_node;
     return make(nodes().first(gone));
   }
 
@@ -112,3 +115,5 @@ class bucket_placement
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

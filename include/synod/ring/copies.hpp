@@ -208,7 +208,7 @@ class copy_plan {
     if (before == nullptr || after == nullptr) return {};
     return {*before, *after, count_, how_};
   }
-  static constexpr std::default_sentinel_t end() noexcept { return {}; }
+  static iterator end() noexcept { return {}; }
 
   /// All that moves, exactly: with r replicas up to r times the hash space. Reads the whole plan.
   ring_share share() const noexcept { return detail::share_of(*this); }

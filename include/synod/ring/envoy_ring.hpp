@@ -71,7 +71,7 @@ struct envoy_layout {
 
   static bool place(std::string_view name, std::uint32_t count, std::uint64_t* points) noexcept {
     numbered_text text;
-    if (!text.begin(name, '_')) return false;
+    if (!text.begin(name, "_")) return false;
     for (std::uint32_t i = 0; i < count; ++i) points[i] = Hash::hash(text.with(i), 0);
     return true;
   }
@@ -112,6 +112,12 @@ std::string_view envoy_retry_owner(basic_envoy_ring<Hash> const& ring, std::uint
     count = before ? count - half - 1 : half;
   }
   return ring.nodes()[ring.point((first + attempt) % ring.point_count()).node].name;
+}
+template <class Hash>
+SYNOD_DANGLES std::string_view envoy_retry_owner(basic_envoy_ring<Hash> const&& ring,
+                                                 std::uint64_t hash,
+                                                 std::uint32_t attempt) noexcept {
+  return envoy_retry_owner(ring, hash, attempt);
 }
 
 }  // namespace synod::inline SYNOD_ABI

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <iterator>
 #include <type_traits>
+#include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/hash/policy.hpp"
@@ -20,10 +21,34 @@ namespace synod::inline SYNOD_ABI {
 
 namespace detail {
 
+template <class Derived>
+struct any_base {
+  template <class Base>
+    requires(std::is_base_of_v<Base, Derived> && !std::same_as<Base, Derived>)
+  operator Base() const noexcept;
+};
+template <std::size_t>
+using any_member_at = any_member;
+
+/// `count_members` counts each element of an array, and each base class. Unlike braces, parentheses
+/// do not spread their values over an array.
+template <class T, std::size_t... Rest>
+consteval bool has_array_or_base(std::index_sequence<0, Rest...>) {
+#if defined(__cpp_aggregate_paren_init)
+  if (!requires { T(any_member{}, any_member_at<Rest>{}...); }) return true;
+#endif
+  return requires { T{any_base<T>{}, any_member_at<Rest>{}...}; };
+}
+template <class T>
+concept miscounted = std::is_aggregate_v<T> && !described<T> && count_members<T>() > 1 &&
+                     has_array_or_base<T>(std::make_index_sequence<count_members<T>()>{});
+
 template <class T>
 constexpr std::uint64_t hash_member(T const& member, std::uint64_t seed) noexcept {
   if constexpr (hashable_key<T>) {
     return hash_key<xxh3>(member, seed);
+  } else if constexpr (has_key_hook<T>) {
+    return hash_member(synod_key(member), seed);
   } else if constexpr (std::is_enum_v<T>) {
     return hash_member(static_cast<std::underlying_type_t<T>>(member), seed);
   } else if constexpr (std::same_as<T, bool> || std::same_as<T, char>) {
@@ -45,12 +70,17 @@ constexpr std::uint64_t hash_member(T const& member, std::uint64_t seed) noexcep
   } else if constexpr (requires { member.time_since_epoch(); } || chrono_time<T>) {
     static_assert(sizeof(T) == 0,
                   "hash_members: clock ticks differ between platforms; use an integer");
+  } else if constexpr (miscounted<T>) {
+    static_assert(
+        sizeof(T) == 0,
+        "hash_members: for a struct with a C array or a base class, define synod_key(key) "
+        "beside it, returning std::tie of its members");
   } else if constexpr (described<T> || (has_plain_members<T> && !container_adaptor<T>)) {
     for_each_member(member, [&](char const*, auto const& each) { seed = hash_member(each, seed); });
   } else {
     static_assert(sizeof(T) == 0,
                   "hash_members: a key consists of text, bytes, integers and enums, in structs, "
-                  "tuples, optionals and ordered containers");
+                  "tuples, optionals and ordered containers; for a class, define synod_key(key)");
   }
   return seed;
 }

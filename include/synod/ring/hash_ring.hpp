@@ -54,8 +54,8 @@ using node_share = basic_node_share<std::string_view>;
 /// The placement is fixed for all time, and part of the interface:
 /// - Virtual node i of a node is at output i, from 0 on, of SplitMix64 seeded with
 ///   `Hash::hash(name, 0)`, which is `splitmix64` (base/random.hpp). A node has
-///   max(1, round(160 x weight)) of them, whatever the other nodes are. A key is at its hash with
-///   seed 0 (`hash_of`).
+///   max(1, round(160 x weight)) of them (`ring_options` changes the 160). A key is at its hash
+///   with seed 0 (`hash_of`).
 /// - A hash belongs to the first point at or after it; beyond the last point, to the first one.
 /// - Where points of several nodes fall together, the node whose name is smaller (bytewise) owns.
 /// So the nodes as a set determine everything; the order they are given in never shows.
@@ -73,6 +73,7 @@ template <class Hash = xxh3, class Name = std::string_view>
 class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name>, Hash, Name> {
  public:
   using node = basic_ring_node<Name>;
+  using make_option = ring_options;
   using basic_hash_ring::placement_base::make;
   using basic_hash_ring::placement_base::with;
   using basic_hash_ring::placement_base::without;
@@ -83,13 +84,15 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   /// (`empty`), a node without a name or with a weight that is not finite and above zero
   /// (`bad_input`), a name for the second time (`duplicate`), more than `max_ring_nodes`, more than
   /// `max_ring_points` or 4 GiB of names (`too_large`).
-  static result<basic_hash_ring> make(std::span<node const> nodes) noexcept {
+  static result<basic_hash_ring> make(std::span<node const> nodes,
+                                      ring_options const& options = {}) noexcept {
     basic_hash_ring made;
+    made.options_ = options;
     auto const wrong = made.nodes_.build(
         nodes, SYNOD_MUTANT(Q02, detail::node_order::by_name, detail::node_order::as_given));
     if (wrong.code != errc::ok) return wrong;
-    if (auto const many = too_many_points(nodes); many.code != errc::ok) return many;
-    auto shares = shares_of(made.nodes());
+    if (auto const many = made.too_many_points(nodes); many.code != errc::ok) return many;
+    auto shares = made.shares_of(made.nodes());
     if (!shares || !made.lay_out(shares)) return detail::ring_out_of_memory;
     made.shares_ = std::move(shares);
     return made;
@@ -198,19 +201,23 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   detail::point_walk points() const& noexcept { return detail::point_walk{points_}; }
   void points() const&& = delete;
 
-  /// Equal nodes with equal weights and zones, hence equal placement of everything.
+  ring_options made_with() const noexcept { return options_; }
+
+  /// Equal options, nodes, weights and zones, hence equal placement of everything.
   friend bool operator==(basic_hash_ring const& a, basic_hash_ring const& b) noexcept {
-    return std::equal(a.nodes().begin(), a.nodes().end(), b.nodes().begin(), b.nodes().end());
+    return a.options_ == b.options_ &&
+           std::equal(a.nodes().begin(), a.nodes().end(), b.nodes().begin(), b.nodes().end());
   }
 
  private:
+  friend detail::placement_options;
   using share_list = detail::shared_array<basic_node_share<Name>>;
   using point_list = detail::shared_array<ring_point>;
   using index_list = detail::shared_array<std::uint32_t>;
 
   // Whether these fit beside so many points.
-  static error too_many_points(std::span<node const> nodes, std::uint64_t points = 0) noexcept {
-    return detail::count_points(nodes, points);
+  error too_many_points(std::span<node const> nodes, std::uint64_t points = 0) const noexcept {
+    return detail::count_points(nodes, points, options_);
   }
 
   template <class Change>
@@ -237,12 +244,13 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
     if (wrong.code != errc::ok) return wrong;
 
     std::uint64_t count = 0;
-    for (node const& one : added) count += points_of_weight(one.weight);
+    for (node const& one : added) count += points_of_weight(one.weight, options_);
     auto points = point_list::allocate(count);
     if (!points) return detail::ring_out_of_memory;
     ring_point* end = points.data();
     for (node const& one : added) {
-      end = write_points(one.name, nodes.index_of(one.name), 0, points_of_weight(one.weight), end);
+      end = write_points(one.name, nodes.index_of(one.name), 0,
+                         points_of_weight(one.weight, options_), end);
     }
     return become(std::move(nodes), {{}, in_order(points), {moved_to.data(), moved_to.size()}});
   }
@@ -250,7 +258,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   error remove(Name name) noexcept {
     std::uint32_t const gone = index_of(name);
     if (gone == no_node) return detail::ring_unknown_node;
-    if (this->size() == 1) return {errc::empty, "ring: no nodes", 0};
+    if (this->size() == 1) return detail::ring_last_node;
     auto moved_to = same_indices();
     auto points = point_list::allocate(shares_[gone].points);
     auto nodes = nodes_;
@@ -270,7 +278,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
     std::uint64_t const before = shares_[index].points;
     if (wrong.code == errc::ok) wrong = too_many_points({&changed, 1}, point_count() - before);
     if (wrong.code != errc::ok) return wrong;
-    std::uint64_t const after = points_of_weight(weight);
+    std::uint64_t const after = points_of_weight(weight, options_);
 
     auto moved_to = same_indices();
     auto points = point_list::allocate(std::max(before, after) - std::min(before, after));
@@ -336,10 +344,10 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
     return true;
   }
 
-  static share_list shares_of(std::span<node const> nodes) noexcept {
+  share_list shares_of(std::span<node const> nodes) const noexcept {
     auto shares = share_list::allocate(nodes.size());
     for (std::size_t i = 0; shares && i < nodes.size(); ++i) {
-      auto const points = static_cast<std::uint32_t>(points_of_weight(nodes[i].weight));
+      auto const points = static_cast<std::uint32_t>(points_of_weight(nodes[i].weight, options_));
       shares[i] = {nodes[i].name, nodes[i].weight, points, {}};
     }
     return shares;
@@ -364,6 +372,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   detail::node_table<Name> nodes_;
   detail::line_table points_;
   share_list shares_;
+  ring_options options_;
 };
 
 /// The ring to use: XXH3, 160 points for a weight of 1, nodes with names.

@@ -2,11 +2,14 @@
 // Lookups in many threads while others publish the next ring, for any placement.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <memory>
 #include <source_location>
 #include <string_view>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 
@@ -14,21 +17,16 @@
 #include "synod/base/compiler.hpp"
 #include "synod/base/result.hpp"
 #include "synod/hash/policy.hpp"
+#include "synod/ring/detail/any_placement.hpp"
 #include "synod/ring/detail/published.hpp"
 #include "synod/ring/node_text.hpp"
 #include "synod/ring/placement.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
-namespace detail {
-/// A placement, or a `typed_ring`.
-template <class P>
-concept holdable = placement<P> || placement<typename P::placement_type>;
-}  // namespace detail
-
-template <detail::holdable P>
+template <detail::any_placement P>
 class ring_holder;
-template <detail::holdable P>
+template <detail::any_placement P>
 class ring_reader;
 
 namespace detail {
@@ -49,7 +47,7 @@ struct alignas(false_sharing_distance) local_reference {
 
 /// Keeps one ring alive, and with it the names, indices and replica sets that it returns. A pin
 /// stays in its reader's thread; to hand the ring to another thread, copy `*pin`.
-template <detail::holdable P>
+template <detail::any_placement P>
 class [[nodiscard]] ring_pin {
  public:
   ring_pin(ring_pin const&) = delete;
@@ -79,7 +77,7 @@ class [[nodiscard]] ring_pin {
 /// A lookup sees every change that completed before it, and writes no shared memory. Only the first
 /// one after a change allocates and takes a lock, which guards just a pointer. A reader retains the
 /// ring that it used last, and may outlive the holder.
-template <detail::holdable P>
+template <detail::any_placement P>
 class ring_reader {
  public:
   ring_reader(ring_reader const& other) : ring_reader(other.source_) {}
@@ -101,12 +99,18 @@ class ring_reader {
   /// A copy of the owner's name in the latest ring: a `node_text`, or the node's number. Names over
   /// 15 bytes allocate; `pin` avoids the copy. Of a `typed_ring`, a copy of the node.
   template <class Key>
-    requires requires(Key const& key) { P::hash_of(key); } || hashable_key<Key>
+    requires(!detail::ambiguous_key<Key> || !detail::typed_placement<P>) &&
+            (hashable_key<Key> || requires(Key const& key) { P::hash_of(key); })
   auto owner(Key const& key) {
     P const* const ring = latest();
     using name = decltype(ring->owner(key));
     using owned = std::conditional_t<std::same_as<name, std::string_view>, node_text, name>;
     return static_cast<owned>(ring->owner(key));
+  }
+  template <detail::ambiguous_key Key>
+    requires detail::typed_placement<P>
+  SYNOD_AMBIGUOUS_KEY auto owner(Key const& key) {
+    return owner(std::tie(key));  // a tuple is hashed as its members
   }
 
  private:
@@ -133,7 +137,7 @@ class ring_reader {
 
 /// The current ring of a program. Thread-safe: writers take turns, and readers never wait for a
 /// ring to be built. A replaced ring is freed by the last reader or pin that uses it.
-template <detail::holdable P>
+template <detail::any_placement P>
 class ring_holder {
  public:
   ring_holder() : ring_holder(P{}) {}
@@ -170,3 +174,5 @@ class ring_holder {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -60,6 +60,7 @@ constexpr std::uint64_t upper_half(std::uint32_t hash) noexcept {
 
 /// The first word of MD5: where ketama has its keys. It knows no seeds; others than 0 are mixed in.
 struct ketama_hash {
+  static constexpr bool has_text_keys = true;
   static constexpr std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept {
     return upper_half(md5(bytes)[0]) ^ mix64(seed);
   }
@@ -67,6 +68,7 @@ struct ketama_hash {
 
 /// The same of one-at-a-time.
 struct one_at_a_time_hash {
+  static constexpr bool has_text_keys = true;
   static constexpr std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept {
     return upper_half(one_at_a_time(bytes)) ^ mix64(seed);
   }
@@ -83,9 +85,11 @@ class ketama_layout {
   static constexpr bool last_wins =
       Client == ketama::spymemcached || Client == ketama::spymemcached_weighted;
 
-  static error count(std::span<ring_node_view const> nodes, options,
-                     std::uint32_t* counts) noexcept {
-    if (auto const wrong = check_names(nodes); wrong.code != errc::ok) return wrong;
+  using name_rule = std::string_view (*)(std::string_view);
+
+  static error count(std::span<ring_node_view const> nodes, options, std::uint32_t* counts,
+                     name_rule hashed = hashed_name) noexcept {
+    if (auto const wrong = check_names(nodes, hashed); wrong.code != errc::ok) return wrong;
     constexpr std::uint64_t most = last_wins ? 0x7fffffff : 0xffffffff;  // Java adds them as int
     std::uint64_t total = 0;
     for (std::size_t i = 0; i < nodes.size(); ++i) {
@@ -111,8 +115,14 @@ class ketama_layout {
   }
 
   static bool place(std::string_view name, std::uint32_t count, std::uint64_t* points) noexcept {
+    return place_text(hashed_name(name), "-", count, points);
+  }
+
+ protected:
+  static bool place_text(std::string_view name, std::string_view separator, std::uint32_t count,
+                         std::uint64_t* points) noexcept {
     numbered_text text;
-    if (!text.begin(hashed_name(name), '-')) return false;
+    if (!text.begin(name, separator)) return false;
     if constexpr (md5_keys) {
       for (std::uint32_t i = 0; i < count / 4; ++i) {
         for (std::uint32_t const word : md5(text.with(i))) *points++ = point(word);
@@ -123,7 +133,6 @@ class ketama_layout {
     return true;
   }
 
- private:
   static constexpr bool weighted =
       Client != ketama::libmemcached_unweighted && Client != ketama::spymemcached;
   static constexpr bool of_libmemcached =
@@ -145,11 +154,11 @@ class ketama_layout {
   }
 
   // Two names for one server, as that client sees it.
-  static error check_names(std::span<ring_node_view const> nodes) noexcept {
+  static error check_names(std::span<ring_node_view const> nodes, name_rule rule) noexcept {
     node_table<std::string_view> hashed;
     auto renamed = shared_array<ring_node_view>::allocate(nodes.size());
     if (!renamed) return ring_out_of_memory;
-    for (std::size_t i = 0; i < nodes.size(); ++i) renamed[i] = {hashed_name(nodes[i].name)};
+    for (std::size_t i = 0; i < nodes.size(); ++i) renamed[i] = {rule(nodes[i].name)};
     return hashed.build({renamed.data(), nodes.size()}, node_order::as_given);
   }
 

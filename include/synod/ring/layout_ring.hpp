@@ -2,6 +2,8 @@
 // A ring whose points are where another system puts them.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -32,11 +34,12 @@ namespace detail {
 class numbered_text {
  public:
   /// False when the memory is not to be had.
-  bool begin(std::string_view name, char separator) noexcept {
-    text_ = shared_array<char>::allocate(name.size() + 1 + digits);
+  bool begin(std::string_view name, std::string_view separator) noexcept {
+    text_ = shared_array<char>::allocate(name.size() + separator.size() + digits);
     if (!text_) return false;
-    *std::copy(name.begin(), name.end(), text_.data()) = separator;
-    prefix_ = name.size() + 1;
+    std::copy(separator.begin(), separator.end(),
+              std::copy(name.begin(), name.end(), text_.data()));
+    prefix_ = name.size() + separator.size();
     return true;
   }
   std::string_view with(std::uint32_t number) noexcept {
@@ -140,7 +143,8 @@ class basic_layout_ring
   std::size_t zone_count() const noexcept { return nodes_.zones().count(); }
   std::uint32_t const* zone_numbers() const noexcept { return nodes_.zones().data(); }
   /// What the whole ring was made with.
-  options const& made_with() const noexcept { return options_; }
+  options const& made_with() const& noexcept { return options_; }
+  options made_with() const&& noexcept { return options_; }
 
   /// Every node with its points and its exact share of the hash space, in the order of `nodes()`.
   std::span<node_share const> balance() const& noexcept { return {shares_.data(), shares_.size()}; }
@@ -165,6 +169,7 @@ class basic_layout_ring
   }
 
  private:
+  friend detail::placement_options;
   friend detail::remade_placement<basic_layout_ring, typename Layout::hasher, std::string_view>;
 
   result<basic_layout_ring> remake(std::span<ring_node_view const> nodes) const noexcept {
@@ -241,3 +246,5 @@ class basic_layout_ring
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -273,7 +273,8 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
   std::size_t zone_count() const noexcept { return nodes_.zones().count(); }
   std::uint32_t const* zone_numbers() const noexcept { return nodes_.zones().data(); }
   /// What it was made with.
-  maglev_options const& made_with() const noexcept { return options_; }
+  maglev_options const& made_with() const& noexcept { return options_; }
+  maglev_options made_with() const&& noexcept { return options_; }
 
   /// Number of slots; 0 where there are no nodes.
   std::size_t slot_count() const noexcept {
@@ -296,6 +297,7 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
   }
 
  private:
+  friend detail::placement_options;
   friend detail::remade_placement<basic_maglev, Hash, Name>;
 
   result<basic_maglev> remake(std::span<node const> nodes) const noexcept {
@@ -350,6 +352,12 @@ template <class Hash, class Name>
 Name envoy_retry_owner(basic_maglev<Hash, Name> const& table, std::uint64_t hash,
                        std::uint32_t attempt) noexcept {
   return table.owner_of(hash ^ (std::uint64_t{0} - attempt));
+}
+template <class Hash>
+SYNOD_DANGLES std::string_view envoy_retry_owner(basic_maglev<Hash> const&& table,
+                                                 std::uint64_t hash,
+                                                 std::uint32_t attempt) noexcept {
+  return envoy_retry_owner(table, hash, attempt);
 }
 
 }  // namespace synod::inline SYNOD_ABI

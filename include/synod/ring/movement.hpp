@@ -9,6 +9,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/hash/policy.hpp"
+#include "synod/ring/detail/any_placement.hpp"
 #include "synod/ring/node.hpp"
 #include "synod/ring/placement.hpp"
 #include "synod/ring/plan.hpp"
@@ -30,15 +31,15 @@ struct key_movement {
 
 namespace detail {
 
-template <class Keys, class HashOf, class OnMove, placement Before, placement After>
+template <class Keys, class HashOf, class OnMove, class Before, class After>
 constexpr key_movement movement_over(Before const& before, After const& after, Keys const& keys,
                                      HashOf hash_of, OnMove& on_move) {
-  using name = name_of_t<Before>;
+  using name = name_of_t<untyped_t<Before>>;
   auto const name_in = [](auto const& nodes, std::uint32_t node) {
     return node == no_node ? name{} : nodes[node].name;
   };
-  auto const old_nodes = before.nodes();
-  auto const new_nodes = after.nodes();
+  auto const old_nodes = untyped(before).nodes();
+  auto const new_nodes = untyped(after).nodes();
   key_movement all;
   for (auto const& key : keys) {
     std::uint64_t const hash = hash_of(key);
@@ -60,10 +61,11 @@ struct ignore_move {
 }  // namespace detail
 
 /// What moves of these hashes, each the place of one key: exact for them, and an estimate for
-/// others. `on_move(hash, from, to)` is told each one that does. One look-up in each placement a
-/// hash; nothing is allocated.
-template <placement Before, placement After, class Hashes, class OnMove = detail::ignore_move>
-  requires detail::comparable_placements<Before, After>
+/// others. `on_move(hash, from, to)` is told each one that does, with the nodes' names. One look-up
+/// in each placement a hash; nothing is allocated.
+template <detail::any_placement Before, detail::any_placement After, class Hashes,
+          class OnMove = detail::ignore_move>
+  requires detail::comparable_placements<detail::untyped_t<Before>, detail::untyped_t<After>>
 constexpr key_movement movement(Before const& before, After const& after, Hashes const& hashes,
                                 OnMove on_move = {}) {
   auto const as_it_is = [](std::uint64_t hash) { return hash; };
@@ -71,8 +73,9 @@ constexpr key_movement movement(Before const& before, After const& after, Hashes
 }
 
 /// The same of keys, which are hashed as the placements do; `on_move(key, from, to)`.
-template <placement Before, placement After, class Keys, class OnMove = detail::ignore_move>
-  requires detail::comparable_placements<Before, After>
+template <detail::any_placement Before, detail::any_placement After, class Keys,
+          class OnMove = detail::ignore_move>
+  requires detail::comparable_placements<detail::untyped_t<Before>, detail::untyped_t<After>>
 constexpr key_movement movement_of_keys(Before const& before, After const& after, Keys const& keys,
                                         OnMove on_move = {}) {
   auto const hashed = [](auto const& key) { return Before::hash_of(key); };

@@ -47,16 +47,13 @@ class nginx_layout {
   /// Each point is the CRC-32 of the host, a zero byte, the port and the previous point.
   static bool place(std::string_view name, std::uint32_t count, std::uint64_t* points) noexcept {
     auto const [host, port] = split(name);
-    boost::crc_32_type address;
-    address.process_bytes(host.data(), host.size());
-    address.process_byte(0);
-    address.process_bytes(port.data(), port.size());
+    char const zero = 0;
+    std::uint32_t const address = crc32_of(port, crc32_of({&zero, 1}, crc32_of(host)));
     std::uint32_t previous = 0;
     for (std::uint64_t& point : std::span{points, count}) {
-      boost::crc_32_type sum = address;
-      for (int shift = 0; shift < 32; shift += 8)
-        sum.process_byte(static_cast<unsigned char>(previous >> shift));
-      previous = sum.checksum();
+      char bytes[4];
+      for (int i = 0; i < 4; ++i) bytes[i] = static_cast<char>(previous >> 8 * i);
+      previous = crc32_of({bytes, sizeof bytes}, address);
       point = std::uint64_t{previous} << 32 | UINT32_MAX;
     }
     return true;

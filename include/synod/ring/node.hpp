@@ -63,6 +63,20 @@ using numbered_node = basic_ring_node<node_id, node_text>;
 /// Points of a node of weight 1. The standard deviation of its share is about 1 / sqrt(160) = 8 %
 /// of that share.
 inline constexpr std::uint64_t points_per_weight = 160;
+/// Of a `hash_ring` or `thinned_ring`.
+struct ring_options {
+  /// The points of a node of weight 1; at least 1. Four times as many halve the imbalance.
+  std::uint32_t points_per_node = points_per_weight;
+
+  friend constexpr bool operator==(ring_options, ring_options) = default;
+};
+
+/// As the last argument of `without`: it may remove the last node.
+struct allow_empty_t {
+  explicit allow_empty_t() = default;
+};
+inline constexpr allow_empty_t allow_empty{};
+
 /// Limits of a ring, beyond which `make` answers `errc::too_large`.
 inline constexpr std::uint64_t max_ring_nodes = std::uint64_t{1} << 24;
 inline constexpr std::uint64_t max_ring_points = std::uint64_t{1} << 31;
@@ -76,11 +90,11 @@ constexpr bool is_valid_weight(double weight) noexcept {
   return bits != 0 && bits < 0x7ff0'0000'0000'0000;  // neither sign bit, infinity nor NaN
 }
 
-/// max(1, round(160 x weight)), half away from zero; `max_ring_points + 1` for all that is more
+/// max(1, round(points x weight)), half away from zero; `max_ring_points + 1` for all that is more
 /// than a ring holds. The product is rounded to double on its own, also where the compiler may fuse
 /// (-ffp-contract): the count is the same on every platform.
-constexpr std::uint64_t points_of_weight(double weight) noexcept {
-  double const product = detail::ieee_product(static_cast<double>(points_per_weight), weight);
+constexpr std::uint64_t points_of_weight(double weight, ring_options options = {}) noexcept {
+  double const product = detail::ieee_product(options.points_per_node, weight);
   if (!(product < static_cast<double>(max_ring_points) + 0.5)) return max_ring_points + 1;
   auto const whole = static_cast<std::uint64_t>(product);
   std::uint64_t const rounded = product >= static_cast<double>(whole) + 0.5 ? whole + 1 : whole;

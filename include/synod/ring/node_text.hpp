@@ -2,6 +2,8 @@
 // A text that a node brings along: its name, its zone.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <compare>
 #include <concepts>
@@ -13,6 +15,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/hash/policy.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -30,7 +33,7 @@ class node_text {
     requires(!std::same_as<Text, node_text> && std::convertible_to<Text const&, std::string_view>)
   constexpr node_text(Text const& text) {
     if constexpr (std::is_pointer_v<Text>) SYNOD_EXPECTS(text != nullptr, "ring: the name is null");
-    std::string_view const given = text;
+    std::string_view const given = detail::text_of_key(text);
     if (SYNOD_STD(is_constant_evaluated)() && std::is_trivially_copyable_v<Text>) {
       text_.size = given.size();
       text_.elsewhere = given.data();
@@ -66,12 +69,12 @@ class node_text {
   template <class Text>
     requires std::convertible_to<Text const&, std::string_view>
   friend constexpr bool operator==(node_text const& a, Text const& b) noexcept {
-    return std::string_view{a} == std::string_view{b};
+    return std::string_view{a} == detail::text_of_key(b);
   }
   template <class Text>
     requires std::convertible_to<Text const&, std::string_view>
   friend constexpr std::strong_ordering operator<=>(node_text const& a, Text const& b) noexcept {
-    return std::string_view{a} <=> std::string_view{b};
+    return std::string_view{a} <=> detail::text_of_key(b);
   }
   /// To any stream that takes a std::string_view.
   template <class Stream>
@@ -103,3 +106,5 @@ class node_text {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/result.hpp"
 #include "synod/hash/policy.hpp"
 #include "synod/ring/detail/node_changes.hpp"
@@ -63,6 +64,22 @@ namespace detail {
 struct takes_a_list_of_names_or_nodes;
 struct takes_a_key_of_text_bytes_or_an_integer;
 
+/// An integer for the layout of another system, which would be sent its digits.
+template <class Key, class Hash>
+concept misread_integer = hashable_key<Key> && integer_key<Key> && Hash::has_text_keys;
+#define SYNOD_MISREAD_INTEGER \
+  [[deprecated("this layout's original hashes text: pass std::to_string(key), or its bytes")]]
+
+/// A friend of the placements that have options.
+struct placement_options {
+  template <class P>
+  static P without_nodes([[maybe_unused]] P const& from) noexcept {
+    P made;
+    if constexpr (requires { made.options_; }) made.options_ = from.options_;
+    return made;
+  }
+};
+
 /// What a placement offers besides its algorithm: keys hashed, names instead of indices, replica
 /// sets, and nodes however they are given. `Placement` derives from it and has `make` and `with` of
 /// a `std::span<node const>` (and `using` for those here), `nodes()`, `owner_index_of(hash)`,
@@ -77,6 +94,7 @@ class placement_base {
 
  public:
   using hasher = Hash;
+  using lends_references = void;  ///< see `result::operator->`
   /// A node as it is kept and handed out.
   using node = basic_ring_node<Name>;
 
@@ -99,10 +117,14 @@ class placement_base {
     return use_kept<Name>(nodes, [&](std::span<node const> all) { return P::make(all, option); });
   }
 
-  template <std::convertible_to<std::string_view> Text>
-    requires std::same_as<Name, std::string_view>
-  static result<Placement> make(std::initializer_list<Text> names) noexcept {
+  template <name_for<Name> Given>
+  static result<Placement> make(std::initializer_list<Given> names) noexcept {
     return make(std::span{names.begin(), names.size()});
+  }
+  template <name_for<Name> Given, class P = Placement>
+  static result<P> make(std::initializer_list<Given> names,
+                        typename P::make_option const& option) noexcept {
+    return make(std::span{names.begin(), names.size()}, option);
   }
 
   template <class Wrong>
@@ -122,15 +144,11 @@ class placement_base {
   result<Placement> with(std::initializer_list<node> added) && noexcept {
     return static_cast<Placement&&>(*this).with(std::span{added.begin(), added.size()});
   }
-  template <std::convertible_to<std::string_view> Text>
-    requires std::same_as<Name, std::string_view>
-  result<Placement> with(Text const& name) const& noexcept {
-    return with(node{name});
+  result<Placement> with(name_for<Name> auto const& name) const& noexcept {
+    return with(kept_node<Name>(name));
   }
-  template <std::convertible_to<std::string_view> Text>
-    requires std::same_as<Name, std::string_view>
-  result<Placement> with(Text const& name) && noexcept {
-    return std::move(*this).with(node{name});
+  result<Placement> with(name_for<Name> auto const& name) && noexcept {
+    return std::move(*this).with(kept_node<Name>(name));
   }
   template <std::convertible_to<std::string_view> Text>
     requires std::same_as<Name, std::string_view>
@@ -155,17 +173,20 @@ class placement_base {
 
   template <class Wrong>
     requires(!std::convertible_to<Wrong const&, node> && !std::convertible_to<Wrong const&, Name> &&
-             !std::convertible_to<Wrong const&, std::string_view> && !node_list<Wrong, Name>)
+             !std::convertible_to<Wrong const&, std::string_view> && !node_list<Wrong, Name> &&
+             !number_for<Wrong, Name>)
   takes_a_list_of_names_or_nodes with(Wrong const&) const = delete;
 
   /// `with` of one node of some weight.
-  template <std::convertible_to<Name> Given>
+  template <class Given>
+    requires std::convertible_to<Given const&, Name> || number_for<Given, Name>
   result<Placement> with(Given const& name, double weight) const& noexcept {
-    return with(node{name, weight});
+    return with(node{kept_node<Name>(name).name, weight});
   }
-  template <std::convertible_to<Name> Given>
+  template <class Given>
+    requires std::convertible_to<Given const&, Name> || number_for<Given, Name>
   result<Placement> with(Given const& name, double weight) && noexcept {
-    return std::move(*this).with(node{name, weight});
+    return std::move(*this).with(node{kept_node<Name>(name).name, weight});
   }
 
   /// `without` of several nodes, in this order: all, or none and the error of the first that cannot
@@ -175,16 +196,25 @@ class placement_base {
   }
   template <class Names>
     requires(!std::convertible_to<Names const&, Name> &&
-             requires(Names const& names) { Name{*std::begin(names)}; })
+             requires(Names const& names) { as_name<Name>(*std::begin(names)); })
   result<Placement> without(Names const& names) const noexcept {
-    result<Placement> rest{self()};
-    std::size_t place = 0;
-    for (auto const& name : names) {
-      rest = rest->without(Name{name});
-      if (!rest) return error{rest.error().code, rest.error().what, place};
-      ++place;
-    }
-    return rest;
+    return without_each(names);
+  }
+  template <number_for<Name> Given>
+  result<Placement> without(Given name, std::same_as<allow_empty_t> auto... empty) const noexcept {
+    return self().without(as_name<Name>(name), empty...);
+  }
+
+  /// `without` that may remove the last node. What is left keeps its options for the next `with`.
+  result<Placement> without(Name name, allow_empty_t) const noexcept {
+    if (size() == 1 && self().index_of(name) == 0) return placement_options::without_nodes(self());
+    return self().without(name);
+  }
+  template <class Names = std::initializer_list<Name>>
+    requires(!std::convertible_to<Names const&, Name> &&
+             requires(Names const& names) { as_name<Name>(*std::begin(names)); })
+  result<Placement> without(Names const& names, allow_empty_t) const noexcept {
+    return without_each(names, allow_empty);
   }
 
   /// Where a key is in the hash space. Text is hashed as its characters, bytes as they are,
@@ -195,30 +225,35 @@ class placement_base {
 
   /// The name of the node that a key, or a hash, belongs to; where there are no nodes, `Name{}`.
   constexpr Name owner(hashable_key auto const& key) const& noexcept {
-    return owner_of(hash_of(key));
+    return owner_of(hash_key<Hash>(key));
   }
   /// Of a placement that is about to vanish: a text of its own.
   constexpr auto owner(hashable_key auto const& key) const&& {
     return std::conditional_t<std::same_as<Name, std::string_view>, node_text, Name>{
-        owner_of(hash_of(key))};
+        owner_of(hash_key<Hash>(key))};
   }
   template <class Wrong>
     requires(!hashable_key<Wrong>)
   takes_a_key_of_text_bytes_or_an_integer owner(Wrong const&) const = delete;
-  constexpr Name owner_of(std::uint64_t hash) const noexcept {
+  constexpr Name owner_of(std::uint64_t hash) const& noexcept {
     std::uint32_t const index = self().owner_index_of(hash);
     return index == no_node ? Name{} : self().nodes()[index].name;
   }
+  SYNOD_DANGLES constexpr Name owner_of(std::uint64_t hash) const&& noexcept
+    requires std::same_as<Name, std::string_view>
+  {
+    return owner_of(hash);
+  }
   /// Its index in `nodes()`, for tables of the caller's own beside them.
   constexpr std::uint32_t owner_index(hashable_key auto const& key) const noexcept {
-    return self().owner_index_of(hash_of(key));
+    return self().owner_index_of(hash_key<Hash>(key));
   }
 
   /// The replica set of a key, lazily: `count` nodes, the owner first. Where there are too few
   /// nodes (or zones), all there can be and a shortfall. Not for a placement about to vanish.
   constexpr auto replicas(hashable_key auto const& key, std::size_t count,
                           spread how = spread::nodes) const& noexcept {
-    return replicas_of(hash_of(key), count, how);
+    return replicas_of(hash_key<Hash>(key), count, how);
   }
   constexpr auto replicas_of(std::uint64_t hash, std::size_t count,
                              spread how = spread::nodes) const& noexcept {
@@ -234,15 +269,15 @@ class placement_base {
   /// The same into a span, as names or as indices in `nodes()`: fills its first `found` elements
   /// and leaves the rest alone.
   constexpr replica_count replicas(hashable_key auto const& key, std::span<Name> out,
-                                   spread how = spread::nodes) const noexcept {
-    return replicas_of(hash_of(key), out, how);
+                                   spread how = spread::nodes) const& noexcept {
+    return replicas_of(hash_key<Hash>(key), out, how);
   }
   constexpr replica_count replicas(hashable_key auto const& key, std::span<std::uint32_t> out,
                                    spread how = spread::nodes) const noexcept {
-    return replicas_of(hash_of(key), out, how);
+    return replicas_of(hash_key<Hash>(key), out, how);
   }
   constexpr replica_count replicas_of(std::uint64_t hash, std::span<Name> out,
-                                      spread how = spread::nodes) const noexcept {
+                                      spread how = spread::nodes) const& noexcept {
     auto const walk = replicas_of(hash, out.size(), how);
     std::size_t filled = 0;
     for (Name const name : walk) out[filled++] = name;
@@ -255,12 +290,52 @@ class placement_base {
     return count;
   }
 
+  SYNOD_DANGLES constexpr replica_count replicas(hashable_key auto const& key,
+                                                 std::span<std::string_view> out,
+                                                 spread how = spread::nodes) const&& noexcept {
+    return replicas_of(hash_key<Hash>(key), out, how);
+  }
+  SYNOD_DANGLES constexpr replica_count replicas_of(std::uint64_t hash,
+                                                    std::span<std::string_view> out,
+                                                    spread how = spread::nodes) const&& noexcept {
+    return replicas_of(hash, out, how);
+  }
+
+  template <misread_integer<Hash> Key>
+  SYNOD_MISREAD_INTEGER static std::uint64_t hash_of(Key const& key) noexcept {
+    return hash_key<Hash>(key);
+  }
+  template <misread_integer<Hash> Key>
+  SYNOD_MISREAD_INTEGER Name owner(Key const& key) const& noexcept {
+    return owner_of(hash_key<Hash>(key));
+  }
+  template <misread_integer<Hash> Key>
+  SYNOD_MISREAD_INTEGER std::uint32_t owner_index(Key const& key) const noexcept {
+    return self().owner_index_of(hash_key<Hash>(key));
+  }
+  template <misread_integer<Hash> Key>
+  SYNOD_MISREAD_INTEGER auto replicas(Key const& key, std::size_t count,
+                                      spread how = spread::nodes) const& noexcept {
+    return replicas_of(hash_key<Hash>(key), count, how);
+  }
+
   /// Number of nodes.
   constexpr std::size_t size() const noexcept { return self().nodes().size(); }
   constexpr bool empty() const noexcept { return size() == 0; }
 
  private:
   constexpr Placement const& self() const noexcept { return static_cast<Placement const&>(*this); }
+
+  result<Placement> without_each(auto const& names, auto... empty) const noexcept {
+    result<Placement> rest{self()};
+    std::size_t place = 0;
+    for (auto const& name : names) {
+      rest = rest->without(as_name<Name>(name), empty...);
+      if (!rest) return error{rest.error().code, rest.error().what, place};
+      ++place;
+    }
+    return rest;
+  }
 
   template <class Cursor>
   constexpr replica_picker<Cursor> picker(Cursor from, spread how) const noexcept {
@@ -272,6 +347,8 @@ class placement_base {
     return {found, asked - found};
   }
 };
+
+#undef SYNOD_MISREAD_INTEGER
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI

@@ -250,7 +250,7 @@ class ring_plan {
     after_ring const* const after = after_.get();
     return before == nullptr || after == nullptr ? iterator{} : iterator{*before, *after};
   }
-  static constexpr std::default_sentinel_t end() noexcept { return {}; }
+  static iterator end() noexcept { return {}; }
 
   /// All that moves, exactly. Reads the whole plan.
   ring_share share() const noexcept { return detail::share_of(*this); }

@@ -2,15 +2,20 @@
 // A plan in sum: how much goes from which node to which, and what each node gains and loses.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/owning_span.hpp"
 #include "synod/base/result.hpp"
+#include "synod/ring/detail/mapped_walk.hpp"
 #include "synod/ring/detail/node_list.hpp"
 #include "synod/ring/detail/shared_array.hpp"
+#include "synod/ring/detail/shared_object.hpp"
 #include "synod/ring/interval.hpp"
 #include "synod/ring/plan.hpp"
 
@@ -37,18 +42,29 @@ struct basic_node_total {
   friend constexpr bool operator==(basic_node_total const&, basic_node_total const&) = default;
 };
 
-/// The sums of a plan. An immutable value; copies share their memory. Names are good while the
-/// rings of the plan, or copies of them, are there.
+/// The sums of a plan. An immutable value; copies share their memory. It keeps the rings that the
+/// plan owns; names are good while it and the other rings are there.
 template <class Name>
 class basic_plan_totals {
+  template <class T>
+  using owned = detail::owning_span<T, basic_plan_totals>;
+
  public:
+  using lends_references = void;  ///< see `result::operator->`
+
   /// The pairs of nodes between which keys move, in order of (from, to).
-  std::span<basic_move_total<Name> const> moves() const noexcept {
+  std::span<basic_move_total<Name> const> moves() const& noexcept {
     return {moves_.data(), move_count_};
   }
+  owned<basic_move_total<Name>> moves() const&& noexcept {
+    return {moves(), basic_plan_totals{*this}};
+  }
   /// The nodes that gain or lose, in order of names.
-  std::span<basic_node_total<Name> const> nodes() const noexcept {
+  std::span<basic_node_total<Name> const> nodes() const& noexcept {
     return {nodes_.data(), node_count_};
+  }
+  owned<basic_node_total<Name>> nodes() const&& noexcept {
+    return {nodes(), basic_plan_totals{*this}};
   }
   /// All that moves.
   ring_share share() const noexcept { return share_; }
@@ -57,12 +73,14 @@ class basic_plan_totals {
   template <class Plan>
   static result<basic_plan_totals> of(Plan const& plan) noexcept {
     std::size_t count = 0;
-    for (auto at = plan.begin(); at != plan.end(); ++at) ++count;
+    for ([[maybe_unused]] auto const& move : plan) ++count;
     basic_plan_totals made;
     made.moves_ = detail::shared_array<basic_move_total<Name>>::allocate(count);
     made.nodes_ = detail::shared_array<basic_node_total<Name>>::allocate(2 * count);
     if (!made.moves_ || !made.nodes_) return detail::ring_out_of_memory;
-    for (auto const& move : plan) {
+    Plan const* const kept = made.plan_.hold(plan);
+    if (kept == nullptr) return detail::ring_out_of_memory;
+    for (auto const& move : *kept) {
       made.moves_[made.move_count_++] = {move.from, move.to, move.share(), 1};
       made.share_ += move.share();
     }
@@ -114,10 +132,22 @@ class basic_plan_totals {
 
   detail::shared_array<basic_move_total<Name>> moves_;
   detail::shared_array<basic_node_total<Name>> nodes_;
+  detail::shared_object plan_;
   std::size_t move_count_ = 0;
   std::size_t node_count_ = 0;
   ring_share share_;
 };
+
+namespace detail {
+template <class Plan, class Map>
+struct plan_of_names {
+  using move_type = typename Plan::move_type;
+  mapped_walk<Plan, Map> typed;  // its rings own the names in a `static_ring`
+
+  auto begin() const noexcept { return typed.unmapped().begin(); }
+  auto end() const noexcept { return typed.unmapped().end(); }
+};
+}  // namespace detail
 
 /// The sums of a plan: `totals(plan(before, after))`, `totals(copies(before, after, 3))`. Errors:
 /// `exhausted`.
@@ -126,5 +156,12 @@ auto totals(Plan const& plan) noexcept
     -> result<basic_plan_totals<decltype(Plan::move_type::from)>> {
   return basic_plan_totals<decltype(Plan::move_type::from)>::of(plan);
 }
+/// The same between two typed rings, by the names of their nodes.
+template <class Plan, class Map>
+auto totals(detail::mapped_walk<Plan, Map> const& plan) noexcept {
+  return totals(detail::plan_of_names<Plan, Map>{plan});
+}
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -9,8 +9,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
+#include <string_view>
+#include <type_traits>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/ids.hpp"
 #include "synod/base/text_stream.hpp"
 #include "synod/ring/interval.hpp"
 #include "synod/ring/point.hpp"
@@ -72,7 +75,13 @@ void print_rest(Stream& out, std::size_t all) {
 /// `nobody` where a ring had no nodes.
 template <class Stream, class Name>
 void print_owner(Stream& out, Name const& name) {
-  if (name == Name{}) {
+  if constexpr (std::is_pointer_v<Name>) {  // in the copies between typed rings
+    name == nullptr ? void(out << "nobody") : print_owner(out, *name);
+  } else if constexpr (!std::same_as<Name, std::string_view> && !std::same_as<Name, node_id>) {
+    constexpr bool prints = requires { out << name; };
+    static_assert(prints, "typed_ring: printing a move needs an operator<< for its nodes");
+    if constexpr (prints) out << name;
+  } else if (name == Name{}) {
     out << "nobody";
   } else {
     out << name;
@@ -182,7 +191,9 @@ Stream& operator<<(Stream& out, Share const& one) {
 template <class Stream, detail::looks_like_placement Placement>
   requires text_stream<Stream>
 Stream& operator<<(Stream& out, Placement const& placement) {
-  if constexpr (requires { placement.balance(); }) {
+  if constexpr (requires { placement.placement(); }) {
+    out << placement.placement();
+  } else if constexpr (requires { placement.balance(); }) {
     detail::print_nodes(out, placement.balance());
   } else {
     detail::print_nodes(out, placement.nodes());
@@ -195,9 +206,13 @@ template <class Stream, detail::looks_like_replicas Replicas>
   requires text_stream<Stream>
 Stream& operator<<(Stream& out, Replicas const& replicas) {
   char const* separator = "";
-  for (auto const& node : replicas) {
-    out << separator << node;
-    separator = ", ";
+  if constexpr (requires { out << *replicas.begin(); }) {
+    for (auto const& node : replicas) {
+      out << separator << node;
+      separator = ", ";
+    }
+  } else {
+    return out << replicas.unmapped();  // the names of a typed ring's nodes
   }
   if (*separator == 0) out << "no replicas";
   if (replicas.shortfall() != 0) {

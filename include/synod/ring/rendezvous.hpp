@@ -3,6 +3,8 @@
 // weights by the logarithmic method (Schindelhauer & Schomaker, SPAA 2005).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -124,3 +126,5 @@ using rendezvous = basic_rendezvous<>;
 using numbered_rendezvous = basic_rendezvous<xxh3, node_id>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

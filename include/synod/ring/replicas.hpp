@@ -172,7 +172,7 @@ class replica_walk {
 
     /// Iterators of one walk.
     friend constexpr bool operator==(iterator const& a, iterator const& b) noexcept {
-      return a.given_ == b.given_;
+      return a.found_ - a.given_ == b.found_ - b.given_;
     }
     friend constexpr bool operator==(iterator const& a, std::default_sentinel_t) noexcept {
       return a.given_ == a.found_;
@@ -201,7 +201,7 @@ class replica_walk {
   }
 
   constexpr iterator begin() const noexcept { return first_; }
-  static constexpr std::default_sentinel_t end() noexcept { return {}; }
+  static constexpr iterator end() noexcept { return {}; }
 
   constexpr std::size_t size() const noexcept { return first_.found_; }
   constexpr bool empty() const noexcept { return size() == 0; }

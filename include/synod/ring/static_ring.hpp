@@ -3,6 +3,8 @@
 // it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <array>
 #include <concepts>
@@ -59,7 +61,7 @@ class lasting_text {
   template <class Text>
     requires(!std::same_as<std::remove_cvref_t<Text>, lasting_text> &&
              std::convertible_to<Text, std::string_view>)
-  constexpr lasting_text(Text&& text) noexcept : text_(text) {
+  constexpr lasting_text(Text&& text) noexcept : text_(text_of_key(text)) {
     static_assert(
         std::is_lvalue_reference_v<Text> || std::is_trivially_copyable_v<Text>,
         "static_ring: a temporary string would dangle, because the ring does not copy it");
@@ -110,6 +112,8 @@ class basic_static_ring
   /// A node as the ring has it, and as it is given.
   using node = basic_ring_node<Name>;
   using given_node = typename detail::lasting_node<Name>::type;
+
+  using basic_static_ring::placement_base::without;
 
   constexpr basic_static_ring() = default;
 
@@ -175,6 +179,7 @@ class basic_static_ring
   constexpr result<basic_static_ring> without(Name name) const noexcept {
     std::uint32_t const gone = index_of(name);
     if (gone == no_node) return detail::ring_unknown_node;
+    if (size_ == 1) return detail::ring_last_node;
     std::array<node, Nodes> rest = nodes_;
     std::copy(nodes().begin() + gone + 1, nodes().end(), rest.begin() + gone);
     return make({rest.data(), size_ - std::size_t{1}});
@@ -377,3 +382,5 @@ template <std::size_t Nodes, std::size_t Points = Nodes * points_per_weight>
 using static_ring = basic_static_ring<Nodes, Points>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // a node, or of many probes a key, for one look-up and a walk along neighbours.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -71,13 +73,16 @@ class basic_thinned_ring
     : public detail::remade_placement<basic_thinned_ring<Hash, Name, OneIn>, Hash, Name> {
  public:
   using node = basic_ring_node<Name>;
+  using make_option = ring_options;
   using basic_thinned_ring::placement_base::make;
 
   basic_thinned_ring() = default;
 
   /// A ring of these nodes. Errors as of `basic_hash_ring::make`. O(points log points).
-  static result<basic_thinned_ring> make(std::span<node const> nodes) noexcept {
+  static result<basic_thinned_ring> make(std::span<node const> nodes,
+                                         ring_options const& options = {}) noexcept {
     basic_thinned_ring made;
+    made.options_ = options;
     if (auto const wrong = made.build(nodes); wrong.code != errc::ok) return wrong;
     return made;
   }
@@ -116,16 +121,20 @@ class basic_thinned_ring
   /// Number of points of all nodes together.
   std::size_t point_count() const noexcept { return points_.size(); }
 
-  /// Equal nodes with equal weights and zones, hence equal placement of everything.
+  ring_options made_with() const noexcept { return options_; }
+
+  /// Equal options, nodes, weights and zones, hence equal placement of everything.
   friend bool operator==(basic_thinned_ring const& a, basic_thinned_ring const& b) noexcept {
-    return std::equal(a.nodes().begin(), a.nodes().end(), b.nodes().begin(), b.nodes().end());
+    return a.options_ == b.options_ &&
+           std::equal(a.nodes().begin(), a.nodes().end(), b.nodes().begin(), b.nodes().end());
   }
 
  private:
+  friend detail::placement_options;
   friend class detail::remade_placement<basic_thinned_ring, Hash, Name>;
 
   result<basic_thinned_ring> remake(std::span<node const> nodes) const noexcept {
-    return make(nodes);
+    return make(nodes, options_);
   }
 
   error build(std::span<node const> given) noexcept {
@@ -133,14 +142,15 @@ class basic_thinned_ring
       return no;
     }
     std::uint64_t count = 0;
-    if (auto const many = detail::count_points(given, count); many.code != errc::ok) return many;
+    if (auto const many = detail::count_points(given, count, options_); many.code != errc::ok)
+      return many;
     auto sorted = detail::shared_array<ring_point>::allocate(count);
     shares_ = detail::shared_array<basic_expected_share<Name>>::allocate(this->size());
     if (!sorted || !shares_) return detail::ring_out_of_memory;
     ring_point* next = sorted.data();
     for (std::uint32_t i = 0; i < this->size(); ++i) {
       node const& of = nodes()[i];
-      auto const points = static_cast<std::uint32_t>(points_of_weight(of.weight));
+      auto const points = static_cast<std::uint32_t>(points_of_weight(of.weight, options_));
       shares_[i] = {of.name, of.weight, points, {}};
       detail::virtual_nodes<Hash, Name> const points_of{of.name};
       for (std::uint32_t v = 0; v < points; ++v) *next++ = {points_of[v], i};
@@ -177,6 +187,7 @@ class basic_thinned_ring
   detail::flat_points points_;
   detail::point_marks marks_;
   detail::shared_array<basic_expected_share<Name>> shares_;
+  ring_options options_;
 };
 
 /// The one to use: XXH3, 160 points for a weight of 1, nodes with names, one point in 128 seen.
@@ -185,3 +196,5 @@ using thinned_ring = basic_thinned_ring<>;
 using numbered_thinned_ring = basic_thinned_ring<xxh3, node_id>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

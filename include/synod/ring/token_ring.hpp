@@ -3,6 +3,8 @@
 // stores that keep their tokens bring along.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -154,8 +156,7 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
   result<basic_token_ring> without(std::span<Name const> names) const noexcept {
     if (names.empty()) return *this;
     detail::node_removal<Name> removal;
-    if (auto const no = removal.build(*this, names, "ring: no nodes"); no.code != errc::ok)
-      return no;
+    if (auto const no = removal.build(*this, names); no.code != errc::ok) return no;
     basic_token_ring made;
     std::uint64_t count = 0;
     if (auto const no = made.begin(removal.rest(), count); no.code != errc::ok) return no;
@@ -341,3 +342,5 @@ using token_ring = basic_token_ring<>;
 using numbered_token_ring = basic_token_ring<xxh3, node_id>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

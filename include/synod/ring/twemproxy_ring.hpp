@@ -4,7 +4,9 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 #include "synod/base/abi.hpp"
@@ -19,10 +21,11 @@ enum class twemproxy_hash : std::uint8_t { fnv1a_64, md5, one_at_a_time, crc32a 
 
 namespace detail {
 
-/// Its points are libmemcached's; only keys are hashed differently.
+/// Its points are libmemcached's; keys, names and sockets are hashed differently.
 template <twemproxy_hash Hash>
 struct twemproxy_layout : ketama_layout<ketama::libmemcached> {
   struct hasher {
+    static constexpr bool has_text_keys = true;
     static std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept {
       if (bytes.empty()) return mix64(seed);
       if (Hash == twemproxy_hash::md5) return ketama_hash::hash(bytes, seed);
@@ -35,12 +38,35 @@ struct twemproxy_layout : ketama_layout<ketama::libmemcached> {
       return upper_half(sum) ^ mix64(seed);
     }
   };
+
+  static error count(std::span<ring_node_view const> nodes, options chosen,
+                     std::uint32_t* counts) noexcept {
+    return ketama_layout::count(nodes, chosen, counts, server_name);
+  }
+  /// An unnamed socket is hashed as its path and a colon.
+  static bool place(std::string_view name, std::uint32_t count, std::uint64_t* points) noexcept {
+    bool const is_socket = name.starts_with('/') && pool_name(name).empty();
+    return place_text(server_name(name), is_socket ? ":-" : "-", count, points);
+  }
+
+ private:
+  /// Of `address:weight name`, a whole line of a pool; otherwise empty.
+  static std::string_view pool_name(std::string_view line) noexcept {
+    std::size_t const space = line.rfind(' ');
+    return space != line.npos && line.find(':') < space ? line.substr(space + 1) : "";
+  }
+  static std::string_view server_name(std::string_view given) noexcept {
+    if (std::string_view const name = pool_name(given); !name.empty()) return name;
+    if (!given.starts_with('/')) return hashed_name(given);
+    std::size_t const colon = given.find_last_not_of("0123456789");
+    return given[colon] == ':' ? given.substr(0, colon) : given;
+  }
 };
 
 }  // namespace detail
 
 /// Every key has the owner that it has in a twemproxy pool on x86-64. A name is the server's name
-/// in the pool, or else `host:port`. Errors are those of `ketama_ring`.
+/// in the pool, or else `host:port` or a socket's path. Errors are those of `ketama_ring`.
 template <twemproxy_hash Hash = twemproxy_hash::fnv1a_64>
 using twemproxy_ring = basic_layout_ring<detail::twemproxy_layout<Hash>>;
 

@@ -57,7 +57,8 @@ template <class Node, auto ProjectBefore, interval_placement Before, auto Projec
 auto plan(typed_ring<Node, ProjectBefore, Before> const& before,
           typed_ring<Node, ProjectAfter, After> const& after,
           std::source_location by = std::source_location::current()) {
-  SYNOD_EXPECTS_OF(by, !before.empty() && !after.empty(), "typed_ring: no nodes");
+  SYNOD_EXPECTS_OF(by, !before.empty() && !after.empty(),
+                   "typed_ring: no nodes; use copies(before, after, 1)");
   using mapper = detail::move_mapper<typed_ring<Node, ProjectBefore, Before>,
                                      typed_ring<Node, ProjectAfter, After>, false>;
   return detail::mapped_walk{plan(Before{before.placement()}, After{after.placement()}),

@@ -20,6 +20,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/result.hpp"
+#include "synod/ring/detail/any_placement.hpp"
 #include "synod/ring/detail/mapped_walk.hpp"
 #include "synod/ring/hash_members.hpp"
 #include "synod/ring/hash_ring.hpp"
@@ -29,18 +30,21 @@ namespace synod::inline SYNOD_ABI {
 
 namespace detail {
 
+struct ring_state;
+
 template <class Node, auto Projection>
 using projected_type = std::remove_cvref_t<std::invoke_result_t<decltype(Projection), Node const&>>;
 
 template <class Node, auto Projection>
 constexpr bool is_numbered_by() noexcept {
   using projected = projected_type<Node, Projection>;
-  if constexpr (std::same_as<projected, node_id> || std::same_as<projected, numbered_node>) {
+  if constexpr (std::same_as<projected, node_id> || std::same_as<projected, numbered_node> ||
+                integer_key<projected>) {
     return true;
   } else {
-    static_assert(
-        text_key<projected> || std::convertible_to<projected, ring_node>,
-        "typed_ring: the projection must return text, a node_id, a ring_node or a numbered_node");
+    static_assert(text_key<projected> || std::convertible_to<projected, ring_node>,
+                  "typed_ring: the projection must return text, an integer, a node_id, a ring_node "
+                  "or a numbered_node");
     return false;
   }
 }
@@ -66,6 +70,8 @@ class typed_ring {
   using node = Node;
   using name_type = decltype(Placement::node::name);
   using placement_type = Placement;
+  using hasher = typename Placement::hasher;
+  using lends_references = void;  ///< see `result::operator->`
 
   /// Has no nodes, so looking up an owner is a contract violation.
   typed_ring() = default;
@@ -80,7 +86,7 @@ class typed_ring {
   static result<typed_ring> make(std::initializer_list<Node> nodes) {
     return build(entries_of(nodes));
   }
-  template <class Nodes, class P = Placement>
+  template <class Nodes = std::initializer_list<Node>, class P = Placement>
   static result<typed_ring> make(Nodes&& nodes, typename P::make_option const& option) {
     return build(entries_of(std::forward<Nodes>(nodes)), option);
   }
@@ -89,8 +95,34 @@ class typed_ring {
     entry_ptr const one = std::make_shared<entry const>(std::move(added));
     return successor(placement_.with(one->view()), {&one, 1});
   }
+  /// Adds all of them or none. Moves or copies them as `make` does.
+  template <class Nodes>
+    requires(!std::convertible_to<Nodes, Node> && requires(Nodes& all) { std::begin(all); })
+  result<typed_ring> with(Nodes&& added) const {
+    auto const all = entries_of(std::forward<Nodes>(added));
+    std::vector<node_view> const views = views_of(all);
+    return successor(placement_.with(std::span{views}), all);
+  }
+  template <std::same_as<Node> Same>
+  result<typed_ring> with(std::initializer_list<Same> added) const
+    requires std::copy_constructible<Node>
+  {
+    return with(std::span{added.begin(), added.size()});
+  }
+
+  /// Takes one name or several, and then perhaps `allow_empty`.
   result<typed_ring> without(name_type name) const {
     return successor(placement_.without(name), {});
+  }
+  template <class Names = std::initializer_list<name_type>, class... AllowEmpty>
+  result<typed_ring> without(Names const& names, AllowEmpty... empty) const
+    requires requires(Placement const& from) { from.without(names, empty...); }
+  {
+    if constexpr (detail::name_for<Names, name_type>) {
+      return successor(placement_.without(detail::as_name<name_type>(names), empty...), {});
+    } else {
+      return successor(placement_.without(names, empty...), {});
+    }
   }
   /// Replaces the node of the same name, and applies its weight. Errors: `unknown`; `bad_input` for
   /// another zone, or for another weight in a placement without weights.
@@ -114,9 +146,9 @@ class typed_ring {
   template <class Key>
   static constexpr std::uint64_t hash_of(Key const& key) noexcept {
     if constexpr (hashable_key<Key>) {
-      return hash_key<typename Placement::hasher>(key);
+      return hash_key<hasher>(key);
     } else {
-      return hash_of(hash_members(key));
+      return hash_key<hasher>(hash_members(key));
     }
   }
   Node const& owner(auto const& key,
@@ -131,9 +163,47 @@ class typed_ring {
   }
   /// A lazy range of `Node const&`, the owner first, with `size()` and `shortfall()`.
   auto replicas(auto const& key, std::size_t count, spread how = spread::nodes) const& noexcept {
-    return detail::mapped_walk{placement_.replicas_of(hash_of(key), count, how),
-                               at_index{table_.get()}};
+    return replicas_of(hash_of(key), count, how);
   }
+  auto replicas_of(std::uint64_t hash, std::size_t count,
+                   spread how = spread::nodes) const& noexcept {
+    return detail::mapped_walk{placement_.replicas_of(hash, count, how), at_index{table_.get()}};
+  }
+
+  /// Indices for `operator[]`; `no_node` if there is none.
+  std::uint32_t owner_index(detail::key_for<typed_ring> auto const& key) const noexcept {
+    return owner_index_of(hash_of(key));
+  }
+  std::uint32_t owner_index_of(std::uint64_t hash) const noexcept {
+    return placement_.owner_index_of(hash);
+  }
+  std::uint32_t index_of(name_type name) const noexcept { return placement_.index_of(name); }
+  replica_count replicas(detail::key_for<typed_ring> auto const& key, std::span<std::uint32_t> out,
+                         spread how = spread::nodes) const noexcept {
+    return placement_.replicas_of(hash_of(key), out, how);
+  }
+  /// Each node's name and share, if `Placement` knows them.
+  auto balance() const& noexcept
+    requires requires(Placement const& names) { names.balance(); }
+  {
+    return placement_.balance();
+  }
+
+  template <detail::ambiguous_key Key>
+  SYNOD_AMBIGUOUS_KEY static constexpr std::uint64_t hash_of(Key const& key) noexcept {
+    return hash_of(hash_members(key));
+  }
+  template <detail::ambiguous_key Key>
+  SYNOD_AMBIGUOUS_KEY Node const& owner(
+      Key const& key, std::source_location by = std::source_location::current()) const& noexcept {
+    return owner(hash_members(key), by);
+  }
+  template <detail::ambiguous_key Key>
+  SYNOD_AMBIGUOUS_KEY auto replicas(Key const& key, std::size_t count,
+                                    spread how = spread::nodes) const& noexcept {
+    return replicas(hash_members(key), count, how);
+  }
+
   /// A range of `Node const&`, in the order of `placement().nodes()`.
   auto nodes() const& noexcept {
     return detail::mapped_walk{std::span<entry_ptr const>{table_.get(), size()}, at_entry{}};
@@ -142,23 +212,48 @@ class typed_ring {
   void owner(auto const& key) const&& = delete;
   void owner_of(std::uint64_t hash) const&& = delete;
   void replicas(auto const& key, std::size_t count, spread how = spread::nodes) const&& = delete;
+  void replicas_of(std::uint64_t hash, std::size_t count,
+                   spread how = spread::nodes) const&& = delete;
   void nodes() const&& = delete;
+  void balance() const&& = delete;
+  SYNOD_DANGLES Node const* find(name_type name) const&& noexcept { return find(name); }
+  SYNOD_DANGLES Node const& operator[](std::size_t index) const&& noexcept {
+    return (*this)[index];
+  }
+  void find(detail::number_for<name_type> auto name) const&& = delete;
 
   /// Null if no node has this name.
-  Node const* find(name_type name) const noexcept {
+  Node const* find(name_type name) const& noexcept {
     std::uint32_t const index = placement_.index_of(name);
     return index == no_node ? nullptr : &table_.get()[index]->value;
   }
-  /// For the indices that `placement()` returns, as from a batched lookup.
-  Node const& operator[](std::size_t index) const noexcept {
+  Node const* find(detail::number_for<name_type> auto name) const& noexcept {
+    return find(detail::as_name<name_type>(name));
+  }
+  /// For an index, as from a batched lookup.
+  Node const& operator[](std::size_t index) const& noexcept {
     SYNOD_EXPECTS(index < size(), "typed_ring: no node has this index");
     return table_.get()[index]->value;
   }
   std::size_t size() const noexcept { return table_ ? placement_.size() : 0; }
   bool empty() const noexcept { return size() == 0; }
-  Placement const& placement() const noexcept { return placement_; }
+  Placement const& placement() const& noexcept { return placement_; }
+  Placement placement() const&& noexcept { return placement_; }
+
+  /// Equal placements; and equal nodes, if they can be compared.
+  friend bool operator==(typed_ring const& a, typed_ring const& b) {
+    if (a.placement_ != b.placement_) return false;
+    if constexpr (std::equality_comparable<Node>) {
+      for (std::size_t i = 0; i < a.size(); ++i) {
+        if (a[i] != b[i]) return false;
+      }
+    }
+    return true;
+  }
 
  private:
+  friend detail::ring_state;
+
   using node_view = basic_ring_node<name_type>;
   using description =
       std::conditional_t<std::same_as<name_type, node_id>, numbered_node, ring_node>;
@@ -187,7 +282,9 @@ class typed_ring {
 
   static description describe(Node const& one) {
     using projected = detail::projected_type<Node, Projection>;
-    if constexpr (text_key<projected> || std::same_as<projected, node_id>) {
+    if constexpr (integer_key<projected>) {
+      return {detail::as_name<node_id>(std::invoke(Projection, one))};
+    } else if constexpr (text_key<projected> || std::same_as<projected, node_id>) {
       return {std::invoke(Projection, one)};
     } else {
       return std::invoke(Projection, one);
@@ -204,10 +301,15 @@ class typed_ring {
     }
     return all;
   }
-  static result<typed_ring> build(std::vector<entry_ptr> const& all, auto const&... option) {
+  static std::vector<node_view> views_of(std::vector<entry_ptr> const& all) {
     std::vector<node_view> views;
     views.reserve(all.size());
     for (entry_ptr const& each : all) views.push_back(each->view());
+    return views;
+  }
+
+  static result<typed_ring> build(std::vector<entry_ptr> const& all, auto const&... option) {
+    std::vector<node_view> const views = views_of(all);
     return typed_ring{}.successor(Placement::make(std::span<node_view const>{views}, option...),
                                   all);
   }

@@ -2,6 +2,8 @@
 // The log of a service's node: a store of any type, chosen while the program runs.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -308,3 +310,5 @@ struct log_opening {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

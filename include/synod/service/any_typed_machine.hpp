@@ -2,6 +2,8 @@
 // A typed machine without its type, so that one node is compiled for all machines of a program.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -267,3 +269,5 @@ any_typed_machine erase_type(std::type_identity_t<Machine>&& initial) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The calls of a machine that works on bytes (machine/state_machine.hpp).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <span>
@@ -49,3 +51,5 @@ struct typed_call<byte_machine, Call> {
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

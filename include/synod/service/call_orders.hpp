@@ -2,6 +2,8 @@
 // Which calls stand behind each other, and whose turn it is.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <unordered_map>
@@ -78,3 +80,5 @@ class call_orders {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

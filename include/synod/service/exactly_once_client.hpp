@@ -2,6 +2,8 @@
 // The client's side of `sessions`: commands one after another, each executed once.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -138,3 +140,5 @@ class exactly_once_client {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

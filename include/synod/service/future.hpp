@@ -2,6 +2,8 @@
 // `submit` that gives a std::future.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <future>
 
 #include "synod/service/replicated.hpp"
@@ -18,3 +20,5 @@ struct call_promise : std::promise<reply<Answer>> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // When a later `protocol_version` comes into force.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -69,3 +71,5 @@ class protocol_agreement {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

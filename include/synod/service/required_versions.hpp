@@ -2,6 +2,8 @@
 // What the program of a newcomer must know of a typed machine before it joins.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <span>
 #include <vector>
@@ -48,3 +50,5 @@ error check_required_versions(auto const& typed, std::span<std::byte const> requ
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

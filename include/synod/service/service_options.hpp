@@ -2,6 +2,8 @@
 // What is said of a service and of its clients when they start.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
@@ -151,3 +153,5 @@ struct client_options {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

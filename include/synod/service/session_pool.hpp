@@ -2,6 +2,8 @@
 // The sessions through which the commands of one program go (outstanding_calls.hpp).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -158,3 +160,5 @@ class session_pool {
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

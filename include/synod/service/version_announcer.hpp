@@ -2,6 +2,8 @@
 // When a later version of a typed machine comes into force.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <utility>
@@ -93,3 +95,5 @@ class version_announcer {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The placement of a sharded service, and the progress of rebalancing.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -41,3 +43,5 @@ struct cluster_status {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The state of one node of a sharded service.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -31,3 +33,5 @@ struct sharded_metrics {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

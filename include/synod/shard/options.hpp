@@ -2,6 +2,8 @@
 // The options of a sharded service. Its clients take `client_options`.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -74,3 +76,5 @@ struct sharded_options {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

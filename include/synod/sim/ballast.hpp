@@ -2,6 +2,8 @@
 // A machine whose snapshots are as large as one likes.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -92,3 +94,5 @@ class with_ballast {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // O-LIN: what clients asked and were told, held against one object in one thread.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -108,3 +110,5 @@ class client_history {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What is due next, under virtual time.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -52,3 +54,5 @@ class event_queue {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

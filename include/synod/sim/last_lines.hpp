@@ -2,6 +2,8 @@
 // The end of a trace: what led to a violation.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <deque>
 #include <string>
@@ -52,3 +54,5 @@ inline std::string describe(sim_report const& r) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The laws that every machine must keep, checked without a cluster.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -202,3 +204,5 @@ law_report check_laws(Commands commands, std::uint64_t runs = 100, Machine const
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

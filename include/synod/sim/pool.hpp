@@ -2,6 +2,8 @@
 // What is under way in a simulation, kept under a number until it arrives.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -44,3 +46,5 @@ class sim_pool {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

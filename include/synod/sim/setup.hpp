@@ -2,6 +2,8 @@
 // What a simulated run is given, and what it gives back.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -76,3 +78,5 @@ struct sim_report {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

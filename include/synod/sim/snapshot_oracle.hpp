@@ -2,6 +2,8 @@
 // O-SNAP: a snapshot arrives whole, and the state it restores is the one that was saved.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -90,3 +92,5 @@ class snapshot_oracle {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

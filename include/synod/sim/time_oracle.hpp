@@ -2,6 +2,8 @@
 // O-TIME: replicated time keeps up with the clock of its leader, and is never ahead of all clocks.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -85,3 +87,5 @@ class time_oracle {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

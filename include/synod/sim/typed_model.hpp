@@ -2,6 +2,8 @@
 // A struct with typed commands, as one thread would run it: what histories are held against.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -116,3 +118,5 @@ struct typed_model {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Simulated nodes change between an old release and a new one.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -220,3 +222,5 @@ class sim_upgrades {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // One piece of memory for framed entries, which never moves while they are in it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -94,6 +96,19 @@ class entry_chunk {
     return {low};
   }
 
+  /// Appends all entries, unless they lack room or exceed their bytes: then none.
+  bool try_append(payload const& all) noexcept {
+    if (room(back_, end_) < all.bytes.size() + (std::uint64_t{all.entries} * sizeof *end_))
+      return false;
+    auto const before = static_cast<std::uint32_t>(used());
+    std::uint32_t* end = end_;
+    std::uint64_t const size = detail::framed_size(
+        all, [&](std::int64_t behind) { *--end = before + static_cast<std::uint32_t>(behind); });
+    if (size > all.bytes.size()) return false;
+    end_ = end;
+    back_ = std::copy(all.bytes.data(), all.bytes.data() + size, back_);
+    return true;
+  }
   /// Appends of the `n` framed entries at `at` as many as there is room for, and takes them off n;
   /// gives what follows them.
   std::byte const* append_framed(std::byte const* at, std::uint64_t& n) noexcept {
@@ -169,3 +184,5 @@ class entry_chunk {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

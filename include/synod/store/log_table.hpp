@@ -96,6 +96,8 @@ class basic_log_table {
     }
     if (added.kind != entry_kind::payload) return entries_.append_empty(added.length());
     SYNOD_EXPECTS(entries.entries >= skip + added.length(), "log: the payload lacks entries");
+    if (entries.entries == added.length() && entries_.try_append(entries)) return;
+    SYNOD_EXPECTS(detail::framed_size(entries) <= entries.bytes.size(), detail::unframed_payload);
     std::byte const* at = entries.bytes.data();
     for (std::uint32_t i = 0; i < skip; ++i) at += framed_bytes(framed_length(at));
     entries_.append_framed(at, added.length());

@@ -137,6 +137,7 @@ class sized_memory_log : public completes_writes {
   void keep_snapshot(snapshot_info const& info, std::span<std::byte const> bytes,
                      std::uint64_t offset = 0) noexcept {
     if (snapshot_ && info.at.index <= snapshot_->at.index) return;
+    synod::detail::expect_framed_snapshot(info, bytes, offset);
     keep_snapshot(info, bytes, offset, {});
   }
   void keep_snapshot(snapshot_info const& info, std::span<std::byte const> bytes,

@@ -7,10 +7,31 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/contract.hpp"
 #include "synod/base/result.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 
 namespace synod::inline SYNOD_ABI {
+
+namespace detail {
+/// For `keep_snapshot`: no follower would install one that fails this, and the entries that could
+/// replace it are about to be compacted. Looks only at the frame's header, in whatever parts.
+void expect_framed_snapshot(auto const& info, std::span<std::byte const> part,
+                            std::uint64_t offset) noexcept {
+  std::byte head[checksum_offset];
+  put_frame_head(head, 0, info.bytes - frame_overhead);
+  bool is_framed = info.bytes >= frame_overhead;
+  for (std::size_t i = 0; i < part.size() && offset + i < sizeof head; ++i) {
+    bool const is_version = (offset + i) / 4 == 1;
+    is_framed = is_framed && (is_version || part[i] == head[offset + i]);
+  }
+  SYNOD_EXPECTS(is_framed,
+                "keep_snapshot: wrap the state with seal_frame, and set snapshot_info::bytes to "
+                "the frame's size");
+  SYNOD_EXPECTS(!info.who.members.empty(),
+                "keep_snapshot: set snapshot_info::who to the members at its index");
+}
+}  // namespace detail
 
 /// `errc::ok` where the bytes are one whole frame, of whatever version: what is inside is the
 /// machine's business. Errors: as of `read_frame`, and `bad_input` where bytes follow the frame

@@ -29,10 +29,10 @@ class snapshot_stream {
       total_ += n;
       bytes = bytes.subspan(n);
       if (total_ < frame_overhead) return;
-      XXH3_64bits_reset_withSeed(&state_, detail::frame_seed(head_.data()));
+      state_.reset(detail::frame_seed(head_.data()));
     }
     total_ += bytes.size();
-    if (!bytes.empty()) XXH3_64bits_update(&state_, bytes.data(), bytes.size());
+    state_.add(bytes.data(), bytes.size());
   }
 
   /// `errc::ok` where all that was added is one whole frame.
@@ -44,7 +44,7 @@ class snapshot_stream {
     if (detail::number_at(head_.data() + 8, 8) != total_ - frame_overhead) {
       return {errc::bad_input, "snapshot: the length differs from its header", total_};
     }
-    if (detail::number_at(head_.data() + 16, 8) != detail::xxh3_digest(state_)) {
+    if (detail::number_at(head_.data() + 16, 8) != state_.digest()) {
       return {errc::corrupt, "snapshot: checksum mismatch", 16};
     }
     return {};
@@ -58,7 +58,7 @@ class snapshot_stream {
  private:
   std::array<std::byte, frame_overhead> head_{};
   std::uint64_t total_ = 0;
-  XXH3_state_t state_{};
+  detail::xxhash::xxh3_stream state_;
 };
 
 }  // namespace synod::inline SYNOD_ABI

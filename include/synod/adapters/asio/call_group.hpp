@@ -2,6 +2,8 @@
 // Calls that are cancelled together.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <mutex>
 #include <stop_token>
 
@@ -49,3 +51,5 @@ class call_group {
 #pragma GCC diagnostic pop
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // is in adapters/openssl; who does not use it needs none.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -80,3 +82,5 @@ inline std::unique_ptr<encrypted_stream> begin_stream(encryption* by, link_side 
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What an error from etcd or gRPC implies about the request.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <grpcpp/support/status.h>
 
 #include <cstdint>
@@ -75,3 +77,5 @@ inline failure classify(grpc::Status const& error) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::etcd
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A bidirectional gRPC stream that reads only on demand, so that flow control bounds its memory.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <functional>
 #include <memory>
 #include <string>
@@ -79,3 +81,5 @@ class grpc_stream : public std::enable_shared_from_this<grpc_stream> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::etcd
+
+#include "synod/base/detail/restore_macros.inc"

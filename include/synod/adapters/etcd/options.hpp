@@ -2,6 +2,8 @@
 // The options of `etcd_client`.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <functional>
 #include <optional>
@@ -48,3 +50,5 @@ struct etcd_options {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The store's operations in etcd.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -142,3 +144,5 @@ class remote_store final : public mvcc::store_backend {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::etcd
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Fits txns to what etcd accepts.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <utility>
 #include <variant>
@@ -58,3 +60,5 @@ inline api::txn nest_commit(api::txn flat, std::size_t max_operations) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::etcd
+
+#include "synod/base/detail/restore_macros.inc"

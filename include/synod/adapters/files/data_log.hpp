@@ -2,6 +2,8 @@
 // The log behind `service_options::data`: the one place that chooses it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -32,3 +34,5 @@ inline any_log open_data(std::string const& directory, log_opening const& by, st
 }  // namespace synod::inline SYNOD_ABI::adapters
 
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Brings blocks to disk around the system's memory (O_DIRECT), by one call each.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <unistd.h>
 
 #include <algorithm>
@@ -61,3 +63,5 @@ class direct_writes {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The durable log of a node, on plain files: log, hard state, life, commit and snapshots.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -138,3 +140,5 @@ static_assert(snapshot_store<file_log> && fallible_store<file_log>);
 }  // namespace synod::inline SYNOD_ABI::adapters
 
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

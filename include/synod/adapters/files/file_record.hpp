@@ -2,6 +2,8 @@
 // One record on disk, in a plain file: for nodes that need no log.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -107,3 +109,5 @@ class file_record : public completes_writes {
 }  // namespace synod::inline SYNOD_ABI::adapters
 
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // together into the next batch (group commit).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <atomic>
 #include <concepts>
 #include <condition_variable>
@@ -271,3 +273,5 @@ class log_thread {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

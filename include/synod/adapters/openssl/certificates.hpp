@@ -2,6 +2,8 @@
 // Certificate, key and authorities: read, checked, and given to OpenSSL.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -132,3 +134,5 @@ inline std::shared_ptr<SSL_CTX> read_certificates(certificate_files const& files
 inline std::time_t expiry_of(SSL_CTX* context) { return detail::earliest_expiry(context).at; }
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The settings of a `redis_client`.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -54,3 +56,5 @@ struct redis_options {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -40,6 +40,7 @@
 #include "synod/raft/hard_state.hpp"
 #include "synod/store/log_store.hpp"
 #include "synod/store/log_table.hpp"
+#include "synod/store/snapshot_frame.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 
@@ -202,6 +203,7 @@ class sized_rocksdb_log : public completes_writes {
                      std::uint64_t offset = 0) noexcept {
     auto const newest = snapshot();
     if (newest && info.at.index <= newest->at.index) return;
+    synod::detail::expect_framed_snapshot(info, bytes, offset);
     keep_snapshot(info, bytes, offset, {});
   }
   void keep_snapshot(snapshot_info const& info, std::span<std::byte const> bytes,

@@ -2,6 +2,8 @@
 // What the caller says of a log on RocksDB: whose it is, and how large its parts may be.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -50,3 +52,5 @@ struct rocksdb_options {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

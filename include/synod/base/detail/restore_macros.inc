@@ -8,3 +8,7 @@
 #pragma pop_macro("check")
 #pragma pop_macro("require")
 #pragma pop_macro("verify")
+#pragma pop_macro("Bool")
+#pragma pop_macro("Status")
+#pragma pop_macro("columns")
+#pragma pop_macro("lines")

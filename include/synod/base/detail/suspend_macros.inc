@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Suspends the lower-case macros of windows.h, Qt and Apple's AssertMacros.h. A header that uses
+// Suspends macros of windows.h, Qt, Apple's AssertMacros.h, Xlib.h and term.h. A header that uses
 // one of these names, or includes a library that does, begins with this file and ends with
 // restore_macros.inc. Neither has an include guard.
 #pragma push_macro("min")
@@ -18,3 +18,11 @@
 #undef require
 #pragma push_macro("verify")
 #undef verify
+#pragma push_macro("Bool")
+#undef Bool
+#pragma push_macro("Status")
+#undef Status
+#pragma push_macro("columns")
+#undef columns
+#pragma push_macro("lines")
+#undef lines

@@ -2,6 +2,8 @@
 // What a handle is constructed from.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <memory>
 #include <utility>
@@ -28,3 +30,5 @@ struct backend_ref {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What counters need from an engine, and how synod provides it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <memory>
 #include <utility>
 
@@ -36,3 +38,5 @@ using counter_connection = backend_ref<counter_backend, counters_on_synod>;
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/counter_backend.ipp"
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The lease under which a handle makes its claims.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -87,3 +89,5 @@ class lease_source : public std::enable_shared_from_this<lease_source> {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/lease_source.ipp"
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What locks and elections need from an engine, and how synod provides it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -57,3 +59,5 @@ using election_connection = backend_ref<election_backend, locks_on_synod>;
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/lock_backend.ipp"
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Runs a client's operations on one name one after another.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -80,3 +82,5 @@ class name_turns : public std::enable_shared_from_this<name_turns> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
+
+#include "synod/base/detail/restore_macros.inc"

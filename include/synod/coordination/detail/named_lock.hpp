@@ -2,6 +2,8 @@
 // What the handles of mutexes, semaphores and elections share.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -56,3 +58,5 @@ class named_lock {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/named_lock.ipp"
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

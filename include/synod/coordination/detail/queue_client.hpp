@@ -2,6 +2,8 @@
 // What the handles of one `queue` share: a channel, and a lease that is obtained on demand.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <atomic>
 #include <functional>
 #include <memory>
@@ -117,3 +119,5 @@ class queue_client : public std::enable_shared_from_this<queue_client> {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/queue_client.ipp"
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

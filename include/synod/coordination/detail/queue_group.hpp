@@ -2,6 +2,8 @@
 // The delivery state of a consumer group, and the receives that wait for or hold its messages.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -96,3 +98,5 @@ struct queue_group {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/queue_group.ipp"
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -11,7 +11,7 @@ namespace synod::inline SYNOD_ABI::detail {
 SYNOD_LAZY_INLINE std::uint64_t queue_producer::checksum(coordination::outgoing const& one) {
   std::uint64_t sum = 0;
   for (std::string const* field : {&one.topic, &one.key, &one.body})
-    sum = XXH3_64bits_withSeed(field->data(), field->size(), sum);
+    sum = detail::xxhash::xxh3(field->data(), field->size(), sum);
   return sum;
 }
 

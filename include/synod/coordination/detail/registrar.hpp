@@ -2,6 +2,8 @@
 // Keeps one instance registered.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -57,3 +59,5 @@ class registrar : public std::enable_shared_from_this<registrar> {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/registrar.ipp"
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What the service registry needs from an engine, and how synod provides it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <memory>
 #include <utility>
 
@@ -44,3 +46,5 @@ using registry_connection = backend_ref<registry_backend, registry_on_synod>;
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/registry_backend.ipp"
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

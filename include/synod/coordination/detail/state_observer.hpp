@@ -2,6 +2,8 @@
 // Reports a piece of replicated state whenever it has changed.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -77,3 +79,5 @@ class state_observer : public std::enable_shared_from_this<state_observer<State>
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // version and the encoded instance.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -87,3 +89,5 @@ class store_registry final : public registry_backend {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
+
+#include "synod/base/detail/restore_macros.inc"

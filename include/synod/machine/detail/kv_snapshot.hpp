@@ -2,6 +2,8 @@
 // The keys of a `kv` as bytes, and back.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -195,3 +197,5 @@ class kv_snapshot_reader {
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail
+
+#include "synod/base/detail/restore_macros.inc"

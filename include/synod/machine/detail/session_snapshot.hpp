@@ -2,6 +2,8 @@
 // The table of a `sessions` machine as bytes, and back.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <utility>
 #include <vector>
 
@@ -265,3 +267,5 @@ class session_snapshot_reader {
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail
+
+#include "synod/base/detail/restore_macros.inc"

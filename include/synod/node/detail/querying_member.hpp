@@ -2,6 +2,8 @@
 // Adds cancellable queries and follower reads to a cluster member, and adapts typed calls.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <span>
@@ -112,3 +114,5 @@ class querying_member final : public Member {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -47,19 +47,19 @@ hashed_state hash_saved_bytes(auto&& save) noexcept
     try
 #endif
 {
-  XXH3_state_t ordered{};
-  XXH3_64bits_reset(&ordered);
+  synod::detail::xxhash::xxh3_stream ordered;
+  ordered.reset();
   std::uint64_t unordered = 0;
   std::uint64_t bytes = 0;
   save([&](std::span<std::byte const> chunk) {
-    if (!chunk.empty()) XXH3_64bits_update(&ordered, chunk.data(), chunk.size());
+    ordered.add(chunk.data(), chunk.size());
     bytes += chunk.size();
     if constexpr (!saves_canonically<State>) {
       for (std::byte const each : chunk)
         unordered += mix64(std::to_integer<std::uint64_t>(each) + 1);
     }
   });
-  std::uint64_t const saved = synod::detail::xxh3_digest(ordered);
+  std::uint64_t const saved = ordered.digest();
   return {state_digest{saved, saves_canonically<State> ? saved : unordered}, bytes, {}};
 }
 #if defined(__cpp_exceptions)

@@ -2,6 +2,8 @@
 // Describes a member of a class template to Boost.Hana.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <boost/hana/pair.hpp>
 #include <boost/hana/string.hpp>
 #include <boost/hana/tuple.hpp>
@@ -41,3 +43,5 @@ constexpr auto accessor() noexcept {
 /// An element of the tuple that `boost::hana::accessors_impl::apply` returns.
 #define SYNOD_ACCESSOR(Type, member) \
   ::synod::detail::accessor<::synod::detail::member_name{#member}, &Type::member>()
+
+#include "synod/base/detail/restore_macros.inc"

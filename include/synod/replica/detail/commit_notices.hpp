@@ -3,6 +3,8 @@
 // which would otherwise learn it only from the next append or heartbeat.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -103,3 +105,5 @@ class commit_notices {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Held queries that sleep until a command wakes one of their keys.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -120,3 +122,5 @@ class keyed_queries {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

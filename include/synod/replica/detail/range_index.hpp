@@ -2,6 +2,8 @@
 // An interval tree: finds the ranges of strings that contain a key.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -112,3 +114,5 @@ class range_index {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

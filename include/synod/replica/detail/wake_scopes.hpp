@@ -2,6 +2,8 @@
 // Captures the `wait_on` and `wake` calls of a running machine as ordered strings.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -94,3 +96,5 @@ class wake_relay final : public wake_scope {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

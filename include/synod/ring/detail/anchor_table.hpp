@@ -179,8 +179,6 @@ class anchor_table {
 
   std::uint32_t working() const noexcept { return working_; }
   std::uint32_t count() const noexcept { return static_cast<std::uint32_t>(buckets_.size()); }
-  /// 0 where it is not fixed.
-  std::uint32_t capacity() const noexcept { return anchored_ ? count() : 0; }
   /// No fixed capacity and none removed: node i is in bucket i, and `first_draw` finds it.
   bool whole() const noexcept { return whole_; }
   /// Node i is in bucket i, and any other buckets were removed from the last down.

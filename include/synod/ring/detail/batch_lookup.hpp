@@ -13,6 +13,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/hash/policy.hpp"
 #include "synod/ring/anchor.hpp"
+#include "synod/ring/detail/any_placement.hpp"
 #include "synod/ring/detail/batch_buckets.hpp"
 #include "synod/ring/detail/batch_lanes.hpp"
 #include "synod/ring/detail/batch_md5.hpp"
@@ -42,7 +43,9 @@ struct batch_lookup {
 
   template <class P>
   void by_hash(P const& from, hash_span hashes, std::uint32_t* out) const {
-    if constexpr (requires { from.owners_of(hashes, std::span{out, hashes.size()}); }) {
+    if constexpr (typed_placement<P>) {
+      by_hash(from.placement(), hashes, out);
+    } else if constexpr (requires { from.owners_of(hashes, std::span{out, hashes.size()}); }) {
       from.owners_of(hashes, std::span{out, hashes.size()});
     } else {
       one_by_one(from, hashes, out);
@@ -111,7 +114,8 @@ struct batch_lookup {
                         std::span<std::uint64_t> hashes) const {
     std::size_t count = 0;
 #if defined(SYNOD_X86)
-    if constexpr (has_md5_keys<P>) {
+    if constexpr (has_md5_keys<untyped_t<P>> &&
+                  hashable_key<std::remove_cvref_t<decltype(*next)>>) {
       if (path == batch_path::vector) {
         avx2::ketama_hasher hasher;
         for (; count < hashes.size() && next != end; ++next) hasher.add(*next, hashes[count++]);
@@ -121,7 +125,10 @@ struct batch_lookup {
     }
 #endif
     for (; count < hashes.size() && next != end; ++next) {
-      if constexpr (requires { from.hash_of(*next); }) {
+      if constexpr (misread_integer<std::remove_cvref_t<decltype(*next)>, typename P::hasher>) {
+        hashes[count++] =
+            hash_key<typename P::hasher>(*next);  // a warning here would not reach the caller
+      } else if constexpr (requires { from.hash_of(*next); }) {
         hashes[count++] = from.hash_of(*next);
       } else {
         hashes[count++] = hash_key<typename P::hasher>(*next);

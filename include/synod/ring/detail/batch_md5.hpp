@@ -60,11 +60,13 @@ class ketama_hasher {
   /// Sets `hash` to the key's hash, at the latest in the next `flush`.
   template <hashable_key Key>
   void add(Key const& key, std::uint64_t& hash) noexcept {
-    if constexpr (text_key<Key>) {
+    if constexpr (has_key_hook<Key>) {
+      add(synod_key(key), hash);
+    } else if constexpr (text_key<Key>) {
       if constexpr (std::is_pointer_v<Key>) {
         SYNOD_EXPECTS_OF(std::source_location{}, key != nullptr, "ring: the key is null");
       }
-      add_bytes(static_cast<std::string_view>(key), hash);
+      add_bytes(text_of_key(key), hash);
     } else if constexpr (bytes_key<Key>) {
       std::span<std::byte const> const bytes = key;
       add_bytes({reinterpret_cast<char const*>(bytes.data()), bytes.size()}, hash);

@@ -3,6 +3,8 @@
 // set is that of the machine.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 
@@ -69,3 +71,5 @@ inline bool owners_in_avx2(narrow_line const* lines, unsigned bits, std::uint64_
 #endif
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -19,10 +19,6 @@ class mapped_walk {
   using position = decltype(std::declval<Walk const&>().begin());
 
  public:
-  struct sentinel {
-    decltype(std::declval<Walk const&>().end()) end{};
-  };
-
   class iterator {
    public:
     using reference = std::invoke_result_t<Map const&, position const&>;
@@ -46,7 +42,6 @@ class mapped_walk {
       return before;
     }
     bool operator==(iterator const& other) const noexcept { return at_ == other.at_; }
-    bool operator==(sentinel const& other) const noexcept { return at_ == other.end; }
 
    private:
     position at_{};
@@ -57,7 +52,8 @@ class mapped_walk {
   mapped_walk(Walk walk, Map map) noexcept : walk_(std::move(walk)), map_(std::move(map)) {}
 
   iterator begin() const noexcept { return {walk_.begin(), map_}; }
-  sentinel end() const noexcept { return {walk_.end()}; }
+  iterator end() const noexcept { return {walk_.end(), {}}; }
+  Walk const& unmapped() const noexcept { return walk_; }
   bool empty() const noexcept { return walk_.begin() == walk_.end(); }
 
   std::size_t size() const noexcept

@@ -45,6 +45,7 @@ template <class Node, class Make>
 auto make_without(std::span<Node const> nodes, std::uint32_t gone, Make make) noexcept
     -> decltype(make(nodes)) {
   if (gone == no_node) return ring_unknown_node;
+  if (nodes.size() == 1) return ring_last_node;
   auto rest = shared_array<Node>::allocate(nodes.size());
   if (!rest) return ring_out_of_memory;
   std::size_t count = 0;

@@ -2,6 +2,8 @@
 // Nodes as they are given: whether they are what a placement takes, and their order by name.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -20,13 +22,35 @@ namespace synod::inline SYNOD_ABI::detail {
 
 inline constexpr error ring_out_of_memory{errc::exhausted, "ring: out of memory", 0};
 inline constexpr error ring_unknown_node{errc::unknown, "ring: no node of that name", 0};
+inline constexpr error ring_last_node{errc::empty, "ring: no nodes would be left; pass allow_empty",
+                                      0};
+
+template <class Given, class Name>
+concept number_for = integer_key<Given> && std::same_as<Name, node_id>;
+template <class Given, class Name>
+concept name_for =
+    number_for<Given, Name> || (text_key<Given> && std::same_as<Name, std::string_view>);
+
+template <class Name, class Given>
+  requires number_for<Given, Name> || requires(Given const& given) { Name{given}; }
+constexpr Name as_name(Given const& given) noexcept {
+  if constexpr (number_for<Given, Name>) {
+    return {static_cast<std::uint64_t>(given)};
+  } else if constexpr (std::is_array_v<Given>) {
+    return text_of_key(given);
+  } else {
+    return Name{given};
+  }
+}
 
 /// A node, of either kind, or a name alone, as placements keep nodes. Refers to the texts.
 template <class Name, class Given>
-  requires(std::convertible_to<Given const&, Name> ||
+  requires(std::convertible_to<Given const&, Name> || number_for<Given, Name> ||
            std::convertible_to<Given const&, basic_ring_node<Name>>)
 constexpr basic_ring_node<Name> kept_node(Given const& given) noexcept {
-  if constexpr (std::convertible_to<Given const&, Name>) {
+  if constexpr (number_for<Given, Name> || std::is_array_v<Given>) {
+    return {as_name<Name>(given)};
+  } else if constexpr (std::convertible_to<Given const&, Name>) {
     return {given};
   } else {
     return given;
@@ -77,9 +101,11 @@ constexpr error check_nodes(std::span<basic_ring_node<Name> const> given,
 /// Adds the points of all these nodes to `points`; where that is more than a ring holds,
 /// `too_large`.
 template <class Node>
-constexpr error count_points(std::span<Node const> nodes, std::uint64_t& points) noexcept {
+constexpr error count_points(std::span<Node const> nodes, std::uint64_t& points,
+                             ring_options const& options = {}) noexcept {
+  if (options.points_per_node == 0) return {errc::bad_option, "ring: points_per_node is zero", 0};
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    points += points_of_weight(nodes[i].weight);
+    points += points_of_weight(nodes[i].weight, options);
     if (points > max_ring_points) return {errc::too_large, "ring: more than 2^31 points", i};
   }
   return {};
@@ -111,3 +137,5 @@ constexpr error find_duplicate(std::span<basic_ring_node<Name> const> given,
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -18,9 +18,9 @@ template <class Name>
 class node_removal {
  public:
   /// Errors, with the index in `names`: a missing or repeated name (`unknown`); no node would be
-  /// left (`empty`, with the text `none_left`).
+  /// left (`empty`).
   template <class Placement>
-  error build(Placement const& from, std::span<Name const> names, char const* none_left) noexcept {
+  error build(Placement const& from, std::span<Name const> names) noexcept {
     indices_ = shared_array<std::uint32_t>::allocate(from.size());
     if (!indices_) return ring_out_of_memory;
     for (std::uint32_t i = 0; i < from.size(); ++i) indices_[i] = i;
@@ -28,7 +28,7 @@ class node_removal {
       std::uint32_t const gone = from.index_of(names[i]);
       if (gone == no_node || indices_[gone] == no_node)
         return {errc::unknown, ring_unknown_node.what, i};
-      if (i + 1 == from.size()) return {errc::empty, none_left, i};
+      if (i + 1 == from.size()) return {errc::empty, ring_last_node.what, i};
       indices_[gone] = no_node;
     }
     rest_ = shared_array<basic_ring_node<Name>>::allocate(from.size() - names.size());

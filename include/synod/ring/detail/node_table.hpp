@@ -2,6 +2,8 @@
 // The nodes of a placement: checked, with names and zones of their own, and found by name.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -179,3 +181,5 @@ class node_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -11,6 +11,7 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/point.hpp"
 
@@ -111,8 +112,9 @@ class point_store {
   /// segments are wrong until `count_ranks`.
   void insert(std::size_t b, std::uint32_t at, std::uint64_t point, std::uint32_t slot) noexcept {
     std::uint32_t const end = starts_[end_entry(b >> segment_bits)];
-    std::copy_backward(points_.data() + at, points_.data() + end, points_.data() + end + 1);
-    std::copy_backward(slots_.data() + at, slots_.data() + end, slots_.data() + end + 1);
+    SYNOD_STD(memmove)(points_.data() + at + 1, points_.data() + at,
+                       (end - at) * sizeof points_[0]);
+    SYNOD_STD(memmove)(slots_.data() + at + 1, slots_.data() + at, (end - at) * sizeof slots_[0]);
     points_[at] = point;
     slots_[at] = slot;
     for (std::size_t e = entry(b) + 1; e <= end_entry(b >> segment_bits); ++e) ++starts_[e];
@@ -120,8 +122,10 @@ class point_store {
   /// Takes the point at a position out of bucket b.
   void erase(std::size_t b, std::uint32_t at) noexcept {
     std::uint32_t const end = starts_[end_entry(b >> segment_bits)];
-    std::copy(points_.data() + at + 1, points_.data() + end, points_.data() + at);
-    std::copy(slots_.data() + at + 1, slots_.data() + end, slots_.data() + at);
+    SYNOD_STD(memmove)(points_.data() + at, points_.data() + at + 1,
+                       (end - at - 1) * sizeof points_[0]);
+    SYNOD_STD(memmove)(slots_.data() + at, slots_.data() + at + 1,
+                       (end - at - 1) * sizeof slots_[0]);
     for (std::size_t e = entry(b) + 1; e <= end_entry(b >> segment_bits); ++e) --starts_[e];
   }
   void count_ranks() noexcept {

@@ -2,6 +2,8 @@
 // An immutable value that threads read and replace.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <atomic>
 #include <cstddef>
 #include <memory>
@@ -74,3 +76,5 @@ class published {
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

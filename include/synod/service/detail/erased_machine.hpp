@@ -3,6 +3,8 @@
 // that an explicit instantiation can replace them, as for `coordination::machine`.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <span>
 #include <type_traits>
 #include <vector>
@@ -38,3 +40,5 @@ template <class Machine>
 any_typed_machine erase_type(std::type_identity_t<Machine>&& initial);
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

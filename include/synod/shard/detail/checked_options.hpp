@@ -2,6 +2,8 @@
 // Validates the options of a sharded node.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -84,3 +86,5 @@ inline node_addresses check_options(sharded_options const& o) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What the background tasks of the control plane have in common.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <functional>
 #include <memory>
 #include <optional>
@@ -79,3 +81,5 @@ class control_task {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

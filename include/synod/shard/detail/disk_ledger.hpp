@@ -2,6 +2,8 @@
 // What a sharded node knows of all disks, as it is stored and sent.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -104,3 +106,5 @@ struct disk_ledger {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

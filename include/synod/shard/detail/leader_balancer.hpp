@@ -2,6 +2,8 @@
 // Returns each group's leadership to its preferred leader.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -81,3 +83,5 @@ class leader_balancer final : public control_task {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

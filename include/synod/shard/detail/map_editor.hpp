@@ -2,6 +2,8 @@
 // The rules by which the map changes.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -218,3 +220,5 @@ class map_editor {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

@@ -15,6 +15,8 @@
 // schemas.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -275,3 +277,5 @@ inline std::optional<adapters::peer_refusal> check_hello(mesh_hello const& their
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // A connection that batches the calls of all groups into few frames.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <functional>
 #include <list>
@@ -172,3 +174,5 @@ class mesh_link {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

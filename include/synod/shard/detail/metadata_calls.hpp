@@ -2,6 +2,8 @@
 // The requests and responses of the metadata group.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -104,3 +106,5 @@ inline call_status outcome(call_status delivered, byte_view response) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding::metadata
+
+#include "synod/base/detail/restore_macros.inc"

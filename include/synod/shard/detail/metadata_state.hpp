@@ -2,6 +2,8 @@
 // The state machine of the metadata group.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -122,3 +124,5 @@ inline std::unique_ptr<group_state> make_metadata_state() {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Parses "1=10.0.0.1:7379/zone=a/weight=2,2=...".
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <charconv>
 #include <optional>
@@ -89,3 +91,5 @@ inline std::optional<std::vector<map_node>> parse_nodes(std::string_view list, s
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

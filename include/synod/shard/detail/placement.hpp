@@ -2,6 +2,8 @@
 // Where replicas and leaders belong. Nodes compute this independently, so it must never change.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -94,3 +96,5 @@ inline std::optional<shard_map> initial_map(std::vector<map_node> nodes, std::ui
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

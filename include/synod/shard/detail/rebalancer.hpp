@@ -2,6 +2,8 @@
 // On the metadata group's leader: starts moves and publishes the map.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <optional>
 #include <tuple>
@@ -132,3 +134,5 @@ class rebalancer final : public control_task {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

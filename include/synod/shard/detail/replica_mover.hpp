@@ -2,6 +2,8 @@
 // On a group's leader: carries out the move that the map names.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <initializer_list>
 #include <map>
 #include <memory>
@@ -178,3 +180,5 @@ class replica_mover final : public control_task {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Passes requests to the local groups, or relays them for a client that cannot reach the leader.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -161,3 +163,5 @@ class request_server {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

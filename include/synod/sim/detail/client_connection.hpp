@@ -2,6 +2,8 @@
 // Connects the production `outstanding_calls` to a simulated client.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -81,3 +83,5 @@ class client_connection {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

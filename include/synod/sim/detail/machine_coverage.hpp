@@ -2,6 +2,8 @@
 // Records which calls and `expire` functions of a state machine a simulation exercised.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -115,3 +117,5 @@ class machine_coverage {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

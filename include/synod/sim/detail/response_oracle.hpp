@@ -2,6 +2,8 @@
 // O-RESP: clients receive the responses of a model that executes the committed log.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <optional>
@@ -91,3 +93,5 @@ class response_oracle {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // O-WAKE: an entry that unblocks a query wakes one of the keys that the query waits on.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <span>
@@ -84,3 +86,5 @@ class wake_oracle {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

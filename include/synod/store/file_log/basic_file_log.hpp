@@ -32,6 +32,7 @@
 #include "synod/store/file_log/write_queue.hpp"
 #include "synod/store/log_store.hpp"
 #include "synod/store/log_table.hpp"
+#include "synod/store/snapshot_frame.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -170,6 +171,7 @@ class basic_file_log : public completes_writes {
                      std::uint64_t offset = 0) noexcept {
     auto const newest = snapshot();
     if (newest && info.at.index <= newest->at.index) return;
+    synod::detail::expect_framed_snapshot(info, bytes, offset);
     keep_snapshot(info, bytes, offset, {});
   }
   void keep_snapshot(snapshot_info const& info, std::span<std::byte const> bytes,

@@ -2,6 +2,8 @@
 // What a log on plain files asks of a file system.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -45,3 +47,5 @@ concept file_directory =
     };
 
 }  // namespace synod::inline SYNOD_ABI::wal
+
+#include "synod/base/detail/restore_macros.inc"

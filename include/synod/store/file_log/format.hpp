@@ -2,6 +2,8 @@
 // Segments and batches of a log on plain files, byte by byte (docs/file-log.md).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +15,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/random.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/xxhash.hpp"
+#include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 #include "synod/store/log_identity.hpp"
 
@@ -44,8 +46,8 @@ inline constexpr std::size_t sealed_from = 16;  // offset in the block, up to it
 inline constexpr std::size_t name_at = 64;
 
 inline std::uint64_t header_checksum(std::span<std::byte const> block) noexcept {
-  return XXH3_64bits_withSeed(block.data() + sealed_from, block_bytes - sealed_from,
-                              synod::detail::number_at(block.data() + 4, 4));
+  return synod::detail::xxhash::xxh3(block.data() + sealed_from, block_bytes - sealed_from,
+                                     synod::detail::number_at(block.data() + 4, 4));
 }
 }  // namespace format
 
@@ -109,7 +111,7 @@ inline std::uint64_t seed(std::uint64_t secret, std::uint64_t segment,
   return mix64(mix64(secret + segment) + offset);
 }
 inline std::uint64_t head_checksum(std::byte const* head, std::uint64_t seed) noexcept {
-  return XXH3_64bits_withSeed(head + 8, head_bytes - 8, seed);
+  return synod::detail::xxhash::xxh3(head + 8, head_bytes - 8, seed);
 }
 }  // namespace format
 
@@ -119,8 +121,8 @@ inline void seal_batch(batch_head& head, std::uint64_t secret, std::uint64_t off
                        std::span<std::byte> batch) noexcept {
   std::uint64_t const seed = format::seed(secret, head.segment, offset);
   head.bytes = batch.size() - head_bytes;
-  head.records =
-      XXH3_64bits_withSeed(batch.data() + head_bytes, static_cast<std::size_t>(head.bytes), seed);
+  head.records = synod::detail::xxhash::xxh3(batch.data() + head_bytes,
+                                             static_cast<std::size_t>(head.bytes), seed);
   std::uint64_t const numbers[] = {head.segment, head.number, head.durable, head.previous,
                                    head.needed,  head.files,  head.bytes,   head.records};
   std::byte* at = batch.data() + 8;
@@ -153,11 +155,13 @@ inline std::optional<std::span<std::byte const>> read_batch(batch_head const& he
                                                             std::uint64_t offset) noexcept {
   if (bytes.size() - head_bytes < head.bytes) return std::nullopt;
   auto const records = bytes.subspan(head_bytes, static_cast<std::size_t>(head.bytes));
-  if (XXH3_64bits_withSeed(records.data(), records.size(),
-                           format::seed(secret, head.segment, offset)) != head.records) {
+  if (synod::detail::xxhash::xxh3(records.data(), records.size(),
+                                  format::seed(secret, head.segment, offset)) != head.records) {
     return std::nullopt;
   }
   return records;
 }
 
 }  // namespace synod::inline SYNOD_ABI::wal
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // What the records of a log on plain files add up to, but for the entries.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <cstdint>
 #include <functional>
@@ -102,3 +104,5 @@ class log_summary {
 };
 
 }  // namespace synod::inline SYNOD_ABI::wal
+
+#include "synod/base/detail/restore_macros.inc"

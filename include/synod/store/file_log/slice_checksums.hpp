@@ -26,8 +26,8 @@ class slice_checksums {
   void add(std::span<std::byte const> bytes) {
     while (!bytes.empty()) {
       auto const part = bytes.first(std::min(bytes.size(), slice_bytes - filled_));
-      if (filled_ == 0) XXH3_64bits_reset(&state_);
-      XXH3_64bits_update(&state_, part.data(), part.size());
+      if (filled_ == 0) state_.reset();
+      state_.add(part.data(), part.size());
       filled_ += part.size();
       if (filled_ == slice_bytes) end_slice();
       bytes = bytes.subspan(part.size());
@@ -40,13 +40,13 @@ class slice_checksums {
 
  private:
   void end_slice() {
-    all_.push_back(synod::detail::xxh3_digest(state_));
+    all_.push_back(state_.digest());
     filled_ = 0;
   }
 
   std::vector<std::uint64_t> all_;
   std::size_t filled_ = 0;
-  XXH3_state_t state_{};
+  synod::detail::xxhash::xxh3_stream state_;
 };
 
 /// As they stand behind the snapshot in its file.
@@ -58,7 +58,7 @@ inline std::vector<std::byte> bytes_of(std::vector<std::uint64_t> const& slices)
   return bytes;
 }
 inline std::uint64_t checksum_of(std::span<std::byte const> bytes) noexcept {
-  return XXH3_64bits(bytes.data(), bytes.size());
+  return synod::detail::xxhash::xxh3(bytes.data(), bytes.size());
 }
 
 }  // namespace synod::inline SYNOD_ABI::wal

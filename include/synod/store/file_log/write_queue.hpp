@@ -2,6 +2,8 @@
 // What waits to be written: everything that comes in during one sync goes with the next.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -140,3 +142,5 @@ class write_queue {
 };
 
 }  // namespace synod::inline SYNOD_ABI::wal
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Runs a `shard_client` on an Asio loop.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <memory>
 
@@ -46,3 +48,5 @@ std::shared_ptr<call_host> start_sharded_client(boost::asio::io_context& loop,
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

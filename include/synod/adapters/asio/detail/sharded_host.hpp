@@ -2,6 +2,8 @@
 // What `sharded_service` and `sharded_client` see of their implementations.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -67,3 +69,5 @@ std::shared_ptr<call_host> start_sharded_client(boost::asio::io_context&, client
                                                 sharding::local_program const& machine);
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // The interfaces that the coordination handles use, on Redis.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -138,3 +140,5 @@ class redis_counters final : public coordination::detail::counter_backend {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

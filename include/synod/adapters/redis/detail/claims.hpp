@@ -2,6 +2,8 @@
 // A client's leases and locks. Each new connection makes Redis agree with these tables.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -266,3 +268,5 @@ class redis_claims {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

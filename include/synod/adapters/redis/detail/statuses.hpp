@@ -2,6 +2,8 @@
 // What the responses and errors of Redis mean for a call.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <algorithm>
 #include <initializer_list>
 #include <string>
@@ -65,3 +67,5 @@ inline call_status redis_script_status(std::string_view name) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

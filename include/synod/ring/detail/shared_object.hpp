@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: BSL-1.0
+// A `shared_ptr<void>` that reports a lack of memory instead of throwing.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <new>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+class shared_object {
+ public:
+  shared_object() = default;
+  shared_object(shared_object const& other) noexcept : held_(other.held_) {
+    if (held_ != nullptr) SYNOD_REFCOUNT_INCREMENT(held_->owners);
+  }
+  shared_object& operator=(shared_object other) noexcept {
+    std::swap(held_, other.held_);
+    return *this;
+  }
+  SYNOD_NOINLINE ~shared_object() {
+    if (held_ != nullptr && SYNOD_REFCOUNT_DECREMENT(held_->owners) == 0) delete held_;
+  }
+
+  /// Once. Returns its copy of `value`, or null.
+  template <class T>
+  T const* hold(T const& value) noexcept {
+    auto* const made = new (std::nothrow) box<T>(value);
+    held_ = made;
+    return made == nullptr ? nullptr : &made->value;
+  }
+
+ private:
+  struct counted {
+    virtual ~counted() = default;
+    std::size_t owners = 1;
+  };
+  template <class T>
+  struct box final : counted {
+    explicit box(T given) : value(std::move(given)) {}
+    T value;
+  };
+
+  counted* held_ = nullptr;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"
