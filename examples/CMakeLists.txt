@@ -29,6 +29,7 @@ endif()
 get_directory_property(tests_before TESTS)
 synod_example(synod-example-invoices invoices.cpp)
 synod_example(synod-example-custom-policies custom_policies/main.cpp)
+synod_example(synod-example-bare-core bare_core/main.cpp)
 
 # The bank is a service: it needs a network, a disk and somebody who pays.
 if(TARGET synod::asio)
