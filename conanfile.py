@@ -18,6 +18,7 @@ class SynodConan(ConanFile):
     settings = "os", "arch", "compiler", "build_type"
     options = {
         "header_only": [True, False],
+        "algorithms_only": [True, False],  # overrides the with_ options
         "with_ranges": [True, False],
         "with_rocksdb": [True, False],
         "with_asio": [True, False],
@@ -30,6 +31,7 @@ class SynodConan(ConanFile):
     }
     default_options = {
         "header_only": True,
+        "algorithms_only": False,
         "with_ranges": True,
         "with_rocksdb": False,
         "with_asio": True,
@@ -62,8 +64,10 @@ class SynodConan(ConanFile):
         self.requires(reference, transitive_headers=True, transitive_libs=True)
 
     def requirements(self):
-        self._needs("boost/[>=1.74 <1.92]")
         self._needs("xxhash/[>=0.8.1 <=0.8.3]")
+        if self.options.algorithms_only:
+            return
+        self._needs("boost/[>=1.74 <1.92]")
         if self.options.with_ranges:
             self._needs("range-v3/[>=0.12.0 <0.13]")
         if self.options.with_rocksdb:
@@ -86,6 +90,8 @@ class SynodConan(ConanFile):
         if oldest and Version(self.settings.compiler.version) < oldest:
             raise ConanInvalidConfiguration(f"synod needs {self.settings.compiler} {oldest} or newer")
         if not self.options.header_only:
+            if self.options.algorithms_only:
+                raise ConanInvalidConfiguration("synod: header_only=False needs algorithms_only=False")
             if not self.options.with_asio:
                 raise ConanInvalidConfiguration("synod: header_only=False needs with_asio=True")
             if self.settings.os not in ("Linux", "Macos"):
@@ -123,6 +129,12 @@ class SynodConan(ConanFile):
         self.cpp_info.bindirs = self.cpp_info.libdirs = []
         self.cpp_info.set_property("cmake_file_name", "synod")
 
+        algorithms = self.cpp_info.components["algorithms"]
+        algorithms.set_property("cmake_target_name", "synod::algorithms")
+        algorithms.requires = ["xxhash::xxhash"]
+        algorithms.bindirs = algorithms.libdirs = []
+        if self.options.algorithms_only:
+            return
         core = self.cpp_info.components["core"]
         core.set_property("cmake_target_name", "synod::synod")
         core.requires = ["boost::headers", "xxhash::xxhash"]

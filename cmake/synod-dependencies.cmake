@@ -2,11 +2,12 @@
 # both resolve the same way, and who includes it decides what a missing part means.
 #
 # In:  SYNOD_FIND_COMPONENTS      the components whose parts are to be found too
-# Out: SYNOD_MISSING              a list of the parts not found; empty when all are there
+# Out: SYNOD_MISSING              what synod::algorithms lacks; empty when all is there
+#      SYNOD_MISSING_boost        what every other target lacks besides
 #      SYNOD_MISSING_<component>  the same, of one component
 
 set(SYNOD_MISSING "")
-foreach(component ranges rocksdb asio tls etcd redis zookeeper consul kubernetes)
+foreach(component boost algorithms ranges rocksdb asio tls etcd redis zookeeper consul kubernetes)
   set(SYNOD_MISSING_${component} "")
 endforeach()
 
@@ -27,11 +28,11 @@ if(NOT TARGET Boost::headers)
     add_library(Boost::headers INTERFACE IMPORTED)
     target_include_directories(Boost::headers INTERFACE "${SYNOD_BOOST_INCLUDE_DIR}")
   else()
-    list(APPEND SYNOD_MISSING "Boost (headers, 1.74 or newer)")
+    set(SYNOD_MISSING_boost "Boost (headers, 1.74 or newer)")
   endif()
 endif()
 
-# xxHash, header only (XXH_INLINE_ALL). Debian ships no CMake package for it.
+# xxHash, header only. Debian ships no CMake package for it.
 if(NOT TARGET xxHash::xxhash)
   find_package(xxHash CONFIG QUIET)
 endif()
@@ -182,3 +183,7 @@ if(SYNOD_FIND_COMPONENTS MATCHES "consul|kubernetes" AND NOT TARGET synod-found:
     target_link_libraries(synod-found::http INTERFACE CURL::libcurl nlohmann_json::nlohmann_json)
   endif()
 endif()
+
+foreach(component ranges rocksdb asio tls etcd redis zookeeper consul kubernetes)
+  list(APPEND SYNOD_MISSING_${component} ${SYNOD_MISSING_boost})
+endforeach()

@@ -11,7 +11,7 @@ install(TARGETS synod EXPORT synod
   INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
 install(EXPORT synod NAMESPACE synod:: FILE synod-targets.cmake DESTINATION "${synod_config_dir}")
 
-foreach(part ranges rocksdb asio tls etcd-client redis-client zookeeper-client consul-client kubernetes-client)
+foreach(part algorithms ranges rocksdb asio tls etcd-client redis-client zookeeper-client consul-client kubernetes-client)
   if(TARGET synod-${part})
     get_target_property(component synod-${part} EXPORT_NAME)
     install(TARGETS synod-${part} EXPORT synod-${component}
@@ -44,6 +44,8 @@ install(FILES
   cmake/synod-dependencies.cmake
   DESTINATION "${synod_config_dir}")
 
-configure_file(cmake/synod.pc.in "${PROJECT_BINARY_DIR}/synod.pc" @ONLY)
-install(FILES "${PROJECT_BINARY_DIR}/synod.pc" DESTINATION "${CMAKE_INSTALL_DATADIR}/pkgconfig")
+foreach(package IN ITEMS synod synod-algorithms) # Boost has no pkg-config file that the first could require
+  configure_file(cmake/synod.pc.in "${PROJECT_BINARY_DIR}/${package}.pc" @ONLY)
+  install(FILES "${PROJECT_BINARY_DIR}/${package}.pc" DESTINATION "${CMAKE_INSTALL_DATADIR}/pkgconfig")
+endforeach()
 install(FILES LICENSE DESTINATION "${CMAKE_INSTALL_DATADIR}/licenses/synod")

@@ -35,6 +35,9 @@ libcurl       | libcurl4-openssl-dev  | /usr/include/*/curl/curl.h          | CU
 json          | nlohmann-json3-dev    | /usr/include/nlohmann/json.hpp      | nlohmann_json::nlohmann_json
 benchmark     | libbenchmark-dev      | /usr/include/benchmark/benchmark.h  | benchmark::benchmark
 libmemcached  | libmemcached-dev      | /usr/include/libmemcached/memcached.h
+fmt           | libfmt-dev            | /usr/include/fmt/core.h
+xlib          | libx11-dev            | /usr/include/X11/Xlib.h
+ncurses       | libncurses-dev        | /usr/include/term.h
 libraft       | libraft-dev           | /usr/include/raft.h
 openssl-tool  | openssl               | openssl
 git           | git                   | git

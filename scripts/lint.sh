@@ -39,7 +39,7 @@ cmd_lint() {
     named+=("$file")
     only_files+=$file$'\n'
   done
-  need tests backends synod-etcd benchmark libraft git clang-format clang-tidy shellcheck ruff mypy
+  need tests backends synod-etcd benchmark fmt libraft git clang-format clang-tidy shellcheck ruff mypy
   cmd_format --check || failed=1
   if [[ $# -eq 0 ]]; then
     lint_headers || failed=1

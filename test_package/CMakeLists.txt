@@ -3,6 +3,14 @@
 cmake_minimum_required(VERSION 3.15)
 project(synod_consumer LANGUAGES CXX)
 
+option(CONSUMER_USES_ALGORITHMS "Use only the component `algorithms`" OFF)
+if(CONSUMER_USES_ALGORITHMS)
+  find_package(synod 0.3 CONFIG REQUIRED COMPONENTS algorithms)
+  add_executable(consumer_algorithms algorithms.cpp)
+  target_link_libraries(consumer_algorithms PRIVATE synod::algorithms)
+  return()
+endif()
+
 option(CONSUMER_USES_RANGES "Also use the component `ranges`" OFF)
 option(CONSUMER_USES_ROCKSDB "Also use the component `rocksdb`" OFF)
 option(CONSUMER_USES_ASIO "Also use the component `asio`" OFF)

@@ -16,6 +16,8 @@ class SynodTestConan(ConanFile):
 
     def _components(self):
         options = self.dependencies["synod"].options
+        if options.algorithms_only:
+            return ["algorithms"]
         names = ("ranges", "rocksdb", "asio", "tls", "etcd", "redis", "zookeeper", "consul", "kubernetes")
         return [name for name in names if options.get_safe(f"with_{name}")]
 
@@ -37,5 +39,6 @@ class SynodTestConan(ConanFile):
             names = [name for name in self._components() if name != "asio"]
             if "asio" in self._components() and self.settings.os in ("Linux", "Macos"):
                 names += ["asio", "service"]
-            for program in ["consumer", *(f"consumer_{name}" for name in names)]:
+            whole = [] if "algorithms" in names else ["consumer"]
+            for program in [*whole, *(f"consumer_{name}" for name in names)]:
                 self.run(os.path.join(self.cpp.build.bindir, program), env="conanrun")
