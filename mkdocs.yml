@@ -33,6 +33,7 @@ nav:
       - Your own host:
           - replica.md
           - byte-machines.md
+          - bare-core.md
           - custom-policies.md
           - contract.md
   - Coordination:
@@ -153,6 +154,7 @@ nav:
           - decisions/0035-operators-need-no-types.md
           - decisions/0036-leases-of-other-systems.md
           - decisions/0037-calls-are-whole-and-types-exact.md
+          - decisions/0038-including-synod-changes-nothing.md
 
 theme:
   name: material
