@@ -125,6 +125,7 @@ set(SYNOD_HEADERS
   synod/ring/bucket.hpp
   synod/ring/bucket_placement.hpp
   synod/ring/copies.hpp
+  synod/ring/detail/ambiguous_key.hpp
   synod/ring/detail/anchor_table.hpp
   synod/ring/detail/any_placement.hpp
   synod/ring/detail/bucket_cursor.hpp

@@ -50,6 +50,7 @@ def single_file(headers: list[str]) -> str:
     for header in (f"synod/{name}.hpp" for name in [*headers, "text"]):
         if header not in seen:
             lines += inlined(header, seen)
+    lines += ["#if defined(FMT_VERSION) && FMT_VERSION >= 90000", *inlined("synod/fmt.hpp", seen), "#endif"]
     return "\n".join([*lines, *inlined(RESTORE, seen), ""])
 
 

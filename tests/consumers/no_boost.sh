@@ -54,7 +54,7 @@ options=(--no-remote --build=missing --profile:all "$checkout/tests/consumers/co
 "$conan" export "$checkout/tests/consumers/conan/installed" --no-remote --name xxhash --version "$(pkg-config --modversion libxxhash)"
 "$conan" create "$checkout" "${options[@]}"
 "$conan" install --requires 'synod/[*]' "${options[@]}" -g CMakeDeps -of packages
-build_and_run conan "-DCMAKE_PREFIX_PATH=$work/packages" -DCMAKE_BUILD_TYPE=Debug
+build_and_run conan "-DCMAKE_PREFIX_PATH=$work/packages" -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_STANDARD=20
 
 echo "== generated files"
 "$checkout/dev" amalgamate single

@@ -5,6 +5,8 @@
 #include "synod/quorum/typed_tally.hpp"
 #include "tests/support/catch.hpp"
 
+static_assert(!synod::detail::names_voter<std::string, std::string_view>);
+
 // NOLINTBEGIN(bugprone-chained-comparison)
 TEST_CASE("a tally is made of a braced list, and tells who has not voted", "[quorum]") {
   auto const pending_after_bob = [](auto made) {

@@ -107,6 +107,11 @@ TEST_CASE("a forgotten field is reported, and a lost payload is not", "[raft]") 
   g.step(1, event{{2}, from_a_leader(raft::message_type::append, 0)});
   CHECK(g.term(1) == 1);
 
+  configuration const members[] = {{{{5}, {}}, members_of({1})}};
+  recovered_log const termless{{1}, {}, {{5}, {}}, {}, members, {5}};
+  CHECK(raft::core<usual>::start({.self = {1}}, termless, {}).error() ==
+        error{errc::bad_recovered, "", 5});
+
   auto lossy = snapshot;
   lossy.total = 0;
   CHECK(names_the_step("`total`",

@@ -47,6 +47,9 @@ TEST_CASE("an array of characters ends at a zero or at its end", "[ring]") {
   CHECK(hash_ring::hash_of(record.rest) == hash_ring::hash_of(std::string{"e"}));
   CHECK(ring_node{record.id}.name == "abcd");
   CHECK(hash_ring{}.with(record.id).value().index_of("abcd") == 0);
+  auto const both = hash_ring::make({"abcd", "e"}).value();
+  CHECK(both.index_of(record.id) == 0);
+  CHECK(both.without(record.id).value().size() == 1);
   CHECK(hash_members(record) == hash_members(std::tuple{"abcd", "e"}));
 }
 
@@ -64,6 +67,7 @@ TEST_CASE("integers name nodes", "[ring]") {
   CHECK(numbered == numbered_hash_ring::make({{node_id{2}}, {node_id{3}}}).value());
   auto const racks = rack_ring::make({{1, 80}}).value().with({rack{2, 80}, rack{3, 81}}).value();
   CHECK(racks.without(1).value().placement() == numbered);
+  CHECK(racks.without({1, 2}).value().index_of(3) == 0);
   CHECK(racks.find(3)->port == 81);
   CHECK(racks.replaced({3, 82}).value() != racks);
   std::uint32_t found[1];
@@ -102,6 +106,7 @@ TEST_CASE("twemproxy hashes a socket's path with a colon, and a name as it is", 
   CHECK(starts_as("/run/r.sock:1 /named", "/named"));
   CHECK(starts_as("host:11211", "host"));
   CHECK(starts_as("host:6379:1 old:11211", "old:11211"));
+  CHECK(twemproxy_ring<>::make({"host:6379:2 name"}).error().code == errc::bad_input);
   CHECK(twemproxy_ring<>::make({"/r", "/r:"}).error().code == errc::duplicate);
 }
 

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <type_traits>
 
 #include "synod/base/ids.hpp"
 #include "synod/base/result.hpp"
@@ -15,15 +16,21 @@
 namespace synod::inline SYNOD_ABI {
 
 namespace detail {
+/// Not a string for a `string_view`: the elements of a braced list are temporaries.
 template <class Given, class Voter>
-concept names_voter = std::convertible_to<Given const&, Voter> ||
-                      (std::integral<Given> && std::same_as<Voter, node_id>);
+concept names_voter =
+    (std::convertible_to<Given const&, Voter> &&
+     (std::is_trivially_destructible_v<Given> || !std::is_trivially_destructible_v<Voter>)) ||
+    (std::integral<Given> && std::same_as<Voter, node_id>);
 
 template <class Voter, class Given>
 constexpr Voter as_voter(Given const& given) {
   if constexpr (std::integral<Given> && std::same_as<Voter, node_id>) {
     return {static_cast<std::uint64_t>(given)};
   } else {
+    if constexpr (std::is_arithmetic_v<Given> && std::is_arithmetic_v<Voter>)
+      SYNOD_EXPECTS(static_cast<Given>(static_cast<Voter>(given)) == given,
+                    "typed_tally: a number does not fit the type of voters");
     return static_cast<Voter>(given);
   }
 }

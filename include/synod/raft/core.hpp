@@ -310,14 +310,16 @@ class core {
   }
 
   char const* broken_invariant() const noexcept { return raft::broken_invariant(s_); }
-  durable const& durable_upto() const noexcept { return s_.writes.upto(); }
+  durable const& durable_upto() const& noexcept { return s_.writes.upto(); }
+  durable durable_upto() const&& noexcept { return s_.writes.upto(); }
 
   log_index commit() const noexcept { return s_.commit; }
   bool leads() const noexcept { return s_.role == role::leader; }
   /// Whether this node is a candidate or pre-candidate.
   bool campaigns() const noexcept { return !leads() && s_.role != role::follower; }
   /// Returns the latest configuration in the log, committed or not.
-  basic_configuration<member_capacity> const& members() const noexcept { return s_.in_force; }
+  basic_configuration<member_capacity> const& members() const& noexcept { return s_.in_force; }
+  basic_configuration<member_capacity> members() const&& noexcept { return s_.in_force; }
   /// Returns the target of this leader's leadership transfer, or 0 if there is none.
   node_id successor() const noexcept { return leads() ? s_.successor : node_id{}; }
   /// Whether this node leads, had a reply from `node` within an election time-out, and has sent it
@@ -343,7 +345,8 @@ class core {
     return false;
   }
   /// Returns the full state, for observers and debugging.
-  state<system, member_capacity> const& observe() const noexcept { return s_; }
+  state<system, member_capacity> const& observe() const& noexcept { return s_; }
+  state<system, member_capacity> observe() const&& noexcept { return s_; }
 
   /// Returns the run of entries whose payload must be sent with `m`, if any.
   static std::optional<entry_run> payload_of(message const& m) noexcept {

@@ -27,6 +27,8 @@ constexpr error check(basic_recovered_log<N> const& stored, bool joins = false) 
   if (stored.life == life{}) return bad("raft: recovered: life is 0 (recover() increments it)", {});
   ballot const term = term_and_vote::of(stored.hard).term;
   if (term.value > max_ballot) return bad("raft: recovered: the term is beyond its limit", {});
+  if (stored.base.index.value > 1 && stored.base.ballot == ballot{})
+    return bad("raft: recovered: set the term of the base (its index)", stored.base.index);
   bool const is_empty = stored.runs.empty() && stored.base == log_position{};
   if (stored.configurations.empty() && !(joins && is_empty)) {
     return bad("raft: recovered: no configuration; bootstrap the storage first", {});

@@ -63,6 +63,8 @@ constexpr snapshot_chunk chunk_at(std::uint64_t offset, basic_snapshot_info<N> c
 inline void send_snapshot(auto& node, std::size_t place) noexcept {
   auto const whole = newest_snapshot(node);
   if (!whole) return;
+  SYNOD_EXPECTS(whole->at.ballot != ballot{} || whole->at.index.value == 1,
+                "raft: set snapshot_info::at to the index and the term of its last entry");
   SYNOD_EXPECTS(whole->bytes != 0, "raft: set snapshot_info::bytes; a snapshot has at least one");
   SYNOD_EXPECTS(!whole->who.members.empty(),
                 "raft: set snapshot_info::who to the members at its index");

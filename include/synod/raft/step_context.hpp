@@ -115,7 +115,7 @@ struct step_context {
     if constexpr (!std::same_as<message, own_message>) {
       own_message const built = build();
       message const made = messages::make(built);
-      if (type == message_type::snapshot || built.kind == entry_kind::configuration) [[unlikely]]
+      if (type == message_type::snapshot || built.kind != entry_kind::payload) [[unlikely]]
         detail::expect_rare_fields<messages>(built, made);
       host.send(to, sealed<message>{made, needs});
     } else if constexpr (requires { host.emplace_message(to, needs, build); }) {

@@ -152,7 +152,8 @@ struct checked {
                 "const noexcept");
   static_assert(!has_storage || member_capacity_of<storage> == member_capacity_of<Config>,
                 "raft: the storage has another capacity than max_members<N>; use "
-                "sized_memory_log<N>, sized_file_log<N> or sized_rocksdb_log<N>");
+                "sized_memory_log<N>, sized_file_log<N> or sized_rocksdb_log<N>, or give yours a "
+                "static member_capacity");
   static constexpr bool has_narrow_messages =
       !(has_make && has_read) && messages_have_make<messages> && messages_have_read<messages>;
   static_assert(!has_narrow_messages,

@@ -50,6 +50,7 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
  public:
   using node = basic_ring_node<Name>;
   using make_option = std::size_t;
+  using basic_anchor::placement_base::index_of;
   using basic_anchor::placement_base::make;
   using basic_anchor::placement_base::with;
   using basic_anchor::placement_base::without;

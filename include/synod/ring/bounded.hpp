@@ -125,7 +125,10 @@ class bounded_loads {
   std::uint32_t index_of(load_place const& place) const noexcept {
     return is_here(place) ? loads_[place.slot_].index : no_node;
   }
-  name_type node_of(load_place const& place) const noexcept {
+  SYNOD_DANGLES name_type node_of(load_place const& place) const&& noexcept {
+    return node_of(place);
+  }
+  name_type node_of(load_place const& place) const& noexcept {
     std::uint32_t const index = index_of(place);
     return index == no_node ? name_type{} : detail::untyped(placement_).nodes()[index].name;
   }

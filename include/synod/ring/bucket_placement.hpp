@@ -47,6 +47,7 @@ class bucket_placement
     : public detail::placement_base<bucket_placement<Rule, Hash, Name>, Hash, Name> {
  public:
   using node = basic_ring_node<Name>;
+  using bucket_placement::placement_base::index_of;
   using bucket_placement::placement_base::make;
   using bucket_placement::placement_base::with;
   using bucket_placement::placement_base::without;

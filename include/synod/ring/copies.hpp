@@ -202,7 +202,12 @@ class copy_plan {
         count_(count),
         how_(how) {}
 
-  iterator begin() const noexcept {
+  SYNOD_DANGLES iterator begin() const&& noexcept
+    requires(!std::is_reference_v<Before> || !std::is_reference_v<After>)
+  {
+    return begin();
+  }
+  iterator begin() const& noexcept {
     before_ring const* const before = before_.get();
     after_ring const* const after = after_.get();
     if (before == nullptr || after == nullptr) return {};

@@ -16,6 +16,7 @@
 #include "synod/hash/xxh3.hpp"
 #include "synod/reflect/members.hpp"
 #include "synod/reflect/shape.hpp"
+#include "synod/ring/detail/ambiguous_key.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -48,6 +49,8 @@ constexpr std::uint64_t hash_member(T const& member, std::uint64_t seed) noexcep
   if constexpr (hashable_key<T>) {
     return hash_key<xxh3>(member, seed);
   } else if constexpr (has_key_hook<T>) {
+    static_assert(!ambiguous_key<std::remove_cvref_t<decltype(synod_key(member))>>,
+                  "synod_key: return bytes as text, or as std::as_bytes(std::span{member})");
     return hash_member(synod_key(member), seed);
   } else if constexpr (std::is_enum_v<T>) {
     return hash_member(static_cast<std::underlying_type_t<T>>(member), seed);

@@ -74,6 +74,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
  public:
   using node = basic_ring_node<Name>;
   using make_option = ring_options;
+  using basic_hash_ring::placement_base::index_of;
   using basic_hash_ring::placement_base::make;
   using basic_hash_ring::placement_base::with;
   using basic_hash_ring::placement_base::without;
@@ -244,13 +245,13 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
     if (wrong.code != errc::ok) return wrong;
 
     std::uint64_t count = 0;
-    for (node const& one : added) count += points_of_weight(one.weight, options_);
+    for (node const& one : added) count += detail::points_for(one.weight, options_);
     auto points = point_list::allocate(count);
     if (!points) return detail::ring_out_of_memory;
     ring_point* end = points.data();
     for (node const& one : added) {
       end = write_points(one.name, nodes.index_of(one.name), 0,
-                         points_of_weight(one.weight, options_), end);
+                         detail::points_for(one.weight, options_), end);
     }
     return become(std::move(nodes), {{}, in_order(points), {moved_to.data(), moved_to.size()}});
   }
@@ -278,7 +279,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
     std::uint64_t const before = shares_[index].points;
     if (wrong.code == errc::ok) wrong = too_many_points({&changed, 1}, point_count() - before);
     if (wrong.code != errc::ok) return wrong;
-    std::uint64_t const after = points_of_weight(weight, options_);
+    std::uint64_t const after = detail::points_for(weight, options_);
 
     auto moved_to = same_indices();
     auto points = point_list::allocate(std::max(before, after) - std::min(before, after));
@@ -347,7 +348,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   share_list shares_of(std::span<node const> nodes) const noexcept {
     auto shares = share_list::allocate(nodes.size());
     for (std::size_t i = 0; shares && i < nodes.size(); ++i) {
-      auto const points = static_cast<std::uint32_t>(points_of_weight(nodes[i].weight, options_));
+      auto const points = static_cast<std::uint32_t>(detail::points_for(nodes[i].weight, options_));
       shares[i] = {nodes[i].name, nodes[i].weight, points, {}};
     }
     return shares;

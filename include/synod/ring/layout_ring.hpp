@@ -84,6 +84,7 @@ class basic_layout_ring
  public:
   using options = typename Layout::options;
   using make_option = options;
+  using basic_layout_ring::placement_base::index_of;
   using basic_layout_ring::placement_base::make;
 
   basic_layout_ring() = default;

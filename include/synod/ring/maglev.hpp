@@ -229,6 +229,7 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
  public:
   using node = basic_ring_node<Name>;
   using make_option = maglev_options;
+  using basic_maglev::placement_base::index_of;
   using basic_maglev::placement_base::make;
 
   basic_maglev() = default;

@@ -90,15 +90,21 @@ constexpr bool is_valid_weight(double weight) noexcept {
   return bits != 0 && bits < 0x7ff0'0000'0000'0000;  // neither sign bit, infinity nor NaN
 }
 
-/// max(1, round(points x weight)), half away from zero; `max_ring_points + 1` for all that is more
-/// than a ring holds. The product is rounded to double on its own, also where the compiler may fuse
-/// (-ffp-contract): the count is the same on every platform.
-constexpr std::uint64_t points_of_weight(double weight, ring_options options = {}) noexcept {
+namespace detail {
+constexpr std::uint64_t points_for(double weight, ring_options options) noexcept {
   double const product = detail::ieee_product(options.points_per_node, weight);
   if (!(product < static_cast<double>(max_ring_points) + 0.5)) return max_ring_points + 1;
   auto const whole = static_cast<std::uint64_t>(product);
   std::uint64_t const rounded = product >= static_cast<double>(whole) + 0.5 ? whole + 1 : whole;
   return rounded == 0 ? 1 : rounded;
+}
+}  // namespace detail
+
+/// max(1, round(160 x weight)), half away from zero; `max_ring_points + 1` for all that is more
+/// than a ring holds. The product is rounded to double on its own, also where the compiler may fuse
+/// (-ffp-contract): the count is the same on every platform.
+constexpr std::uint64_t points_of_weight(double weight) noexcept {
+  return detail::points_for(weight, {});
 }
 
 namespace detail {

@@ -93,7 +93,7 @@ class node_text {
       text_.elsewhere = to = new char[text.size()];
       text_.owned = true;
     }
-    std::copy(text.begin(), text.end(), to);
+    text.copy(to, text.size());
   }
 
   struct characters {

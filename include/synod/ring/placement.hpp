@@ -201,8 +201,20 @@ class placement_base {
     return without_each(names);
   }
   template <number_for<Name> Given>
-  result<Placement> without(Given name, std::same_as<allow_empty_t> auto... empty) const noexcept {
+  result<Placement> without(std::initializer_list<Given> names, auto... empty) const noexcept {
+    return without_each(names, empty...);
+  }
+
+  /// By an integer, or by an array of characters that need not end with a zero.
+  constexpr result<Placement> without(raw_name<Name> auto const& name,
+                                      auto... empty) const& noexcept {
     return self().without(as_name<Name>(name), empty...);
+  }
+  constexpr result<Placement> without(raw_name<Name> auto const& name, auto... empty) && noexcept {
+    return static_cast<Placement&&>(*this).without(as_name<Name>(name), empty...);
+  }
+  constexpr std::uint32_t index_of(raw_name<Name> auto const& name) const noexcept {
+    return self().index_of(as_name<Name>(name));
   }
 
   /// `without` that may remove the last node. What is left keeps its options for the next `with`.
@@ -347,8 +359,6 @@ class placement_base {
     return {found, asked - found};
   }
 };
-
-#undef SYNOD_MISREAD_INTEGER
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI

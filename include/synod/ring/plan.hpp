@@ -245,7 +245,12 @@ class ring_plan {
   ring_plan(Before&& before, After&& after)
       : before_(std::forward<Before>(before)), after_(std::forward<After>(after)) {}
 
-  iterator begin() const noexcept {
+  SYNOD_DANGLES iterator begin() const&& noexcept
+    requires(!std::is_reference_v<Before> || !std::is_reference_v<After>)
+  {
+    return begin();
+  }
+  iterator begin() const& noexcept {
     before_ring const* const before = before_.get();
     after_ring const* const after = after_.get();
     return before == nullptr || after == nullptr ? iterator{} : iterator{*before, *after};

@@ -56,16 +56,12 @@ class basic_plan_totals {
   std::span<basic_move_total<Name> const> moves() const& noexcept {
     return {moves_.data(), move_count_};
   }
-  owned<basic_move_total<Name>> moves() const&& noexcept {
-    return {moves(), basic_plan_totals{*this}};
-  }
+  auto moves() const&& noexcept { return owned<basic_move_total<Name>>{*this, moves()}; }
   /// The nodes that gain or lose, in order of names.
   std::span<basic_node_total<Name> const> nodes() const& noexcept {
     return {nodes_.data(), node_count_};
   }
-  owned<basic_node_total<Name>> nodes() const&& noexcept {
-    return {nodes(), basic_plan_totals{*this}};
-  }
+  auto nodes() const&& noexcept { return owned<basic_node_total<Name>>{*this, nodes()}; }
   /// All that moves.
   ring_share share() const noexcept { return share_; }
 

@@ -45,6 +45,7 @@ template <class Hash = xxh3, class Name = std::string_view>
 class basic_rendezvous : public detail::remade_placement<basic_rendezvous<Hash, Name>, Hash, Name> {
  public:
   using node = basic_ring_node<Name>;
+  using basic_rendezvous::placement_base::index_of;
   using basic_rendezvous::placement_base::make;
 
   basic_rendezvous() = default;

@@ -113,6 +113,7 @@ class basic_static_ring
   using node = basic_ring_node<Name>;
   using given_node = typename detail::lasting_node<Name>::type;
 
+  using basic_static_ring::placement_base::index_of;
   using basic_static_ring::placement_base::without;
 
   constexpr basic_static_ring() = default;

@@ -74,6 +74,7 @@ class basic_thinned_ring
  public:
   using node = basic_ring_node<Name>;
   using make_option = ring_options;
+  using basic_thinned_ring::placement_base::index_of;
   using basic_thinned_ring::placement_base::make;
 
   basic_thinned_ring() = default;
@@ -150,7 +151,7 @@ class basic_thinned_ring
     ring_point* next = sorted.data();
     for (std::uint32_t i = 0; i < this->size(); ++i) {
       node const& of = nodes()[i];
-      auto const points = static_cast<std::uint32_t>(points_of_weight(of.weight, options_));
+      auto const points = static_cast<std::uint32_t>(detail::points_for(of.weight, options_));
       shares_[i] = {of.name, of.weight, points, {}};
       detail::virtual_nodes<Hash, Name> const points_of{of.name};
       for (std::uint32_t v = 0; v < points; ++v) *next++ = {points_of[v], i};

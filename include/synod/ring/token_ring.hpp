@@ -59,6 +59,7 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
  public:
   using node = basic_ring_node<Name>;
   using make_option = std::span<ring_point const>;
+  using basic_token_ring::placement_base::index_of;
   using basic_token_ring::placement_base::make;
   using basic_token_ring::placement_base::with;
   using basic_token_ring::placement_base::without;

@@ -41,6 +41,10 @@ struct twemproxy_layout : ketama_layout<ketama::libmemcached> {
 
   static error count(std::span<ring_node_view const> nodes, options chosen,
                      std::uint32_t* counts) noexcept {
+    for (std::size_t i = 0; i < nodes.size(); ++i) {
+      if (contradicts_its_line(nodes[i]))
+        return {errc::bad_input, "twemproxy: give the node the weight that its line has", i};
+    }
     return ketama_layout::count(nodes, chosen, counts, server_name);
   }
   /// An unnamed socket is hashed as its path and a colon.
@@ -54,6 +58,15 @@ struct twemproxy_layout : ketama_layout<ketama::libmemcached> {
   static std::string_view pool_name(std::string_view line) noexcept {
     std::size_t const space = line.rfind(' ');
     return space != line.npos && line.find(':') < space ? line.substr(space + 1) : "";
+  }
+  static bool contradicts_its_line(ring_node_view const& node) noexcept {
+    if (pool_name(node.name).empty()) return false;
+    double weight = 0;
+    for (char const digit : node.name.substr(node.name.rfind(':', node.name.rfind(' ')) + 1)) {
+      if (digit == ' ') break;
+      weight = (10 * weight) + (digit - '0');
+    }
+    return weight != node.weight;
   }
   static std::string_view server_name(std::string_view given) noexcept {
     if (std::string_view const name = pool_name(given); !name.empty()) return name;

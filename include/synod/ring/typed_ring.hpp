@@ -124,6 +124,11 @@ class typed_ring {
       return successor(placement_.without(names, empty...), {});
     }
   }
+  template <detail::number_for<name_type> Given>
+  result<typed_ring> without(std::initializer_list<Given> names, auto... empty) const {
+    return without(std::span{names.begin(), names.size()}, empty...);
+  }
+
   /// Replaces the node of the same name, and applies its weight. Errors: `unknown`; `bad_input` for
   /// another zone, or for another weight in a placement without weights.
   result<typed_ring> replaced(Node changed) const {
@@ -177,10 +182,17 @@ class typed_ring {
   std::uint32_t owner_index_of(std::uint64_t hash) const noexcept {
     return placement_.owner_index_of(hash);
   }
-  std::uint32_t index_of(name_type name) const noexcept { return placement_.index_of(name); }
+  template <class Given = name_type>
+  std::uint32_t index_of(Given const& name) const noexcept {
+    return placement_.index_of(name);
+  }
   replica_count replicas(detail::key_for<typed_ring> auto const& key, std::span<std::uint32_t> out,
                          spread how = spread::nodes) const noexcept {
     return placement_.replicas_of(hash_of(key), out, how);
+  }
+  replica_count replicas_of(std::uint64_t hash, std::span<std::uint32_t> out,
+                            spread how = spread::nodes) const noexcept {
+    return placement_.replicas_of(hash, out, how);
   }
   /// Each node's name and share, if `Placement` knows them.
   auto balance() const& noexcept
@@ -189,6 +201,11 @@ class typed_ring {
     return placement_.balance();
   }
 
+  template <detail::misread_integer<hasher> Key>
+  SYNOD_MISREAD_INTEGER Node const& owner(
+      Key const& key, std::source_location by = std::source_location::current()) const& noexcept {
+    return owner_of(hash_of(key), by);
+  }
   template <detail::ambiguous_key Key>
   SYNOD_AMBIGUOUS_KEY static constexpr std::uint64_t hash_of(Key const& key) noexcept {
     return hash_of(hash_members(key));
@@ -220,14 +237,17 @@ class typed_ring {
   SYNOD_DANGLES Node const& operator[](std::size_t index) const&& noexcept {
     return (*this)[index];
   }
-  void find(detail::number_for<name_type> auto name) const&& = delete;
+  template <detail::raw_name<name_type> Given>
+  SYNOD_DANGLES Node const* find(Given const& name) const&& noexcept {
+    return find(name);
+  }
 
   /// Null if no node has this name.
   Node const* find(name_type name) const& noexcept {
     std::uint32_t const index = placement_.index_of(name);
     return index == no_node ? nullptr : &table_.get()[index]->value;
   }
-  Node const* find(detail::number_for<name_type> auto name) const& noexcept {
+  Node const* find(detail::raw_name<name_type> auto const& name) const& noexcept {
     return find(detail::as_name<name_type>(name));
   }
   /// For an index, as from a batched lookup.
@@ -241,7 +261,8 @@ class typed_ring {
   Placement placement() const&& noexcept { return placement_; }
 
   /// Equal placements; and equal nodes, if they can be compared.
-  friend bool operator==(typed_ring const& a, typed_ring const& b) {
+  template <std::same_as<typed_ring> Same>  // so that a program's own operator takes precedence
+  friend bool operator==(typed_ring const& a, Same const& b) {
     if (a.placement_ != b.placement_) return false;
     if constexpr (std::equality_comparable<Node>) {
       for (std::size_t i = 0; i < a.size(); ++i) {

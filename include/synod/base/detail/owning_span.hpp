@@ -11,24 +11,40 @@
 
 namespace synod::inline SYNOD_ABI::detail {
 
-/// `Owner` keeps its elements in place when it is moved.
+/// `Owner` is a vector of the elements, or shares them with its copies.
 template <class T, class Owner>
 class owning_span : public std::span<T const> {
  public:
-  owning_span(std::span<T const> elements, Owner&& owner) noexcept
-      : std::span<T const>(elements), owner_(std::move(owner)) {}
-  owning_span(owning_span&&) noexcept = default;
+  explicit owning_span(Owner owner, std::span<T const> elements = {}) noexcept
+      : owner_(std::move(owner)) {
+    refer_to(elements);
+  }
+  owning_span(owning_span const& other) : owning_span(other.owner_, other) {}
+  owning_span& operator=(owning_span other) noexcept {
+    owner_ = std::move(other.owner_);
+    refer_to(other);
+    return *this;
+  }
 
  private:
+  void refer_to(std::span<T const> elements) noexcept {
+    if constexpr (requires { owner_.data(); }) elements = owner_;
+    std::span<T const>::operator=(elements);
+  }
+
   Owner owner_;
 };
 
 template <class Vector>
-owning_span<typename Vector::value_type, Vector> owning_span_of(Vector copy) noexcept {
-  std::span const elements{std::as_const(copy)};
-  return {elements, std::move(copy)};
+auto owning_span_of(Vector const& elements) {
+  return owning_span<typename Vector::value_type, Vector>{elements};
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
+
+// As the span that it stands for, so that an algorithm's result can be used in the same expression.
+template <class T, class Owner>
+inline constexpr bool std::ranges::enable_borrowed_range<synod::detail::owning_span<T, Owner>> =
+    true;
 
 #include "synod/base/detail/restore_macros.inc"

@@ -56,6 +56,16 @@
 
 namespace synod::inline SYNOD_ABI::detail::xxhash {
 
+// Or xxHash's typedefs would find the structs of a copy that the program has inlined.
+// NOLINTBEGIN
+struct XXH_NAMESPACEXXH32_state_s;
+struct XXH_NAMESPACEXXH64_state_s;
+struct XXH_NAMESPACEXXH3_state_s;
+struct XXH_INLINE_XXH32_state_s;
+struct XXH_INLINE_XXH64_state_s;
+struct XXH_INLINE_XXH3_state_s;
+// NOLINTEND
+
 // Inside `extern "C"`, GCC leaves the namespace out of the symbols of static functions.
 #if defined(__GNUC__) && !defined(__clang__)
 #pragma push_macro("__cplusplus")

@@ -34,15 +34,15 @@ SYNOD_NOINLINE bool needs_no_omitted_field(raft::basic_message<N> const& message
   return false;
 }
 
-/// Only snapshots and membership changes use these fields, so a policy without them seems to work.
+/// A policy without these fields still elects a leader, and seems to work.
 template <class Messages, std::size_t N>
 SYNOD_NOINLINE void expect_rare_fields(raft::basic_message<N> const& given,
                                        typename Messages::message const& made) noexcept {
   auto const& read = Messages::read(made);
   if (!read) return;  // the policy may accept only what others have sent
   raft::basic_message<N> const& back = *read;
-  SYNOD_EXPECTS(back.who == given.who && back.kind == given.kind,
-                "raft: the message policy loses `who` or `kind`; see raft::write_fields");
+  SYNOD_EXPECTS(back.who == given.who && back.kind == given.kind && back.commit == given.commit,
+                "raft: the message policy loses `who`, `kind` or `commit`; see raft::write_fields");
   SYNOD_EXPECTS(
       given.type != raft::message_type::snapshot || chunk_in(back) == chunk_in(given),
       "raft: the message policy loses `number`, `count` or `total`; see raft::write_fields");

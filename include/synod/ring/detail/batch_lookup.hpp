@@ -125,10 +125,10 @@ struct batch_lookup {
     }
 #endif
     for (; count < hashes.size() && next != end; ++next) {
-      if constexpr (misread_integer<std::remove_cvref_t<decltype(*next)>, typename P::hasher>) {
-        hashes[count++] =
-            hash_key<typename P::hasher>(*next);  // a warning here would not reach the caller
-      } else if constexpr (requires { from.hash_of(*next); }) {
+      // The warning about such an integer would not reach the caller from here.
+      constexpr bool is_misread =
+          misread_integer<std::remove_cvref_t<decltype(*next)>, typename P::hasher>;
+      if constexpr (!is_misread && requires { from.hash_of(*next); }) {
         hashes[count++] = from.hash_of(*next);
       } else {
         hashes[count++] = hash_key<typename P::hasher>(*next);

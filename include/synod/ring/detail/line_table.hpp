@@ -90,7 +90,10 @@ class line_table {
 
   /// The owner of each of `count` hashes. The same for all instruction sets.
   void owners(std::uint64_t const* hashes, std::size_t count, std::uint32_t* out) const noexcept {
-    if (size() == 0) return void(std::fill(out, out + count, no_node));
+    if (size() == 0) {
+      for (std::size_t i = 0; i < count; ++i) out[i] = no_node;
+      return;
+    }
     constexpr std::size_t block = 256;
     for (std::size_t i = 0; i < count; i += block) {
       std::size_t const here = std::min(block, count - i);

@@ -27,6 +27,10 @@ inline constexpr error ring_last_node{errc::empty, "ring: no nodes would be left
 
 template <class Given, class Name>
 concept number_for = integer_key<Given> && std::same_as<Name, node_id>;
+/// What `as_name` converts better than the language does.
+template <class Given, class Name>
+concept raw_name =
+    number_for<Given, Name> || (std::is_array_v<Given> && std::convertible_to<Given const&, Name>);
 template <class Given, class Name>
 concept name_for =
     number_for<Given, Name> || (text_key<Given> && std::same_as<Name, std::string_view>);
@@ -105,7 +109,7 @@ constexpr error count_points(std::span<Node const> nodes, std::uint64_t& points,
                              ring_options const& options = {}) noexcept {
   if (options.points_per_node == 0) return {errc::bad_option, "ring: points_per_node is zero", 0};
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    points += points_of_weight(nodes[i].weight, options);
+    points += points_for(nodes[i].weight, options);
     if (points > max_ring_points) return {errc::too_large, "ring: more than 2^31 points", i};
   }
   return {};

@@ -58,7 +58,7 @@ class radix_layout {
   }
 
   std::uint32_t count_segments(std::uint64_t const* points, std::uint64_t count) noexcept {
-    std::fill(ends_.data(), ends_.data() + store_.segments(), 0u);
+    for (std::size_t i = 0; i < store_.segments(); ++i) ends_[i] = 0;
     for (std::uint64_t i = 0; i < count; ++i) ++ends_[segment_of(points[i])];
     return *std::max_element(ends_.data(), ends_.data() + store_.segments());
   }
