@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""amalgamate.py DIRECTORY: writes synod/ring.hpp, synod/quorum.hpp and synod/raft.hpp, each self-contained.
+"""amalgamate.py DIRECTORY: writes ring.hpp, quorum.hpp, raft.hpp and fmt.hpp into DIRECTORY/synod, each self-contained.
 
-Every inlined header has its own guard, so a program may include all three files.
+Every inlined header has its own guard, so a program may include all of these files.
 """
 
 import re
@@ -50,13 +50,12 @@ def single_file(headers: list[str]) -> str:
     for header in (f"synod/{name}.hpp" for name in [*headers, "text"]):
         if header not in seen:
             lines += inlined(header, seen)
-    lines += ["#if defined(FMT_VERSION) && FMT_VERSION >= 90000", *inlined("synod/fmt.hpp", seen), "#endif"]
     return "\n".join([*lines, *inlined(RESTORE, seen), ""])
 
 
 def main(directory: Path) -> None:
     contents = {"ring": folder("ring"), "quorum": folder("quorum"),
-                "raft": ["replica/core_host", "store/memory_log"]}
+                "raft": ["replica/core_host", "store/memory_log"], "fmt": []}
     targets = {name: directory / f"synod/{name}.hpp" for name in contents}
     for target in targets.values():
         if target.exists() and not target.read_bytes().startswith(BANNER.encode()):

@@ -108,15 +108,21 @@ def tidy_together(files: Sequence[Path], *options: str) -> str:
         return clang_tidy(unit, *options)
 
 
-def tidy(files: Sequence[Path]) -> str:
-    """Reports on these files only. A batch that does not compile as one unit is split."""
-    only = json.dumps([{"name": str(file)} for file in files])
+def included_by(files: Sequence[Path]) -> list[Path]:
+    """These files, and those of the project that they include."""
+    rule = subprocess.check_output(["clang++-22", "-MM", *FLAGS, "-xc++", "-"], input=unit_text(files), text=True)
+    return [Path(os.path.relpath(name)) for name in rule.replace("\\\n", " ").split()[1:]]
+
+
+def tidy(files: Sequence[Path], also: Sequence[Path] = ()) -> str:
+    """Reports only on these files and on `also`. A batch that does not compile as one unit is split."""
+    only = json.dumps([{"name": str(file)} for file in dict.fromkeys([*files, *also])])
     mode = () if str(files[0]).startswith(("include/", "tests/consumers/")) else WITHOUT_LIBRARY  # those check the mode
     findings = tidy_together(files, "--header-filter=.*", f"--line-filter={only}", "--extra-arg=-DSYNOD_VALID", *mode)
     if "clang-diagnostic-error" in findings and len(files) > 1:
         cause = next(line for line in findings.splitlines() if "clang-diagnostic-error" in line)
         print(f"lint: splitting a batch of {len(files)} files: {cause}", flush=True)
-        return tidy(files[:len(files) // 2]) + tidy(files[len(files) // 2:])
+        return tidy(files[:len(files) // 2], also) + tidy(files[len(files) // 2:], also)
     return findings
 
 
@@ -180,8 +186,10 @@ def main(named: list[str]) -> int:
     mypy = ["build/venv/bin/mypy", "--strict", "--follow-imports=silent", "--scripts-are-modules",
             f"--cache-dir={WORK}/mypy"]
     with ThreadPoolExecutor(int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or 2)) as pool:
-        jobs = [] if named else [pool.submit(tidy_together, entry_points(old))]
-        jobs += [pool.submit(tidy, batch) for batch in batches(cpp)]
+        units = batches(cpp)
+        entries = entry_points(old)  # in the library's unit, since they include nearly the same headers
+        jobs = [] if named else [pool.submit(tidy, [*units.pop(0), *entries], included_by(entries))]
+        jobs += [pool.submit(tidy, batch) for batch in units]
         jobs.append(pool.submit(run, ["build/venv/bin/ruff", "check", "--output-format=concise"], python))
         jobs.append(pool.submit(run, ["shellcheck", "--external-sources", "--format=gcc"], shell))
         for folder in {file.parent for file in typed}:  # scripts in different folders may share a name

@@ -104,6 +104,7 @@ TEST_CASE("twemproxy hashes a socket's path with a colon, and a name as it is", 
   CHECK(starts_as("/run/r.sock:", "/run/r.sock:"));
   CHECK(starts_as("/run/r.sock:0", "/run/r.sock:"));
   CHECK(starts_as("/run/r.sock:1 /named", "/named"));
+  CHECK(starts_as("dc1:rack a", "dc1:rack a"));
   CHECK(starts_as("host:11211", "host"));
   CHECK(starts_as("host:6379:1 old:11211", "old:11211"));
   CHECK(twemproxy_ring<>::make({"host:6379:2 name"}).error().code == errc::bad_input);

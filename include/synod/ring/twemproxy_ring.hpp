@@ -57,7 +57,10 @@ struct twemproxy_layout : ketama_layout<ketama::libmemcached> {
   /// Of `address:weight name`, a whole line of a pool; otherwise empty.
   static std::string_view pool_name(std::string_view line) noexcept {
     std::size_t const space = line.rfind(' ');
-    return space != line.npos && line.find(':') < space ? line.substr(space + 1) : "";
+    if (space == line.npos) return {};
+    std::size_t const colon = line.substr(0, space).find_last_not_of("0123456789");
+    bool const has_weight = colon != line.npos && colon + 1 < space && line[colon] == ':';
+    return has_weight ? line.substr(space + 1) : "";
   }
   static bool contradicts_its_line(ring_node_view const& node) noexcept {
     if (pool_name(node.name).empty()) return false;

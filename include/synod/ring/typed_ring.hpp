@@ -261,8 +261,10 @@ class typed_ring {
   Placement placement() const&& noexcept { return placement_; }
 
   /// Equal placements; and equal nodes, if they can be compared.
-  template <std::same_as<typed_ring> Same>  // so that a program's own operator takes precedence
-  friend bool operator==(typed_ring const& a, Same const& b) {
+  template <std::derived_from<typed_ring> Same>  // so that a program's own operator takes
+                                                 // precedence
+                                                 friend bool operator==(typed_ring const& a,
+                                                                        Same const& b) {
     if (a.placement_ != b.placement_) return false;
     if constexpr (std::equality_comparable<Node>) {
       for (std::size_t i = 0; i < a.size(); ++i) {

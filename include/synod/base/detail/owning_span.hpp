@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <memory>
 #include <span>
 #include <utility>
 
@@ -11,33 +12,22 @@
 
 namespace synod::inline SYNOD_ABI::detail {
 
-/// `Owner` is a vector of the elements, or shares them with its copies.
+/// The copies of `Owner` share the elements.
 template <class T, class Owner>
 class owning_span : public std::span<T const> {
  public:
-  explicit owning_span(Owner owner, std::span<T const> elements = {}) noexcept
-      : owner_(std::move(owner)) {
-    refer_to(elements);
-  }
-  owning_span(owning_span const& other) : owning_span(other.owner_, other) {}
-  owning_span& operator=(owning_span other) noexcept {
-    owner_ = std::move(other.owner_);
-    refer_to(other);
-    return *this;
-  }
+  owning_span(Owner owner, std::span<T const> elements) noexcept
+      : std::span<T const>(elements), owner_(std::move(owner)) {}
+  using std::span<T const>::operator=;
 
  private:
-  void refer_to(std::span<T const> elements) noexcept {
-    if constexpr (requires { owner_.data(); }) elements = owner_;
-    std::span<T const>::operator=(elements);
-  }
-
   Owner owner_;
 };
 
 template <class Vector>
 auto owning_span_of(Vector const& elements) {
-  return owning_span<typename Vector::value_type, Vector>{elements};
+  auto const copy = std::make_shared<Vector const>(elements);
+  return owning_span{copy, std::span{*copy}};
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
