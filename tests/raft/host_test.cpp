@@ -68,7 +68,7 @@ TEST_CASE("payloads and snapshots are checked where they enter", "[raft]") {
   std::string const text =
       GENERATE(std::string{"set greeting to hello, world"}, std::string(30, '\0'));
   auto const raw = std::as_bytes(std::span{text});
-  framed const two({"a", "b"});
+  test::framed const two({"a", "b"});
   CHECK(names_the_step("frame_entry", [&] { host.step(propose{}, {raw, 1}, {}, sink); }));
   CHECK(names_the_step("propose::count", [&] { host.step(propose{}, two, {}, sink); }));
   CHECK(names_the_step("seal_frame",
