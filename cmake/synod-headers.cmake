@@ -407,22 +407,22 @@ set(SYNOD_HEADERS
   synod/node/client_calls.hpp
   synod/node/detail/call_adapter.hpp
   synod/node/detail/call_catalog.hpp
-  synod/node/detail/cluster_member.hpp
+  synod/node/detail/plain/cluster_member.hpp
   synod/node/detail/admin_calls.hpp
   synod/node/detail/admission.hpp
-  synod/node/detail/cluster_node.hpp
+  synod/node/detail/alarm_queue.hpp
   synod/node/detail/node_driver.hpp
   synod/node/detail/peer_links.hpp
-  synod/node/detail/compat/peer_table.hpp
-  synod/node/detail/compat/service_client.hpp
-  synod/node/detail/compat/space_exchange.hpp
+  synod/node/detail/plain/peer_table.hpp
+  synod/node/detail/plain/service_client.hpp
+  synod/node/detail/plain/space_exchange.hpp
   synod/node/detail/proposal_filter.hpp
-  synod/node/detail/replica_group.hpp
+  synod/node/detail/plain/replica_group.hpp
   synod/node/detail/request_table.hpp
   synod/node/detail/snapshot_streams.hpp
   synod/node/detail/snapshot_throttle.hpp
   synod/node/detail/snapshot_worker.hpp
-  synod/node/detail/sole_group.hpp
+  synod/node/detail/plain/sole_group.hpp
   synod/node/node_list.hpp
   synod/node/node_notes.hpp
   synod/node/node_reports.hpp
@@ -449,8 +449,8 @@ set(SYNOD_HEADERS
   synod/node/detail/fence_error.hpp
   synod/node/detail/frame_lanes.hpp
   synod/node/detail/group_table.hpp
-  synod/node/detail/history_claim.hpp
-  synod/node/detail/history_guard.hpp
+  synod/node/detail/plain/history_claim.hpp
+  synod/node/detail/plain/history_guard.hpp
   synod/node/detail/catch_up_watch.hpp
   synod/node/detail/client_port.hpp
   synod/adapters/detail/backup_file.hpp
@@ -463,10 +463,10 @@ set(SYNOD_HEADERS
   synod/machine/disk_machine.hpp
   synod/machine/detail/frozen_copy.hpp
   synod/machine/detail/typed_checks.hpp
-  synod/node/detail/backup_source.hpp
+  synod/node/detail/plain/backup_source.hpp
   synod/node/detail/call_router.hpp
-  synod/node/detail/compat/client_table.hpp
-  synod/node/detail/command_admission.hpp
+  synod/node/detail/plain/client_table.hpp
+  synod/node/detail/plain/command_admission.hpp
   synod/node/detail/commit_watch.hpp
   synod/node/detail/disk_calls.hpp
   synod/node/detail/disk_formats.hpp
@@ -477,13 +477,13 @@ set(SYNOD_HEADERS
   synod/node/detail/disk_worker.hpp
   synod/node/detail/guarded_database.hpp
   synod/node/detail/divergence_guard.hpp
-  synod/node/detail/group_turn.hpp
-  synod/node/detail/compat/join_barrier.hpp
-  synod/node/detail/compat/member_peers.hpp
+  synod/node/detail/plain/group_turn.hpp
+  synod/node/detail/plain/join_barrier.hpp
+  synod/node/detail/plain/member_peers.hpp
   synod/node/detail/large_snapshots.hpp
   synod/node/detail/leadership_yield.hpp
-  synod/node/detail/member_registry.hpp
-  synod/node/detail/member_table.hpp
+  synod/node/detail/plain/member_registry.hpp
+  synod/node/detail/plain/member_table.hpp
   synod/node/detail/node_budget.hpp
   synod/node/detail/space_rules.hpp
   synod/node/detail/state_check.hpp
@@ -521,7 +521,7 @@ set(SYNOD_HEADERS
   synod/service/limits.hpp
   synod/service/load_metrics.hpp
   synod/machine/detail/known_version.hpp
-  synod/node/detail/history_watch.hpp
+  synod/node/detail/plain/history_watch.hpp
   synod/node/detail/hosted_group.hpp
   synod/machine/detail/execution.hpp
   synod/machine/detail/lease_table.ipp
@@ -625,7 +625,7 @@ set(SYNOD_HEADERS
   synod/coordination/watcher.hpp
   synod/machine/page.hpp
   synod/node/detail/adopt_founders.hpp
-  synod/node/detail/querying_member.hpp
+  synod/node/detail/plain/querying_member.hpp
   synod/node/detail/remote_client.hpp
   synod/reflect/chunk_writer.hpp
   synod/replica/detail/commit_notices.hpp
@@ -647,88 +647,88 @@ set(SYNOD_HEADERS
   synod/adapters/files/sharded_backup.hpp
   synod/adapters/files/shared_log.hpp
   synod/shard/cluster_status.hpp
-  synod/shard/detail/admin_requests.hpp
-  synod/shard/detail/backup_records.hpp
-  synod/shard/detail/bootstrap_replicas.hpp
-  synod/shard/detail/call_observer.hpp
-  synod/shard/detail/checked_options.hpp
-  synod/shard/detail/request_adapter.hpp
-  synod/shard/detail/shard_clients.hpp
-  synod/shard/detail/cluster_health.hpp
-  synod/shard/detail/commit_protocol.hpp
-  synod/shard/detail/control_plane.hpp
-  synod/shard/detail/control_task.hpp
-  synod/shard/detail/disk_ledger.hpp
+  synod/shard/detail/calls/admin_requests.hpp
+  synod/shard/detail/backup/backup_records.hpp
+  synod/shard/detail/node/bootstrap_replicas.hpp
+  synod/shard/detail/calls/call_observer.hpp
+  synod/shard/detail/node/checked_options.hpp
+  synod/shard/detail/machine/request_adapter.hpp
+  synod/shard/detail/network/shard_clients.hpp
+  synod/shard/detail/node/cluster_health.hpp
+  synod/shard/detail/transactions/commit_protocol.hpp
+  synod/shard/detail/map/control_plane.hpp
+  synod/shard/detail/map/control_task.hpp
+  synod/shard/detail/node/disk_ledger.hpp
   synod/shard/detail/forced_recovery.hpp
-  synod/shard/detail/frozen_states.hpp
-  synod/shard/detail/gather.hpp
+  synod/shard/detail/node/frozen_states.hpp
+  synod/shard/detail/calls/gather.hpp
   synod/node/detail/group_compactor.hpp
   synod/node/detail/group_host.hpp
-  synod/shard/detail/group_core.hpp
-  synod/shard/detail/shard_host.hpp
-  synod/shard/detail/group_machine.hpp
-  synod/shard/detail/group_messages.hpp
-  synod/shard/detail/group_reports.hpp
+  synod/shard/detail/node/group_core.hpp
+  synod/shard/detail/node/shard_host.hpp
+  synod/shard/detail/machine/group_machine.hpp
+  synod/shard/detail/node/group_messages.hpp
+  synod/shard/detail/node/group_reports.hpp
   synod/node/detail/group_space.hpp
-  synod/shard/detail/group_state.hpp
+  synod/shard/detail/machine/group_state.hpp
   synod/shard/detail/group_storage.hpp
   synod/node/detail/group_timers.hpp
-  synod/shard/detail/host_port.hpp
-  synod/shard/detail/id_claim.hpp
-  synod/shard/detail/shard_replica.hpp
+  synod/shard/detail/node/host_port.hpp
+  synod/shard/detail/node/id_claim.hpp
+  synod/shard/detail/node/shard_replica.hpp
   synod/shard/detail/ids.hpp
-  synod/shard/detail/image_server.hpp
-  synod/shard/detail/image_transfer.hpp
-  synod/shard/detail/leader_balancer.hpp
-  synod/shard/detail/lock_index.hpp
-  synod/shard/detail/machine_agreement.hpp
-  synod/shard/detail/machine_program.hpp
-  synod/shard/detail/map_editor.hpp
-  synod/shard/detail/map_follower.hpp
-  synod/shard/detail/mesh_frames.hpp
-  synod/shard/detail/mesh_link.hpp
-  synod/shard/detail/metadata_calls.hpp
-  synod/shard/detail/metadata_state.hpp
-  synod/shard/detail/network_ports.hpp
-  synod/shard/detail/node_health.hpp
-  synod/shard/detail/node_identity.hpp
-  synod/shard/detail/node_list.hpp
-  synod/shard/detail/node_mesh.hpp
-  synod/shard/detail/node_network.hpp
-  synod/shard/detail/node_records.hpp
-  synod/shard/detail/node_views.hpp
-  synod/shard/detail/placement.hpp
-  synod/shard/detail/rebalancer.hpp
-  synod/shard/detail/shard_client.hpp
-  synod/shard/detail/replica_mover.hpp
-  synod/shard/detail/request_server.hpp
-  synod/shard/detail/resolver.hpp
-  synod/shard/detail/running_node.hpp
-  synod/shard/detail/running_transaction.hpp
-  synod/shard/detail/shard_calls.hpp
-  synod/shard/detail/shard_key.hpp
-  synod/shard/detail/shard_limits.hpp
-  synod/shard/detail/shard_machine.hpp
-  synod/shard/detail/shard_map.hpp
-  synod/shard/detail/shard_node.hpp
-  synod/shard/detail/shard_route.hpp
-  synod/shard/detail/shard_router.hpp
-  synod/shard/detail/shard_state.hpp
-  synod/shard/detail/shard_store.hpp
-  synod/shard/detail/shard_target.hpp
-  synod/shard/detail/shard_workers.hpp
-  synod/shard/detail/shard_versions.hpp
-  synod/shard/detail/snapshot_transfers.hpp
-  synod/shard/detail/store_link.hpp
-  synod/shard/detail/store_locks.hpp
-  synod/shard/detail/store_scan.hpp
-  synod/shard/detail/store_transaction.hpp
-  synod/shard/detail/transaction_hooks.hpp
-  synod/shard/detail/transaction_messages.hpp
-  synod/shard/detail/transaction_runner.hpp
-  synod/shard/detail/typed_participants.hpp
-  synod/shard/detail/typed_shard.hpp
-  synod/shard/detail/version_proposer.hpp
+  synod/shard/detail/backup/image_server.hpp
+  synod/shard/detail/backup/image_transfer.hpp
+  synod/shard/detail/map/leader_balancer.hpp
+  synod/shard/detail/transactions/lock_index.hpp
+  synod/shard/detail/node/machine_agreement.hpp
+  synod/shard/detail/machine/machine_program.hpp
+  synod/shard/detail/map/map_editor.hpp
+  synod/shard/detail/map/map_follower.hpp
+  synod/shard/detail/network/mesh_frames.hpp
+  synod/shard/detail/network/mesh_link.hpp
+  synod/shard/detail/map/metadata_calls.hpp
+  synod/shard/detail/map/metadata_state.hpp
+  synod/shard/detail/network/network_ports.hpp
+  synod/shard/detail/node/node_health.hpp
+  synod/shard/detail/node/node_identity.hpp
+  synod/shard/detail/node/node_list.hpp
+  synod/shard/detail/network/node_mesh.hpp
+  synod/shard/detail/network/node_network.hpp
+  synod/shard/detail/node/node_records.hpp
+  synod/shard/detail/node/node_views.hpp
+  synod/shard/detail/map/placement.hpp
+  synod/shard/detail/map/rebalancer.hpp
+  synod/shard/detail/calls/shard_client.hpp
+  synod/shard/detail/map/replica_mover.hpp
+  synod/shard/detail/network/request_server.hpp
+  synod/shard/detail/transactions/resolver.hpp
+  synod/shard/detail/node/running_node.hpp
+  synod/shard/detail/transactions/running_transaction.hpp
+  synod/shard/detail/calls/shard_calls.hpp
+  synod/shard/detail/calls/shard_key.hpp
+  synod/shard/detail/calls/shard_limits.hpp
+  synod/shard/detail/machine/shard_machine.hpp
+  synod/shard/detail/map/shard_map.hpp
+  synod/shard/detail/node/shard_node.hpp
+  synod/shard/detail/calls/shard_route.hpp
+  synod/shard/detail/calls/shard_router.hpp
+  synod/shard/detail/transactions/shard_state.hpp
+  synod/shard/detail/store/shard_store.hpp
+  synod/shard/detail/calls/shard_target.hpp
+  synod/shard/detail/node/shard_workers.hpp
+  synod/shard/detail/machine/shard_versions.hpp
+  synod/shard/detail/node/snapshot_transfers.hpp
+  synod/shard/detail/store/store_link.hpp
+  synod/shard/detail/store/store_locks.hpp
+  synod/shard/detail/store/store_scan.hpp
+  synod/shard/detail/store/store_transaction.hpp
+  synod/shard/detail/transactions/transaction_hooks.hpp
+  synod/shard/detail/transactions/transaction_messages.hpp
+  synod/shard/detail/transactions/transaction_runner.hpp
+  synod/shard/detail/transactions/typed_participants.hpp
+  synod/shard/detail/machine/typed_shard.hpp
+  synod/shard/detail/node/version_proposer.hpp
   synod/shard/log/file_device.hpp
   synod/shard/log/group_contents.hpp
   synod/shard/log/group_log.hpp
@@ -1037,19 +1037,19 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/conformance/detail/harness.hpp
   synod/adapters/conformance/detail/lock_checks.hpp
   synod/adapters/conformance/detail/tcp_relay.hpp
-  synod/adapters/remote/detail/backends.hpp
-  synod/adapters/remote/detail/call_scope.hpp
-  synod/adapters/remote/detail/claim_table.hpp
-  synod/adapters/remote/detail/client.hpp
-  synod/adapters/remote/detail/contenders.hpp
-  synod/adapters/remote/detail/counter_record.hpp
-  synod/adapters/remote/detail/counters.hpp
-  synod/adapters/remote/detail/engine.hpp
-  synod/adapters/remote/detail/error_log.hpp
-  synod/adapters/remote/detail/system.hpp
-  synod/adapters/remote/detail/task.hpp
-  synod/adapters/remote/detail/text.hpp
-  synod/adapters/remote/detail/turn.hpp
+  synod/adapters/detail/lock_engine/backends.hpp
+  synod/adapters/detail/lock_engine/call_scope.hpp
+  synod/adapters/detail/lock_engine/claim_table.hpp
+  synod/adapters/detail/lock_engine/client.hpp
+  synod/adapters/detail/lock_engine/contenders.hpp
+  synod/adapters/detail/lock_engine/counter_record.hpp
+  synod/adapters/detail/lock_engine/counters.hpp
+  synod/adapters/detail/lock_engine/engine.hpp
+  synod/adapters/detail/lock_engine/error_log.hpp
+  synod/adapters/detail/lock_engine/system.hpp
+  synod/adapters/detail/lock_engine/task.hpp
+  synod/adapters/detail/lock_engine/text.hpp
+  synod/adapters/detail/lock_engine/turn.hpp
   synod/service/asio.hpp
   synod/service_implementation.hpp
   synod/detail/library/client.ipp

@@ -44,6 +44,7 @@ cmd_lint() {
   if [[ $# -eq 0 ]]; then
     lint_headers || failed=1
     lint_layers || failed=1
+    lint_public_paths || failed=1
     lint_definitions || failed=1
   fi
   lint_tree || failed=1
@@ -74,7 +75,19 @@ lint_layers() { # a folder includes only those of the layers before its own (doc
     folder=$(basename "$folder")
     if [[ $below != *" $folder "* ]]; then echo "include/synod/$folder is in no layer" && failed=1; fi
   done
+  # What both kinds of service share, and the sharded one, know nothing of the plain one.
+  if grep -rn '^#include "synod/node/detail/plain/' include/synod/node/detail/*pp include/synod/shard; then failed=1; fi
   if [[ $failed -ne 0 ]]; then echo "lint: these break the order of the layers"; fi
+  return $failed
+}
+
+lint_public_paths() { # a public include path stays for ever, so the manual names each one added since 0.2.0
+  local path failed=0
+  for path in $(files 'include/*.hpp' | grep -v /detail/ | grep -vxF -- "$(git ls-tree -r --name-only 1a226ec5 include)"); do
+    if ! grep -qF "${path#include/}" docs/*.md; then
+      echo "lint: the manual does not name ${path#include/}; document it, or move it into detail/" && failed=1
+    fi
+  done
   return $failed
 }
 

@@ -22,11 +22,11 @@ set(plain_headers ${SYNOD_HEADERS})
 list(FILTER plain_headers INCLUDE REGEX "\\.hpp$")
 set(need_exceptions
   resilient_caller adapters/detail/backup_file adapters/files/restore node/checked_options
-  node/detail/cluster_member node/detail/replica_group
+  node/detail/plain/cluster_member node/detail/plain/replica_group
   sim/detail/simulated_background sim/detail/simulated_member
   adapters/files/sharded_backup sharded_cluster sim/detail/shard_hosts sim/detail/shard_process
-  shard/detail/checked_options shard/detail/node_network shard/detail/shard_client shard/detail/running_node
-  shard/detail/shard_node shard/detail/node_health sim/detail/key_check
+  shard/detail/node/checked_options shard/detail/network/node_network shard/detail/calls/shard_client shard/detail/node/running_node
+  shard/detail/node/shard_node shard/detail/node/node_health sim/detail/key_check
   disk_machine node/detail/disk_calls node/detail/disk_host node/detail/disk_loader
   node/detail/disk_worker node/detail/guarded_database sim/check_disk_machine sim/simulate_disk
   sim/detail/disk_testing sim/detail/service_cluster sim/detail/service_oracle sim/detail/service_process)

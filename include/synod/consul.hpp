@@ -12,7 +12,7 @@
 
 #include "synod/adapters/consul/consul_options.hpp"
 #include "synod/adapters/consul/detail/server.hpp"
-#include "synod/adapters/remote/detail/client.hpp"
+#include "synod/adapters/detail/lock_engine/client.hpp"
 #include "synod/base/abi.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -11,9 +11,9 @@
 #include <memory>
 #include <type_traits>
 
+#include "synod/adapters/detail/lock_engine/client.hpp"
 #include "synod/adapters/kubernetes/detail/server.hpp"
 #include "synod/adapters/kubernetes/kubernetes_options.hpp"
-#include "synod/adapters/remote/detail/client.hpp"
 #include "synod/base/abi.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -13,7 +13,7 @@
 #include "synod/adapters/asio/detail/sharded_host.hpp"
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/shard/detail/typed_shard.hpp"
+#include "synod/shard/detail/machine/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)

@@ -22,13 +22,13 @@
 #include "synod/base/any_duration.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/reflect/time_types.hpp"
-#include "synod/shard/detail/typed_shard.hpp"
+#include "synod/shard/detail/machine/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"
 #include "synod/sim/detail/key_check.hpp"
 #include "synod/sim/detail/shard_hosts.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
-#include "synod/shard/detail/running_node.hpp"
+#include "synod/shard/detail/node/running_node.hpp"
 #endif
 
 namespace synod::inline SYNOD_ABI {

@@ -11,7 +11,7 @@
 #include <memory>
 #include <type_traits>
 
-#include "synod/adapters/remote/detail/client.hpp"
+#include "synod/adapters/detail/lock_engine/client.hpp"
 #include "synod/adapters/zookeeper/detail/server.hpp"
 #include "synod/adapters/zookeeper/zookeeper_options.hpp"
 #include "synod/base/abi.hpp"

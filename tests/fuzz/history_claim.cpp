@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Any bytes as a history claim and as a history or join note: what is accepted survives a round
 // trip.
-#include "synod/node/detail/history_claim.hpp"
+#include "synod/node/detail/plain/history_claim.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -10,8 +10,8 @@
 #include <span>
 #include <string>
 
-#include "synod/node/detail/compat/join_barrier.hpp"
-#include "synod/node/detail/member_table.hpp"
+#include "synod/node/detail/plain/join_barrier.hpp"
+#include "synod/node/detail/plain/member_table.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
   namespace node = synod::adapters::detail;

@@ -5,8 +5,8 @@
 #include <cstdlib>
 #include <string>
 
-#include "synod/adapters/remote/detail/contenders.hpp"
-#include "synod/adapters/remote/detail/counter_record.hpp"
+#include "synod/adapters/detail/lock_engine/contenders.hpp"
+#include "synod/adapters/detail/lock_engine/counter_record.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
   namespace remote = synod::adapters::detail::remote;

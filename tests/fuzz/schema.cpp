@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "synod/service/detail/rejected_commands.hpp"
-#include "synod/shard/detail/request_adapter.hpp"
+#include "synod/shard/detail/machine/request_adapter.hpp"
 
 namespace {
 

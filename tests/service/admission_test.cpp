@@ -8,7 +8,7 @@
 #include "synod/machine/kv.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/node/detail/command_admission.hpp"
+#include "synod/node/detail/plain/command_admission.hpp"
 #include "synod/service/memory_disk.hpp"
 #include "synod/wire/peer_address.hpp"
 #include "tests/service/scripted_group.hpp"

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "synod/shard/detail/control_plane.hpp"
+#include "synod/shard/detail/map/control_plane.hpp"
 #include "synod/shard/shard_admin.hpp"
 #include "tests/support/catch.hpp"
 

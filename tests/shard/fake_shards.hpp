@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/shard/detail/resolver.hpp"
-#include "synod/shard/detail/typed_shard.hpp"
+#include "synod/shard/detail/machine/typed_shard.hpp"
+#include "synod/shard/detail/transactions/resolver.hpp"
 #include "synod/shard/sharded.hpp"
 
 namespace shard_test {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/shard/detail/bootstrap_replicas.hpp"
-#include "synod/shard/detail/node_list.hpp"
-#include "synod/shard/detail/placement.hpp"
+#include "synod/shard/detail/map/placement.hpp"
+#include "synod/shard/detail/node/bootstrap_replicas.hpp"
+#include "synod/shard/detail/node/node_list.hpp"
 #include "tests/shard/groups_fixture.hpp"
 #include "tests/support/catch.hpp"
 

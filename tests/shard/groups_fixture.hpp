@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "synod/shard/detail/shard_host.hpp"
+#include "synod/shard/detail/node/shard_host.hpp"
 #include "synod/shard/log/memory_storage.hpp"
 
 namespace groups_test {
@@ -247,9 +247,9 @@ class world final : adapters::detail::node_driver {
   instant now_;
   std::optional<instant> due_;
   splitmix64 random_{1};
-  adapters::detail::cluster_node node_{*this};
+  adapters::detail::alarm_queue node_{*this};
   std::deque<std::pair<instant, std::function<void()>>> in_flight_;
-  adapters::detail::cluster_node::alarm delivery_{node_, [this] { deliver(); }};
+  adapters::detail::alarm_queue::alarm delivery_{node_, [this] { deliver(); }};
   std::deque<process> processes_;
 };
 

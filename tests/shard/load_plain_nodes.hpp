@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "synod/node/detail/compat/service_client.hpp"
-#include "synod/node/detail/replica_group.hpp"
+#include "synod/node/detail/plain/replica_group.hpp"
+#include "synod/node/detail/plain/service_client.hpp"
 #include "synod/reflect/print.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/service/memory_disk.hpp"
@@ -50,7 +50,7 @@ class plain_process : public detail::node_sim::simulated_driver, private reply_h
   virtual void serve() = 0;
 
   outstanding_calls calls_;
-  hosting::cluster_node::alarm alarm_{node_, [this] { turn(); }};
+  hosting::alarm_queue::alarm alarm_{node_, [this] { turn(); }};
 
  private:
   std::shared_ptr<hosting::peer_network> make_network(adapters::peer_options const& options,

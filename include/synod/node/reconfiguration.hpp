@@ -19,7 +19,7 @@
 #include "synod/base/protocol_version.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/node/detail/adopt_founders.hpp"
-#include "synod/node/detail/member_table.hpp"
+#include "synod/node/detail/plain/member_table.hpp"
 #include "synod/node/node_list.hpp"
 #include "synod/node/node_notes.hpp"
 #include "synod/node/node_reports.hpp"

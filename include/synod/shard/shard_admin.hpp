@@ -11,7 +11,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/service/operation.hpp"
 #include "synod/shard/cluster_status.hpp"
-#include "synod/shard/detail/admin_requests.hpp"
+#include "synod/shard/detail/calls/admin_requests.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

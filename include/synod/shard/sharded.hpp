@@ -20,9 +20,9 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/service/operation.hpp"
-#include "synod/shard/detail/shard_limits.hpp"
-#include "synod/shard/detail/shard_target.hpp"
-#include "synod/shard/detail/typed_participants.hpp"
+#include "synod/shard/detail/calls/shard_limits.hpp"
+#include "synod/shard/detail/calls/shard_target.hpp"
+#include "synod/shard/detail/transactions/typed_participants.hpp"
 #include "synod/shard/shard_admin.hpp"
 #include "synod/shard/transaction.hpp"
 

@@ -12,7 +12,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/coordination/store.hpp"
-#include "synod/shard/detail/store_transaction.hpp"
+#include "synod/shard/detail/store/store_transaction.hpp"
 #include "synod/shard/sharded.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/compat/service_client.hpp"
+#include "synod/node/detail/plain/service_client.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
 #include "tests/sim/node/call_oracle.hpp"
 
@@ -81,7 +81,7 @@ class simulated_client final : public caller,
   network::endpoint* endpoint_ = nullptr;
   outstanding_calls calls_;
   adapters::detail::service_client client_;
-  adapters::detail::cluster_node::alarm alarm_{node_, [this] { turn(); }};
+  adapters::detail::alarm_queue::alarm alarm_{node_, [this] { turn(); }};
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/compat/join_barrier.hpp"
+#include "synod/node/detail/plain/join_barrier.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/raft/message.hpp"
 #include "tests/sim/election_record.hpp"

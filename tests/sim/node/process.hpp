@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The simulation's `node_driver`: one host, whose groups share a `cluster_node`.
+// The simulation's `node_driver`: one host, whose groups share a `alarm_queue`.
 #pragma once
 
 #include <memory>

@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/backup_source.hpp"
-#include "synod/node/detail/compat/client_table.hpp"
-#include "synod/node/detail/replica_group.hpp"
+#include "synod/node/detail/plain/backup_source.hpp"
+#include "synod/node/detail/plain/client_table.hpp"
+#include "synod/node/detail/plain/replica_group.hpp"
 #include "synod/sim/detail/simulated_member.hpp"
 #include "tests/sim/node/service.hpp"
 
@@ -187,7 +187,7 @@ class simulated_service final : public running_service,
     if (setup_.options.events) setup_.options.events(what);
   }
 
-  adapters::detail::cluster_node& host_;
+  adapters::detail::alarm_queue& host_;
   service_setup setup_;
   chain_state (*state_of_)(Machine const&);
   std::set<std::pair<ticket, std::uint32_t>> opening_;  // entries that open a session
@@ -196,7 +196,7 @@ class simulated_service final : public running_service,
   adapters::detail::replica_group<Machine, Core, simulated_member> group_;
   std::optional<adapters::detail::backup_source> source_;
   std::optional<adapters::detail::client_table<simulated_service>> clients_;
-  adapters::detail::cluster_node::alarm alarm_{host_, [this] { turn(); }};
+  adapters::detail::alarm_queue::alarm alarm_{host_, [this] { turn(); }};
   bool is_stopped_ = false;
   bool is_backing_up_ = false;
 };

@@ -9,7 +9,7 @@
 #include <tuple>
 #include <utility>
 
-#include "synod/shard/detail/group_messages.hpp"
+#include "synod/shard/detail/node/group_messages.hpp"
 #include "tests/sim/election_record.hpp"
 
 namespace synod::test::shard_sim {

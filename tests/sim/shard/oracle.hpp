@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/shard/detail/node_network.hpp"
+#include "synod/shard/detail/network/node_network.hpp"
 #include "synod/sim/detail/shard_hosts.hpp"
 #include "tests/sim/shard/identity_oracle.hpp"
 #include "tests/sim/shard/workload.hpp"

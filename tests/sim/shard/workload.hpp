@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/shard/detail/shard_key.hpp"
+#include "synod/shard/detail/calls/shard_key.hpp"
 #include "synod/shard/sharded.hpp"
 #include "tests/sim/shard/programs.hpp"
 #include "tests/sim/shard/taps.hpp"

@@ -17,7 +17,7 @@
 #include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
-#include "synod/node/detail/compat/peer_table.hpp"
+#include "synod/node/detail/plain/peer_table.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/replica/transport.hpp"

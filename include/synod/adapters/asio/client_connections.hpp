@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The sockets of remote clients. node/detail/compat/client_table.hpp has the protocol and the
+// The sockets of remote clients. node/detail/plain/client_table.hpp has the protocol and the
 // decisions.
 #pragma once
 
@@ -26,7 +26,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
 #include "synod/node/client_calls.hpp"
-#include "synod/node/detail/compat/client_table.hpp"
+#include "synod/node/detail/plain/client_table.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/wire/peer_address.hpp"
 #include "synod/wire/peer_frames.hpp"

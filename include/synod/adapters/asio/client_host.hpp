@@ -26,7 +26,7 @@
 #include "synod/machine/detail/append.hpp"
 #include "synod/node/checked_options.hpp"
 #include "synod/node/client_calls.hpp"
-#include "synod/node/detail/compat/service_client.hpp"
+#include "synod/node/detail/plain/service_client.hpp"
 #include "synod/node/report_once.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/replica/forwarded_request.hpp"

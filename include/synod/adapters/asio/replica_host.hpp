@@ -22,15 +22,16 @@
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/large_machine.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/cluster_member.hpp"
+#include "synod/node/detail/plain/cluster_member.hpp"
 #include "synod/replica/stall_watch.hpp"  // released programs get it from this header
 #include "synod/service/metrics.hpp"
 #include "synod/service/raft_on_any_log.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 
-/// A `cluster_member` (node/detail/cluster_member.hpp, which describes `Owner` and the other member
-/// functions) on an Asio loop, with TLS and with snapshots and state hashes in the background.
+/// A `cluster_member` (node/detail/plain/cluster_member.hpp, which describes `Owner` and the other
+/// member functions) on an Asio loop, with TLS and with snapshots and state hashes in the
+/// background.
 template <class Machine, class Owner, log_protocol Core = raft::core<raft_on_any_log>>
 class replica_host : private detail::runner_owner,
                      public detail::cluster_member<Machine, Owner, Core> {

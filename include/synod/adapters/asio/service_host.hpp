@@ -37,7 +37,7 @@
 #include "synod/node/checked_options.hpp"
 #include "synod/node/client_calls.hpp"
 #include "synod/node/detail/admin_calls.hpp"
-#include "synod/node/detail/replica_group.hpp"
+#include "synod/node/detail/plain/replica_group.hpp"
 #include "synod/node/detail/status_text.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/service/memory_disk.hpp"

@@ -2,7 +2,7 @@
 // Forwards to the error log that the clients of other systems share.
 #pragma once
 
-#include "synod/adapters/remote/detail/error_log.hpp"
+#include "synod/adapters/detail/lock_engine/error_log.hpp"
 #include "synod/base/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::etcd {

@@ -20,7 +20,7 @@
 #include "synod/adapters/detail/backup_file.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/service/era_options.hpp"
-#include "synod/shard/detail/image_transfer.hpp"
+#include "synod/shard/detail/backup/image_transfer.hpp"
 #include "synod/shard/sharded.hpp"
 
 namespace synod::inline SYNOD_ABI {

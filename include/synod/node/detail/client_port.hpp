@@ -53,7 +53,7 @@ class client_port final : private link_protocol {
   using warning_sink = std::function<void(std::string const& who, std::string const& why)>;
 
   /// `warn` is called at most once a minute for the same address and reason.
-  client_port(cluster_node& host, peer_options const& options, std::size_t max_clients,
+  client_port(alarm_queue& host, peer_options const& options, std::size_t max_clients,
               client_codec& codec, warning_sink warn)
       : host_(host),
         max_clients_(max_clients),
@@ -134,7 +134,7 @@ class client_port final : private link_protocol {
 
   static constexpr char const* no_descriptors = "too close to the limit of open files (ulimit -n)";
 
-  cluster_node& host_;
+  alarm_queue& host_;
   std::size_t max_clients_;
   client_codec& codec_;
   warning_sink warn_;

@@ -69,7 +69,7 @@ class node_driver {
   /// Also counts the time during which the computer is suspended.
   virtual instant lease_clock() const noexcept { return now(); }
   virtual std::uint64_t random_bits() = 0;
-  /// Calls `cluster_node::poll` at that time or earlier, but not before returning. Empty: nothing
+  /// Calls `alarm_queue::poll` at that time or earlier, but not before returning. Empty: nothing
   /// is due.
   virtual void set_timer(std::optional<instant> due) = 0;
   virtual std::shared_ptr<peer_network> make_network(peer_options const& options,

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/cluster_node.hpp"
+#include "synod/node/detail/alarm_queue.hpp"
 #include "synod/node/redial_pause.hpp"
 #include "synod/wire/peer_hello.hpp"
 
@@ -51,7 +51,7 @@ class link_protocol {
 class peer_links final : private link_events {
  public:
   /// The references outlive this object.
-  peer_links(cluster_node& host, peer_options const& options, link_protocol& protocol)
+  peer_links(alarm_queue& host, peer_options const& options, link_protocol& protocol)
       : host_(host),
         options_(options),
         protocol_(protocol),
@@ -210,7 +210,7 @@ class peer_links final : private link_events {
     std::optional<peer_address> other_address;
     redial_pause pause;
     instant not_before;
-    cluster_node::alarm redial;
+    alarm_queue::alarm redial;
     std::shared_ptr<peer_link> link;
     bool is_dialing = false;
   };
@@ -286,7 +286,7 @@ class peer_links final : private link_events {
     if (link.dialled) retry(*link.dialled, true);
   }
 
-  cluster_node& host_;
+  alarm_queue& host_;
   peer_options options_;
   link_protocol& protocol_;
   std::shared_ptr<peer_network> network_;

@@ -36,7 +36,7 @@ class remote_client : private link_protocol {
   };
 
   /// `lost` begins the event that names a server without a connection.
-  remote_client(cluster_node& host, peer_options const& options, char const* lost,
+  remote_client(alarm_queue& host, peer_options const& options, char const* lost,
                 std::function<void(std::string_view)> events, synod::detail::program_types types)
       : host_(host),
         events_(std::move(events)),
@@ -83,7 +83,7 @@ class remote_client : private link_protocol {
     if (events_ && reports_.is_due({}, event, host_.now())) events_(event);
   }
 
-  cluster_node& host_;
+  alarm_queue& host_;
   std::function<void(std::string_view)> events_;
   synod::detail::call_catalog catalog_;  ///< its hash is the `process` in the hello
   peer_links links_;

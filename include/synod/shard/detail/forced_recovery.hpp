@@ -17,10 +17,10 @@
 #include "synod/raft/core.hpp"
 #include "synod/service/detail/forced_entries.hpp"
 #include "synod/service/era_options.hpp"
-#include "synod/shard/detail/cluster_health.hpp"
-#include "synod/shard/detail/group_core.hpp"
-#include "synod/shard/detail/node_identity.hpp"
-#include "synod/shard/detail/node_records.hpp"
+#include "synod/shard/detail/node/cluster_health.hpp"
+#include "synod/shard/detail/node/group_core.hpp"
+#include "synod/shard/detail/node/node_identity.hpp"
+#include "synod/shard/detail/node/node_records.hpp"
 #include "synod/shard/log/group_log.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {

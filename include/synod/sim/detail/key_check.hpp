@@ -21,7 +21,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/service/service_options.hpp"
-#include "synod/shard/detail/call_observer.hpp"
+#include "synod/shard/detail/calls/call_observer.hpp"
 #include "synod/wire/detail/single_line.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {

@@ -15,7 +15,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/consensus/log_protocol.hpp"
-#include "synod/node/detail/replica_group.hpp"
+#include "synod/node/detail/plain/replica_group.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/service/outstanding_calls.hpp"
@@ -85,7 +85,7 @@ class service_process final : private adapters::detail::group_observer {
   world& sim_;
   service_computer& host_;
   std::uint64_t id_;
-  adapters::detail::cluster_node::alarm alarm_{host_.alarms(), [this] { turn(); }};
+  adapters::detail::alarm_queue::alarm alarm_{host_.alarms(), [this] { turn(); }};
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim

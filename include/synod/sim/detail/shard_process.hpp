@@ -12,8 +12,8 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/service/detail/scheduler.hpp"
-#include "synod/shard/detail/shard_client.hpp"
-#include "synod/shard/detail/shard_node.hpp"
+#include "synod/shard/detail/calls/shard_client.hpp"
+#include "synod/shard/detail/node/shard_node.hpp"
 #include "synod/sim/detail/node_network.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
 
@@ -113,7 +113,7 @@ class shard_process final : public node_sim::simulated_driver, public scheduler 
   node_sim::member_run* run_ = nullptr;
   node_sim::wire_tap* tap_ = nullptr;
   std::vector<node_sim::network::endpoint*> endpoints_;
-  adapters::detail::cluster_node::alarm alarm_{node_, [this] { on_alarm(); }};
+  adapters::detail::alarm_queue::alarm alarm_{node_, [this] { on_alarm(); }};
   bool is_alive_ = true;
 
  public:

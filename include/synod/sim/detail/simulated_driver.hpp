@@ -11,7 +11,7 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/cluster_node.hpp"
+#include "synod/node/detail/alarm_queue.hpp"
 #include "synod/sim/clock.hpp"
 #include "synod/sim/detail/node_world.hpp"
 
@@ -37,7 +37,7 @@ class simulated_driver : public adapters::detail::node_driver {
   background_conditions background;
   /// A larger machine is saved and loaded in the background, from the next start on.
   std::uint64_t snapshot_in_place_bytes = ~std::uint64_t{0};
-  adapters::detail::cluster_node& alarms() noexcept { return node_; }
+  adapters::detail::alarm_queue& alarms() noexcept { return node_; }
   world& sim() const noexcept { return sim_; }
 
   /// The process is stopped for so long.
@@ -57,7 +57,7 @@ class simulated_driver : public adapters::detail::node_driver {
   ~simulated_driver() = default;
 
   world& sim_;
-  adapters::detail::cluster_node node_{*this};
+  adapters::detail::alarm_queue node_{*this};
 
  private:
   instant true_time() const noexcept { return std::max(sim_.now(), busy_until_); }

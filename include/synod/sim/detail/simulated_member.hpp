@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/cluster_member.hpp"
+#include "synod/node/detail/plain/cluster_member.hpp"
 #include "synod/sim/detail/simulated_background.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {

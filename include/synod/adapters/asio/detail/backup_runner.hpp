@@ -20,8 +20,8 @@
 #include "synod/adapters/detail/backup_file.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
-#include "synod/node/detail/backup_source.hpp"
 #include "synod/node/detail/disk_state.hpp"
+#include "synod/node/detail/plain/backup_source.hpp"
 #include "synod/service/go_on_alone.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {

@@ -25,7 +25,7 @@
 #include "synod/adapters/asio/detail/background_worker.hpp"
 #include "synod/adapters/detail/posix.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/shard/detail/frozen_states.hpp"
+#include "synod/shard/detail/node/frozen_states.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 

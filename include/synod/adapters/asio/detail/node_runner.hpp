@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Drives a `cluster_node` with an Asio loop, the steady clock and TCP.
+// Drives a `alarm_queue` with an Asio loop, the steady clock and TCP.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -18,7 +18,7 @@
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
-#include "synod/node/detail/cluster_node.hpp"
+#include "synod/node/detail/alarm_queue.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -27,7 +27,7 @@ class node_runner final : public node_driver, public std::enable_shared_from_thi
   explicit node_runner(boost::asio::io_context& loop) : loop_(loop), timer_(loop) {}
 
   boost::asio::io_context& loop() const noexcept { return loop_; }
-  cluster_node& node() noexcept { return node_; }
+  alarm_queue& node() noexcept { return node_; }
 
   instant now() const noexcept override { return from_chrono(std::chrono::steady_clock::now()); }
   instant lease_clock() const noexcept override {
@@ -80,7 +80,7 @@ class node_runner final : public node_driver, public std::enable_shared_from_thi
   boost::asio::steady_timer timer_;
   std::optional<instant> armed_;
   bool is_posted_ = false;
-  cluster_node node_{*this};
+  alarm_queue node_{*this};
 };
 
 /// A base class, so that the runner is constructed before another base class that uses it.

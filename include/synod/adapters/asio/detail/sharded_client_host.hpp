@@ -10,7 +10,7 @@
 #include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/adapters/asio/detail/sharded_host.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/shard/detail/shard_client.hpp"
+#include "synod/shard/detail/calls/shard_client.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 

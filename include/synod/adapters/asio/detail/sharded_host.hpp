@@ -14,9 +14,9 @@
 
 #include "synod/adapters/asio/call_host.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/shard/detail/group_state.hpp"
-#include "synod/shard/detail/machine_program.hpp"
-#include "synod/shard/detail/shard_calls.hpp"
+#include "synod/shard/detail/calls/shard_calls.hpp"
+#include "synod/shard/detail/machine/group_state.hpp"
+#include "synod/shard/detail/machine/machine_program.hpp"
 #include "synod/shard/metrics.hpp"
 #include "synod/shard/options.hpp"
 

@@ -30,8 +30,8 @@
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/large_snapshots.hpp"
 #include "synod/node/detail/status_text.hpp"
-#include "synod/shard/detail/node_network.hpp"
-#include "synod/shard/detail/running_node.hpp"
+#include "synod/shard/detail/network/node_network.hpp"
+#include "synod/shard/detail/node/running_node.hpp"
 #include "synod/shard/log/memory_storage.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -238,7 +238,7 @@ class sharded_node_host final : public sharded_node_base {
   std::shared_ptr<encryption> tls_;
   client_port_encryption client_tls_;
   std::shared_ptr<node_runner> runner_;
-  cluster_node::alarm certificate_check_;
+  alarm_queue::alarm certificate_check_;
   std::shared_ptr<status_pages> status_;
   std::unique_ptr<sharding::group_storage> storage_;
   std::unique_ptr<sharding::shard_node> node_;

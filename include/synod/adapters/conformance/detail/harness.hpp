@@ -19,7 +19,7 @@
 
 #include "synod/adapters/conformance/backend_report.hpp"
 #include "synod/adapters/conformance/detail/tcp_relay.hpp"
-#include "synod/adapters/remote/detail/text.hpp"
+#include "synod/adapters/detail/lock_engine/text.hpp"
 #include "synod/base/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::conformance {

@@ -17,9 +17,9 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/detail/lock_engine/system.hpp"
 #include "synod/adapters/http/detail/json.hpp"
 #include "synod/adapters/http/detail/transfers.hpp"
-#include "synod/adapters/remote/detail/system.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/service/service_options.hpp"
 #include "synod/wire/detail/single_line.hpp"

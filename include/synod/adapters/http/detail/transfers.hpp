@@ -24,7 +24,7 @@
 
 #include "synod/adapters/asio/detail/blocked_signals.hpp"
 #include "synod/adapters/backend_tls.hpp"
-#include "synod/adapters/remote/detail/text.hpp"
+#include "synod/adapters/detail/lock_engine/text.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/time.hpp"
 #include "synod/service/cancellation.hpp"

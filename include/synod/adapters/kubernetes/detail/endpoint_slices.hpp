@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/detail/lock_engine/system.hpp"
 #include "synod/adapters/http/detail/json.hpp"
-#include "synod/adapters/remote/detail/system.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/wire/peer_address.hpp"
 

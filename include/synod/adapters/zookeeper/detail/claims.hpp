@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/remote/detail/contenders.hpp"
+#include "synod/adapters/detail/lock_engine/contenders.hpp"
 #include "synod/adapters/zookeeper/detail/ensemble.hpp"
 #include "synod/adapters/zookeeper/detail/reader.hpp"
 #include "synod/base/abi.hpp"

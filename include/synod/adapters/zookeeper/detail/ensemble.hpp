@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/remote/detail/contenders.hpp"
-#include "synod/adapters/remote/detail/system.hpp"
+#include "synod/adapters/detail/lock_engine/contenders.hpp"
+#include "synod/adapters/detail/lock_engine/system.hpp"
 #include "synod/adapters/zookeeper/detail/session.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/wire/peer_address.hpp"

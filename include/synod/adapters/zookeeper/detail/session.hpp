@@ -19,7 +19,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/remote/detail/system.hpp"
+#include "synod/adapters/detail/lock_engine/system.hpp"
 #include "synod/adapters/zookeeper/zookeeper_options.hpp"
 #include "synod/base/abi.hpp"
 

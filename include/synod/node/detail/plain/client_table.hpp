@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: BSL-1.0
+// A plain service's side of its client protocol, on a `client_port`.
+//
+// A client speaks as a node does that forwards requests (peer_frames.hpp), and as little else:
+//
+// | client sends                                       | service sends                            |
+// |----------------------------------------------------|------------------------------------------|
+// | hello, from node 0 to node 0, with the cluster;    | ready; or refusal, and closes            |
+// | behind it `client_calls`, where they are typed     |                                          |
+// | forwarded: propose, with entries for `sessions`    | forwarded: one answer an entry           |
+// | forwarded: query, with a question                  | forwarded: an answer                     |
+// | forwarded: read_index, as a health check           | forwarded: an empty answer, or a refusal |
+// | forwarded: cancel_query                            | that query's answer, usually `pending`   |
+// | alive                                              | alive                                    |
+//
+// A service that accepts read_index and cancel_query puts `held_queries_version` in its ready
+// frame. From `schema_version` on, the hello and that frame have the hash of a `call_catalog`. If
+// they differ, a second ready frame has the service's schemas, and the client checks them.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/random.hpp"
+#include "synod/consensus/payload.hpp"
+#include "synod/machine/session_commands.hpp"
+#include "synod/node/call_limits.hpp"
+#include "synod/node/client_calls.hpp"
+#include "synod/node/detail/call_catalog.hpp"
+#include "synod/node/detail/client_port.hpp"
+#include "synod/node/detail/frame_lanes.hpp"
+#include "synod/node/detail/proposal_filter.hpp"
+#include "synod/node/detail/request_table.hpp"
+#include "synod/replica/answer.hpp"
+#include "synod/replica/description.hpp"
+#include "synod/replica/forwarded_request.hpp"
+#include "synod/wire/peer_hello.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// The limits of a connection between a client and a plain service, on both sides.
+inline peer_options client_limits(encryption* tls = nullptr, std::uint64_t seed = 0) noexcept {
+  peer_options limits;
+  limits.seed = seed;
+  limits.max_frame_bytes = std::size_t{2} << 20;
+  limits.max_queue_bytes = std::size_t{64} << 20;
+  limits.max_queue_frames = std::size_t{1} << 20;
+  limits.encryption = tls;
+  return limits;
+}
+
+inline constexpr std::uint64_t client_ticket_bit = std::uint64_t{1} << 63;
+inline constexpr std::uint64_t legacy_ticket_bit = std::uint64_t{1} << 62;
+constexpr bool is_client_ticket(ticket id) noexcept { return (id.value & client_ticket_bit) != 0; }
+/// Whether the client of this request predates `limits_version`.
+constexpr bool is_legacy_ticket(ticket id) noexcept { return (id.value & legacy_ticket_bit) != 0; }
+
+/// A node at its limit sends `stops`, which clients of every version can read, with the reason in
+/// `found`.
+inline bool is_client_limit(peer_refusal const& refusal) noexcept {
+  return refusal.why == hello_refusal::stops && !refusal.found.empty();
+}
+
+/// A node that holds queries until they are cancelled; see the same functions of `replica`.
+class query_holder {
+ public:
+  /// For clients that name a flow. Others go through the `Node`.
+  virtual void propose_in(flow_id flow, ticket id, payload entries) noexcept = 0;
+  virtual void query_in(flow_id flow, ticket id, std::span<std::byte const> query) noexcept = 0;
+  virtual void query_stale_in(flow_id flow, ticket id, std::span<std::byte const> query,
+                              log_index /*min_index*/) noexcept {
+    query_in(flow, id, query);
+  }
+  virtual void cancel_query(ticket id) noexcept = 0;
+  virtual void read_barrier(ticket id) noexcept = 0;
+  virtual synod::detail::call_catalog const* catalog() const noexcept { return nullptr; }
+  /// Whether only administrators may send this command or query.
+  virtual bool is_administrative(std::span<std::byte const>) const { return false; }
+  /// Returns the response if the query is for the node and not for its state machine.
+  virtual std::optional<std::vector<std::byte>> administer(std::span<std::byte const>) {
+    return std::nullopt;
+  }
+
+ protected:
+  ~query_holder() = default;
+};
+
+/// `Node` has `propose(ticket, payload)`, `query(ticket, bytes)` and `turn()`, and outlives the
+/// table.
+template <class Node>
+class client_table final : private client_codec {
+ public:
+  client_table(alarm_queue& host, peer_options const& options, Node& node, std::string cluster,
+               client_calls known, std::size_t max_clients, client_port::warning_sink warn,
+               query_holder* holder = nullptr)
+      : node_(node),
+        holder_(holder),
+        cluster_(std::move(cluster)),
+        known_(std::move(known)),
+        requests_(host.driver()),
+        port_(host, options, max_clients, *this, std::move(warn)) {}
+
+  peer_network& network() noexcept { return port_.links().network(); }
+  /// Needs a `holder`.
+  void set_administrators(std::vector<std::string> names) {
+    port_.set_administrators(std::move(names));
+  }
+  std::size_t size() const noexcept { return port_.size(); }
+  std::uint64_t rejections() const noexcept { return port_.rejections(); }
+  duration_histogram const& latency() const noexcept { return requests_.latency(); }
+
+  void on_answer(ticket id, answer const& what) {
+    auto const request = requests_.on_answer(id, what.what);
+    peer_link* const to = request ? port_.link_to(request->from) : nullptr;
+    if (to == nullptr) return;
+    auto const reply = request->is_query
+                           ? synod::detail::answer_to_query(request->number, what, request->flow)
+                           : answer_to(request->number, what, request->flow);
+    if (!send_request(*to, 2, reply, what.response))
+      port_.links().fail(*to, "it does not read");  // it will ask again
+  }
+  void stop() {
+    port_.links().for_each([](node_id, peer_link& link) {
+      link.close_with(frame_kind::refusal, peer_refusal{hello_refusal::stops, {}, {}});
+    });
+    port_.links().stop();
+    requests_.clear();
+  }
+
+ private:
+  using verdict = std::optional<peer_refusal>;
+
+  result<verdict> check_hello(peer_link& link, std::span<std::byte const> body) override {
+    auto const hello = read_hello(body);
+    if (!hello) return hello.error();
+    link.hello = *hello;
+    if (!is_understood(*hello)) return verdict{another_protocol(*hello)};
+    if (hello->from.cluster != cluster_)
+      return verdict{refused_for(hello_refusal::another_cluster, hello->from.cluster, cluster_)};
+    if (hello->from.node != node_id{} || hello->to != node_id{})
+      return verdict{refused_for(hello_refusal::not_addressed, hello->to.value, 0)};
+    if (auto const behind = body.subspan(encoded_size(*hello)); !behind.empty()) {
+      auto const theirs = decode_prefix<client_calls>(behind);
+      if (!theirs) return theirs.error();
+      if (auto const call = first_difference(theirs->first, known_)) {
+        peer_refusal const why = refused_for(hello_refusal::another_machine, *call, 0);
+        if (!sends_schemas(*hello)) return verdict{why};
+        port_.report(link, to_text(why));  // the client will find the member, and leave
+      }
+    }
+    return verdict{};
+  }
+  synod::detail::call_catalog const* catalog() const {
+    return holder_ != nullptr ? holder_->catalog() : nullptr;
+  }
+  bool sends_schemas(peer_hello const& to) const {
+    return catalog() != nullptr && to.protocol >= schema_version &&
+           catalog()->differs_from(to.from.process);
+  }
+  peer_refusal refusal_at_limit(std::string const& why) const override {
+    return {hello_refusal::stops, why, {}};
+  }
+  void welcome(peer_link& link) override {
+    std::uint32_t const theirs = link.hello->protocol;
+    if (catalog() != nullptr && theirs >= schema_version) {
+      link.send(2, frame_kind::ready, {}, schema_version, catalog()->hash());
+      if (sends_schemas(*link.hello)) link.send(2, frame_kind::ready, {}, catalog()->schemas());
+    } else if (holder_ != nullptr && theirs >= held_queries_version) {
+      link.send(2, frame_kind::ready, {},
+                theirs >= history_version ? history_version : held_queries_version);
+    } else {
+      link.send(2, frame_kind::ready, {});
+    }
+  }
+  std::optional<error> on_request(client_id from, peer_link& link, frame_kind kind,
+                                  std::span<std::byte const> body) override {
+    if (kind != frame_kind::forwarded) return error{errc::bad_input, "frame: unexpected kind", 0};
+    auto const in = read_forwarded(body);
+    if (!in) return in.error();
+    bool const is_legacy = link.hello->protocol < limits_version;
+    ticket const id{++tickets_ | client_ticket_bit | (is_legacy ? legacy_ticket_bit : 0)};
+    // A client has one flow, whatever number it gives.
+    flow_id flow{holder_ != nullptr ? in->what.offset : 0};
+    if (flow.is_paced()) flow = flow_id::of(mix64(from));
+    if (in->what.type == forwarded_type::query) {
+      requests_.add(id, {from, in->what.number, 1, holder_ != nullptr, 0, 0, flow});
+      if (link.is_restricted && holder_->is_administrative(in->bytes)) {
+        on_answer(id, denied_query());
+      } else if (auto const own =
+                     holder_ != nullptr ? holder_->administer(in->bytes) : std::nullopt) {
+        on_answer(id, {outcome::response, 0, *own, refusal::stopped, {}});
+      } else if (flow == flow_id{}) {
+        node_.query(id, in->bytes);
+      } else if (in->what.leader) {
+        holder_->query_stale_in(flow, id, in->bytes, {in->what.leader->value});
+      } else {
+        holder_->query_in(flow, id, in->bytes);
+      }
+    } else if (holder_ != nullptr && in->what.type == forwarded_type::read_index) {
+      requests_.add(id, {from, in->what.number, 1});
+      holder_->read_barrier(id);
+    } else if (in->what.type == forwarded_type::cancel_query) {
+      for (ticket const held : requests_.queries(from, 0, in->what.number))
+        holder_->cancel_query(held);
+    } else {
+      auto const entries = parse_payload(in->bytes);
+      if (in->what.type != forwarded_type::propose || !entries || entries->entries == 0 ||
+          entries->entries != in->what.entries || !may_ask(*entries)) {
+        return error{errc::bad_input, "request: not permitted for clients", 0};
+      }
+      requests_.add(id, {from, in->what.number, entries->entries, false, 0, 0, flow});
+      propose(flow, id, link.is_restricted ? permitted(id, *entries) : *entries);
+    }
+    node_.turn();
+    return std::nullopt;
+  }
+  payload permitted(ticket id, payload entries) {
+    return filter_restricted(
+        entries, [this](auto command) { return holder_->is_administrative(command); },
+        [this, id](answer const& what) { on_answer(id, what); });
+  }
+  void propose(flow_id flow, ticket id, payload entries) {
+    if (entries.entries == 0) return;
+    flow != flow_id{} ? holder_->propose_in(flow, id, entries) : node_.propose(id, entries);
+  }
+  void on_disconnect(client_id gone) override {
+    for (ticket const held : requests_.queries(gone)) {
+      holder_->cancel_query(held);
+      requests_.erase(held);
+    }
+  }
+
+  /// Time is told by the leader alone.
+  static bool may_ask(payload const& entries) noexcept {
+    for (payload_reader each{entries}; !each.done();) {
+      auto const entry = each.next();
+      if (entry.empty()) return false;
+      switch (static_cast<machine::session_verb>(entry.front())) {
+        case machine::session_verb::open:
+        case machine::session_verb::request:
+        case machine::session_verb::keep_alive:
+        case machine::session_verb::close:
+        case machine::session_verb::set_limit:
+        case machine::session_verb::list_limits:
+        case machine::session_verb::nodes:
+        case machine::session_verb::amend_nodes: break;
+        default: return false;
+      }
+    }
+    return true;
+  }
+  Node& node_;
+  query_holder* holder_;
+  std::string cluster_;
+  client_calls known_;
+  request_table requests_;
+  std::uint64_t tickets_ = 0;
+  client_port port_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: BSL-1.0
+// The handler of a `peer_table` that belongs to a `cluster_member`.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/node/detail/admission.hpp"
+#include "synod/node/detail/plain/space_exchange.hpp"
+#include "synod/node/node_notes.hpp"
+#include "synod/wire/peer_handler.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// A friend of `Member`.
+template <class Member>
+struct member_peers {
+  Member& member;
+
+  bool has_leader() const noexcept { return member.has_leader(); }
+  /// Older programs are rejected.
+  std::uint32_t protocol() const noexcept {
+    return std::max(member.protocol(), member.has_table_ ? history_version : 0);
+  }
+  bool has_entries() const { return !is_unused(member.log_); }
+
+  void on_message(node_id from, auto const& message, payload entries) noexcept {
+    member.received(from, message, entries);
+  }
+  void on_forwarded(node_id from, forwarded_request const& what,
+                    std::span<std::byte const> bytes) noexcept {
+    if (what.type == forwarded_type::history) {
+      std::uint64_t const before = member.members_.changes();
+      member.guard_->receive_claim(from, bytes);
+      if (before != member.members_.changes() || member.members_.is_applicant(from)) member.wake();
+    } else if (what.type == forwarded_type::state_check) {
+      member.group_host_.check.receive(member.group_, from, bytes, member.now());
+      member.wake();
+    } else if (what.type == forwarded_type::space) {
+      member.group_host_.space.receive(from, space_exchange::read(what));
+      member.owner_.happened();
+    } else if (what.type == forwarded_type::hand_over) {
+      member.hand_over({what.number});
+      member.wake();
+    } else if (is_between_hosts(what.type)) {
+      member.received_for_host(from, what, bytes);
+    } else {
+      member.forwarded(from, what, bytes);
+    }
+  }
+  void on_connected(node_id peer, life in) noexcept { member.connected(peer, in); }
+  void on_disconnected(node_id peer, parting how, std::string_view why) noexcept {
+    member.disconnected(peer, how, why);
+  }
+  void on_unreachable(node_id peer, std::string_view why) noexcept {
+    member.reports_.unreachable(peer, why);
+  }
+  void on_unmet(std::span<node_id const> nodes) noexcept {
+    member.reports_.unmet(nodes, member.own_location());
+  }
+  void on_refused(std::string_view who, std::string_view why) noexcept {
+    member.reports_.refused(who, why);
+  }
+  void on_refusal(peer_refusal const& why) noexcept { member.guard_->rejected(why); }
+
+  std::vector<std::byte> hello_extension(node_id to) const { return member.guard_->claim_for(to); }
+  std::optional<peer_refusal> inspect_hello(peer_hello const& hello,
+                                            std::vector<disk_sighting> seen,
+                                            std::span<std::byte const> extension) {
+    return member.guard_->inspect(hello, std::move(seen), extension);
+  }
+  std::optional<std::uint64_t> incarnation_of(node_id peer) noexcept {
+    // A log that has failed still shows notes that it could not store.
+    return member.log_.failure() ? std::nullopt : noted_incarnation(member.log_, peer);
+  }
+  bool record_incarnation(node_id peer, std::uint64_t incarnation) noexcept {
+    return note_incarnation(member.log_, peer, incarnation).code == errc::ok;
+  }
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: BSL-1.0
+// Copies the states of all shards out of a service, or into it.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <numeric>
+#include <source_location>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/shard/detail/backup/backup_records.hpp"
+#include "synod/shard/detail/calls/gather.hpp"
+#include "synod/shard/detail/calls/shard_limits.hpp"
+#include "synod/shard/detail/transactions/transaction_runner.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// Every function blocks, and has the whole timeout. Call `connect` first.
+class image_transfer {
+ public:
+  image_transfer(transaction_runner const& runner, call_options options, std::source_location by)
+      : runner_(runner), options_(std::move(options)), by_(by) {}
+  image_transfer(image_transfer const&) = delete;
+  image_transfer& operator=(image_transfer const&) = delete;
+  /// Drops the images, also after a cancellation. One that cannot be reached expires by itself.
+  ~image_transfer() {
+    options_.cancel.reset();
+    drop_images();
+  }
+
+  /// Returns the number of shards.
+  reply<std::uint32_t> connect() {
+    return wait<std::uint32_t>([&](auto const& then) {
+      image_ = runner_.calls().random_bits();
+      shards_.resize(runner_.calls().shards());
+      std::iota(shards_.begin(), shards_.end(), group_id{0});
+      then(runner_.calls().shards());
+    });
+  }
+  /// `not_understood` unless all shards can begin an era.
+  call_status check_eras() const { return shard_limits<>{runner_, options_, by_}.list().status(); }
+  /// Returns the shards that do not respond, and leaves them out from now on.
+  reply<std::vector<group_id>> exclude_unavailable() {
+    auto const outcomes = on_each<std::uint8_t>([&](group_id shard, auto const& done) {
+      runner_.calls().send(shard, delivery::question, request_bytes(await_locks{}), options_,
+                           [done](call_status status, byte_view) {
+                             done(reply<std::uint8_t>{static_cast<std::uint8_t>(status)});
+                           });
+    });
+    if (!outcomes) return outcomes.status();
+    std::vector<group_id> excluded;
+    for (std::size_t place = 0; place < shards_.size(); ++place) {
+      auto const status = static_cast<call_status>((*outcomes)[place]);
+      if (status == call_status::done) continue;
+      if (status != call_status::shard_unavailable && status != call_status::timed_out)
+        return status;
+      excluded.push_back(shards_[place]);
+    }
+    std::erase_if(shards_, [&](group_id shard) {
+      return std::binary_search(excluded.begin(), excluded.end(), shard);
+    });
+    return excluded;
+  }
+  /// Takes a new image of each shard, all at one instant. `conflict`: try again.
+  call_status capture() {
+    drop_images();
+    auto const held = wait<held_locks>([&](auto const& then) {
+      image_ = runner_.calls().random_bits();
+      runner_.lock(on_whole_shards(action::none), options_, then);
+    });
+    if (!held) return held.status();
+    kept_ = kept_images::pinned;
+    auto const pinned = on_each<std::uint8_t>([&](group_id shard, auto const& done) {
+      runner_.calls().send(
+          shard, delivery::question,
+          request_bytes(pinned_image{image_step::pin, image_, held->id()}), options_,
+          [done](call_status status, byte_view response) {
+            status = status == call_status::done ? status_in(response) : status;
+            done(status == call_status::done ? reply<std::uint8_t>{std::uint8_t{0}} : status);
+          });
+    });
+    // The images belong to one instant only if no shard has lost its lock.
+    auto const unlocked =
+        wait<responses>([&](auto const& then) { held->commit({}, options_, then); });
+    if (pinned.status() == call_status::not_understood) return capture_in_replicas();
+    return pinned ? unlocked.status() : pinned.status();
+  }
+  /// `not_found`: the image is gone.
+  reply<std::uint64_t> size_of(group_id shard) {
+    if (kept_ == kept_images::replicated) return captured_sizes_.at(shard);
+    return poll<std::uint64_t>(shard, pinned_image{image_step::measure, image_});
+  }
+  reply<byte_string> read(group_id shard, std::uint64_t offset) {
+    if (kept_ == kept_images::replicated)
+      return poll<byte_string>(shard, read_image{image_, offset, backup_chunk_bytes});
+    return poll<byte_string>(shard, pinned_image{image_step::read, image_, {}, offset});
+  }
+  reply<void> write(image_chunk const& chunk) {
+    return command(chunk.shard, write_image{image_, chunk.offset, chunk.bytes});
+  }
+  /// After the shard's last chunk. Older nodes decode the image in `load` instead.
+  reply<void> stage(group_id shard) {
+    reply<void> const outcome = command(shard, stage_image{image_});
+    return outcome.status() == call_status::not_understood ? call_status::done : outcome.status();
+  }
+  reply<void> stage_empty(group_id shard) { return command(shard, stage_image{image_, true}); }
+  /// Makes the written images the states of the shards, all in one transaction.
+  /// That begins an era, unless `floor` is 0.
+  call_status load(std::uint64_t floor) {
+    std::vector<participant> work = on_whole_shards(action::load);
+    for (participant& each : work) {
+      if (floor != 0) each.call = to_bytes(era_load{.image = image_, .floor = floor});
+    }
+    auto const outcome =
+        wait<responses>([&](auto const& then) { runner_.run(work, options_, then); });
+    if (outcome) kept_ = kept_images::none;
+    return outcome.status();
+  }
+
+ private:
+  enum class kept_images : std::uint8_t { none, pinned, replicated };
+  static constexpr duration poll_interval = milliseconds(2);
+
+  std::vector<participant> on_whole_shards(action what) const {
+    std::vector<participant> work;
+    work.reserve(shards_.size());
+    for (group_id const shard : shards_)
+      work.push_back({shard, {{std::nullopt, what == action::load}}, what, to_bytes(image_)});
+    return work;
+  }
+  /// For nodes before `history_version`: every replica saves its state, in its node's thread.
+  call_status capture_in_replicas() {
+    drop_images();
+    kept_ = kept_images::replicated;
+    auto const sizes = wait<std::vector<std::uint64_t>>([&](auto const& then) {
+      runner_.run(on_whole_shards(action::capture), options_, decode_each(then));
+    });
+    for (std::size_t place = 0; sizes && place < shards_.size(); ++place)
+      captured_sizes_[shards_[place]] = (*sizes)[place];
+    return sizes.status();
+  }
+  void drop_images() {
+    kept_images const kept = std::exchange(kept_, kept_images::none);
+    if (kept == kept_images::none) return;
+    bool const is_pinned = kept == kept_images::pinned;
+    byte_string const request = is_pinned ? request_bytes(pinned_image{image_step::release, image_})
+                                          : request_bytes(drop_image{image_});
+    (void)on_each<bool>([&](group_id shard, completion<bool> const& done) {
+      runner_.calls().send(shard, is_pinned ? delivery::question : delivery::exactly_once, request,
+                           options_, [done](call_status, byte_view) { done(true); });
+    });
+  }
+  reply<void> command(group_id shard, data_request const& request) {
+    kept_ = kept_images::replicated;
+    return wait<void>([&](auto const& then) {
+      runner_.calls().send(shard, delivery::exactly_once, request_bytes(request), options_,
+                           [then](call_status status, byte_view response) {
+                             then(status == call_status::done ? status_in(response) : status);
+                           });
+    });
+  }
+  /// Repeats the query while the node is `busy` with it.
+  template <class T>
+  reply<T> poll(group_id shard, data_request const& request) {
+    scheduler& clock = runner_.calls().clock();
+    instant const until =
+        clock.now() + options_.timeout.value_or(runner_.calls().default_timeout());
+    do {
+      reply<T> response = wait<T>([&](auto const& then) {
+        runner_.calls().send(shard, delivery::question, request_bytes(request), options_,
+                             decode_one(then));
+      });
+      if (response.status() != call_status::busy) return response;
+      (void)wait<bool>([&](completion<bool> const& then) {
+        clock.start_timer(clock.now() + poll_interval, [then](bool is_due) { then(is_due); });
+      });
+    } while (clock.now() < until);
+    return call_status::timed_out;
+  }
+  /// Runs `start(shard, completion<T>)` for all shards at once.
+  template <class T>
+  reply<std::vector<T>> on_each(auto const& start) {
+    return wait<std::vector<T>>([&](auto const& then) {
+      gather<T>(
+          shards_.size(),
+          [&](std::size_t place, completion<T> const& done) { start(shards_[place], done); }, then);
+    });
+  }
+  template <class T, class Step>
+  reply<T> wait(Step const& step) {
+    return wait_for_step<T>(runner_, options_, step, by_);
+  }
+
+  transaction_runner runner_;
+  call_options options_;
+  std::source_location by_;
+  std::uint64_t image_ = 0;
+  std::vector<group_id> shards_;
+  std::map<group_id, std::uint64_t> captured_sizes_;
+  kept_images kept_ = kept_images::none;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: BSL-1.0
+// Whether a sharded node is ready, and what it knows of the others.
+//
+// A few shards without a majority make no node unready: a load balancer would then take all nodes
+// out, and with them the shards that work.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/service/detail/status_report.hpp"
+#include "synod/shard/detail/network/node_network.hpp"
+#include "synod/shard/detail/node/cluster_health.hpp"
+#include "synod/shard/detail/node/shard_host.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// A view for one moment. It visits every group.
+class node_health {
+ public:
+  /// The network has a map.
+  node_health(node_network const& network, shard_host const& host)
+      : network_(network), host_(host), map_(*network.map()) {
+    seen_.is_upgraded = network.is_upgraded();
+    auto const is_up = [&](node_id node) { return network.is_up(node); };
+    for (map_node const& each : map_.nodes) {
+      if (!is_up(each.id)) seen_.down.push_back(each.id);
+      if (host.is_disk_full(each.id)) seen_.full.push_back(each.id);
+    }
+    for (group_id shard = 0; shard < map_.shards(); ++shard) {
+      if (!has_majority(map_, shard, is_up) && !host.has_quorum(shard) && !is_recovered(shard))
+        seen_.unavailable.push_back(shard);
+    }
+  }
+
+  cluster_health const& cluster() const noexcept { return seen_; }
+
+  /// Empty if the node is ready.
+  std::string unready(duration election_timeout, instant now) const {
+    if (SYNOD_MUTANT(ready_without_majority, 2 * seen_.unavailable.size() > map_.shards(), false)) {
+      return "not connected to a majority for " + std::to_string(seen_.unavailable.size()) +
+             " of " + std::to_string(map_.shards()) + " shards, such as " +
+             group_label(seen_.unavailable.front());
+    }
+    if (std::string why = host_.unready(); !why.empty()) return why;
+    for (group_id shard = 0; shard < map_.shards(); ++shard) {
+      shard_replica const* const group = host_.replica(shard);
+      if (group == nullptr || !seen_.is_available(shard)) continue;
+      if (std::string const why = group->unready(now); !why.empty())
+        return group_label(shard) + ": " + why;
+    }
+    for (group_id const group : network_.cut_off_groups(duration{3 * election_timeout.ns})) {
+      if (group != metadata_group && seen_.is_available(group))
+        return group_label(group) + ": this node's calls do not reach its leader";
+    }
+    return {};
+  }
+
+  void add_metrics(metrics_text& out) const {
+    out.add("nodes", map_.nodes.size());
+    out.add("nodes_down", seen_.down.size());
+    out.add_nodes("node_down", seen_.down);
+    out.add("shards_without_majority", seen_.unavailable.size());
+    out.add("moves", map_.moves.size());
+    auto const is_blocked = [this](auto const& each) {
+      return !seen_.obstacle(each.first, each.second).empty();
+    };
+    out.add("moves_blocked", static_cast<std::uint64_t>(
+                                 std::count_if(map_.moves.begin(), map_.moves.end(), is_blocked)));
+  }
+  void add_tables(status_report& to) const {
+    auto& nodes = to.table("Members", {"ID", "address", "zone", "state"}, map_.nodes.size());
+    for (map_node const& each : map_.nodes) {
+      nodes.add(each.id.value, each.address, each.zone,
+                std::string{seen_.is_down(each.id) ? "down" : "up"} +
+                    (each.is_draining ? ", draining" : ""));
+    }
+    auto& shards = to.table("Shards", {"shard", "nodes", "state"}, map_.shards());
+    for (bool const shows_trouble : {true, false}) {  // in case not all fit
+      for (group_id shard = 0; shard < map_.shards() && !shards.is_full(); ++shard) {
+        std::string const trouble = trouble_of(shard);
+        if (trouble.empty() == shows_trouble) continue;
+        std::string replicas;
+        for (node_id const each : map_.nodes_of(shard))
+          replicas += (replicas.empty() ? "" : ", ") + std::to_string(each.value);
+        char const* const usual = host_.leads(shard) ? "led by this node" : "available";
+        shards.add(shard, replicas, shows_trouble ? trouble : usual);
+      }
+    }
+  }
+
+ private:
+  std::string trouble_of(group_id shard) const {
+    if (!seen_.is_available(shard)) return "no majority";
+    replica_move const* const moving = map_.move_of(shard);
+    return moving != nullptr ? "moving to node " + std::to_string(node_of(moving->to).value) : "";
+  }
+  /// By force, on the one replica that was not lost.
+  bool is_recovered(group_id shard) const {
+    std::vector<node_id> survivors = map_.nodes_of(shard);
+    std::erase_if(survivors, [this](node_id node) { return network_.is_lost(node); });
+    return survivors.size() == 1 && map_.replicas > 1 && network_.is_up(survivors.front());
+  }
+
+  node_network const& network_;
+  shard_host const& host_;
+  shard_map const& map_;
+  cluster_health seen_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,374 @@
+// SPDX-License-Identifier: BSL-1.0
+// What a node stores about itself and its cluster, and which peers it admits.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/hash/xxh3.hpp"
+#include "synod/shard/detail/group_storage.hpp"
+#include "synod/shard/detail/map/placement.hpp"
+#include "synod/shard/detail/map/shard_map.hpp"
+#include "synod/shard/detail/network/mesh_link.hpp"
+#include "synod/shard/detail/node/machine_agreement.hpp"
+#include "synod/shard/detail/node/node_records.hpp"
+#include "synod/shard/options.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+struct stored_identity {
+  std::uint32_t format = 1;
+  cluster_settings settings;
+  disk_ledger ledger;
+  std::string fence;  ///< why this directory must not serve again
+};
+
+/// Why a handshake fails.
+struct peer_verdict {
+  std::string why;
+  std::string fence = {};  ///< why this node must stop; empty if it continues
+};
+
+/// Begins with the name of the option; empty if they match.
+inline std::string settings_mismatch(cluster_settings const& found,
+                                     cluster_settings const& expected) {
+  auto const instead = [](std::uint32_t a, std::uint32_t b) {
+    return " (" + std::to_string(a) + " instead of " + std::to_string(b) + ")";
+  };
+  if (found.machine != expected.machine) return "data: another machine type or version";
+  if (found.shards != expected.shards)
+    return "shards: another shard count" + instead(found.shards, expected.shards);
+  if (found.replicas != expected.replicas)
+    return "replicas: another replica count" + instead(found.replicas, expected.replicas);
+  if (found.limits != expected.limits) return "max_sessions or transactions: other limits";
+  if (found.origin != 0 && expected.origin != 0 && found.origin != expected.origin)
+    return "peers: another list of initial nodes; a node that is added later needs `joins`";
+  return {};
+}
+
+class node_identity {
+ public:
+  node_identity(group_storage& storage, sharded_options const& options)
+      : storage_(storage), options_(options), self_{options.id} {}
+
+  /// Loads or creates the records, and makes this boot durable.
+  std::optional<service_error> open(std::vector<map_node> const& peers,
+                                    local_program const& machine, std::uint64_t process) {
+    // A node that joins takes the signature of the cluster, which may still run cf587d5.
+    cluster_settings const wanted{(options_.joins ? machine.released : machine).signature,
+                                  options_.shards, options_.replicas, hash_of(mesh_bytes(limits_))};
+    bool const is_new = storage_.record("identity").empty();
+    if (auto failed = is_new ? create(wanted, peers) : load(wanted)) return failed;
+    std::optional<std::uint64_t> created_with;
+    if (stored_.settings.origin != 0) created_with = stored_.settings.machine;
+    if (auto const why = machines_.open(machine, created_with, is_new)) return service_error(*why);
+    machines_.save();
+    storage_.put_record("limits", mesh_bytes(limits_));
+    stored_.ledger.add_boot(
+        self_, {storage_.disk_id(), storage_.boot_count().value, process, written_mark_});
+    if (save_and_sync()) return std::nullopt;
+    return service_error("data: " + storage_.failure_text(), failure_kind::data);
+  }
+
+  node_id self() const noexcept { return self_; }
+  machine_agreement& machines() noexcept { return machines_; }
+  machine_agreement const& machines() const noexcept { return machines_; }
+  disk_ledger const& ledger() const noexcept { return stored_.ledger; }
+  shard_map const* map() const noexcept { return map_ ? &*map_ : nullptr; }
+  shard_map const* first_map() const noexcept { return first_map_ ? &*first_map_ : nullptr; }
+  std::uint64_t map_version() const noexcept { return map_ ? map_->version : 0; }
+  bool is_removed(node_id node) const { return map_ && map_->is_removed(node); }
+  /// Whether a forced recovery has given the node up.
+  bool is_lost(node_id node) const { return std::ranges::count(lost_, node) != 0; }
+  /// Whether enough initial nodes are known to accept this disk, according to `bootstrap`. A
+  /// removal proves that the bootstrap has ended, and the removed node will never be seen.
+  bool may_serve() const noexcept { return map_ && (is_bootstrapped_ || !map_->removed.empty()); }
+
+  bootstrap_limits const& first_limits() const noexcept { return limits_; }
+  /// Whether all nodes know `history_version`. Older ones are rejected from then on.
+  bool is_upgraded() const noexcept { return is_upgraded_; }
+  /// See `history_hello`.
+  bool has_bootstrapped() const { return !storage_.record("bootstrap").empty(); }
+  /// Whether this node has joined, and the metadata group has yet to assign its ID to this disk.
+  bool must_claim_id() const {
+    return is_upgraded_ && !first_map_ && storage_.record("claim").empty();
+  }
+  void set_claimed() { storage_.put_record("claim", mesh_bytes(storage_.disk_id())); }
+  /// 0 while the cluster is provisional. Knowing all initial disks is not enough for an initial
+  /// node: another one may have met the successor of a wiped disk.
+  std::uint64_t cluster_id() const {
+    bootstrap_notice const own = bootstrap();
+    return has_bootstrapped() && !own.is_settled ? 0 : own.cluster_id;
+  }
+  bootstrap_notice bootstrap() const {
+    if (auto const id = decode<std::uint64_t>(storage_.record("settled"))) return {*id, 0, true};
+    std::vector<node_id> const nodes = remaining_initial_nodes();
+    return {ledger().hash_of_disks(nodes), nodes.size(), false};
+  }
+  /// For this node's own notice too. Returns whether it has written a record.
+  bool confirm(node_id from, bootstrap_notice const& notice) {
+    bootstrap_notice const own = bootstrap();
+    if (own.is_settled) return false;
+    confirmed_[from] = notice;
+    auto const agrees = [&](node_id node) { return confirmed_[node] == own; };
+    if (!notice.is_settled &&
+        (own.cluster_id == 0 || !std::ranges::all_of(remaining_initial_nodes(), agrees)))
+      return false;
+    storage_.put_record("settled", mesh_bytes((notice.is_settled ? notice : own).cluster_id));
+    return true;
+  }
+  void set_upgraded() {
+    is_upgraded_ = true;
+    storage_.put_record("protocol", mesh_bytes(history_version));
+  }
+
+  /// The encoded map; empty unless it is newer.
+  byte_view map_after(std::uint64_t version) const {
+    return version < map_version() ? storage_.record("map") : byte_view{};
+  }
+
+  /// False unless it is newer.
+  bool adopt(shard_map const& newer) {
+    if (newer.version <= map_version() || newer.shards() != options_.shards) return false;
+    map_ = newer;
+    storage_.put_record("map", encode_map(newer));
+    return true;
+  }
+
+  mesh_hello hello(node_id to) const {
+    mesh_hello ours;
+    ours.peer.from.cluster = options_.cluster;
+    ours.peer.from.node = self_;
+    ours.peer.from.process = ledger().boots.back().process;
+    ours.peer.from.agrees_by = mesh_protocol;
+    ours.peer.to = to;
+    ours.shard.settings = stored_.settings;
+    ours.shard.map_version = map_version();
+    if (to != node_id{}) ours.history = {is_upgraded_, limits_, has_bootstrapped()};
+    return ours;
+  }
+
+  mesh_hello hello_for_client(mesh_hello const& theirs) const {
+    return machines_.hello_for(theirs, hello({}));
+  }
+
+  /// The first step of the handshake.
+  std::optional<adapters::peer_refusal> check(mesh_hello const& theirs) const {
+    node_id const peer = theirs.peer.from.node;
+    if (auto wrong = check_hello(theirs, hello(peer))) return wrong;
+    if (peer == node_id{}) return mesh_refusal("this is a peer port; use the `clients` address");
+    if (auto const wrong = adapters::judge(theirs.peer, hello(peer).peer.from, {}, anybody))
+      return mesh_refusal(adapters::to_text(*wrong));
+    if (SYNOD_MUTANT(mesh_admits_lost_node, is_lost(peer), false)) {
+      return mesh_refusal(
+          "a forced recovery has given up " + node_text(peer) + "; replace it under a new ID",
+          adapters::hello_refusal::another_incarnation);
+    }
+    if (SYNOD_MUTANT(mesh_admits_older_program, is_upgraded_ && !theirs.history, false)) {
+      return mesh_refusal("the cluster has been upgraded past the version of " + node_text(peer) +
+                          "; run the newer program there");
+    }
+    cluster_settings found = theirs.shard.settings;
+    bool const one_joins = found.origin == 0 || stored_.settings.origin == 0;
+    if (theirs.history && theirs.history->limits.max_sessions == 0)
+      return mesh_refusal("max_sessions: zero");
+    if (theirs.history && one_joins) found.limits = stored_.settings.limits;  // see `learn`
+    found.machine = stored_.settings.machine;  // `check_hello` has compared them
+    std::string const mismatch = settings_mismatch(found, stored_.settings);
+    if (may_serve() && found.origin != 0 && found.origin != stored_.settings.origin)
+      return mesh_refusal(mismatch, adapters::hello_refusal::another_history);
+    if (!mismatch.empty()) return mesh_refusal(mismatch);
+    bool const is_known = map_ && (map_->find(peer) != nullptr || is_removed(peer));
+    if (is_known || theirs.shard.map_version > map_version()) return std::nullopt;
+    return mesh_refusal(node_text(peer) + " is not a member yet; call add_node or replace_node");
+  }
+
+  /// Whether this node must stop: one of its initial nodes has never been part of its bootstrap,
+  /// and serves another history. Together with others, this node would serve empty shards.
+  bool yields_to(node_id peer, adapters::peer_refusal const& why) const {
+    return SYNOD_MUTANT(stray_shards_keep_serving,
+                        why.why == adapters::hello_refusal::another_history, false) &&
+           ledger().is_initial(peer) && !ledger().disks.contains(peer);
+  }
+
+  /// The second step. Both sides have the same evidence, so the one at fault stops by itself.
+  std::optional<peer_verdict> judge(mesh_hello const& from, disk_ledger const& theirs) const {
+    node_id const peer = from.peer.from.node;
+    auto const blame = [&](node_id node, char const* fault) {
+      std::string const why =
+          node_text(node) + " " + fault + "; check `data`, or replace the node under a new ID";
+      return peer_verdict{why, node == self_ ? why : ""};
+    };
+    auto const text_of = [&](adapters::detail::admission_fault const& fault) {
+      if (fault.subject != node_id{}) return blame(fault.subject, fault_text(fault.reason.why)).why;
+      return "the cluster was bootstrapped twice: " + node_text(self_) + " and " + node_text(peer) +
+             " come from different bootstraps";
+    };
+    auto own = ledger().evidence(self_, peer);
+    own.is_provisional = cluster_id() == 0 && !ledger().initial_nodes.empty();
+    auto other = theirs.evidence(peer, self_);
+    if (options_.bootstrap == bootstrap_policy::all)
+      other.has_entries = theirs.initial_disks() == theirs.initial_nodes.size();
+    auto [rejects, fences] = admit(own, other);
+    // A new disk that has found a majority is part of a second history.
+    if (fences && own.has_entries && ledger().is_initial(self_) &&
+        fences->reason.why == adapters::hello_refusal::another_incarnation)
+      fences->subject = {};
+    if (rejects) return peer_verdict{text_of(*rejects), fences ? text_of(*fences) : ""};
+    char const* const reused = "joins under the ID of an initial node";
+    if (!map_ && theirs.is_initial(self_)) return blame(self_, reused);
+    if (from.shard.map_version == 0 && ledger().is_initial(peer)) return blame(peer, reused);
+    return std::nullopt;
+  }
+
+  /// Records what an admitted peer knows. False: the storage has failed.
+  bool learn(mesh_hello const& from, disk_ledger const& theirs) {
+    if (stored_.settings.origin == 0) {
+      stored_.settings.origin = from.shard.settings.origin;
+      stored_.ledger.initial_nodes = theirs.initial_nodes;
+      stored_.settings.machine = from.shard.settings.machine;
+      stored_.settings.limits = from.shard.settings.limits;
+      if (from.history) limits_ = from.history->limits;
+      storage_.put_record("limits", mesh_bytes(limits_));
+    }
+    std::size_t const known_disks = ledger().disks.size();
+    witnessed_.erase(from.peer.from.node);  // `judge` has checked its boots
+    bool const has_changed = stored_.ledger.merge(theirs, witnessed_);
+    witnessed_.insert(from.peer.from.node);
+    if (ledger().disks.size() != known_disks) return save_and_sync();
+    if (has_changed) save();
+    return true;
+  }
+
+  void fence(std::string const& why) {
+    stored_.fence = why;
+    save_and_sync();
+  }
+
+  void save() { storage_.put_record("identity", mesh_bytes(stored_)); }
+
+  std::uint64_t durable_mark() const { return ledger().disks.at(self_).mark; }
+  bool is_mark_pending() const { return durable_mark() != written_mark_; }
+  void raise_mark() { storage_.put_record("mark", mesh_bytes(++written_mark_)); }
+  void confirm_mark() {
+    if (storage_.are_records_durable()) note_mark(self_, written_mark_);
+  }
+  void note_mark(node_id node, std::uint64_t mark) {
+    std::uint64_t& known = stored_.ledger.disks.at(node).mark;
+    known = std::max(known, mark);
+  }
+
+ private:
+  /// All of them, if none remains.
+  std::vector<node_id> remaining_initial_nodes() const {
+    std::vector<node_id> nodes = ledger().initial_nodes;
+    std::erase_if(nodes, [this](node_id node) { return is_removed(node); });
+    return nodes.empty() ? ledger().initial_nodes : nodes;
+  }
+
+  /// Disks are compared in the second step.
+  static constexpr adapters::known_peer anybody{{}, {}, 0, true};
+
+  static std::uint64_t hash_of(byte_view bytes) {
+    return hash_key<xxh3>(
+        std::string_view{reinterpret_cast<char const*>(bytes.data()), bytes.size()});
+  }
+
+  std::optional<service_error> create(cluster_settings const& wanted,
+                                      std::vector<map_node> const& peers) {
+    stored_.settings = wanted;
+    if (options_.joins) return std::nullopt;
+    if (options_.bootstrap == bootstrap_policy::never)
+      return service_error("bootstrap: is `never`, and the directory is empty", failure_kind::data);
+    std::string why;
+    first_map_ = initial_map(peers, options_.shards, options_.replicas, why);
+    if (!first_map_) return service_error("peers: " + why);
+    std::vector<std::byte> const encoded = encode_map(*first_map_);
+    storage_.put_record("first-map", encoded);
+    storage_.put_record("bootstrap", mesh_bytes(history_version));
+    adopt(*first_map_);
+    stored_.settings.origin = hash_of(encoded) | 1;
+    for (map_node const& each : peers) stored_.ledger.initial_nodes.push_back(each.id);
+    return std::nullopt;
+  }
+
+  std::optional<service_error> load(cluster_settings wanted) {
+    auto const found = decode<stored_identity>(storage_.record("identity"));
+    if (!found || found->format != stored_.format || !found->ledger.is_valid_for(self_) ||
+        !load_map("map", map_) || !load_map("first-map", first_map_)) {
+      return service_error("data: the directory belongs to another node or to a newer version",
+                           failure_kind::data);
+    }
+    stored_ = *found;
+    if (!stored_.fence.empty())
+      return service_error("data: the directory is fenced: " + stored_.fence, failure_kind::data);
+    if (is_removed(self_))
+      return service_error("id: " + node_text(self_) + " was removed from the cluster",
+                           failure_kind::removed);
+    if (stored_.settings.origin == 0) stored_.settings = wanted;  // it has not joined yet
+    // A directory of an older release has only the hash, so its options must still match.
+    auto const first = decode<bootstrap_limits>(storage_.record("limits"));
+    if (first && hash_of(mesh_bytes(*first)) == stored_.settings.limits) {
+      limits_ = *first;
+      wanted.limits = stored_.settings.limits;
+    }
+    wanted.machine = stored_.settings.machine;  // see `machine_agreement::open`
+    lost_ = lost_nodes(storage_);
+    is_upgraded_ = !storage_.record("protocol").empty();
+    std::string const mismatch = settings_mismatch(wanted, stored_.settings);
+    if (!mismatch.empty()) return service_error(mismatch + " than the directory was created with");
+    if (auto const mark = decode<std::uint64_t>(storage_.record("mark"))) written_mark_ = *mark;
+    return std::nullopt;
+  }
+
+  bool load_map(std::string_view name, std::optional<shard_map>& into) const {
+    if (storage_.record(name).empty()) return true;
+    if (auto found = decode_map(storage_.record(name))) into = std::move(*found);
+    return into.has_value();
+  }
+
+  bool save_and_sync() {
+    save();
+    std::size_t const all = ledger().initial_nodes.size();
+    bool const needs_all = options_.bootstrap == bootstrap_policy::all && first_map_;
+    is_bootstrapped_ = ledger().initial_disks() >= (needs_all ? all : all / 2 + 1);
+    return storage_.sync().code == errc::ok;
+  }
+
+  static char const* fault_text(adapters::hello_refusal why) noexcept {
+    if (is_for_a_copy(why)) return "has run on another copy of its directory";
+    return why == adapters::hello_refusal::lost_state
+               ? "has less on its disk than it acknowledged: state was lost"
+               : "has another disk than the one known for it";
+  }
+
+  group_storage& storage_;
+  sharded_options const& options_;
+  node_id self_;
+  stored_identity stored_;
+  machine_agreement machines_{storage_, self_};
+  bootstrap_limits limits_{options_.max_sessions, options_.transactions};
+  std::optional<shard_map> map_;
+  std::optional<shard_map> first_map_;
+  std::vector<node_id> lost_;
+  std::map<node_id, bootstrap_notice> confirmed_;
+  std::set<node_id> witnessed_;  // admitted by this process
+  std::uint64_t written_mark_ = 0;
+  bool is_bootstrapped_ = false;
+  bool is_upgraded_ = false;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"
