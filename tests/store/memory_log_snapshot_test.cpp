@@ -270,7 +270,8 @@ TEST_CASE("what a host must not do with snapshots is a violation") {
     });
   };
   CHECK(keeps(at(6, 1), whole.size()).empty());
-  CHECK(keeps(at(6, 1), whole.size() - 1) == "memory_log: parts of a snapshot follow each other");
+  CHECK(keeps(at(6, 1), whole.size() - 1)
+            .starts_with("keep_snapshot: wrap the state with seal_frame"));
   CHECK(keeps(at(6, 2), whole.size()) == "memory_log: a snapshot of what is not in the log");
   CHECK(keeps(at(7, 1), whole.size()) == "memory_log: a snapshot of what is not in the log");
   CHECK(test::violation_of([&whole] {
