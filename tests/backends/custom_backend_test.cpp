@@ -221,7 +221,7 @@ TEST_CASE("an instance feed drives a ring and a balancer") {
   co::live_ring const ring{feed.view()};
   feed.publish({{.address = "b:6379"}, {.address = "a:6379", .weight = 2}}).value();
   // end feed
-  CHECK(ring.current()->size() == 2);
+  CHECK(ring.current().value().size() == 2);
   auto const before = feed.view().current();
   CHECK(before->instances[0].address == "a:6379");
   CHECK(feed.publish({{"a:1"}, {"a:1", 2}}).status() == call_status::already_exists);

@@ -23,7 +23,8 @@ namespace {
 template <class Placement>
 std::size_t look_up(Placement const& placement) {
   std::size_t sum = 0;
-  for (int key = 0; key < 1000; ++key) {
+  for (int number = 0; number < 1000; ++number) {
+    auto const key = std::as_bytes(std::span{&number, 1});
     sum += placement.owner(key).size() + placement.owner_index(key);
     for (std::string_view const name : placement.replicas(key, 4)) sum += name.size();
     std::array<std::string_view, 4> out;

@@ -214,7 +214,7 @@ class lagging_scripts : public script_base {
     group_.start(4);
     await("the new member", [&] { return has_member(2, 4); });
     sim_.run_for(seconds(4));
-    if (!sim_.is_over() && running(2).view().members.find({4})->votes())
+    if (!sim_.is_over() && raft::votes_in(running(2).view().members, {4}))
       sim_.fail("a node that cannot apply replaces a voter");
   }
 

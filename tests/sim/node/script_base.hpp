@@ -70,7 +70,9 @@ class script_base {
   node_sim::running_service& running(std::size_t id) { return *group_.slots[id].run->service; }
   bool leads(std::size_t id) { return group_.slots[id].is_up() && running(id).view().role.leads; }
   bool has_member(std::size_t at, std::size_t id) {
-    return group_.slots[at].is_up() && running(at).view().members.find({id}) != nullptr;
+    if (!group_.slots[at].is_up()) return false;
+    auto const members = running(at).view().members;
+    return members.find({id}) != nullptr;
   }
   static std::size_t after(std::size_t id) { return id % 3 + 1; }
 
