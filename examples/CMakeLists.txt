@@ -6,7 +6,7 @@ function(synod_example name file) # and the components that it needs
   target_link_libraries(${name} PRIVATE synod::synod ${ARGN})
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}")
   if(name MATCHES "-(balance|bounded_loads|contract|elect|errors|index|linearizability|load_balancing|paxos|placements|\
-quorum_expressions|quorums|reflection|replica|resilience|ring|ring_layouts|rings|typed_rings)$")
+bare-core|quorum_expressions|quorums|reflection|replica|resilience|ring|ring_layouts|rings|typed_rings)$")
     set_target_properties(${name} PROPERTIES SYNOD_OWN_CODE ON)
   endif()
   add_test(NAME examples.${name} COMMAND ${name})

@@ -83,7 +83,7 @@ set(programs plot proxy server) # these test code in apps/, not the library
 synod_group(databases adapters_rocksdb disk)
 synod_group(machines machine primary service sim)
 synod_group(network adapters_asio file_log service_tcp tls)
-synod_group(parts balance check net reflect resilience)
+synod_group(parts balance check net placements reflect resilience)
 synod_group(programs ${programs})
 synod_group(protocols caspaxos consensus election multi_paxos paxos raft zab)
 synod_group(quorums quorum quorum_analysis quorum_expression)
