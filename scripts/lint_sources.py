@@ -76,7 +76,7 @@ def batches(files: Sequence[Path]) -> list[list[Path]]:
             continue  # only explicit instantiations of templates that are checked elsewhere
         if file.parts[0] == "include":
             library.append(file)
-        elif file.parent.name == "adapters_rocksdb":  # it has the same names as tests/file_log
+        elif file.parent.name in ("adapters_rocksdb", "raft"):  # their names clash with others
             groups[file.parent].append(file)
         elif file.suffix == ".hpp" and "#define SYNOD_MUTANTS" not in file.read_text():
             groups[None].append(file)

@@ -25,7 +25,7 @@ compile() { $CXX -std=c++20 "${flags[@]}" "$@"; }
 compile -fsyntax-only -xc++ - <<<$'#if __has_include(<boost/version.hpp>)\n#error Boost is not hidden\n#endif'
 mkdir -p usr/include
 cp "$(find system -name xxhash.h | head -n 1)" usr/include
-hidden=(-G Ninja "-DCMAKE_FIND_ROOT_PATH=$work" -DCMAKE_FIND_ROOT_PATH_MODE_{INCLUDE,PACKAGE}=ONLY)
+hidden=(-G Ninja "-DCMAKE_FIND_ROOT_PATH=$work" -DCMAKE_FIND_ROOT_PATH_MODE_{INCLUDE,PACKAGE}"=ONLY")
 
 build_and_run() { # name cmake option...
   echo "== $1"

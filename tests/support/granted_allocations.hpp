@@ -65,6 +65,9 @@ void exhaustion_is_an_answer(Build build) {
 void* operator new(std::size_t size, std::align_val_t alignment, std::nothrow_t const&) noexcept {
   return synod::test::take(size, alignment);
 }
+void* operator new(std::size_t size, std::nothrow_t const&) noexcept {
+  return synod::test::take(size, std::align_val_t{alignof(std::max_align_t)});
+}
 void* operator new(std::size_t size) {
   void* const memory = synod::test::take(size, std::align_val_t{alignof(std::max_align_t)});
   if (memory == nullptr) std::abort();

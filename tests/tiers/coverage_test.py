@@ -10,7 +10,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 # The commands of ./dev that check nothing, or only combine legs.
-NOT_CHECKS = {"build", "coverage", "format", "help", "plots", "release-check", "search"}
+NOT_CHECKS = {"amalgamate", "build", "coverage", "format", "help", "plots", "release-check", "search"}
 # Scripts that write fixtures.
 GENERATORS = {"generate_fixtures.py", "record_layouts.py", "redis_commands.py", "write_etcd_fixture.py"}
 

@@ -260,11 +260,10 @@ class typed_ring {
   Placement const& placement() const& noexcept { return placement_; }
   Placement placement() const&& noexcept { return placement_; }
 
-  /// Equal placements; and equal nodes, if they can be compared.
-  template <std::derived_from<typed_ring> Same>  // so that a program's own operator takes
-                                                 // precedence
-                                                 friend bool operator==(typed_ring const& a,
-                                                                        Same const& b) {
+  /// Equal placements; and equal nodes, if they can be compared. A template, so that a program's
+  /// own operator takes precedence.
+  template <std::derived_from<typed_ring> Same>
+  friend bool operator==(typed_ring const& a, Same const& b) {
     if (a.placement_ != b.placement_) return false;
     if constexpr (std::equality_comparable<Node>) {
       for (std::size_t i = 0; i < a.size(); ++i) {
