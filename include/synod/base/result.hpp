@@ -71,13 +71,11 @@ class [[nodiscard]] result {
   }
   constexpr T* operator->() & { return expects_value({}), &*value_; }
   constexpr T const* operator->() const& { return expects_value({}), &*value_; }
+  constexpr T* operator->() && { return operator->(); }
+  /// Behind `->`, a ring cannot tell that it is a temporary.
+  [[deprecated("what this temporary returns may dangle: write .value(). instead of ->")]]
   constexpr T* operator->() &&
-      requires(!detail::lends_references<T>) { return operator->(); }
-      /// Behind `->`, a ring cannot tell that it is a temporary.
-      [[deprecated(
-          "what this temporary returns may dangle: write .value(). instead of ->")]] constexpr T*
-      operator-> () &&
-        requires detail::lends_references<T>
+    requires detail::lends_references<T>
   {
     return operator->();
   }

@@ -181,12 +181,12 @@ class placement_base {
   template <class Given>
     requires std::convertible_to<Given const&, Name> || number_for<Given, Name>
   result<Placement> with(Given const& name, double weight) const& noexcept {
-    return with(node{kept_node<Name>(name).name, weight});
+    return with(node{as_name<Name>(name), weight});
   }
   template <class Given>
     requires std::convertible_to<Given const&, Name> || number_for<Given, Name>
   result<Placement> with(Given const& name, double weight) && noexcept {
-    return std::move(*this).with(node{kept_node<Name>(name).name, weight});
+    return std::move(*this).with(node{as_name<Name>(name), weight});
   }
 
   /// `without` of several nodes, in this order: all, or none and the error of the first that cannot

@@ -118,11 +118,7 @@ class typed_ring {
   result<typed_ring> without(Names const& names, AllowEmpty... empty) const
     requires requires(Placement const& from) { from.without(names, empty...); }
   {
-    if constexpr (detail::name_for<Names, name_type>) {
-      return successor(placement_.without(detail::as_name<name_type>(names), empty...), {});
-    } else {
-      return successor(placement_.without(names, empty...), {});
-    }
+    return successor(placement_.without(names, empty...), {});
   }
   template <detail::number_for<name_type> Given>
   result<typed_ring> without(std::initializer_list<Given> names, auto... empty) const {
