@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // A running node: a consensus core, its log store, a transport and a state machine.
 //
-// Each part is defined in its own file. Read them in this order: options, answer, transport, parts,
-// core_host, waiting_list, snapshots, applier, forwarded_request, forwarding, batcher,
-// pending_queries, replicated_time. The embedding program can use stall_watch, frozen_snapshot and
-// log_retention. record_host runs cores without a log. Statistics, printing and serialization are
-// in counters, print and description.
+// This class drives the core and the machine, and routes requests and answers. Its parts in detail/
+// are write_path, read_path, time_proposer, leader_lease and follower_reads; see
+// docs/request-path.md. The embedding program can use stall_watch, frozen_snapshot and
+// log_retention. record_host runs cores without a log.
 //
-// long because it puts all parts together (other files have at most 500 lines)
+// long because more than half of it is the documented public interface
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -34,12 +33,13 @@
 #include "synod/replica/batcher.hpp"
 #include "synod/replica/core_host.hpp"
 #include "synod/replica/counters.hpp"
-#include "synod/replica/detail/commit_notices.hpp"
-#include "synod/replica/detail/follower_round.hpp"
+#include "synod/replica/detail/follower_reads.hpp"
 #include "synod/replica/detail/history_entries.hpp"
 #include "synod/replica/detail/hook_checks.hpp"
-#include "synod/replica/detail/proposal_pacer.hpp"
-#include "synod/replica/detail/read_lease.hpp"
+#include "synod/replica/detail/leader_lease.hpp"
+#include "synod/replica/detail/read_path.hpp"
+#include "synod/replica/detail/time_proposer.hpp"
+#include "synod/replica/detail/write_path.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/replica/forwarding.hpp"
 #include "synod/replica/options.hpp"
@@ -118,12 +118,9 @@ class replica {
     if (!core) return core.error();
     replica started({std::move(core).value(), store, std::move(net)}, {std::move(initial), chosen},
                     handler, chosen, stored->life);
-    if constexpr (requires { options.max_message_bytes; }) {
-      if (options.max_message_bytes < started.max_batch_bytes_) {
-        started.max_batch_bytes_ = static_cast<std::size_t>(options.max_message_bytes);
-      }
-    }
-    started.max_uncommitted_ = max_uncommitted;
+    std::uint64_t max_bytes = ~std::uint64_t{0};
+    if constexpr (requires { options.max_message_bytes; }) max_bytes = options.max_message_bytes;
+    started.writes_.limit(max_bytes, max_uncommitted);
     if (error const bad = started.restore(stored->base.index, resumed); bad.code != errc::ok)
       return bad;
     return started;
@@ -132,7 +129,7 @@ class replica {
   /// Proposes a sequence of length-prefixed entries. Answers arrive through `on_answer(id, ...)`.
   void propose(ticket id, payload entries, instant now, flow_id flow = {}) noexcept {
     detail::no_reentry const in(busy_);
-    propose_for(requester::client(id).with(flow), entries, now);
+    writes_.propose(*this, requester::client(id).with(flow), entries, now);
     settle(now);
   }
 
@@ -140,7 +137,7 @@ class replica {
   /// the leader or refuses it.
   void propose(payload entries, instant now) noexcept {
     detail::no_reentry const in(busy_);
-    propose_for(requester::nobody(), entries, now);
+    writes_.propose(*this, requester::nobody(), entries, now);
     settle(now);
   }
 
@@ -171,9 +168,7 @@ class replica {
       return query_until_cancelled(id, question, now, flow);
     detail::no_reentry const in(busy_);
     auto const who = requester::client(id).with(flow).with(detail::query_mode::until_cancelled);
-    ++counters_.stale_queries;
-    if (!queries_.add_stale(who, question, now))
-      refuse(who, question.size() > queries_.max_bytes() ? refusal::too_large : lack_of_room(who));
+    reads_.add_stale(*this, who, question, now);
     settle(now);
   }
 
@@ -182,7 +177,7 @@ class replica {
   void cancel_query(ticket id) noexcept
     requires answers_questions
   {
-    queries_.cancel(id);
+    reads_.queries().cancel(id);
   }
   /// Answers with an empty response once this node has applied everything that is committed now.
   /// Refused by a node that would forward a query.
@@ -217,26 +212,29 @@ class replica {
         if (auto const entries = parse_payload(bytes);
             entries && entries->entries != 0 && entries->entries == what.entries) {
           ++counters_.served_for_others;
-          propose_for(requester::node(from, what.number).with(flow_id{what.offset}), *entries, now);
+          writes_.propose(*this, requester::node(from, what.number).with(flow_id{what.offset}),
+                          *entries, now);
         }
         break;
       case forwarded_type::query:
         if constexpr (answers_questions) {
           ++counters_.served_for_others;
-          query_for(requester::node(from, what.number).with(flow_id{what.offset}), bytes, now);
+          reads_.add(*this, requester::node(from, what.number).with(flow_id{what.offset}), bytes,
+                     now);
         }
         break;
       case forwarded_type::answer:
         if constexpr (supports_follower_reads) {
           // That answer may be newer than the machine, and ordered queries must not go back.
-          if (forwarding_.is_query(what.number)) queries_.confirm_again();
+          if (forwarding_.is_query(what.number)) reads_.queries().confirm_again();
         }
         forwarding_.answered(from, what, bytes, to_client());
         if (is_oldest) forwarding_.restart_oldest(now);
         break;
       default: break;
     }
-    if constexpr (supports_follower_reads) receive_for_reads(from, what, bytes, now);
+    if constexpr (supports_follower_reads)
+      follower_.receive(*this, reads_.queries(), from, what, bytes, now);
     settle(now);
   }
 
@@ -247,11 +245,9 @@ class replica {
     requires forwards
   {
     detail::no_reentry const in(busy_);
-    auto const forget = [&](requester& who) { who.forget(gone); };
-    applier_.waiting().for_each(forget);
-    if constexpr (collects) batcher_.for_each(forget);
-    if constexpr (paces) pacer_.queue.forget(gone);
-    if constexpr (answers_questions) queries_.forget(gone);
+    applier_.waiting().for_each([gone](requester& who) { who.forget(gone); });
+    if constexpr (collects) writes_.forget(gone);
+    if constexpr (answers_questions) reads_.queries().forget(gone);
     forwarding_.lost(gone, to_client());
     if constexpr (hears_of_connections<Core>) step(connection_lost{gone}, {}, now);
     settle(now);
@@ -263,7 +259,11 @@ class replica {
   /// request times out.
   void poll(instant now, bool time_passes = true) noexcept {
     detail::no_reentry const in(busy_);
-    if (is_running() && backlog_ != 0) apply_backlog(now);
+    if (is_running() && backlog_ != 0) {
+      if constexpr (answers_questions && detail::has_budget<Handler>)
+        reads_.run_before_commands(*this, now);
+      apply();
+    }
     if (!is_running()) return settle(now);
     static constexpr proposal_source nothing{};
     counters_.syncs += host_.complete_writes(now, sink{*this, nothing, now}) ? 1 : 0;
@@ -274,7 +274,7 @@ class replica {
       if (time_passes) forwarding_.expire(now, to_client());
     }
     if constexpr (supports_follower_reads) {
-      if (time_passes) follower_round_.expire(queries_, now);
+      if (time_passes) follower_.expire(reads_.queries(), now);
     }
     if constexpr (takes_snapshots) applier_.compact(host_.store());
     settle(now);
@@ -402,9 +402,7 @@ class replica {
   {
     detail::no_reentry const in(busy_);
     if (!is_running()) return;
-    if constexpr (has_leases) {  // so that the successor need not wait
-      if (leads_ && may_log_lease() && logged_lease() != duration{}) log_lease({}, now);
-    }
+    if constexpr (has_leases) lease_.revoke(*this, now);
     step(synod::transfer_leadership{to}, {}, now);
     settle(now);
   }
@@ -422,37 +420,32 @@ class replica {
     if (!is_running()) return std::nullopt;
     if (has_backlog()) return instant{};
     instant due = never;
-    if constexpr (moves_time) due = SYNOD_MUTANT(time_has_no_deadline, time_due(), never);
+    if constexpr (moves_time)
+      due = SYNOD_MUTANT(time_has_no_deadline, time_.next_deadline(*this), never);
     auto const or_at = [&](std::optional<instant> const& other) {
       if (other && *other < due) due = *other;
     };
     or_at(core().next_deadline());
     or_at(host_.store().next_completion());
-    if constexpr (collects) or_at(batcher_.due());
-    if constexpr (paces) {
-      if (!pacer_.queue.empty()) or_at(pacer_.queue.next_expiry());
-    }
-    if constexpr (answers_questions) or_at(queries_.held_until());
+    if constexpr (collects) writes_.for_each_deadline(or_at);
+    if constexpr (answers_questions) or_at(reads_.queries().held_until());
     if constexpr (forwards) or_at(forwarding_.next_deadline());
     if constexpr (has_leases) {
       if (leads_) or_at(lease_.next_deadline(core().leadership().ballot));
     }
-    if constexpr (supports_follower_reads) {
-      or_at(follower_round_.next_deadline());
-      or_at(notices_.next_deadline());
-    }
+    if constexpr (supports_follower_reads) follower_.for_each_deadline(or_at);
     if (due == never) return std::nullopt;
     return due;
   }
 
   /// Whether committed entries or confirmed queries wait for the next `poll`.
   bool has_backlog() const noexcept {
-    if constexpr (answers_questions) return backlog_ != 0 || queries_.has_backlog();
+    if constexpr (answers_questions) return backlog_ != 0 || reads_.queries().has_backlog();
     return backlog_ != 0;
   }
   /// Whether a proposal of `flow_id::urgent()` is in the log and not yet applied.
   bool has_urgent_backlog() const noexcept {
-    if constexpr (paces) return leads_ && pacer_.awaits_urgent(applied());
+    if constexpr (paces) return leads_ && writes_.awaits_urgent(applied());
     return false;
   }
 
@@ -471,8 +464,8 @@ class replica {
     all.snapshots_failed += applier_.snapshots_failed();
     all.catch_ups_abandoned = applier_.catch_ups_abandoned();
     if constexpr (answers_questions) {
-      all.keyed_queries = queries_.keyed().size();
-      all.keyed_overflows = queries_.keyed_overflows();
+      all.keyed_queries = reads_.queries().keyed().size();
+      all.keyed_overflows = reads_.queries().keyed_overflows();
     }
     return all;
   }
@@ -484,17 +477,20 @@ class replica {
   static constexpr bool paces = collects && detail::has_budget<Handler>;
   // Used instead of an empty optional, which g++ copies slowly (a store-forwarding stall).
   static constexpr instant never{~std::uint64_t{0}};
-  // A core allows 64 outstanding writes, and a command batch with its time entry may need two. A
-  // quarter of the 64 is reserved for writes that are already outstanding.
-  static constexpr int max_batches_per_flush = 24;
 
-  /// The entries passed to a core step, their requesters, and the leading time entry, if any.
-  struct proposal_source {
-    std::span<collected_proposal const> proposals;
-    payload entries;
-    std::uint32_t time_entries = 0;  // at the front of `entries`
-    std::size_t time_bytes = 0;
-  };
+  // Each part owns its state, and gets the replica as an argument, because a replica is movable.
+  using write_path = detail::write_path<replica, Machine>;
+  using read_path = detail::read_path<replica>;
+  using time_proposer = detail::time_proposer<replica, Machine>;
+  using leader_lease = detail::leader_lease<replica, Machine>;
+  using follower_reads = detail::follower_reads<replica>;
+  friend write_path;
+  friend read_path;
+  friend time_proposer;
+  friend leader_lease;
+  friend follower_reads;
+  using proposal_source = detail::proposal_source;
+
   /// Receives the outcomes of proposals and ReadIndex requests from the core.
   struct sink {
     replica& self;
@@ -508,20 +504,22 @@ class replica {
       return true;
     }
     bool may_commit() const noexcept {
-      if constexpr (has_leases) return self.may_commit(now);
+      if constexpr (has_leases) return self.lease_.may_commit(self, now);
       return true;
     }
-    void appended(log_position first) noexcept { self.appended(source, first, now); }
+    void appended(log_position first) noexcept {
+      self.writes_.on_appended(self, source, first, now);
+    }
     void refused(refusal reason, std::optional<node_id> leader) noexcept {
-      self.forward_or_refuse(source, reason, leader, now);
+      self.writes_.on_refused(self, source, reason, leader, now);
     }
     void read_ready(ticket round, log_index index) noexcept {
       if constexpr (has_leases) self.lease_.end_round(round, true);
-      if constexpr (answers_questions) self.queries_.ready(round, index);
+      if constexpr (answers_questions) self.reads_.queries().ready(round, index);
     }
     void read_failed(ticket round, refusal reason, std::optional<node_id> leader) noexcept {
       if constexpr (has_leases) self.lease_.end_round(round, false);
-      if constexpr (answers_questions) self.queries_.failed(round, reason, leader);
+      if constexpr (answers_questions) self.reads_.queries().failed(round, reason, leader);
     }
   };
 
@@ -541,13 +539,11 @@ class replica {
       : host_(std::move(made)),
         applier_(std::move(machine)),
         handler_(&handler),
-        max_batch_bytes_(o.max_batch_bytes),
         settings_(o),
-        batcher_(detail::make_part<decltype(batcher_)>(o)),
-        queries_(detail::make_part<decltype(queries_)>(o)),
+        writes_(o),
+        reads_(detail::make_part<decltype(reads_)>(o)),
         forwarding_(detail::make_part<decltype(forwarding_)>(of, o)),
-        follower_round_(detail::make_part<decltype(follower_round_)>(of, o)),
-        notices_(detail::make_part<decltype(notices_)>(o)) {}
+        follower_(detail::make_part<decltype(follower_)>(of, o)) {}
 
   /// Rebuilds the machine from the snapshot and the entries known to be committed.
   error restore(log_index compacted, [[maybe_unused]] log_index resumed) noexcept {
@@ -568,7 +564,7 @@ class replica {
       apply();
     } while (backlog_ != 0);
     if constexpr (logs_history) {
-      if (applier_.awaits_initial_state()) history_.save_initial_state(machine());
+      if (applier_.awaits_initial_state()) writes_.save_initial_state(machine());
     }
     return stopped();
   }
@@ -602,16 +598,6 @@ class replica {
     return core().commit();
   }
 
-  /// Commands and queries take turns at going first.
-  void apply_backlog([[maybe_unused]] instant now) noexcept {
-    if constexpr (answers_questions && detail::has_budget<Handler>) {
-      if (queries_.has_backlog() && !is_budget_spent()) {
-        queries_go_first_ = !queries_go_first_;
-        if (SYNOD_MUTANT(commands_starve_queries, queries_go_first_, false)) run_queries(now);
-      }
-    }
-    apply();
-  }
   /// Applies committed entries within the budget; a non-leader also leaves at least `keep_backlog`
   /// of them for later.
   SYNOD_NOINLINE void apply(std::uint64_t keep_backlog = 0) noexcept {
@@ -642,8 +628,9 @@ class replica {
   bool may_have_work([[maybe_unused]] instant now) const noexcept {
     if constexpr (collects && !paces && !forwards && !moves_time && !answers_questions &&
                   !takes_snapshots) {
+      batcher const& batches = writes_.batches();
       return !is_running() || core().leadership().leads != leads_ ||
-             (batcher_.under_way() ? applied() >= batcher_.last() : batcher_.ready(now));
+             (batches.under_way() ? applied() >= batches.last() : batches.ready(now));
     }
     return true;
   }
@@ -656,32 +643,18 @@ class replica {
           if (auto leader = core().leadership().leader) forwarding_.follows(*leader, now);
         }
         if constexpr (moves_time) {
-          if (leads_) time_.clock.observe(machine().now(), now);
+          if (leads_) time_.observe(machine().now(), now);
         }
-        // The next batch is replicated while the machine works off its backlog.
-        batcher_.applied(paces && backlog_ != 0 ? core().commit() : applied(), now);
-        if constexpr (paces) more |= release_proposals(now);
-        if constexpr (logs_history) more |= log_history(now);
-        if constexpr (has_leases) more |= leads_ && serve_lease(now);
-        if (batcher_.ready(now)) {
-          flush(now);
-          more = true;
-        } else if constexpr (paces) {
-          if (should_pipeline()) flush(now);
-        }
-        if constexpr (moves_time) {
-          if (instant const due = time_due(); due != never && due <= now) {
-            propose_time(now);
-            more = true;
-          }
-        }
+        more |= writes_.refill(*this, now);
+        if constexpr (has_leases) more |= leads_ && lease_.serve(*this, now);
+        more |= writes_.flush_if_due(*this, now);
+        if constexpr (moves_time) more |= time_.propose_if_due(*this, now);
       }
-      if constexpr (answers_questions) more |= serve_questions(now);
+      if constexpr (answers_questions) more |= reads_.serve(*this, now);
       if constexpr (answers_questions && collects) {
-        if (auto const changes = queries_.take_waiter_changes();
+        if (auto const changes = reads_.queries().take_waiter_changes();
             changes.woken + changes.held != 0) {
-          batcher_.waiters_changed(changes);
-          more |= batcher_.ready(now);
+          more |= writes_.on_waiters_changed(changes, now);
         }
       }
       if constexpr (takes_snapshots) {
@@ -693,213 +666,16 @@ class replica {
 
   void leadership_changed(instant now) noexcept {
     leads_ = core().leadership().leads;
-    if (SYNOD_MUTANT(batch_of_an_old_term, true, false)) batcher_.give_up();
-    if constexpr (moves_time) {
-      if (leads_) time_.clock.begin(machine().now(), now);
-      if (SYNOD_MUTANT(reads_wait_for_lost_time, true, false)) time_.for_reads = {};
-    }
+    if constexpr (moves_time) time_.on_new_role(*this, now);
     if constexpr (answers_questions) {
-      if (!leads_) queries_.ask_again();
+      if (!leads_) reads_.queries().ask_again();
     }
-    if constexpr (paces) {
-      pacer_.window.begin_term();
-      close_queue(refusal::not_leader, now);
-    }
-    if constexpr (supports_follower_reads) notices_.clear();
-    if constexpr (logs_history) history_.begin_term();
-    if constexpr (has_leases) {
-      lease_.give_up();
-      lease_.logged_at = {};
-    }
+    writes_.on_new_role(*this, now);
+    if constexpr (supports_follower_reads) follower_.forget_subscribers();
+    if constexpr (has_leases) lease_.reset();
   }
 
-  /// Returns whether it appended an entry.
-  bool log_history(instant now) noexcept
-    requires logs_history
-  {
-    history_.free_if_adopted(machine());
-    if (!leads_ || !settings_.logs_initial_state ||
-        !history_.is_due(machine(), batcher_.under_way() || backlog_ != 0))
-      return false;
-    bool has_older_peers = false;
-    if constexpr (requires { handler_->has_older_peers(); })
-      has_older_peers = handler_->has_older_peers();
-    auto const entry = history_.next(machine(), max_batch_bytes_, has_older_peers);
-    std::uint64_t const before = counters_.batches;
-    propose_to_core({{}, {entry, 1}}, now);
-    if (counters_.batches != before) history_.appended();
-    return counters_.batches != before;
-  }
-
-  // --- commands ---
-
-  void propose_for(requester const& who, payload entries, instant now) noexcept {
-    if (!is_running()) return refuse(who, refusal::stopped);
-    if (entries.entries == 0 || detail::framed_size(entries) != entries.bytes.size())
-      return refuse(who, refusal::impossible);
-    // Reserve room for a leading time entry.
-    if (entries.bytes.size() > max_batch_bytes_ ||
-        entries.entries > max_uncommitted_ - (moves_time ? 1 : 0)) {
-      return refuse(who, refusal::too_large);
-    }
-    if (forward_unless_leader(forwarded_type::propose, who, entries.entries, entries.bytes, now)) {
-      return;
-    }
-    if constexpr (logs_history) {
-      if (applier_.awaits_initial_state()) {
-        settle(now);
-        if (history_.blocks_commands(machine())) return refuse(who, refusal::full);
-      }
-      if (applier_.awaits_first_snapshot(log())) return refuse(who, refusal::full);
-    }
-    if constexpr (paces) {
-      if (budget() != nullptr &&
-          SYNOD_MUTANT(renewals_wait_for_the_log, who.flow.is_paced(), who.flow != flow_id{})) {
-        pacer_.observe(core().commit(), applied(), now);
-        if (!pacer_.admit(entries, log_state(), now)) return queue_proposal(who, entries, now);
-      }
-    }
-    append_or_batch(who, entries, now);
-  }
-  SYNOD_ALWAYS_INLINE void append_or_batch(requester const& who, payload entries,
-                                           instant now) noexcept {
-    if constexpr (collects) {
-      if (!batcher_.may_bypass(now)) {
-        if (!batcher_.add(who, entries)) refuse(who, refusal::full);
-        return;
-      }
-    }
-    collected_proposal const one{who, entries.entries, entries.bytes.size()};
-    propose_batch({{&one, 1}, entries}, now);
-  }
-
-  detail::log_state<Machine> log_state() noexcept
-    requires paces
-  {
-    log_index const last =
-        std::max(applied(), batcher_.under_way() ? batcher_.last() : core().commit());
-    bool is_held = false;
-    if constexpr (requires { handler_->holds_proposals(); }) is_held = handler_->holds_proposals();
-    return {machine(),
-            *budget(),
-            applier_.pending(),
-            core().commit(),
-            last.value - applied().value + batcher_.queued_entries(),
-            batcher_.queued_bytes(),
-            is_held};
-  }
-  /// A large batch does not wait for the one in flight, or the links would idle meanwhile.
-  bool should_pipeline() const noexcept
-    requires paces
-  {
-    return SYNOD_MUTANT(batches_never_overlap, leads_, false) &&
-           pacer_.window.is_worth_a_batch(batcher_.queued_bytes());
-  }
-  void queue_proposal(requester const& who, payload entries, instant now) noexcept
-    requires paces
-  {
-    if (pacer_.queue.bytes() > settings_.max_waiting_bytes) return refuse(who, refusal::overloaded);
-    pacer_.queue.add(who, entries, now);
-  }
-  /// Moves queued proposals on while the log has room. Returns whether there were any.
-  bool release_proposals(instant now) noexcept
-    requires paces
-  {
-    pacer_.observe(core().commit(), applied(), now);
-    bool has_released = false;
-    while (!pacer_.queue.empty() && is_running()) {
-      auto const next = pacer_.release(log_state(), now);
-      if (!next) break;
-      has_released = true;
-      append_or_batch(next->who, next->entries, now);
-    }
-    pacer_.expire(now, to_sender());
-    return has_released;
-  }
-  void close_queue(refusal reason, instant now) noexcept
-    requires paces
-  {
-    auto const redirect = [&](requester const& who, payload entries) {
-      forward_or_refuse(forwarded_type::propose, who, entries.entries, entries.bytes, reason,
-                        leads_ ? std::nullopt : core().leadership().leader, now);
-    };
-    pacer_.queue.close(reason, redirect, to_sender());
-  }
-
-  /// Proposes the queued commands; any that would exceed the core's limits wait for the next batch.
-  /// If the core is full anyway (e.g. the local disk lags by 64 writes), commands are refused.
-  SYNOD_NOINLINE void flush(instant now) noexcept
-    requires collects
-  {
-    for (int batches = 0; !batcher_.empty(); ++batches) {
-      if (SYNOD_MUTANT(batches_overrun_the_writes, batches == max_batches_per_flush, false)) return;
-      // Leaves room for one time entry.
-      std::uint64_t const used =
-          1 + (batcher_.under_way() ? batcher_.last().value - applied().value : 0);
-      std::uint64_t const room = max_uncommitted_ - std::min(used, max_uncommitted_);
-      command_batch const batch = batcher_.front(max_batch_bytes_, room);
-      if (batch.entries.entries > room && batcher_.under_way()) return;
-      propose_batch(batch, now);
-      if (SYNOD_MUTANT(batch_kept_once_more, true, counters_.batches % 16 != 0)) {
-        batcher_.drop(batch);
-      }
-    }
-  }
-
-  /// Proposes a command batch, preceded by a time entry if replicated time would advance by
-  /// `replicated_clock::granularity` (1 ms) or more.
-  void propose_batch(command_batch const& batch, instant now) noexcept {
-    if constexpr (moves_time) {
-      bool const moves_on = SYNOD_MUTANT(time_with_no_command,
-                                         time_.clock.ahead(now) >= time_.clock.granularity, false);
-      if (leads_ && moves_on) {
-        std::size_t const size = time_.template make<Machine>(now);
-        if (SYNOD_MUTANT(time_overruns_the_batch, size, 0) + batch.entries.bytes.size() <=
-            max_batch_bytes_) {
-          return propose_to_core({batch.proposals, time_.before(batch.entries), 1, size}, now);
-        }
-        propose_to_core({{}, time_.alone(), 1, size}, now);
-      }
-    }
-    propose_to_core({batch.proposals, batch.entries}, now);
-  }
-  void propose_time(instant now) noexcept
-    requires moves_time
-  {
-    std::size_t const size = time_.template make<Machine>(now);
-    propose_to_core({{}, time_.alone(), 1, size}, now);
-  }
-  void propose_to_core(proposal_source const& source, instant now) noexcept {
-    step(synod::propose{{}, source.entries.entries, source.entries.bytes.size()}, source, now);
-  }
-
-  void appended(proposal_source const& source, log_position first, instant now) noexcept {
-    ++counters_.batches;
-    if constexpr (supports_follower_reads) notices_.carried(core().commit());
-    counters_.time_entries += source.time_entries;
-    counters_.commands += source.entries.entries - source.time_entries;
-    first.index.value += SYNOD_MUTANT(time_entry_not_counted, source.time_entries, 0);
-    if constexpr (paces) note_parts(source.proposals, first.index);
-    first.index = applier_.waiting().add_all(source.proposals, first.index, first.ballot);
-    if constexpr (collects) batcher_.appended(source.proposals.size(), previous(first.index), now);
-    if constexpr (paces) {
-      pacer_.on_append(source.proposals, previous(first.index));
-      pacer_.window.on_append(previous(first.index), previous(first.index).value - applied().value,
-                              source.entries.bytes.size(), now);
-    }
-    if constexpr (moves_time) {
-      if (source.time_entries != 0) time_.appended();
-    }
-  }
-  void note_parts(std::span<collected_proposal const> proposals, log_index first) noexcept
-    requires paces
-  {
-    if (pacer_.queue.empty()) return;
-    for (collected_proposal const& each : proposals) {
-      first.value += each.entries;
-      if (each.who.is_part) pacer_.queue.on_appended(each.who, previous(first));
-    }
-  }
+  // --- forwarding ---
 
   /// If the core reports that this node is not the leader, forwards or refuses the request and
   /// returns true.
@@ -914,19 +690,6 @@ class replica {
     return false;
   }
 
-  /// Handles a refusal by the core: forwards each proposal to the leader or reports the refusal.
-  void forward_or_refuse(proposal_source const& source, refusal reason,
-                         std::optional<node_id> leader, instant now) noexcept {
-    if constexpr (moves_time) {
-      if (source.time_entries != 0) time_.clock.refused(now);
-    }
-    std::size_t at = source.time_bytes;
-    for (collected_proposal const& each : source.proposals) {
-      forward_or_refuse(forwarded_type::propose, each.who, each.entries,
-                        source.entries.bytes.subspan(at, each.bytes), reason, leader, now);
-      at += each.bytes;
-    }
-  }
   void forward_or_refuse(forwarded_type type, requester const& who, std::uint32_t entries,
                          std::span<std::byte const> bytes, refusal reason,
                          std::optional<node_id> leader, instant now) noexcept {
@@ -954,7 +717,7 @@ class replica {
 
   auto relay_wakes() noexcept {
     if constexpr (answers_questions) {
-      return detail::wake_relay{queries_.keyed()};
+      return detail::wake_relay{reads_.queries().keyed()};
     } else {
       return nullptr;
     }
@@ -963,100 +726,8 @@ class replica {
     requires answers_questions
   {
     detail::no_reentry const in(busy_);
-    query_for(who, question, now);
+    reads_.add(*this, who, question, now);
     settle(now);
-  }
-  void query_for(requester const& who, std::span<std::byte const> question, instant now) noexcept
-    requires answers_questions
-  {
-    if (!is_running()) return refuse(who, refusal::stopped);
-    if (question.size() > queries_.max_bytes()) return refuse(who, refusal::too_large);
-    bool const runs_here = who.is == requester::kind::client && reads_as_follower();
-    if (!runs_here && forward_unless_leader(forwarded_type::query, who, 0, question, now)) return;
-    if constexpr (collects) batcher_.on_query();
-    if (!queries_.add(who, question)) refuse(who, lack_of_room(who));
-  }
-
-  /// Answers ready queries. Returns true if it started a ReadIndex round, so more work may follow.
-  bool serve_questions(instant now) noexcept
-    requires answers_questions
-  {
-    if constexpr (supports_follower_reads) serve_follower_reads(now);
-    if (std::exchange(installs_seen_, applier_.snapshots_installed()) !=
-        applier_.snapshots_installed()) {
-      SYNOD_MUTANT(snapshot_wakes_nobody, queries_.keyed().wake_all(), void());
-    }
-    if (queries_.has_failed()) {
-      queries_.take_failed([&](requester const& who, std::span<std::byte const> question,
-                               refusal reason, std::optional<node_id> leader) {
-        forward_or_refuse(forwarded_type::query, who, 0, question, reason, leader, now);
-      });
-    }
-    run_queries(now);
-    queries_.release(now, [&](requester const& who) { tell(who, no_answer()); });
-    queries_.release_if_stale([&](requester const& who) { refuse(who, refusal::not_leader); });
-    if (!queries_.wants_round() || (leads_ && has_unrecorded_state())) return false;
-    // Another round would raise the index that the confirmed queries wait for, again and again.
-    if (SYNOD_MUTANT(reads_chase_the_backlog, leads_ && backlog_ != 0, false) &&
-        queries_.has_confirmed())
-      return false;
-    ++counters_.read_rounds;
-    if constexpr (supports_follower_reads) {
-      if (reads_as_follower()) {
-        request_read_index(now);
-        return true;
-      }
-    }
-    log_index at_least;
-    if constexpr (has_leases) {
-      if (leads_ && settings_.read_lease != duration{} && lease_.is_held(lease_clock(now))) {
-        // A time entry would cost the round trip that the lease saves.
-        if (machine().next_deadline().value_or(never) <= time_.clock.estimate(now))
-          at_least = refresh_time(now);
-        ++counters_.leased_rounds;
-        queries_.ready(queries_.begin_round(at_least), core().commit());
-        return true;
-      }
-    }
-    if constexpr (moves_time) at_least = refresh_time(now);
-    step(read_index{queries_.begin_round(at_least)}, {}, now);
-    return true;
-  }
-
-  void run_queries(instant now) noexcept
-    requires answers_questions
-  {
-    auto const run = [&](requester const& who, std::span<std::byte const> question) {
-      return run_query(who, question);
-    };
-    queries_.serve(applied(), now, run, budget());
-    if (SYNOD_MUTANT(deferred_queries_never_expire, budget() != nullptr, false)) {
-      queries_.expire(budget()->last_step(), now,
-                      [&](requester const& who) { refuse(who, refusal::overloaded); });
-    }
-  }
-  /// Returns false if the query has to wait.
-  bool run_query(requester const& who, std::span<std::byte const> question) noexcept
-    requires answers_questions
-  {
-    if (who.mode == detail::query_mode::read_index) {
-      tell(who, {outcome::response, 0, {}, refusal::stopped, {}});
-      return true;
-    }
-    answer said = applier_.ask(question);
-    if (reports_index(said)) said.index = context_index(applied());
-    bool const is_blocked = said.what == outcome::pending;
-    ++(is_blocked ? counters_.blocked_runs : counters_.questions);
-    if (is_blocked) return false;
-    if constexpr (forwards) {
-      if (who.is == requester::kind::node) {
-        send_forwarded(host_.net(), who.from, detail::answer_to_query(who.number, said, who.flow),
-                       said.response);
-        return true;
-      }
-    }
-    tell(who, said);
-    return true;
   }
 
   log_index context_index(log_index at) const noexcept {
@@ -1067,174 +738,6 @@ class replica {
   bool reports_index(answer const& what) const noexcept {
     return logs_history && settings_.reports_indexes && what.index == log_index{} &&
            what.what == outcome::response;
-  }
-
-  // --- lease reads ---
-
-  duration logged_lease() const noexcept {
-    return Machine::history_access::of(machine()).read_lease;
-  }
-
-  instant lease_clock(instant now) const noexcept {
-    if constexpr (requires { handler_->lease_clock(); }) return handler_->lease_clock();
-    return now;
-  }
-
-  bool may_commit(instant now) noexcept {
-    return lease_.may_commit(core().leadership().ballot, now, [&]() -> std::optional<duration> {
-      if (applied() < log().base().index) return std::nullopt;
-      return detail::last_logged_lease(log(), applied(), logged_lease());
-    });
-  }
-
-  /// Whether earlier leases have ended, and `logged_lease` is the last one in the log.
-  bool may_log_lease() const noexcept {
-    return applied() >= std::max(core().observe().term_start, lease_.logged_at) &&
-           core().observe().successor == node_id{} &&
-           Machine::history_access::allows_read_lease(machine());
-  }
-
-  void log_lease(duration span, instant now) noexcept {
-    lease_.give_up();
-    auto const entry = detail::framed_lease(span);
-    std::uint64_t const before = counters_.batches;
-    propose_to_core({{}, {entry, 1}}, now);
-    if (counters_.batches != before) {
-      lease_.logged_at = batcher_.last();
-    } else {
-      lease_.pause_until(now + replicated_clock::retry_pause);
-    }
-  }
-
-  /// On the leader. Returns whether it stepped the core.
-  bool serve_lease(instant now) noexcept {
-    if (!may_commit(now)) return false;
-    if (lease_.is_waiting()) {
-      lease_.end_wait();
-      step(typename Core::commit_allowed{}, {}, now);
-      return true;
-    }
-    duration const own = settings_.read_lease;
-    if (!lease_.is_due(now)) return false;
-    lease_.pause_until({});
-    if ((own == duration{} && logged_lease() == own) || !may_log_lease()) return false;
-    if (logged_lease() != own) {
-      log_lease(own, now);
-    } else {
-      step(read_index{lease_.begin_round(own, lease_clock(now), now)}, {}, now);
-    }
-    return true;
-  }
-
-  // --- follower reads ---
-
-  /// The leader, if it is another node and connected.
-  std::optional<node_id> remote_leader() const noexcept
-    requires supports_follower_reads
-  {
-    leadership const known = core().leadership();
-    if (known.leads || !known.leader || forwarding_.has_gone(*known.leader)) return std::nullopt;
-    return known.leader;
-  }
-  bool reads_as_follower() const noexcept {
-    if constexpr (supports_follower_reads) {
-      return settings_.follower_reads && remote_leader() && !follower_round_.is_lagging(applied());
-    }
-    return false;
-  }
-  void request_read_index(instant now) noexcept
-    requires supports_follower_reads
-  {
-    node_id const leader = *remote_leader();
-    forwarded_request const request = follower_round_.begin(queries_.begin_round({}), leader,
-                                                            queries_.has_active_waiters(now), now);
-    if (!send_forwarded(host_.net(), leader, request, {})) follower_round_.fail(queries_, leader);
-  }
-  void serve_follower_reads(instant now) noexcept
-    requires supports_follower_reads
-  {
-    if (settings_.broadcasts_commits && leads_) broadcast_commit();
-    notices_.serve(core().commit(), now, [&](node_id to) { send_commit(to, 0, true); });
-    std::optional<node_id> const leader = remote_leader();
-    follower_round_.serve(queries_, applied(), leader);
-    if (std::exchange(subscribed_to_, leader) != leader && leader) queries_.probe();
-  }
-  void broadcast_commit() noexcept
-    requires supports_follower_reads
-  {
-    if constexpr (reconfigurable<Core>) {
-      if (!notices_.broadcast(core().commit())) return;
-      auto const who = core().members().who;
-      for (group_member const& one : who.members) {
-        if (one.node != core().leadership().leader) send_commit(one.node, 0, true);
-      }
-    }
-  }
-  /// In reply to a read round, the commit index is at least the read index and its time entry.
-  void send_commit(node_id to, std::uint64_t number, bool is_granted) noexcept
-    requires supports_follower_reads
-  {
-    leadership const known = core().leadership();
-    auto const bytes = detail::encode_commit({core().commit(), known.ballot});
-    forwarded_request notice;
-    notice.type = forwarded_type::commit_index;
-    notice.number = number;
-    send_forwarded(host_.net(), to, notice,
-                   {bytes.data(), is_granted && known.leads ? bytes.size() : 0});
-  }
-  void receive_for_reads(node_id from, forwarded_request const& what,
-                         std::span<std::byte const> bytes, instant now) noexcept
-    requires supports_follower_reads
-  {
-    if (what.type == forwarded_type::read_index) {
-      if (leads_) notices_.subscribe(from, what.entries != 0, core().commit(), now);
-      query_for(requester::node(from, what.number).with(detail::query_mode::read_index), {}, now);
-    } else if (what.type == forwarded_type::commit_index) {
-      std::optional<log_position> const at = detail::decode_commit(bytes);
-      if (at && is_running() && remote_leader() == from)
-        step(typename Core::commit_notice{*at}, {}, now);
-      if (!follower_round_.awaits(from, what.number)) return;
-      at ? follower_round_.confirmed(at->index, now) : follower_round_.fail(queries_, from);
-    } else if (what.type == forwarded_type::answer && follower_round_.is_confirmed()) {
-      // That answer may be newer than the read index, and ordered queries must not go back.
-      follower_round_.fail(queries_, remote_leader());
-    }
-  }
-
-  // --- time ---
-
-  /// Returns when to propose a time entry so that the machine reaches its next deadline, or
-  /// `never`. The entry is postponed while the batcher waits for client commands: proposed alone,
-  /// it would delay them by a whole disk write.
-  instant time_due() const noexcept
-    requires moves_time
-  {
-    if (!leads_ || batcher_.under_way()) return never;
-    instant deadline = machine().next_deadline().value_or(never);
-    if (SYNOD_MUTANT(time_stands_when_idle, deadline == never, true)) return never;
-    // A command may set a deadline in the past. Deadlines fire only when a time entry is applied.
-    if (SYNOD_MUTANT(past_deadlines_stop_the_time, deadline <= machine().now(), false)) {
-      deadline = machine().now() + replicated_clock::retry_pause;
-    }
-    instant const due = time_.clock.due(deadline).value_or(never);
-    return SYNOD_MUTANT(time_splits_batches, std::max(due, batcher_.waits_until()), due);
-  }
-  /// Called before a read. Proposes a time entry if the machine has a deadline and the latest
-  /// proposed time lags by `time_resolution` or more. Returns the index that the read must wait
-  /// for, or 0. Reads share that entry until it is applied: with a new entry per read, commits
-  /// slower than the resolution would never catch up.
-  log_index refresh_time(instant now) noexcept
-    requires moves_time
-  {
-    if (!leads_ || !machine().next_deadline() ||
-        time_.clock.ahead(now) < settings_.time_resolution) {
-      return {};
-    }
-    if (SYNOD_MUTANT(reads_chase_the_time, time_.for_reads <= applied(), true)) {
-      propose_time(now);
-      time_.for_reads = batcher_.under_way() ? batcher_.last() : log_index{};
-    }
-    return time_.for_reads;
   }
 
   // --- snapshots ---
@@ -1273,7 +776,7 @@ class replica {
   void tell(requester const& who, answer const& what) noexcept {
     if constexpr (paces) {
       if (who.is_part && who.is != requester::kind::nobody)
-        return pacer_.queue.on_answer(who, what, to_sender());
+        return writes_.on_part_answer(*this, who, what);
     }
     tell_sender(who, what);
   }
@@ -1284,7 +787,7 @@ class replica {
     }
     if constexpr (supports_follower_reads) {
       if (who.is == requester::kind::node && who.mode == detail::query_mode::read_index) {
-        return send_commit(who.from, who.number, what.what == outcome::response);
+        return follower_.send_commit(*this, who.from, who.number, what.what == outcome::response);
       }
     }
     if constexpr (forwards) {
@@ -1308,18 +811,14 @@ class replica {
   // --- shutdown ---
 
   SYNOD_NOINLINE void end_all() noexcept {
-    auto const stop = [&](requester const& who) { refuse(who, refusal::stopped); };
     applier_.waiting().abandon([&](requester const& who) {
       tell(who, SYNOD_MUTANT(stop_refuses_the_written, answer{}, refused(refusal::stopped)));
     });
-    if constexpr (collects) {
-      batcher_.for_each(stop);
-      batcher_.clear();
-      batcher_.give_up();
+    if constexpr (collects) writes_.refuse_all(*this);
+    if constexpr (answers_questions) {
+      auto const stop = [&](requester const& who) { refuse(who, refusal::stopped); };
+      SYNOD_MUTANT(stop_forgets_questions, reads_.queries().abandon(stop), void());
     }
-    if constexpr (paces) close_queue(refusal::stopped, {});
-    if constexpr (answers_questions)
-      SYNOD_MUTANT(stop_forgets_questions, queries_.abandon(stop), void());
     if constexpr (forwards) forwarding_.abandon(to_client());
     host_.drop_messages();
   }
@@ -1329,24 +828,15 @@ class replica {
   Handler* handler_;
   bool busy_ = false;
   bool leads_ = false;
-  bool queries_go_first_ = false;
   std::uint64_t backlog_ = 0;  // committed entries deferred by `max_apply_entries` or the budget
   replica_counters counters_;
-  std::size_t max_batch_bytes_;
-  std::uint64_t max_uncommitted_ = 0;
   replica_options settings_;
-  [[no_unique_address]] detail::part_if<collects, batcher> batcher_;
-  [[no_unique_address]] detail::part_if<paces, detail::proposal_pacer<>> pacer_;
-  [[no_unique_address]] detail::part_if<answers_questions, pending_queries> queries_;
+  write_path writes_;
+  [[no_unique_address]] detail::part_if<answers_questions, read_path> reads_;
   [[no_unique_address]] detail::part_if<forwards, forwarding> forwarding_;
-  [[no_unique_address]] detail::part_if<moves_time, time_entries> time_;
-  [[no_unique_address]] detail::part_if<supports_follower_reads, detail::follower_round>
-      follower_round_;
-  [[no_unique_address]] detail::part_if<supports_follower_reads, detail::commit_notices> notices_;
-  [[no_unique_address]] detail::part_if<logs_history, detail::history_entries<Machine>> history_;
-  [[no_unique_address]] detail::part_if<has_leases, detail::read_lease> lease_;
-  std::optional<node_id> subscribed_to_;  // for commit notices
-  std::uint64_t installs_seen_ = 0;
+  [[no_unique_address]] detail::part_if<moves_time, time_proposer> time_;
+  [[no_unique_address]] detail::part_if<supports_follower_reads, follower_reads> follower_;
+  [[no_unique_address]] detail::part_if<has_leases, leader_lease> lease_;
 };
 
 }  // namespace synod::inline SYNOD_ABI

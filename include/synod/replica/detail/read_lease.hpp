@@ -107,8 +107,6 @@ class read_lease {
     return is_in_round_ ? std::nullopt : due_;
   }
 
-  log_index logged_at;  ///< this leader's last lease entry
-
  private:
   static constexpr std::uint64_t first_round = std::uint64_t{1} << 63;  // above those of queries
 
