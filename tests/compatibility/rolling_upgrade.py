@@ -67,11 +67,12 @@ class Upgrade(ProcessCase):
         peers = ",".join(f"{n + 1}={addresses[n + 3]}" for n in range(3))
         nodes = {}
 
-        def restart(n, version, max_names=4):
+        def restart(n, version, max_names=4, meanwhile=lambda: None):
             if n in nodes:
                 self.assertIsNone(nodes[n].poll(), self.output())
                 nodes[n].kill()
                 nodes[n].wait()
+            meanwhile()
             data = self.folder / str(n)
             nodes[n] = self.spawn(self.roles[version], kind, clients[n], n + 1, peers, data, max_names, status[n])
 
@@ -103,6 +104,8 @@ class Upgrade(ProcessCase):
                 progress()
                 wait_for_protocol("old")
                 if had_limits:
+                    if n == 2:  # only upgraded nodes can lead while it is down
+                        restart(n, "old", meanwhile=wait_for_limits)
                     wait_for_limits()
                     offset += 1
                 else:
