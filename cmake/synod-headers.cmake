@@ -38,6 +38,8 @@ set(SYNOD_HEADERS
   synod/base/chrono.hpp
   synod/base/compiler.hpp
   synod/base/contract.hpp
+  synod/base/detail/backoff.hpp
+  synod/base/detail/escape_text.hpp
   synod/base/detail/or_else_abandon.hpp
   synod/base/detail/owning_span.hpp
   synod/base/detail/portable_integers.hpp
@@ -45,6 +47,7 @@ set(SYNOD_HEADERS
   synod/base/detail/portable_uint128.hpp
   synod/base/detail/restore_macros.inc
   synod/base/detail/suspend_macros.inc
+  synod/base/detail/timer_queue.hpp
   synod/base/detail/type_name.hpp
   synod/base/detail/uint128.hpp
   synod/base/error.hpp
@@ -514,6 +517,7 @@ set(SYNOD_HEADERS
   synod/machine/era.hpp
   synod/machine/limit_visitor.hpp
   synod/node/detail/initial_state_check.hpp
+  synod/replica/detail/follower_reads.hpp
   synod/replica/detail/history_entries.hpp
   synod/replica/detail/hook_checks.hpp
   synod/replica/detail/apply_costs.hpp
@@ -538,9 +542,20 @@ set(SYNOD_HEADERS
   synod/service/detail/lease.ipp
   synod/service/detail/local_nodes.hpp
   synod/service/detail/local_nodes.ipp
+  synod/service/detail/metrics_writer.hpp
+  synod/service/detail/node_metrics.hpp
+  synod/service/detail/outstanding/attempt_table.hpp
+  synod/service/detail/outstanding/call_expiry.hpp
+  synod/service/detail/outstanding/call_receiver.hpp
+  synod/service/detail/outstanding/call_sender.hpp
+  synod/service/detail/outstanding/open_calls.hpp
+  synod/service/detail/outstanding/send_pacing.hpp
+  synod/service/detail/outstanding/send_queues.hpp
+  synod/service/detail/outstanding/slot_table.hpp
   synod/service/detail/rejected_commands.hpp
   synod/service/detail/scheduler.hpp
   synod/service/detail/send_window.hpp
+  synod/service/detail/service_error.hpp
   synod/service/detail/status_report.hpp
   synod/service/detail/virtual_client.hpp
   synod/service/detail/wide_log.hpp
@@ -632,13 +647,17 @@ set(SYNOD_HEADERS
   synod/replica/detail/flow_queues.hpp
   synod/replica/detail/follower_round.hpp
   synod/replica/detail/keyed_queries.hpp
+  synod/replica/detail/leader_lease.hpp
   synod/replica/detail/log_window.hpp
   synod/replica/detail/logged_commands.hpp
   synod/replica/detail/proposal_pacer.hpp
   synod/replica/detail/proposal_queue.hpp
   synod/replica/detail/range_index.hpp
   synod/replica/detail/read_lease.hpp
+  synod/replica/detail/read_path.hpp
+  synod/replica/detail/time_proposer.hpp
   synod/replica/detail/wake_scopes.hpp
+  synod/replica/detail/write_path.hpp
   synod/service/detail/narrow_reads.hpp
   synod/service/detail/parked_queries.hpp
   synod/service/pages.hpp
@@ -979,13 +998,18 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/any_handler.hpp
   synod/adapters/asio/detail/admin_backend.hpp
   synod/adapters/asio/detail/blocked_signals.hpp
+  synod/adapters/asio/detail/certificate_watch.hpp
+  synod/adapters/asio/detail/host_runner.hpp
+  synod/adapters/asio/detail/host_runner.ipp
+  synod/adapters/asio/detail/loop_host.hpp
+  synod/adapters/asio/detail/loop_host.ipp
   synod/adapters/asio/detail/name_lookup.hpp
+  synod/adapters/asio/detail/node_shell.hpp
   synod/adapters/asio/detail/peer_acceptor.hpp
   synod/adapters/asio/detail/peer_connection.hpp
   synod/adapters/asio/detail/peer_dialer.hpp
   synod/adapters/asio/detail/plain_admin.hpp
   synod/adapters/asio/detail/running_call.hpp
-  synod/adapters/asio/detail/running_host.ipp
   synod/adapters/asio/detail/sharded_admin.hpp
   synod/adapters/asio/detail/sockets.hpp
   synod/adapters/asio/detail/status_http.hpp

@@ -11,6 +11,7 @@
 #include "apps/etcd/kv_responses.hpp"
 #include "apps/etcd/large_response.hpp"
 #include "apps/etcd/range_stream.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/coordination/detail/store_txn.hpp"
 
 namespace synod_etcd::kv {
@@ -100,7 +101,7 @@ struct write_completion {
   member* node;
   rpc_ptr call;
   Request request;
-  std::chrono::milliseconds backoff{1};
+  synod::duration pause{};
 
   void operator()(outcome const& done) {
     if (!call->is_open()) return;
@@ -114,7 +115,8 @@ struct write_completion {
   }
   void fail(call_status status, outcome const& done) {
     if (status != call_status::overloaded) return call->finish(lost_response(status));
-    auto const delay = backoff = std::min(2 * backoff, std::chrono::milliseconds{100});
+    pause = synod::detail::backoff{synod::milliseconds(2), synod::milliseconds(100)}.after(pause);
+    std::chrono::milliseconds const delay{pause.ns / 1'000'000};
     node->after(delay, [self = std::move(*this), done]() mutable { self(done); });
   }
 };

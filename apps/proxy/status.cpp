@@ -9,11 +9,14 @@
 #include <string>
 #include <vector>
 
+#include "synod/service/detail/metrics_writer.hpp"
+
 namespace synod_proxy {
 
 namespace {
 
-double seconds_of(synod::duration span) { return static_cast<double>(span.ns) / 1e9; }
+using synod::detail::metrics_writer;
+
 std::string ms_text(synod::duration span) {
   std::ostringstream out;
   out.precision(3);
@@ -32,16 +35,6 @@ std::string escaped(std::string const& text) {
     }
   }
   return safe;
-}
-
-/// The command line rejects control characters.
-std::string backend_label(std::string const& name) {
-  std::string label;
-  for (char const c : name) {
-    if (c == '\\' || c == '"') label += '\\';
-    label += c;
-  }
-  return label;
 }
 
 constexpr char head[] =
@@ -77,44 +70,31 @@ std::string status_page(proxy const& about) {
 
 std::string metrics(proxy const& about) {
   counters const& told = about.told;
-  std::ostringstream out;
-  auto const begin = [&](char const* name, char const* type, char const* help) {
-    out << "# HELP synod_proxy_" << name << ' ' << help << "\n# TYPE synod_proxy_" << name << ' '
-        << type << '\n';
-  };
-  auto const one = [&](char const* name, char const* help, std::uint64_t value) {
-    begin(name, "counter", help);
-    out << "synod_proxy_" << name << ' ' << value << '\n';
-  };
-  one("requests_total", "Requests of clients; over TCP: connections.", told.requests);
-  one("retries_total", "Attempts beyond the first of a request.", told.retries);
-  one("retries_denied_total", "Retries and copies beyond --retry-percent, which were not made.",
-      about.policies.budget.denied);
-  one("refused_total", "Requests and clients beyond a limit.", told.refused);
-  one("timed_out_total", "Requests that timed out.", told.timed_out);
-  one("failed_total", "Requests that no backend answered.", told.failed);
-  begin("responses_total", "counter", "Responses by the class of their status.");
-  for (std::size_t i = 1; i < told.responses.size(); ++i) {
-    out << "synod_proxy_responses_total{class=\"" << i << "xx\"} " << told.responses[i] << '\n';
-  }
-  begin("latency_seconds", "summary", "From a request to the beginning of its response.");
-  for (char const* const q : {"0.5", "0.9", "0.99", "0.999"}) {
-    out << "synod_proxy_latency_seconds{quantile=\"" << q << "\"} "
-        << seconds_of(told.latencies.quantile(std::stod(q))) << '\n';
-  }
-  begin("clients", "gauge", "Open client connections.");
-  out << "synod_proxy_clients " << about.clients << '\n';
+  metrics_writer out{"synod_proxy_"};
+  out.add("requests_total", "Requests of clients; over TCP: connections.", told.requests);
+  out.add("retries_total", "Attempts beyond the first of a request.", told.retries);
+  out.add("retries_denied_total", "Retries and copies beyond --retry-percent, which were not made.",
+          about.policies.budget.denied);
+  out.add("refused_total", "Requests and clients beyond a limit.", told.refused);
+  out.add("timed_out_total", "Requests that timed out.", told.timed_out);
+  out.add("failed_total", "Requests that no backend answered.", told.failed);
+  out.family("responses_total", "Responses by the class of their status.");
+  for (std::size_t i = 1; i < told.responses.size(); ++i)
+    out.sample(told.responses[i], metrics_writer::label("class", std::to_string(i) + "xx"));
+  out.family("latency_seconds", "From a request to the beginning of its response.", "summary");
+  for (char const* const q : {"0.5", "0.9", "0.99", "0.999"})
+    out.sample(told.latencies.quantile(std::stod(q)), metrics_writer::label("quantile", q));
+  out.add("clients", "Open client connections.", about.clients);
 
   // A backend that is listed repeatedly still has one series: Prometheus rejects duplicates.
   auto const& all = about.behind.all;
   using entries = std::vector<std::uint32_t>;
   std::map<std::string, entries> by_label;
-  for (std::uint32_t i = 0; i < all.size(); ++i) by_label[backend_label(all[i].name)].push_back(i);
-  auto const each = [&](char const* name, char const* type, char const* help, auto value) {
-    begin(name, type, help);
-    for (auto const& [label, listed] : by_label) {
-      out << "synod_proxy_" << name << "{backend=\"" << label << "\"} " << value(listed) << '\n';
-    }
+  for (std::uint32_t i = 0; i < all.size(); ++i)
+    by_label[metrics_writer::label("backend", all[i].name)].push_back(i);
+  auto const each = [&](char const* name, char const* help, auto value) {
+    out.family(name, help);
+    for (auto const& [label, listed] : by_label) out.sample(value(listed), label);
   };
   auto const sum_of = [&all](auto member) {
     return [&all, member](entries const& listed) {
@@ -123,18 +103,16 @@ std::string metrics(proxy const& about) {
       return sum;
     };
   };
-  each("backend_attempts_total", "counter", "Requests sent to a backend.",
-       sum_of(&backend::attempts));
-  each("backend_failures_total", "counter", "Those that failed, or were too slow.",
+  each("backend_attempts_total", "Requests sent to a backend.", sum_of(&backend::attempts));
+  each("backend_failures_total", "Those that failed, or were too slow.",
        sum_of(&backend::failures));
-  each("backend_ejections_total", "counter", "How often it was ejected.",
-       sum_of(&backend::ejections));
-  each("backend_active", "gauge", "Requests in flight.", sum_of(&backend::active));
-  each("backend_ejected", "gauge", "1 while it is ejected.", [&](entries const& listed) {
+  each("backend_ejections_total", "How often it was ejected.", sum_of(&backend::ejections));
+  each("backend_active", "Requests in flight.", sum_of(&backend::active));
+  each("backend_ejected", "1 while it is ejected.", [&](entries const& listed) {
     return std::all_of(listed.begin(), listed.end(),
                        [&](std::uint32_t i) { return about.behind.is_ejected(i); });
   });
-  return out.str();
+  return out.take();
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 #include "apps/server/options.hpp"
 #include "apps/server/users.hpp"
 #include "synod/adapters/random_bits.hpp"
+#include "synod/service/detail/metrics_writer.hpp"
 
 namespace {
 
@@ -81,11 +82,12 @@ void serve(server_options const& options, node_process& process) {
   auto tuning = tuning_of(process);
   tuning.about = behind.clients_at;
   tuning.more_metrics = [&] {
-    return text_of("# TYPE synod_keys gauge\nsynod_keys ", behind->state().inner().size(), "\n",
-                   "# TYPE synod_resp_clients gauge\nsynod_resp_clients ", all.connected(), "\n",
-                   "# TYPE synod_resp_client_rejections_total counter\n",
-                   "synod_resp_client_rejections_total ", all.counts().rejected, "\n",
-                   who ? who->metrics() : "");
+    synod::detail::metrics_writer out;
+    out.add("keys", "Number of keys.", behind->state().inner().size());
+    out.add("resp_clients", "Client connections.", all.connected());
+    out.add("resp_client_rejections_total", "Connections rejected at --max-clients.",
+            all.counts().rejected);
+    return out.take() + (who ? who->metrics() : "");
   };
   lua::initialize();
   redis_machine keys{synod::adapters::random_bits()};

@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "synod/adapters/detail/posix.hpp"
+#include "synod/service/detail/metrics_writer.hpp"
 
 namespace synod_server {
 
@@ -92,10 +93,12 @@ void users::reload() {
 }
 
 std::string users::metrics() const {
-  return text_of("# TYPE synod_users_reload_failures_total counter\n",
-                 "synod_users_reload_failures_total ", failures_, "\n",
-                 "# TYPE synod_users_last_reload_successful gauge\n",
-                 "synod_users_last_reload_successful ", failure_.empty() ? 1 : 0, "\n");
+  synod::detail::metrics_writer out;
+  out.add("users_reload_failures_total", "Failed reloads of the users file.", failures_);
+  out.add("users_last_reload_successful",
+          "0 while the users file is unusable and the previous users apply.",
+          failure_.empty() ? 1 : 0);
+  return out.take();
 }
 
 users::digest users::quick(std::string const& hash, std::string_view password) const {

@@ -130,7 +130,7 @@ int main() {
 
   // begin metrics
   if (machine.metrics().who_leads.leads) std::cout << "this node leads\n";
-  std::cout << machine.metrics();  // # TYPE synod_leads gauge ...
+  std::cout << machine.metrics();  // # HELP synod_leads ...
   // end metrics
 
   std::atomic<int> last{0};

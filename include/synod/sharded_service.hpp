@@ -27,26 +27,26 @@ namespace synod::inline SYNOD_ABI {
 ///     synod::sharded_service<accounts> bank{{.id = 1, .peers = "1=a:7379,2=…", .data = "bank"}};
 ///     auto const balance = bank.call("ann", deposit{"ann", 100});
 template <class Machine>
-class sharded_service : private adapters::running_host, public sharded<Machine> {
+class sharded_service : private adapters::detail::host_runner, public sharded<Machine> {
   static_assert(!detail::is_disk_machine<Machine>, "shards cannot have a disk_machine");
 
  public:
   /// Runs in its own thread. Each shard of a new service starts as a copy of its first leader's
   /// `initial`, so pass the same on all nodes. Throws `service_error`.
   explicit sharded_service(sharded_options const& options, Machine initial = {})
-      : running_host(starter(options, initial)), sharded<Machine>(node_in(host()).router()) {}
+      : host_runner(starter(options, initial)), sharded<Machine>(node_in(host()).router()) {}
 
   /// Runs in `loop`, which has one thread. Construct, stop and destroy the service in that thread,
   /// or while the loop is not running.
   sharded_service(boost::asio::io_context& loop, sharded_options const& options,
                   Machine initial = {})
-      : running_host(loop, starter(options, initial)), sharded<Machine>(node_in(host()).router()) {}
+      : host_runner(loop, starter(options, initial)), sharded<Machine>(node_in(host()).router()) {}
 
   ~sharded_service() { stop(); }
 
   /// Ends the calls in flight, syncs the log and releases the directory. Later calls end as
   /// `not_running`.
-  void stop(std::source_location by = std::source_location::current()) { running_host::stop(by); }
+  void stop(std::source_location by = std::source_location::current()) { host_runner::stop(by); }
 
   /// Why the node has stopped by itself; empty if it has not.
   std::string failure() const { return host().failure(); }
@@ -58,7 +58,7 @@ class sharded_service : private adapters::running_host, public sharded<Machine> 
   std::string metrics_text() const { return node_in(host()).metrics_text(); }
 
  private:
-  static adapters::detail::sharded_node_base& node_in(adapters::call_host& running) {
+  static adapters::detail::sharded_node_base& node_in(adapters::detail::loop_host& running) {
     return static_cast<adapters::detail::sharded_node_base&>(running);
   }
 

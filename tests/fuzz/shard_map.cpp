@@ -12,9 +12,10 @@ void check_round_trip(shard_map const& map) {
   if (*decode_map(encode_map(map)) != map) std::abort();
 }
 std::optional<shard_map> map_of(std::string_view list) {
-  std::string why;
-  auto const nodes = parse_nodes(list, why);
-  return nodes ? initial_map(*nodes, 4, 2, why) : std::nullopt;
+  std::vector<map_node> nodes;
+  shard_map map;
+  if (parse_nodes(list, nodes) || initial_map(nodes, 4, 2, map)) return std::nullopt;
+  return map;
 }
 metadata_state three_nodes() {
   metadata::initialize const first{encode_map(*map_of("1=h:1,2=h:2,3=h:3"))};

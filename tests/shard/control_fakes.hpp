@@ -22,7 +22,11 @@ inline shard_map map_of(unsigned nodes, unsigned shards, unsigned zones = 0,
                         unsigned replicas = 3) {
   std::string list = entry_of(1, zones), why;
   for (unsigned id = 2; id <= nodes; ++id) list.append(",").append(entry_of(id, zones));
-  return initial_map(parse_nodes(list, why).value(), shards, replicas, why).value();
+  std::vector<map_node> listed;
+  shard_map map;
+  REQUIRE(!parse_nodes(list, listed));
+  REQUIRE(!initial_map(listed, shards, replicas, map));
+  return map;
 }
 
 struct fake_metadata final : synod::detail::scheduler, shard_calls {

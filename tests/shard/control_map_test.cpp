@@ -57,19 +57,21 @@ TEST_CASE("control: the stored formats of commands and maps") {
 }
 
 TEST_CASE("control: node lists") {
-  std::string why;
-  auto const nodes = parse_nodes("7=[::1]:9/weight=2/zone=a,3=h:1", why).value();
+  using synod::detail::error_text;
+  std::vector<map_node> nodes;
+  REQUIRE(!parse_nodes("7=[::1]:9/weight=2/zone=a,3=h:1", nodes));
   CHECK((nodes[1] == map_node{{7}, "[::1]:9", "a", 2, false, {7}}));
   for (std::string const bad :
        {"", "2", "0=h:2", "1=h:2", "2=h:1", "2=h:0", "4294967296=h:2", "2=h:2/",
         "2=h:2/zone=", "2=h:2/learner", "2=h:2/zone=a/zone=b", "2=h:2/weight=", "2=h:2/weight=1.5",
         "2=h:2/weight=101", "2=h:2/weight=99999999999"}) {
     CAPTURE(bad);
-    CHECK_FALSE(parse_nodes("1=h:1," + bad, why));
+    std::string const why = error_text(parse_nodes("1=h:1," + bad, nodes)).value();
     CHECK(why.starts_with("entry 2: '" + bad));
   }
   auto const reason = [&](unsigned shards, unsigned replicas) {
-    return initial_map(map_of(4, 1, 3).nodes, shards, replicas, why) ? "" : why;
+    shard_map map;
+    return error_text(initial_map(map_of(4, 1, 3).nodes, shards, replicas, map)).value_or("");
   };
   CHECK(reason(0, 3).starts_with("shards"));
   CHECK(reason(8, 7).starts_with("replicas"));
@@ -80,8 +82,8 @@ TEST_CASE("control: node lists") {
 TEST_CASE("control: a large map is small, and follows the weights") {
   auto nodes = map_of(100, 1, 5).nodes;
   nodes[0].weight = 2;
-  std::string why;
-  shard_map const map = initial_map(nodes, 10'000, 3, why).value();
+  shard_map map;
+  REQUIRE(!initial_map(nodes, 10'000, 3, map));
   CHECK(encode_map(map).size() < 65'000);
   auto const status =
       *metadata::read_status(map_format::encoded(metadata::map_report{true, 0, encode_map(map)}));

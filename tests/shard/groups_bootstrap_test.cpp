@@ -9,8 +9,10 @@ namespace groups_test {
 using namespace ::groups_test;  // a unity build nests this file in another namespace
 
 TEST_CASE("node: an interrupted bootstrap is completed, but restores no deleted replica") {
-  std::string why;
-  shard_map const first = *initial_map(*parse_nodes("1=a:1,2=b:1,3=c:1", why), 4, 3, why);
+  std::vector<map_node> listed;
+  shard_map first;
+  REQUIRE(!parse_nodes("1=a:1,2=b:1,3=c:1", listed));
+  REQUIRE(!initial_map(listed, 4, 3, first));
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     memory_storage disk;
     REQUIRE(bootstrap_replicas(disk, first, {2}).code == errc::ok);

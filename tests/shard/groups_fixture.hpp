@@ -157,7 +157,7 @@ class world final : adapters::detail::node_driver {
     return static_cast<echo_state const&>(at(id).host->state(group));
   }
   std::uint64_t metric(std::uint64_t id, std::string const& name) {
-    metrics_text out;
+    synod::detail::metrics_writer out;
     at(id).host->add_metrics(out);
     std::string const text = out.take();
     return std::stoull(text.substr(text.find(' ', text.find("\nsynod_" + name + " "))));

@@ -72,8 +72,12 @@ class net_rig {
           make_shard_node({process.alarms(), process, *one.disk, one.machine, one.make_state,
                            [&one](service_error const& why) { one.failure = why.what(); }},
                           one.options);
-      auto const failed = process.node->start();
-      one.failure = failed ? failed->what() : "";
+      try {
+        process.node->start();
+        one.failure.clear();
+      } catch (service_error const& failed) {
+        one.failure = failed.what();
+      }
     }
     world.pass(seconds(3));
   }
@@ -96,7 +100,7 @@ class net_rig {
     options.events = recorder();
     shard_process& process = processes_.emplace_back(world, net, client_host);
     process.client = std::make_unique<shard_client>(process.alarms(), process, options, machine);
-    REQUIRE(!process.client->start());
+    process.client->start();
     return clients_.emplace_back(process.calls());
   }
   void kill_all() {

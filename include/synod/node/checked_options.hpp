@@ -24,6 +24,11 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 
 inline constexpr duration longest_call_timeout = hours(1);
 
+/// The error, as that of an option.
+inline service_error blame(std::string const& option, service_error const& cause) {
+  return service_error{option + ": " + single_line(cause.what()), cause.kind};
+}
+
 [[noreturn]] inline void refuse(std::string const& option, std::string const& why,
                                 failure_kind kind = failure_kind::option) {
   throw service_error(option + ": " + single_line(why), kind);
@@ -45,28 +50,14 @@ inline void check_calls(std::string const& cluster, duration call_timeout, std::
 /// Whether the node comes to a service that runs.
 inline bool joins(service_options const& o) noexcept { return o.joins || o.replaces != 0; }
 
-/// Gives the nodes. Throws `service_error`.
-void check_administrators(auto const& o) {
+/// What `service_options` and `sharded_options` have in common. Throws `service_error`.
+void check_node_options(auto const& o) {
   if (!o.administrators.empty() && !o.tls)
     refuse("administrators", "clients are identified by their certificates, so this needs `tls`");
-}
-
-inline std::vector<peer_location> check(service_options const& o) {
-  check_administrators(o);
-  std::vector<peer_location> nodes;
-  if (auto const wrong = parse_peers(o.peers, nodes, max_service_nodes)) refuse("peers", *wrong);
-  bool is_named = false;
-  for (auto const& node : nodes) is_named = is_named || node.node.value == o.id;
-  if (!is_named) refuse("id", "node " + std::to_string(o.id) + " is not among the peers");
-  if (o.replaces == o.id) refuse("replaces", "a node that replaces another one needs a new ID");
-  if (joins(o) && nodes.size() == 1)
-    refuse("peers", "a joining node must list at least one existing member");
   check_calls(o.cluster, o.call_timeout, o.max_calls);
   if (o.election_timeout < milliseconds(10) || o.election_timeout > minutes(1)) {
     refuse("election_timeout", "must be between 10 ms and a minute");
   }
-  if (o.read_lease != duration{} && (o.read_lease < milliseconds(10) || o.read_lease > seconds(10)))
-    refuse("read_lease", "must be 0, or between 10 ms and 10 s");
   if (!o.clients.empty()) (void)read_address("clients", o.clients);
   if (!o.peer_listen.empty()) (void)read_address("peer_listen", o.peer_listen);
   if (!o.status.empty()) (void)read_address("status", o.status);
@@ -75,6 +66,21 @@ inline std::vector<peer_location> check(service_options const& o) {
   if (o.max_sessions == 0 || o.max_sessions > 1'000'000)
     refuse("max_sessions", "not from 1 to 1,000,000");
   if (o.snapshot_entries == 0) refuse("snapshot_entries", "is zero");
+}
+
+/// Gives the nodes. Throws `service_error`.
+inline std::vector<peer_location> check(service_options const& o) {
+  std::vector<peer_location> nodes;
+  if (auto const wrong = parse_peers(o.peers, nodes, max_service_nodes)) refuse("peers", *wrong);
+  bool is_named = false;
+  for (auto const& node : nodes) is_named = is_named || node.node.value == o.id;
+  if (!is_named) refuse("id", "node " + std::to_string(o.id) + " is not among the peers");
+  if (o.replaces == o.id) refuse("replaces", "a node that replaces another one needs a new ID");
+  if (joins(o) && nodes.size() == 1)
+    refuse("peers", "a joining node must list at least one existing member");
+  check_node_options(o);
+  if (o.read_lease != duration{} && (o.read_lease < milliseconds(10) || o.read_lease > seconds(10)))
+    refuse("read_lease", "must be 0, or between 10 ms and 10 s");
   if (!o.data.empty() && o.open_log) refuse("open_log", "cannot be combined with `data`");
   return nodes;
 }

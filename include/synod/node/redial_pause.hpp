@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/base/random.hpp"
 #include "synod/base/time.hpp"
 
@@ -19,21 +20,20 @@ class redial_pause {
  public:
   redial_pause() = default;
   redial_pause(duration least, duration longest, std::uint64_t seed) noexcept
-      : least_(least), longest_(longest), next_(least), draw_(seed) {}
+      : pauses_{least, longest}, next_(least), draw_(seed) {}
 
   duration next() noexcept {
     duration const whole = next_;
-    next_ = {std::min(2 * whole.ns, longest_.ns)};
+    next_ = pauses_.after(whole);
     return {whole.ns - draw_.below(whole.ns / 2 + 1)};
   }
   /// The other side was reached: the next pause is a short one.
-  void reset() noexcept { next_ = least_; }
+  void reset() noexcept { next_ = pauses_.first; }
   /// The other side is there and refuses: the next pause is a long one.
-  void lengthen() noexcept { next_ = longest_; }
+  void lengthen() noexcept { next_ = pauses_.longest; }
 
  private:
-  duration least_;
-  duration longest_;
+  synod::detail::backoff pauses_;
   duration next_;
   splitmix64 draw_;
 };

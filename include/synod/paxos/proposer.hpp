@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/random.hpp"
 #include "synod/base/time.hpp"
@@ -78,7 +79,7 @@ class retry_timer {
   constexpr retry_timer(duration base, std::uint64_t seed) noexcept : base_(base), random_(seed) {}
 
   constexpr instant next(instant now) noexcept {
-    std::uint64_t const most = base_.ns << std::min<std::uint64_t>(attempts_++, 5);
+    std::uint64_t const most = synod::detail::backoff{base_, {32 * base_.ns}}.at(attempts_++).ns;
     return now + duration{base_.ns + random_.below(most)};
   }
   /// After a success.

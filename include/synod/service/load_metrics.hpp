@@ -50,47 +50,6 @@ struct load_metrics {
   std::uint64_t overload_rejections = 0;  ///< calls of this process that ended as `overloaded`
 };
 
-namespace detail {
-
-/// In the text format of Prometheus.
-inline std::string load_text(load_metrics const& all) {
-  std::string out;
-  auto const in_seconds = [](duration span) {
-    return std::string{decimal_text{span.ns, 9}.text()};
-  };
-  auto const declare = [&](std::string_view name, std::string_view kind) {
-    out.append("# TYPE synod_").append(name).append(" ").append(kind).append("\n");
-  };
-  auto const sample = [&](std::string_view name, std::string_view suffix, std::string_view value) {
-    out.append("synod_").append(name).append(suffix).append(" ").append(value).append("\n");
-  };
-  auto const histogram = [&](std::string_view name, duration_histogram const& one) {
-    declare(name, "histogram");
-    std::uint64_t count = 0;
-    for (std::size_t i = 0; i < one.counts.size(); ++i) {
-      std::string label = "_bucket{le=\"";
-      label.append(i < one.bounds ? in_seconds(one.bound(i)) : "+Inf").append("\"}");
-      sample(name, label, std::to_string(count += one.counts[i]));
-    }
-    sample(name, "_sum", in_seconds(one.sum));
-    sample(name, "_count", std::to_string(count));
-  };
-  auto const single = [&](std::string_view name, std::string_view kind, std::string_view value) {
-    declare(name, kind);
-    sample(name, "", value);
-  };
-  histogram("call_duration_seconds", all.call_latency);
-  histogram("queue_wait_seconds", all.queue_wait);
-  histogram("apply_duration_seconds", all.apply_time);
-  histogram("sync_duration_seconds", all.sync_time);
-  single("longest_turn_seconds", "gauge", in_seconds(all.longest_turn));
-  single("returned_requests_total", "counter", std::to_string(all.returned_requests));
-  single("overload_rejections_total", "counter", std::to_string(all.overload_rejections));
-  return out;
-}
-
-}  // namespace detail
-
 }  // namespace synod::inline SYNOD_ABI
 
 #include "synod/base/detail/restore_macros.inc"

@@ -13,6 +13,7 @@
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/replica/counters.hpp"
+#include "synod/service/detail/node_metrics.hpp"
 #include "synod/service/load_metrics.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -52,25 +53,17 @@ struct service_metrics {
   load_metrics load = {};
 };
 
-/// In the text format of Prometheus, whatever the stream's locale: two lines for each number, such
-/// as
+/// In the text format of Prometheus, whatever the stream's locale:
 ///
+///     # HELP synod_commands_total Client entries appended as leader.
 ///     # TYPE synod_commands_total counter
 ///     synod_commands_total 1234
 template <text_stream Stream>
-Stream& operator<<(Stream& out, service_metrics const& m) {
-  auto const number = [&](std::string_view name, std::string_view kind, std::uint64_t value) {
-    out << "# TYPE synod_" << name << " " << kind << "\nsynod_" << name << " "
-        << detail::decimal_text{value, 0}.text() << "\n";
-  };
-  auto const now = [&](std::string_view name, std::uint64_t value) {
-    number(name, "gauge", value);
-  };
-  auto const all = [&](std::string_view name, std::uint64_t value) {
-    number(name, "counter", value);
-  };
-  now("leads", m.who_leads.leads ? 1 : 0);
-  now("leader", m.who_leads.leader ? m.who_leads.leader->value : 0);
+Stream& operator<<(Stream& to, service_metrics const& m) {
+  detail::metrics_writer out;
+  out.add("leads", "1 if this node leads.", m.who_leads.leads ? 1 : 0);
+  out.add("leader", "ID of the leader; 0 if unknown.",
+          m.who_leads.leader ? m.who_leads.leader->value : 0);
   std::size_t voters = 0;
   std::size_t joining = 0;
   std::size_t leaving = 0;
@@ -79,50 +72,49 @@ Stream& operator<<(Stream& out, service_metrics const& m) {
     joining += one.joining ? 1 : 0;
     leaving += one.retiring || (one.outgoing && !one.incoming) ? 1 : 0;
   }
-  now("voters", voters);
-  now("joining_nodes", joining);
-  now("leaving_nodes", leaving);
-  now("term", m.who_leads.ballot.value);
-  now("connected_nodes", m.connected);
-  now("committed_index", m.committed.value);
-  now("applied_index", m.applied.value);
-  now("compacted_index", m.compacted.value);
-  now("state_verified_index", m.state_verified.value);
-  now("state_diverged_index", m.state_diverged.value);
-  now("waiting_calls", m.calls);
-  now("protocol_version", m.protocol);
-  if (m.certificate_expires_at != 0)
-    now("certificate_expiry_timestamp_seconds", m.certificate_expires_at);
-  out << "# TYPE synod_cluster_info gauge\nsynod_cluster_info{id=\""
-      << detail::decimal_text{m.cluster_id, 0}.text() << "\"} 1\n";
-  now("state_bytes", m.limits.state_bytes);
-  now("quota_bytes", m.limits.quota_bytes);
-  now("disk_available_bytes", m.limits.disk_available_bytes);
-  now("disk_required_bytes", m.limits.disk_required_bytes);
-  now("sessions", m.limits.sessions);
-  now("clients", m.limits.clients);
-  now("over_quota", m.limits.is_over_quota ? 1 : 0);
-  now("disk_full", m.limits.is_disk_full ? 1 : 0);
-  all("quota_rejections_total", m.limits.quota_rejections);
-  all("disk_rejections_total", m.limits.disk_rejections);
-  all("session_rejections_total", m.limits.session_rejections);
-  all("client_rejections_total", m.limits.client_rejections);
-  all("applied_total", m.counters.applied);
-  all("commands_total", m.counters.commands);
-  all("batches_total", m.counters.batches);
-  all("questions_total", m.counters.questions);
-  all("leased_read_rounds_total", m.counters.leased_rounds);
-  all("stale_queries_total", m.counters.stale_queries);
-  now("keyed_queries", m.counters.keyed_queries);
-  all("keyed_overflows_total", m.counters.keyed_overflows);
-  all("blocked_query_runs_total", m.counters.blocked_runs);
-  all("forwarded_total", m.counters.forwarded);
-  all("snapshots_taken_total", m.counters.snapshots_taken);
-  all("snapshots_installed_total", m.counters.snapshots_installed);
-  all("snapshots_failed_total", m.counters.snapshots_failed);
-  all("catch_ups_abandoned_total", m.counters.catch_ups_abandoned);
-  out << std::string_view{detail::load_text(m.load)};
-  return out;
+  out.add("voters", "Members that vote.", voters);
+  out.add("joining_nodes", "Members that are catching up in order to vote.", joining);
+  out.add("leaving_nodes", "Voters that a change in progress removes or demotes.", leaving);
+  out.add("term", "Current term.", m.who_leads.ballot.value);
+  out.add("committed_index", "Last entry known to be committed.", m.committed.value);
+  out.add("applied_index", "Last entry applied to the state machine.", m.applied.value);
+  out.add("compacted_index", "Last entry that exists only in a snapshot.", m.compacted.value);
+  out.add("state_verified_index", "Last index at which a majority had this node's state hash.",
+          m.state_verified.value);
+  out.add("state_diverged_index", "Index of an unresolved hash mismatch; 0 if none.",
+          m.state_diverged.value);
+  out.add("protocol_version", "Protocol version that all nodes have agreed on.", m.protocol);
+  detail::write_connections(out, m, m.limits);
+  detail::write_cluster_id(out, m.cluster_id);
+  detail::write_space(out, m.limits);
+  out.add("sessions", "Open sessions.", m.limits.sessions);
+  out.add("session_rejections_total", "Sessions rejected at max_sessions.",
+          m.limits.session_rejections);
+  out.add("applied_total", "Commands and time entries applied.", m.counters.applied);
+  out.add("commands_total", "Client entries appended as leader.", m.counters.commands);
+  out.add("batches_total", "Proposals appended as leader.", m.counters.batches);
+  out.add("questions_total", "Queries served.", m.counters.questions);
+  out.add("leased_read_rounds_total", "Rounds of queries that a lease has confirmed.",
+          m.counters.leased_rounds);
+  out.add("stale_queries_total", "Stale reads served from this node's state.",
+          m.counters.stale_queries);
+  out.add("keyed_queries", "Queries that wait on a key.", m.counters.keyed_queries);
+  out.add("keyed_overflows_total", "Times that a query did not fit in max_keyed_bytes.",
+          m.counters.keyed_overflows);
+  out.add("blocked_query_runs_total", "Times that a query ran and had to wait.",
+          m.counters.blocked_runs);
+  out.add("forwarded_total", "Requests forwarded to a leader.", m.counters.forwarded);
+  out.add("snapshots_taken_total", "Snapshots taken.", m.counters.snapshots_taken);
+  out.add("snapshots_installed_total", "Snapshots installed from a leader.",
+          m.counters.snapshots_installed);
+  out.add("snapshots_failed_total",
+          "Failed attempts to save or restore a snapshot in the background.",
+          m.counters.snapshots_failed);
+  out.add("catch_ups_abandoned_total", "Compactions of entries that a slow follower still needed.",
+          m.counters.catch_ups_abandoned);
+  detail::write_load(out, m.load);
+  to << std::string_view{out.take()};
+  return to;
 }
 
 }  // namespace synod::inline SYNOD_ABI

@@ -18,30 +18,13 @@
 #include "synod/base/any_duration.hpp"
 #include "synod/base/time.hpp"
 #include "synod/service/any_log.hpp"
+#include "synod/service/detail/service_error.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
 namespace adapters {
 class encryption;  // adapters/asio/encryption.hpp
 }
-
-/// Why a service does not start, or has ended by itself.
-enum class failure_kind : std::uint8_t {
-  option,    ///< one is wrong, or does not fit what the log or the other nodes say
-  data,      ///< the log: damaged, another node's, in use, not writable
-  address,   ///< one cannot be listened on
-  disk,      ///< it failed while the node ran
-  removed,   ///< the node belongs to the service no more
-  internal,  ///< a defect, or a program that is too old
-};
-
-/// Thrown where a service or a client cannot start: `what()` begins with the option that is wrong.
-struct service_error : std::runtime_error {
-  explicit service_error(std::string const& what, failure_kind why = failure_kind::option)
-      : std::runtime_error(what), kind(why) {}
-
-  failure_kind kind;
-};
 
 /// What `events` does unless it is told otherwise: a line on the standard error.
 inline void print_event(std::string_view event) {

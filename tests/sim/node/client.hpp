@@ -62,7 +62,9 @@ class simulated_client final : public caller,
     endpoint_ = &net_.attach(0, options, events);
     return {std::shared_ptr<void>{}, static_cast<peer_network*>(this)};
   }
-  std::optional<std::string> listen(adapters::peer_address const&) override { return "a client"; }
+  synod::detail::maybe_error listen(adapters::peer_address const&) override {
+    return service_error{"a client", failure_kind::address};
+  }
   std::uint16_t port() const override { return 0; }
   void start_accepting() override {}
   void dial(adapters::peer_location const& to) override {

@@ -2,6 +2,7 @@
 // Checks the replicas during a run, and the whole cluster once the faults have ended.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -9,6 +10,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "synod/shard/detail/network/node_network.hpp"
 #include "synod/sim/detail/shard_hosts.hpp"
@@ -36,7 +38,11 @@ class cluster_oracle {
   void sample() {
     for (auto const& [id, node] : hosts_.nodes()) {
       if (node.runs()) {
-        map_.for_each_group([&, &one = node](group_id group) { sample(one, group); });
+        std::vector<replica_record>& known = replicas_[node.process];
+        known.resize(std::max<std::size_t>(known.size(), map_.shards() + 1));
+        map_.for_each_group([&, &one = node](group_id group) {
+          sample(one, group, known[group == metadata_group ? 0 : group + 1]);
+        });
       } else if (node.failure &&
                  (identity_ == nullptr || (node.failure->kind == failure_kind::removed &&
                                            !identity_->leaving.contains(id)))) {
@@ -104,10 +110,9 @@ class cluster_oracle {
     bool is_asleep = false;
   };
 
-  void sample(shard_hosts::slot const& node, group_id group) {
+  void sample(shard_hosts::slot const& node, group_id group, replica_record& known) {
     hosted_groups const& groups = node.groups();
     node_id const replica = groups.replica_of(group);
-    replica_record& known = replicas_[{node.process, group}];
     if (replica == node_id{}) {
       known.is_deleted = true;
       return;
@@ -197,7 +202,7 @@ class cluster_oracle {
   shard_hosts& hosts_;
   identity_oracle const* identity_;
   shard_map map_;
-  std::map<std::pair<shard_process const*, group_id>, replica_record> replicas_;  // never iterated
+  std::map<shard_process const*, std::vector<replica_record>> replicas_;  // never iterated
   std::set<std::pair<group_id, node_id>> cancelled_;
   std::function<void()> next_;
   std::uint32_t started_ = 0;

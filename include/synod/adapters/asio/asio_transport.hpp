@@ -65,7 +65,7 @@ class asio_transport {
   /// Binds the address and listens; port 0: one of the system's choice. Resolves a host name while
   /// the caller waits. Gives what is wrong, in words, and otherwise nothing.
   [[nodiscard]] std::optional<std::string> listen(peer_address const& at) {
-    return hub_->listen(at);
+    return synod::detail::error_text(hub_->listen(at));
   }
   /// The port that is listened on.
   std::uint16_t port() const { return hub_->port(); }

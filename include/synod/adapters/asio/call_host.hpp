@@ -26,6 +26,7 @@
 
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/blocked_signals.hpp"
+#include "synod/adapters/asio/detail/loop_host.hpp"
 #include "synod/adapters/asio/detail/loop_scheduler.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/byte_queue.hpp"
@@ -66,9 +67,7 @@ class loop_caller {
 /// What a service and a client share. Whoever derives from it says how entries and questions travel
 /// (`propose`, `query`), and drives it by `turn` after everything that happens in the loop.
 /// Listeners are told in a turn of the loop of their own: they may do anything, also end the host.
-class call_host : public synod::detail::call_target,
-                  public std::enable_shared_from_this<call_host>,
-                  private reply_handler {
+class call_host : public synod::detail::call_target, public detail::loop_host {
  public:
   // --- from any thread ---
 
@@ -97,21 +96,8 @@ class call_host : public synod::detail::call_target,
 
   void submit(synod::detail::untyped_call const& call,
               synod::detail::call_listener listener) override {
-    if (scheduler_->is_inherited()) return listener.tell(call_status::not_running);
-    synod::detail::call_type const& type = type_in(types_, call);
-    outstanding_call what{type.how(), {}, call.order, 0, type.size(call.call), listener, &type};
-    what.min_index = call.min_index;
-    call_status verdict = router_.admit(what);
-    if (call.timeout == duration{}) verdict = call_status::timed_out;
-    std::size_t const size = verdict == call_status::done ? what.bytes : 0;
-    thread_local std::vector<std::byte> bytes;
-    if (bytes.size() < size) bytes.resize(size);
-    if (size != 0) type.write(call.call, bytes);
-    if (router_.submit(what, verdict, call.timeout.value_or(router_.limits().timeout),
-                       std::span{bytes}.first(size), call.scope))
-      return;
-    router_.release(what);
-    listener.tell(call_status::not_running);
+    if (scheduler_->is_inherited() || !router_.submit(call, type_in(types_, call), listener))
+      listener.tell(call_status::not_running);
   }
   void cancel(synod::detail::cancel_scope& scope) override {
     if (!scheduler_->is_inherited()) router_.cancel(scope);
@@ -129,8 +115,16 @@ class call_host : public synod::detail::call_target,
   /// Calls that were not answered yet.
   std::size_t waiting_calls() const noexcept { return router_.waiting_calls(); }
 
-  /// Why it ended by itself; empty while it runs, and where it was told to end.
-  std::string failure() const;
+  std::shared_ptr<call_host> shared_from_this() { return {loop_host::shared_from_this(), this}; }
+  std::shared_ptr<call_host const> shared_from_this() const {
+    return {loop_host::shared_from_this(), this};
+  }
+  std::weak_ptr<call_host> weak_from_this() noexcept {
+    return std::static_pointer_cast<call_host>(loop_host::weak_from_this().lock());
+  }
+  std::weak_ptr<call_host const> weak_from_this() const noexcept {
+    return std::static_pointer_cast<call_host const>(loop_host::weak_from_this().lock());
+  }
 
   // --- in the thread of the loop ---
 
@@ -147,13 +141,12 @@ class call_host : public synod::detail::call_target,
   /// Something has happened: serves what is to be served, and sets the timer.
   void turn() noexcept;
 
-  /// Gets ready to stop, and then calls `ready`, perhaps at once. What is under way goes on.
-  virtual void prepare_to_stop(std::function<void()> const& ready) { ready(); }
-
   /// Before a `stop` that cannot wait: sends the revocations once.
-  void revoke_leases_now();
-  /// Ends everything and tells everybody, before it returns.
-  void stop();
+  void revoke_leases_now() override {
+    if (is_stopped_ || is_in_caller_) return;
+    loop_host::revoke_leases_now();
+    if (scheduler_->is_stop_delayed()) turn();
+  }
 
  protected:
   call_host(boost::asio::io_context& loop, std::span<synod::detail::call_type const> types,
@@ -163,7 +156,6 @@ class call_host : public synod::detail::call_target,
   /// Commands of a session keep it open for so long.
   static constexpr duration session_timeout = detail::call_session_timeout;
 
-  static instant now() { return from_chrono(std::chrono::steady_clock::now()); }
   static std::optional<instant> earlier(std::optional<instant> a, std::optional<instant> b) {
     return !a || (b && *b < *a) ? b : a;
   }
@@ -173,26 +165,18 @@ class call_host : public synod::detail::call_target,
   /// When `on_time` is due, but for calls.
   virtual std::optional<instant> next_deadline() noexcept { return std::nullopt; }
   virtual void on_time() noexcept {}
-  /// Closes connections: nobody is served any more.
-  virtual void end() noexcept = 0;
-  /// Writes and closes files, which may take long. Everybody has been told that it ends.
-  virtual void close() noexcept {}
 
   void add_call_metrics(load_metrics& to) const noexcept {
     to.call_latency.add(call_latency_);
-    to.overload_rejections += overload_rejections_;
+    to.overload_rejections += router_.overload_rejections();
   }
-  void say(std::string_view event) const;
-  /// Ends by itself, once what is going on now is over.
-  void fail(std::string const& why, failure_kind kind);
-
-  boost::asio::io_context& loop_;
   outstanding_calls calls_;
 
  private:
   static constexpr int max_rounds = 8;  // of one turn
 
-  void take_submitted();
+  void wind_down() final { end_calls(); }
+  void end_calls();
 
   static constexpr char const* has_stopped = "nodes: the service has stopped";
   static constexpr char const* knows_no_roles =
@@ -202,17 +186,22 @@ class call_host : public synod::detail::call_target,
 
   // --- what became of calls ---
 
-  void on_reply(outstanding_call const& call, call_status status,
-                std::span<std::byte const> answer) noexcept override {
-    router_.release(call);
-    has_replied_ = true;
-    if (!replied_at_) replied_at_ = now();
-    count(call, status, *replied_at_);
-    caller_->on_reply(call.id, status, answer);
-  }
+  struct sole_route final : detail::call_router::route {
+    explicit sole_route(call_host& of) : route(of.router_, 0, of.calls_), host(of) {}
+
+    void on_outcome(outstanding_call const& call, call_status status,
+                    std::span<std::byte const> response) noexcept override {
+      host.has_replied_ = true;
+      if (!host.replied_at_) host.replied_at_ = now();
+      host.count(call, status, *host.replied_at_);
+      host.caller_->on_reply(call.id, status, response);
+    }
+
+    call_host& host;
+  };
+
   void count(outstanding_call const& call, call_status status, instant at) noexcept {
     if (status == call_status::done) call_latency_.add(at - call.since);
-    if (status == call_status::overloaded) ++overload_rejections_;
   }
   void tell_later();
   void tell();
@@ -223,10 +212,8 @@ class call_host : public synod::detail::call_target,
 
   std::span<synod::detail::call_type const> types_;
   detail::call_router router_;
-  std::function<void(std::string_view)> events_;
+  sole_route route_{*this};
 
-  mutable std::mutex failure_mutex_;
-  std::optional<service_error> failure_;
   std::atomic<std::uint64_t> orders_{0};
   std::atomic<std::uint64_t> last_index_{0};
 
@@ -236,13 +223,10 @@ class call_host : public synod::detail::call_target,
   instant round_began_;                // of the current round of a turn
   std::optional<instant> replied_at_;  // one reading of the clock serves a round's replies
   duration_histogram call_latency_;
-  std::uint64_t overload_rejections_ = 0;
   bool is_in_caller_ = false;
   bool is_telling_ = false;
-  bool is_stopped_ = false;
   boost::asio::steady_timer timer_;
   std::optional<instant> armed_;
-  std::shared_ptr<detail::loop_scheduler> scheduler_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

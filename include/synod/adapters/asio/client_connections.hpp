@@ -56,7 +56,9 @@ class client_connections : public std::enable_shared_from_this<client_connection
                std::move(known), max_clients, std::move(refused), holder) {}
 
   /// As of `asio_transport::listen`.
-  std::optional<std::string> listen(peer_address const& at) { return table_.network().listen(at); }
+  std::optional<std::string> listen(peer_address const& at) {
+    return synod::detail::error_text(table_.network().listen(at));
+  }
   void set_administrators(std::vector<std::string> names) {
     table_.set_administrators(std::move(names));
   }

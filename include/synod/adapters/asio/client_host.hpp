@@ -49,12 +49,11 @@ class client_host final : public call_host {
                    .max_calls = chosen.max_calls,
                    .sessions = {.seed = random_bits()}},
                   chosen.events),
-        tls_(detail::open(chosen.tls, false, [this](std::string_view event) { say(event); })),
+        tls_(detail::open(chosen.tls, false, event_sink())),
         runner_(std::make_shared<detail::node_runner>(loop)),
         client_(runner_->node(), calls_,
-                {detail::check(chosen), chosen.cluster, told, tls_.get(),
-                 [this](std::string_view event) { say(event); }, [this] { turn(); },
-                 std::move(on_sharded), described}) {}
+                {detail::check(chosen), chosen.cluster, told, tls_.get(), event_sink(),
+                 [this] { turn(); }, std::move(on_sharded), described}) {}
 
   void start() { client_.start(); }
 

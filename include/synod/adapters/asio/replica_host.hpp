@@ -18,6 +18,7 @@
 #include "synod/adapters/asio/asio_transport.hpp"
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/background_hasher.hpp"
+#include "synod/adapters/asio/detail/certificate_watch.hpp"
 #include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/large_machine.hpp"
@@ -64,16 +65,20 @@ class replica_host : private detail::runner_owner,
     });
   }
 
-  std::string unready() const {
-    std::uint64_t const expiry = certificate_expires_at();
-    if (expiry != 0 && expiry < static_cast<std::uint64_t>(std::time(nullptr))) {
-      return "its certificate has expired";
-    }
-    return member::unready();
+  [[nodiscard]] std::optional<std::string> listen() {
+    auto failed = member::listen();
+    if (!failed) certificates_.start();
+    return failed;
   }
+  void end() noexcept {
+    certificates_.stop();
+    member::end();
+  }
+
+  std::string unready() const { return certificates_.unready(member::unready()); }
   service_metrics metrics(std::size_t calls) const {
     service_metrics all = member::metrics(calls);
-    all.certificate_expires_at = certificate_expires_at();
+    all.certificate_expires_at = certificates_.expires_at();
     return all;
   }
 
@@ -94,13 +99,8 @@ class replica_host : private detail::runner_owner,
     }
     return nullptr;
   }
-  void before_poll() noexcept override {
-    if (options_.tls) options_.tls->look();
-  }
-  std::uint64_t certificate_expires_at() const noexcept {
-    return options_.tls ? options_.tls->expires_at() : 0;
-  }
 
+  detail::certificate_watch certificates_{runner->node(), options_.tls.get()};
   std::atomic<bool> is_woken_{false};
   std::optional<Machine> like_;  // the initial machine, for the worker
 };

@@ -17,6 +17,7 @@
 
 #include "synod/adapters/asio/call_host.hpp"
 #include "synod/adapters/asio/detail/any_handler.hpp"
+#include "synod/adapters/asio/detail/host_runner.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/detail/linkage.hpp"
@@ -24,48 +25,13 @@
 namespace synod::inline SYNOD_ABI::adapters {
 
 /// `make(loop)` gives the host, a std::shared_ptr, and may throw.
-class running_host {
+class running_host : public detail::host_runner {
  public:
-  template <class Make>
-  explicit running_host(Make make) : own_(std::make_unique<own_loop>()), host_(make(own_->loop)) {
-    start_thread();
-  }
-  template <class Make>
-  running_host(boost::asio::io_context& loop, Make make) : host_(make(loop)) {}
-  running_host(running_host const&) = delete;
-  running_host& operator=(running_host const&) = delete;
-  ~running_host();
+  using host_runner::host_runner;
 
-  /// From any thread but its own; in a loop of the caller's, from that.
-  void stop(std::source_location by = std::source_location::current());
-
-  call_host& host() const noexcept { return *host_; }
-
- private:
-  struct own_loop {
-    own_loop();
-    ~own_loop();
-
-    boost::asio::io_context loop;
-    boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work;
-    std::mutex stopping;
-    std::thread thread;
-    std::shared_ptr<call_host> abandoned;
-  };
-
-  static void ignore_broken_pipes() noexcept;
-  void start_thread();
-  /// In a forked child. Closing anything would disturb the parent, so nothing is destroyed.
-  void abandon() noexcept;
-
-  std::unique_ptr<own_loop> own_;  // outlives the host
-  std::shared_ptr<call_host> host_;
+  call_host& host() const noexcept { return static_cast<call_host&>(host_runner::host()); }
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
-
-#if !defined(SYNOD_SEPARATE_COMPILATION)
-#include "synod/adapters/asio/detail/running_host.ipp"
-#endif
 
 #include "synod/base/detail/restore_macros.inc"

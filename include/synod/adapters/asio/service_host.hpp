@@ -24,6 +24,7 @@
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/backup_download.hpp"
 #include "synod/adapters/asio/detail/backup_runner.hpp"
+#include "synod/adapters/asio/detail/node_shell.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/replica_host.hpp"
@@ -51,7 +52,8 @@ namespace synod::inline SYNOD_ABI::adapters {
 template <class Machine, class Core>
 class service_host final : public service_node<Machine>,
                            private detail::group_observer,
-                           private detail::query_holder {
+                           private detail::query_holder,
+                           private detail::status_source {
   using call_host::calls_;
   using call_host::loop_;
 
@@ -65,22 +67,22 @@ class service_host final : public service_node<Machine>,
         types_(types),
         options_(options),
         tuning_(tuning),
-        tls_(detail::open(options.tls, true, [this](std::string_view event) { warn(event); })),
-        group_(loop, options, tuning, calls_, *this, tls_) {
+        shell_(loop, options, [this](std::string_view event) { warn(event); }),
+        group_(loop, options, tuning, calls_, *this, shell_.tls()) {
     group_.set_call_types(types);
   }
 
   /// Opens the log and takes part. Throws `service_error`.
   void start(Machine initial) {
     auto machine = group_.make_machine(std::move(initial));
-    if (SYNOD_MUTANT(founds_before_listening, true, false)) check_own_address();
+    if (SYNOD_MUTANT(founds_before_listening, true, false))
+      shell_.probe(node_.listen_address(), group_.listen_option());
     open_log();
     group_.start(std::move(machine));
     if (!options_.clients.empty()) listen_for_clients();
-    if (!options_.status.empty()) show_status();
-    detail::post_to(loop_, [weak = this->weak_from_this()] {
-      if (auto const self = weak.lock()) self->turn();
-    });
+    shell_.listen(*this);
+    shell_.start();
+    this->wake();
   }
 
   void prepare_to_stop(std::function<void()> const& ready) override {
@@ -112,7 +114,9 @@ class service_host final : public service_node<Machine>,
   bool campaigns() const noexcept override { return node_.campaigns(); }
   void hand_over(node_id to) noexcept override { node_.hand_over(to); }
   bool hands_over() const noexcept override { return node_.hands_over(); }
-  bool reload_certificates() override { return !tls_ || tls_->reload_certificates(); }
+  bool reload_certificates() override {
+    return !shell_.tls() || shell_.tls()->reload_certificates();
+  }
 
   void propose(ticket id, payload entries) noexcept override {
     client_connections::owns(id)
@@ -150,13 +154,6 @@ class service_host final : public service_node<Machine>,
 
   // --- start ---
 
-  /// Before a log is founded: a wrong `id` shows as another node's address, and the log would keep
-  /// it.
-  void check_own_address() const {
-    detail::peer_acceptor trial{loop_};
-    if (auto const wrong = trial.listen(node_.listen_address()))
-      detail::refuse(group_.listen_option(), *wrong, failure_kind::address);
-  }
   void open_log() {
     log_opening const by{options_.cluster, {options_.id}, random_bits(), [this] { node_.wake(); }};
     std::string why;
@@ -179,7 +176,7 @@ class service_host final : public service_node<Machine>,
   }
   void listen_for_clients() {
     clients_ = std::make_shared<client_connections>(
-        loop_, *this, options_.cluster, group_.known_calls(), tls_.get(),
+        loop_, *this, options_.cluster, group_.known_calls(), shell_.tls().get(),
         [this](std::string const& who, std::string const& why) {
           warn("no connection with " + who + ": " + why);
         },
@@ -189,22 +186,6 @@ class service_host final : public service_node<Machine>,
       detail::refuse("clients", *wrong, failure_kind::address);
     clients_->set_administrators(options_.administrators);
     clients_->begin();
-  }
-
-  void show_status() {
-    auto const metrics = [this] {
-      return to_text(current_metrics()) + detail::metrics_of(machine_report({})) +
-             (tuning_.more_metrics ? tuning_.more_metrics() : "");
-    };
-    status_ = std::make_shared<status_pages>(
-        loop_, status_pages::host{.metrics = metrics,
-                                  .unready = [this] { return group_.unready(); },
-                                  .page = [this] { return status_page(); },
-                                  .warn = [this](std::string_view event) { warn(event); }});
-    auto const at = detail::read_address("status", options_.status);
-    if (auto const wrong = status_->listen(at))
-      detail::refuse("status", *wrong, failure_kind::address);
-    status_->begin();
   }
 
   // --- operators ---
@@ -231,7 +212,12 @@ class service_host final : public service_node<Machine>,
             text_of_peers(nodes()),
             {reinterpret_cast<char const*>(logged.data()), logged.size()}};
   }
-  std::string status_page() const {
+  std::string prometheus_text() const override {
+    return to_text(current_metrics()) + detail::metrics_of(machine_report({})) +
+           (tuning_.more_metrics ? tuning_.more_metrics() : "");
+  }
+  std::string unready() const override { return group_.unready(); }
+  detail::status_report tables() const override {
     detail::node_status const now = status();
     detail::status_report all;
     auto& members = all.table("Members", {"ID", "address", "role", "state"}, now.members.size());
@@ -239,7 +225,7 @@ class service_host final : public service_node<Machine>,
       members.add(each.id, each.address, each.id == now.leader ? "leader" : name_of(each.role),
                   each.is_connected ? "up" : "down");
     }
-    return detail::page_of(machine_report(std::move(all)), options_.cluster, now.id, now.unready);
+    return machine_report(std::move(all));
   }
   bool is_administrative(std::span<std::byte const> call) const override {
     if (auto const own = detail::read_admin_message<detail::admin_request>(call))
@@ -276,7 +262,7 @@ class service_host final : public service_node<Machine>,
   void end() noexcept override {
     may_stop();
     if (clients_) clients_->stop();
-    if (status_) status_->stop();
+    shell_.stop();
     node_.end();
     this->note_end();
   }
@@ -295,9 +281,8 @@ class service_host final : public service_node<Machine>,
   std::span<synod::detail::call_type const> types_;
   service_options options_;
   service_tuning tuning_;
-  std::shared_ptr<encryption> tls_;
+  detail::node_shell shell_;
   std::shared_ptr<client_connections> clients_;
-  std::shared_ptr<status_pages> status_;
   group group_;
   typename group::member_type& node_ = group_.member();
   std::function<void()> ready_to_stop_;

@@ -20,13 +20,14 @@
 #include "synod/adapters/etcd/grpc_loop.hpp"
 #include "synod/adapters/etcd/messages.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::etcd {
 
 /// Zero the first time, then doubling.
 inline duration next_pause(duration& pause) {
   return std::exchange(pause,
-                       std::clamp(duration{2 * pause.ns}, milliseconds(10), milliseconds(250)));
+                       synod::detail::backoff{milliseconds(10), milliseconds(250)}.after(pause));
 }
 
 /// The health check is a linearizable read, which dead, frozen and leaderless members all fail.

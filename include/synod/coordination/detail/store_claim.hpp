@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/store_steps.hpp"
 #include "synod/service/lease.hpp"
@@ -215,7 +216,7 @@ class store_claim : public std::enable_shared_from_this<store_claim> {
       if (!is_transient(response.status())) return owner.abandon();
       store->clock().start_timer(store->clock().now() + pause, [=](bool is_due) {
         if (is_due)
-          settle(store, owner, request, [] {}, std::min(duration{2 * pause.ns}, seconds(2)));
+          settle(store, owner, request, [] {}, synod::detail::backoff{{}, seconds(2)}.after(pause));
       });
     });
   }

@@ -13,6 +13,7 @@
 #include <variant>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/coordination/detail/service_names.hpp"
 #include "synod/coordination/detail/store_paging.hpp"
 
@@ -104,7 +105,7 @@ struct store_steps {
   }
   void resend(store_calls::operation const& request, continuation const& next,
               duration pause = retry_pause) const {
-    duration const longer = std::min(duration{pause.ns * 2}, milliseconds(300));
+    duration const longer = synod::detail::backoff{retry_pause, milliseconds(300)}.after(pause);
     after(pause, [=, steps = *this] {
       steps.send_once(request, next, [=] { steps.resend(request, next, longer); });
     });

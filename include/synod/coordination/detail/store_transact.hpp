@@ -20,10 +20,11 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_paging.hpp"
 #include "synod/coordination/transaction.hpp"
-#include "synod/resilience/exponential_backoff.hpp"
+#include "synod/resilience/exponential_backoff.hpp"  // released programs rely on it
 
 namespace synod::inline SYNOD_ABI::detail::mvcc {
 
@@ -108,8 +109,7 @@ class transaction_runner : public std::enable_shared_from_this<transaction_runne
   body body_;
   completion<void> then_;
   read_set reads_;
-  exponential_backoff backoff_ =
-      exponential_backoff::make({milliseconds(1), milliseconds(100)}).value();
+  duration pause_;  // the longest that the last retry could draw
   std::uint32_t attempts_ = 0;
   std::optional<call_status> outcome_;
 };

@@ -109,7 +109,8 @@ SYNOD_LAZY_INLINE void transaction_runner::retry(call_status reason, resume cons
   static std::atomic<std::uint32_t> retries{0};  // separates clients that share a virtual clock
   instant const now = backend_->clock().now();
   splitmix64 random{mix64(now.ns) + retries++};
-  instant const due = now + backoff_.next(random);
+  pause_ = synod::detail::backoff{milliseconds(1), milliseconds(100)}.after(pause_);
+  instant const due = now + duration{random.below(pause_.ns + 1)};
   if (due >= deadline_.end()) return finish(reason, then);
   resume_at(due, then);
 }

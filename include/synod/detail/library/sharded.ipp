@@ -12,10 +12,10 @@ template std::unique_ptr<detail::sharding::shard_node> detail::sharding::make_sh
 
 namespace adapters::detail {
 
-template std::shared_ptr<call_host> start_sharded_node<sharded_node_host>(
+template std::shared_ptr<loop_host> start_sharded_node<sharded_node_host>(
     boost::asio::io_context&, sharded_options const&, sharding::local_program const&,
     sharding::state_factory const&);
-template std::shared_ptr<call_host> start_sharded_client<sharded_client_host>(
+template std::shared_ptr<loop_host> start_sharded_client<sharded_client_host>(
     boost::asio::io_context&, client_options const&, sharding::local_program const&);
 
 }  // namespace adapters::detail

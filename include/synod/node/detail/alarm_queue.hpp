@@ -7,11 +7,11 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/timer_queue.hpp"
 #include "synod/base/time.hpp"
 #include "synod/node/detail/node_driver.hpp"
 
@@ -20,13 +20,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// Outlives its groups. A group with no due alarm costs nothing in `poll`.
 class alarm_queue {
  public:
-  class alarm;
-
- private:
-  using by_deadline = std::map<std::pair<instant, std::uint64_t>, alarm*>;
-
- public:
-  /// A one-shot deadline. It allocates only when it is first set.
+  /// A one-shot deadline.
   class alarm {
    public:
     alarm(alarm_queue& queue, std::function<void()> action)
@@ -38,12 +32,10 @@ class alarm_queue {
     /// Fires at `due`, unless it is already set to an earlier time.
     void set(instant due) {
       due = std::max(due, queue_.polled_at_);  // so that it cannot starve other due alarms
-      if (is_set_ && position_->first.first <= due) return;
+      if (is_set_ && key_.first <= due) return;
       unlink();
-      by_deadline::key_type const key{due, queue_.next_sequence_++};
-      if (spare_) spare_.key() = key;
-      position_ = spare_ ? queue_.alarms_.insert(std::exchange(spare_, {})).position
-                         : queue_.alarms_.emplace(key, this).first;
+      key_ = {due, queue_.next_sequence_++};
+      queue_.alarms_.add(key_, this);
       is_set_ = true;
       queue_.update_timer();
     }
@@ -56,13 +48,12 @@ class alarm_queue {
    private:
     friend alarm_queue;
     void unlink() {
-      if (std::exchange(is_set_, false)) spare_ = queue_.alarms_.extract(position_);
+      if (std::exchange(is_set_, false)) queue_.alarms_.remove(key_);
     }
 
     alarm_queue& queue_;
     std::function<void()> action_;
-    by_deadline::iterator position_;
-    by_deadline::node_type spare_;
+    synod::detail::timer_key key_;
     bool is_set_ = false;
   };
 
@@ -76,22 +67,20 @@ class alarm_queue {
   /// Fires the alarms that are due. Those set meanwhile wait for the next call.
   void poll() {
     polled_at_ = now();
-    by_deadline::key_type const limit{polled_at_, next_sequence_};
-    while (!alarms_.empty() && alarms_.begin()->first < limit) {
-      alarm& due = *alarms_.begin()->second;
-      due.unlink();
+    synod::detail::timer_key const limit{polled_at_, next_sequence_};
+    while (!alarms_.empty() && alarms_.front().first < limit) {
+      alarm& due = *alarms_.pop();
+      due.is_set_ = false;
       due.action_();
     }
     update_timer();
   }
 
  private:
-  void update_timer() {
-    driver_.set_timer(alarms_.empty() ? std::nullopt : std::optional{alarms_.begin()->first.first});
-  }
+  void update_timer() { driver_.set_timer(alarms_.next_deadline()); }
 
   node_driver& driver_;
-  by_deadline alarms_;  // by deadline, then in the order of `set`
+  synod::detail::timer_queue<alarm*> alarms_;  // by deadline, then in the order of `set`
   instant polled_at_;
   std::uint64_t next_sequence_ = 0;
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
-// The calls of one process on their way to and from `outstanding_calls`, for any number of groups:
-// limits, an inbox for other threads, cancellation, and the delivery of outcomes.
+// The call path of every node and client: limits, an inbox for other threads, cancellation, and the
+// delivery of outcomes. A plain service has one route, and a sharded one has one for each group in
+// use.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -11,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <mutex>
 #include <span>
 #include <utility>
@@ -58,10 +60,49 @@ class call_usage {
 
 class call_router {
  public:
-  /// `wake` requests a turn. It is called from any thread, perhaps with the inbox locked, and at
-  /// most once before the next `take_inbox`.
-  call_router(call_limits const& limits, bool separates_queries, std::function<void()> wake)
-      : limits_(limits), wake_(std::move(wake)), usage_(separates_queries) {}
+  /// The calls to one group. A derived class sends them. It may not outlive the router.
+  class route : reply_handler {
+   public:
+    route(route const&) = delete;
+    route& operator=(route const&) = delete;
+
+    /// With `shares` only.
+    bool is_unused() const noexcept { return share_.calls() == 0; }
+
+   protected:
+    route(call_router& router, std::uint32_t group, outstanding_calls& calls)
+        : router_(router), calls_(calls), first_scope_(std::uint64_t{group} << scope_bits) {
+      router_.routes_.emplace(first_scope_, this);
+    }
+    ~route() { router_.routes_.erase(first_scope_); }
+
+    /// Of a call of `add`, at once. The rules of `reply_handler` apply.
+    virtual void on_outcome(outstanding_call const& call, call_status status,
+                            std::span<std::byte const> response) noexcept = 0;
+    /// For a route that does not send in every turn.
+    virtual void on_cancelled() {}
+
+   private:
+    friend call_router;
+
+    void on_reply(outstanding_call const& call, call_status status,
+                  std::span<std::byte const> response) noexcept final {
+      if (router_.has_shares_) share_.give_back(call);
+      router_.release(call, status);
+      on_outcome(call, status, response);
+    }
+
+    call_router& router_;
+    outstanding_calls& calls_;
+    std::uint64_t first_scope_;
+    call_usage share_{true};
+  };
+
+  /// With `shares`, queries count separately, and each route has a share beyond the limits, so that
+  /// a stuck one blocks no other. `wake` requests a turn. It is called from any thread, perhaps
+  /// with the inbox locked, and at most once before the next `take_inbox`.
+  call_router(call_limits const& limits, bool shares, std::function<void()> wake)
+      : limits_(limits), has_shares_(shares), wake_(std::move(wake)), usage_(shares) {}
 
   call_limits const& limits() const noexcept { return limits_; }
   std::size_t waiting_calls() const noexcept { return usage_.calls(); }
@@ -72,36 +113,31 @@ class call_router {
 
   // --- from any thread ---
 
-  /// Counts the call until `release`, whatever the verdict. Beyond the limits, each of `groups`
-  /// still has an equal share, so that a stuck one blocks no other. Calls that free space or renew
-  /// leases have twice the limits.
-  call_status admit(outstanding_call& call, call_usage* group = nullptr, std::uint64_t groups = 1) {
-    bool const is_too_large = call.bytes > limits_.max_call_bytes;
-    if (is_too_large) call.bytes = 0;
-    std::uint64_t const scale = call.type != nullptr && call.type->allowed_when_full ? 2 : 1;
-    bool const has_share = group != nullptr && group->take(call, limits_, groups);
-    if (!usage_.take(call, limits_, 1, scale) &&
-        SYNOD_MUTANT(stuck_shard_takes_all_calls, !has_share, true))
-      return call_status::overloaded;
-    return is_too_large ? call_status::too_large : call_status::done;
-  }
-  void release(outstanding_call const& call, call_usage* group = nullptr) noexcept {
-    usage_.give_back(call);
-    if (group != nullptr) group->give_back(call);
-  }
-
-  /// These three return false after `close`. `verdict`: `done`, or how the call is to end.
-  bool submit(outstanding_call call, call_status verdict, duration timeout,
-              std::span<std::byte const> bytes, synod::detail::cancel_scope* scope) {
+  /// Encodes a call for group 0, whose `outstanding_calls::finished` will have it. These three
+  /// return false after `close`.
+  bool submit(synod::detail::untyped_call const& call, synod::detail::call_type const& type,
+              synod::detail::call_listener listener) {
+    outstanding_call what{type.how(), {}, call.order, 0, type.size(call.call), listener, &type};
+    what.min_index = call.min_index;
+    call_status verdict = admit(what);
+    if (call.timeout == duration{}) verdict = call_status::timed_out;
+    std::size_t const size = verdict == call_status::done ? what.bytes : 0;
+    thread_local std::vector<std::byte> bytes;
+    if (bytes.size() < size) bytes.resize(size);
+    if (size != 0) type.write(call.call, bytes);
     {
       std::lock_guard const lock(mutex_);
-      if (is_closed_) return false;
-      if (scope != nullptr) {
-        if (scope->id == 0) scope->id = ++last_scope_;
-        if (scope->is_cancelled) verdict = call_status::cancelled;
-        call.scope = scope->id;
+      if (is_closed_) {
+        usage_.give_back(what);
+        return false;
       }
-      inbox_.calls.push(bytes, call, verdict, timeout);
+      if (call.scope != nullptr) {
+        if (call.scope->id == 0) call.scope->id = next_scope();
+        if (call.scope->is_cancelled) verdict = call_status::cancelled;
+        what.scope = call.scope->id;
+      }
+      inbox_.calls.push(std::span{bytes}.first(size), what, verdict,
+                        call.timeout.value_or(limits_.timeout));
     }
     wake();  // unlocked, or the router's thread would wake only to block on the mutex
     return true;
@@ -128,6 +164,25 @@ class call_router {
 
   // --- in the router's thread ---
 
+  /// Unless it is over a limit, the call joins those of the route, one of `groups`.
+  void add(route& to, outstanding_call& call, std::span<std::byte const> bytes,
+           std::uint64_t groups = 1) {
+    call.handler = &to;
+    call_status const verdict = admit(call, has_shares_ ? &to.share_ : nullptr, groups);
+    verdict == call_status::done ? to.calls_.add(call, bytes) : to.on_reply(call, verdict, {});
+  }
+  /// For `outstanding_call::scope` and `cancel`.
+  std::uint64_t new_scope(route const& of) noexcept { return of.first_scope_ | next_scope(); }
+  /// A submitted call counts against the limits until this.
+  void release(outstanding_call const& call, call_status status) noexcept {
+    usage_.give_back(call);
+    if (status == call_status::overloaded) ++overload_rejections_;
+  }
+  std::uint64_t overload_rejections() const noexcept { return overload_rejections_; }
+  void end_calls() {
+    for (auto const& each : routes_) each.second->calls_.end();
+  }
+
   /// Call `take_inbox` once more afterwards.
   void close() {
     std::lock_guard const lock(mutex_);
@@ -136,9 +191,9 @@ class call_router {
   /// The caller will `take_inbox` shortly.
   void hold_wakes() noexcept { is_woken_ = true; }
   bool is_woken() const noexcept { return is_woken_; }
-  /// Runs the posted tasks, passes each submitted call to `add(call, verdict, bytes)`, and then the
-  /// cancelled scopes, sorted, to `cancel`.
-  void take_inbox(instant now, auto const& add, auto const& cancel) {
+  /// Runs the posted tasks, and passes calls and cancellations to their routes. Returns whether
+  /// there were cancellations.
+  bool take_inbox(instant now) {
     {
       std::lock_guard const lock(mutex_);
       is_woken_ = is_closed_;
@@ -150,11 +205,21 @@ class call_router {
       next.call.since = now;
       next.call.until = now + next.timeout;
       next.call.leeway = leeway_of(next.timeout);
-      add(next.call, next.verdict, taken_.calls.front_bytes());
+      outstanding_calls& to = routes_.begin()->second->calls_;
+      next.verdict == call_status::done ? to.add(next.call, taken_.calls.front_bytes())
+                                        : to.finished().push({}, next.call, next.verdict);
     }
     std::vector<std::uint64_t> scopes = std::exchange(taken_.cancelled, {});
     std::sort(scopes.begin(), scopes.end());
-    if (!scopes.empty()) cancel(std::span<std::uint64_t const>{scopes});
+    for (auto first = scopes.begin(); first != scopes.end();) {
+      auto const last = std::upper_bound(first, scopes.end(), *first | scope_mask);
+      if (auto const found = routes_.find(*first & ~scope_mask); found != routes_.end()) {
+        found->second->calls_.cancel({first, last});
+        found->second->on_cancelled();
+      }
+      first = last;
+    }
+    return !scopes.empty();
   }
 
   bool is_delivering() const noexcept { return !delivering_.empty(); }
@@ -182,6 +247,25 @@ class call_router {
     std::vector<std::uint64_t> cancelled;
   };
 
+  /// Above them, a scope has the low 16 bits of its group.
+  static constexpr int scope_bits = 48;
+  static constexpr std::uint64_t scope_mask = (std::uint64_t{1} << scope_bits) - 1;
+
+  std::uint64_t next_scope() noexcept { return 1 + scopes_++ % (scope_mask - 1); }
+
+  /// Counts the call, whatever the verdict. Calls that free space or renew leases have twice the
+  /// limits.
+  call_status admit(outstanding_call& call, call_usage* group = nullptr, std::uint64_t groups = 1) {
+    bool const is_too_large = call.bytes > limits_.max_call_bytes;
+    if (is_too_large) call.bytes = 0;
+    std::uint64_t const scale = call.type != nullptr && call.type->allowed_when_full ? 2 : 1;
+    bool const has_share = group != nullptr && group->take(call, limits_, groups);
+    if (!usage_.take(call, limits_, 1, scale) &&
+        SYNOD_MUTANT(stuck_shard_takes_all_calls, !has_share, true))
+      return call_status::overloaded;
+    return is_too_large ? call_status::too_large : call_status::done;
+  }
+
   /// The lock covers `wake`: whoever hears of the outcome may destroy the router at once.
   bool to_inbox(auto const& push) {
     std::lock_guard const lock(mutex_);
@@ -192,13 +276,16 @@ class call_router {
   }
 
   call_limits limits_;
+  bool has_shares_;
   std::function<void()> wake_;
   call_usage usage_;
-  mutable std::mutex mutex_;  // guards the next three
+  mutable std::mutex mutex_;  // guards the next two
   inbox inbox_;
-  std::uint64_t last_scope_ = 0;
   bool is_closed_ = false;
   std::atomic<bool> is_woken_{false};
+  std::atomic<std::uint64_t> scopes_{0};
+  std::map<std::uint64_t, route*> routes_;  // by their first scope
+  std::uint64_t overload_rejections_ = 0;
   inbox taken_;
   byte_queue<finished_call> delivering_;
 };

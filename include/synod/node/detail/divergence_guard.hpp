@@ -21,23 +21,24 @@
 #include "synod/node/node_notes.hpp"
 #include "synod/node/node_reports.hpp"
 #include "synod/service/detail/divergence_note.hpp"
+#include "synod/service/detail/service_error.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
 /// Where a verdict survives a restart.
 struct verdict_store {
   std::function<std::string()> read;
-  /// Durable when it returns. Returns the cause of a failure.
-  std::function<std::optional<std::string>(std::string const&)> write;
+  /// Durable when it returns.
+  std::function<maybe_error(std::string const&)> write;
 };
 
 /// The log outlives the store.
 inline verdict_store verdicts_in(any_log& log) {
   using synod::detail::divergence_note;
   return {[&log] { return log.note(divergence_note).value_or(""); },
-          [&log](std::string const& text) -> std::optional<std::string> {
+          [&log](std::string const& text) -> maybe_error {
             if (write_note(log, divergence_note, text).code == errc::ok) return std::nullopt;
-            return log.last_error();
+            return service_error{log.last_error(), failure_kind::disk};
           }};
 }
 
@@ -157,7 +158,7 @@ class divergence_guard {
   void record(divergence const& found) {
     found_ = found;
     if (auto const failure = store_.write(divergence_text(found)))
-      reports_.warn("cannot store the result of the state check: " + *failure);
+      reports_.warn(std::string{"cannot store the result of the state check: "} + failure->what());
   }
 
   node_id self_;

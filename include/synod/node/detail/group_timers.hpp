@@ -6,12 +6,10 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
-#include <queue>
 #include <utility>
-#include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/timer_queue.hpp"
 #include "synod/node/detail/group_table.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -33,19 +31,19 @@ class group_timers {
       due = due + duration{grain_.ns - due.ns % grain_.ns};
     if (due >= current) return;
     current = due;
-    queue_.emplace(due, group);
+    queue_.add({due, group}, group);
   }
   /// For a group with a backlog. The one that has waited longest for the budget goes first.
   void set_overdue(group_id group, instant& current, instant served_at) {
     if (served_at >= current) return;
     current = served_at;
-    queue_.emplace(served_at, group);
+    queue_.add({served_at, group}, group);
   }
   /// In every turn. After a stall, the node reads what its peers have sent before it times them
   /// out.
   void observe(instant now) noexcept {
     if (now - std::exchange(last_turn_, now) > longest_stall_ && held_until_ == instant{} &&
-        !queue_.empty() && queue_.top().first + grain_ < now)
+        !queue_.empty() && *queue_.next_deadline() + grain_ < now)
       held_until_ = now + drain_time;
   }
   /// Calls `on_due(group, due)`, also for timers that an earlier one has replaced.
@@ -53,23 +51,19 @@ class group_timers {
     observe(now);
     if (now < held_until_) return;
     held_until_ = {};
-    while (!queue_.empty() && queue_.top().first <= now) {
-      auto const [due, group] = queue_.top();
-      queue_.pop();
-      on_due(group, due);
+    while (queue_.has_due(now)) {
+      instant const due = *queue_.next_deadline();
+      on_due(queue_.pop(), due);
     }
   }
-  instant next() const {
-    return queue_.empty() ? never : std::max(queue_.top().first, held_until_);
-  }
+  instant next() const { return std::max(queue_.next_deadline().value_or(never), held_until_); }
 
  private:
-  using timer = std::pair<instant, group_id>;
   static constexpr duration drain_time = milliseconds(20);
 
   duration grain_;
   duration longest_stall_;
-  std::priority_queue<timer, std::vector<timer>, std::greater<>> queue_;
+  synod::detail::timer_queue<group_id> queue_;
   instant last_turn_;
   instant held_until_;
 };

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
@@ -81,7 +82,7 @@ class large_snapshots {
     };
     auto const ended = [this, &of](bool all) {
       is_saving_ = false;
-      if (all) return void(pause_ = first_pause);
+      if (all) return void(pause_ = pauses.first);
       of.give_up_snapshot();
       if (needs_retry(of)) back_off();
     };
@@ -97,8 +98,7 @@ class large_snapshots {
 
  private:
   static constexpr std::uint64_t part_bytes = std::uint64_t{256} << 10;
-  static constexpr duration first_pause = milliseconds(100);
-  static constexpr duration longest_pause = seconds(10);
+  static constexpr synod::detail::backoff pauses{milliseconds(100), seconds(10)};
 
   /// The last size accounts for the responses that sessions keep, which are not measured.
   bool is_cheaper_than_fork(Machine const& machine) const noexcept {
@@ -114,7 +114,7 @@ class large_snapshots {
   }
   void back_off() noexcept {
     retry_at_ = background_.now() + pause_;
-    pause_ = std::min(duration{2 * pause_.ns}, longest_pause);
+    pause_ = pauses.after(pause_);
   }
 
   /// No faster than the disk takes it.
@@ -162,7 +162,7 @@ class large_snapshots {
   std::vector<std::byte> bytes_;  // of the snapshot that is restored
   std::uint64_t last_bytes_ = 0;  // of the last snapshot saved here
   std::optional<instant> retry_at_;
-  duration pause_ = first_pause;
+  duration pause_ = pauses.first;
   Background background_;  // last, so that its thread ends first
 };
 

@@ -15,6 +15,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/time.hpp"
+#include "synod/service/detail/service_error.hpp"
 #include "synod/wire/detail/peer_link.hpp"
 #include "synod/wire/peer_address.hpp"
 
@@ -48,7 +49,7 @@ class link_events {
 class peer_network {
  public:
   /// Returns the error, if any.
-  virtual std::optional<std::string> listen(peer_address const& at) = 0;
+  virtual maybe_error listen(peer_address const& at) = 0;
   virtual std::uint16_t port() const = 0;
   virtual void start_accepting() = 0;
   /// One dial at a time for each node.

@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/timer_queue.hpp"
 #include "synod/node/detail/group_table.hpp"
 #include "synod/node/detail/node_driver.hpp"
 #include "synod/node/detail/state_check_formats.hpp"
@@ -105,7 +106,7 @@ class state_check {
     group_id const id = group.id();
     verdict_store const store = environment_.verdicts_of(id);
     if (!store.read().empty()) store.write({});
-    if (group.check.request_at) requests_.erase({*group.check.request_at, id});
+    if (group.check.request_at) requests_.remove({*group.check.request_at, id});
     entries_.erase(id);
     jobs_.erase(id);
     undecided_.erase(id);
@@ -140,7 +141,7 @@ class state_check {
     if (SYNOD_MUTANT(replay_hashes_every_marker, !is_announced, false)) return;
     instant const now = driver_.now();
     entry& own = entry_of(group.id());
-    if (auto const queued = std::exchange(own.queued_at, {})) queue_.erase({*queued, group.id()});
+    if (auto const queued = std::exchange(own.queued_at, {})) queue_.remove({*queued, group.id()});
     auto const members = group.log().configuration_before(next(index));
     group.check.is_unchecked = !is_enabled() || !members || now < own.retry_at ||
                                jobs_.size() >= max_jobs || jobs_.contains(group.id());
@@ -160,11 +161,10 @@ class state_check {
     if (now < next_turn()) return;
     if (!jobs_.empty() && poll_at_ <= now) collect(now);
     for (group_id const id : std::exchange(undecided_, {})) judge(id, now);
-    while (!requests_.empty() && requests_.begin()->first <= now)
-      request(groups_.at(requests_.begin()->second), now);
+    while (requests_.has_due(now)) request(groups_.at(requests_.front().second), now);
     if (awaited_ && awaited_->second <= now) awaited_.reset();
     while (can_begin() && begin_at() <= now) {
-      group_id const id = queue_.extract(queue_.begin()).value().second;
+      group_id const id = queue_.pop();
       Group* const group = groups_.find(id);
       if (group == nullptr) continue;
       entry_of(id).queued_at.reset();
@@ -174,7 +174,7 @@ class state_check {
   instant next_turn() const noexcept {
     instant due{UINT64_MAX};
     if (!jobs_.empty()) due = poll_at_;
-    if (!requests_.empty()) due = std::min(due, requests_.begin()->first);
+    if (!requests_.empty()) due = std::min(due, *requests_.next_deadline());
     if (awaited_ && !queue_.empty()) due = std::min(due, awaited_->second);
     if (can_begin()) due = std::min(due, begin_at());
     for (group_id const id : undecided_)
@@ -222,8 +222,8 @@ class state_check {
 
   void schedule(Group& group, std::optional<instant> at) {
     if (auto const before = std::exchange(group.check.request_at, at))
-      requests_.erase({*before, group.id()});
-    if (at) requests_.emplace(*at, group.id());
+      requests_.remove({*before, group.id()});
+    if (at) requests_.add({*at, group.id()}, group.id());
   }
   /// Repeats until this replica has hashed, since requests and markers can be lost.
   void request(Group& group, instant now) {
@@ -292,10 +292,10 @@ class state_check {
     if (own.queued_at) return;
     own.queued_at =
         own.announced_at == instant{} ? now : std::max(now, own.announced_at + interval);
-    queue_.emplace(*own.queued_at, id);
+    queue_.add({*own.queued_at, id}, id);
   }
   bool can_begin() const noexcept { return !queue_.empty() && !awaited_ && jobs_.empty(); }
-  instant begin_at() const { return std::max({queue_.begin()->first, marker_at_, budget_at_}); }
+  instant begin_at() const { return std::max({*queue_.next_deadline(), marker_at_, budget_at_}); }
   void begin(Group& group, instant now) {
     std::uint64_t const token = driver_.random_bits();
     awaited_ = {token, now + interval};
@@ -309,9 +309,9 @@ class state_check {
   host_environment& environment_;
   host_settings const& settings_;
   node_driver& driver_;
-  std::map<group_id, entry> entries_;                // of the groups that were ever checked
-  std::set<std::pair<instant, group_id>> requests_;  // to be sent
-  std::set<std::pair<instant, group_id>> queue_;     // received, as the leader
+  std::map<group_id, entry> entries_;              // of the groups that were ever checked
+  synod::detail::timer_queue<group_id> requests_;  // to be sent
+  synod::detail::timer_queue<group_id> queue_;     // received, as the leader
   std::optional<std::pair<std::uint64_t, instant>> awaited_;  // a marker's token, and its deadline
   std::map<group_id, hash_job> jobs_;
   std::set<group_id> undecided_;  // their guards have work

@@ -14,55 +14,17 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/escape_text.hpp"
+#include "synod/service/detail/metrics_writer.hpp"
 #include "synod/service/detail/status_report.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
+using synod::detail::metrics_writer;
 using synod::detail::status_report;
 
-/// Of the valid UTF-8 sequence at the front of `text`; 0 if there is none.
-inline std::size_t utf8_length(std::string_view text) noexcept {
-  auto const byte = [&](std::size_t at) { return static_cast<unsigned char>(text[at]); };
-  if (byte(0) < 0x80) return 1;
-  if (byte(0) < 0xc2 || byte(0) > 0xf4) return 0;
-  std::size_t const length = 2U + (byte(0) >= 0xe0 ? 1U : 0U) + (byte(0) >= 0xf0 ? 1U : 0U);
-  if (text.size() < length) return 0;
-  std::uint32_t code = byte(0) & (0x7fU >> length);
-  for (std::size_t at = 1; at < length; ++at) {
-    if ((byte(at) & 0xc0U) != 0x80) return 0;
-    code = code << 6 | (byte(at) & 0x3fU);
-  }
-  bool const is_overlong = (length == 3 && code < 0x800) || (length == 4 && code < 0x10000);
-  return is_overlong || (code >= 0xd800 && code <= 0xdfff) || code > 0x10ffff ? 0 : length;
-}
-
-/// Control characters and invalid UTF-8 become `\xNN`. `replace(c)` returns a replacement or null.
-std::string escape_text(std::string_view raw, auto const& replace) {
-  std::string out;
-  auto const put = [&](char c) {
-    char const* const other = replace(c);
-    other != nullptr ? out += other : out += c;
-  };
-  while (!raw.empty()) {
-    auto const first = static_cast<unsigned char>(raw.front());
-    std::size_t const length = first < ' ' || first == 0x7f ? 0 : utf8_length(raw);
-    constexpr std::string_view digits = "0123456789abcdef";
-    if (length == 0) {
-      for (char const c : {'\\', 'x', digits[first >> 4U], digits[first & 15U]}) put(c);
-    }
-    for (char const c : raw.substr(0, length)) put(c);
-    raw.remove_prefix(std::max<std::size_t>(length, 1));
-  }
-  return out;
-}
-inline std::string label_text(std::string_view raw) {
-  return escape_text(raw, [](char c) -> char const* {
-    if (c == '"') return "\\\"";
-    return c == '\\' ? "\\\\" : nullptr;
-  });
-}
 inline std::string html_text(std::string_view raw) {
-  return escape_text(raw, [](char c) -> char const* {
+  return synod::detail::escape_text(raw, [](char c) -> char const* {
     switch (c) {
       case '&': return "&amp;";
       case '<': return "&lt;";
@@ -81,24 +43,18 @@ inline std::string metrics_of(status_report const& report) {
   for (status_report::sample const& one : report.samples) {
     std::string labels;
     for (auto const& [name, value] : one.labels)
-      labels.append(labels.empty() ? "{" : ",")
-          .append(name)
-          .append("=\"" + label_text(value) + '"');
-    if (!labels.empty()) labels += '}';
+      labels += (labels.empty() ? "" : ",") + metrics_writer::label(name, value);
     family& to = families[one.name];
     to.help = one.help;
     if (to.values.size() < status_report::max_rows || to.values.contains(labels))
       to.values[labels] += one.value;
   }
-  std::string out;
-  for (auto const& [short_name, one] : families) {
-    std::string const name = "synod_" + std::string{short_name};
-    out.append("# HELP " + name + " ").append(one.help).append("\n# TYPE " + name);
-    out += name.ends_with("_total") ? " counter\n" : " gauge\n";
-    for (auto const& [labels, value] : one.values)
-      out.append(name).append(labels).append(" " + std::to_string(value) + "\n");
+  metrics_writer out;
+  for (auto const& [name, one] : families) {
+    out.family(name, one.help);
+    for (auto const& [labels, value] : one.values) out.sample(value, labels);
   }
-  return out;
+  return out.take();
 }
 
 /// `unready`: why the node cannot serve; empty if it can.

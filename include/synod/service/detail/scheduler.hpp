@@ -7,7 +7,6 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -16,6 +15,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/timer_queue.hpp"
 #include "synod/base/time.hpp"
 #include "synod/service/cancellation.hpp"
 
@@ -33,7 +33,7 @@ struct process_identity {
 /// Thread-safe. Callbacks run in the thread that delivers the client's replies.
 class scheduler {
  public:
-  using timer = std::pair<instant, std::uint64_t>;
+  using timer = timer_key;
   /// False: the client has stopped, and must not be used after this callback.
   using timer_callback = std::function<void(bool is_due)>;
 
@@ -72,15 +72,16 @@ class scheduler {
       then(false);
       return {};
     }
-    auto const added = timers_.emplace(timer{due, ++started_}, std::move(then)).first;
-    if (added == timers_.begin()) on_earlier_timer();
-    return added->first;
+    timer const added{due, ++started_};
+    timers_.add(added, std::move(then));
+    if (added == timers_.front().first) on_earlier_timer();
+    return added;
   }
   /// Discards the callback unless it has already started.
   void cancel_timer(timer which) {
     if (is_inherited()) return;
     std::unique_lock lock(mutex_);
-    auto const discarded = timers_.extract(which);
+    auto const discarded = timers_.remove(which);
     lock.unlock();
   }
 
@@ -91,18 +92,17 @@ class scheduler {
   virtual void on_earlier_timer() {}
   std::optional<instant> next_timer() const {
     std::lock_guard const lock(mutex_);
-    if (timers_.empty()) return std::nullopt;
-    return timers_.begin()->first.first;
+    return timers_.next_deadline();
   }
   /// Returns whether any ran.
   bool run_timers(instant until) {
     for (bool any = false;; any = true) {
       std::unique_lock lock(mutex_);
-      if (timers_.empty() || until < timers_.begin()->first.first) return any;
-      auto const due = timers_.extract(timers_.begin());
+      if (!timers_.has_due(until)) return any;
+      auto const due = timers_.pop();
       bool const is_due = !is_stopped_;
       lock.unlock();
-      due.mapped()(is_due);
+      due(is_due);
     }
   }
   void stop_timers() {
@@ -123,7 +123,7 @@ class scheduler {
   std::shared_ptr<void const> stop_delays_ = std::make_shared<char>();
   std::uint64_t home_depth_ = UINT64_MAX;
   mutable std::mutex mutex_;
-  std::map<timer, timer_callback> timers_;
+  timer_queue<timer_callback> timers_;
   std::uint64_t started_ = 0;
   bool is_stopped_ = false;
 };

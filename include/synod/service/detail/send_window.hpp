@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 
@@ -69,8 +70,7 @@ class send_window {
   duration take_pause(instant now) noexcept {
     if (!std::exchange(is_returned_, false)) return {};
     if (responses_ + last_responses_ != 0) return shortest_pause;
-    if (now >= paused_until_)
-      pause_ = std::clamp(duration{2 * pause_.ns}, shortest_pause, longest_pause);
+    if (now >= paused_until_) pause_ = backoff{shortest_pause, longest_pause}.after(pause_);
     paused_until_ = now + duration{pause_.ns / 2};
     return std::max(pause_, shortest_pause);
   }

@@ -48,9 +48,9 @@ class forced_recovery {
 
   /// Returns the error, if any. Only a failure of the disk leaves the directory changed.
   std::optional<std::string> run() {
-    if (auto wrong = load()) return wrong;
-    if (auto wrong = choose_lost()) return wrong;
-    if (auto wrong = plan()) return wrong;
+    if (auto const wrong = load()) return wrong->what();
+    if (auto const wrong = choose_lost()) return wrong->what();
+    if (auto const wrong = plan()) return wrong->what();
     auto const floor = choose_era_floor(request_.next_era, highest_number_);
     if (!floor) return era_error_text(floor.error());
     write(*floor);
@@ -66,26 +66,29 @@ class forced_recovery {
            map_.is_removed(node_of(replica));
   }
 
-  std::optional<std::string> load() {
-    if (!request_.next_era.is_enabled) return "a sharded service always begins an era";
+  maybe_error load() {
+    if (!request_.next_era.is_enabled)
+      return service_error{"a sharded service always begins an era"};
     auto identity = decode<stored_identity>(storage_.record("identity"));
     auto map = decode_map(storage_.record("map"));
-    if (!identity || !map) return "the node has never been part of a cluster";
+    if (!identity || !map) return service_error{"the node has never been part of a cluster"};
     identity_ = *std::move(identity);
     map_ = *std::move(map);
     map_node const* const own = map_.find(request_.self);
-    if (own == nullptr) return node_text(request_.self) + " was removed from the cluster";
+    if (own == nullptr)
+      return service_error{node_text(request_.self) + " was removed from the cluster"};
     if (own->address == request_.address) return std::nullopt;
-    return "the cluster knows this node as " + own->address +
-           "; pass that address, and change it afterwards with set_address";
+    return service_error{"the cluster knows this node as " + own->address +
+                         "; pass that address, and change it afterwards with set_address"};
   }
 
-  std::optional<std::string> choose_lost() {
+  maybe_error choose_lost() {
     std::vector<node_id>& lost = report_.lost;
     for (node_id const each : lost) {
-      if (each == request_.self) return node_text(each) + " is this node, so it cannot be lost";
+      if (each == request_.self)
+        return service_error{node_text(each) + " is this node, so it cannot be lost"};
       if (map_.find(each) == nullptr && !map_.is_removed(each))
-        return "the cluster has no " + node_text(each);
+        return service_error{"the cluster has no " + node_text(each)};
     }
     for (map_node const& each : map_.nodes) {
       if (request_.lost.empty() && each.id != request_.self) lost.push_back(each.id);
@@ -107,19 +110,19 @@ class forced_recovery {
     return last->who;
   }
 
-  std::optional<std::string> plan() {
+  maybe_error plan() {
     std::vector<group_id> const stored = storage_.groups();
-    std::optional<std::string> wrong;
+    maybe_error wrong;
     map_.for_each_group([&](group_id group) {
       if (!wrong)
         wrong = plan(group, logged_members(group, std::ranges::binary_search(stored, group)));
     });
     if (wrong || !request_.lost.empty() || report_.gone.empty()) return wrong;
-    return "this node has no replica of " + group_label(report_.gone.front()) +
-           "; name the lost nodes, and recover each of the other survivors too";
+    return service_error{"this node has no replica of " + group_label(report_.gone.front()) +
+                         "; name the lost nodes, and recover each of the other survivors too"};
   }
 
-  std::optional<std::string> plan(group_id group, std::optional<membership> const& logged) {
+  maybe_error plan(group_id group, std::optional<membership> const& logged) {
     auto const survives = [this](node_id replica) { return !is_lost(replica); };
     std::vector<node_id> members;
     if (logged && !is_outdated(group, *logged)) {
@@ -137,8 +140,9 @@ class forced_recovery {
     bool const is_here =
         logged || (group == metadata_group && map_.replica_on(group, request_.self) != node_id{});
     if (is_here && other != members.end()) {
-      return group_label(group) + " also has a replica on " + node_text(node_of(*other)) +
-             ", but only one can continue; name that node as lost too";
+      return service_error{group_label(group) + " also has a replica on " +
+                           node_text(node_of(*other)) +
+                           ", but only one can continue; name that node as lost too"};
     }
     (is_here                  ? report_.forced
      : other != members.end() ? report_.elsewhere
@@ -155,11 +159,12 @@ class forced_recovery {
     });
   }
   /// A recovery lifts the fence, but a group that keeps its majority begins no era.
-  std::optional<std::string> check_fence(group_id group) const {
+  maybe_error check_fence(group_id group) const {
     if (identity_.fence.empty() || map_.replica_on(group, request_.self) == node_id{})
       return std::nullopt;
-    return "this node is fenced, and would rejoin " + group_label(group) +
-           ", which keeps its majority; recover the other survivors, with this node as lost";
+    return service_error{
+        "this node is fenced, and would rejoin " + group_label(group) +
+        ", which keeps its majority; recover the other survivors, with this node as lost"};
   }
 
   void write(std::uint64_t floor) {

@@ -237,7 +237,7 @@ class network {
       return *this;
     }
 
-    std::optional<std::string> listen(adapters::peer_address const& at) override {
+    maybe_error listen(adapters::peer_address const& at) override {
       port_ = at.port;
       host_ = net_.host_of(port_);
       return std::nullopt;

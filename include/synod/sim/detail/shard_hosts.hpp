@@ -103,7 +103,13 @@ class shard_hosts {
                          [&one](service_error const& why) { one.failure = why; },
                          setup_.make_workers ? setup_.make_workers(process) : shard_workers{}},
                         one.options);
-    one.failure = process.node->start();
+    try {
+      process.node->start();
+      one.failure.reset();
+    } catch (service_error const& failed) {
+      process.node->stop();
+      one.failure = failed;
+    }
     return one.runs();
   }
   /// Throws `service_error`, and then leaves the ID unused.
@@ -145,7 +151,7 @@ class shard_hosts {
         .events = events_of("client " + std::to_string(clients_))};
     process.client =
         std::make_unique<shard_client>(process.alarms(), process, options, setup_.machine);
-    if (auto const failure = process.client->start()) throw *failure;
+    process.client->start();
     return process;
   }
 

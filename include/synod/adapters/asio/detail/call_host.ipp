@@ -19,12 +19,12 @@ SYNOD_INLINE void call_host::change_nodes(std::string const& list, std::source_l
   if (scheduler_->is_inherited() || router_.is_closed()) throw service_error(has_stopped);
   auto const taken = std::make_shared<std::promise<char const*>>();
   auto answer = taken->get_future();
-  detail::post_to(loop_, [weak = weak_from_this(), nodes, taken] {
+  detail::post_to(loop_, [this, weak = loop_host::weak_from_this(), nodes, taken] {
     auto const self = weak.lock();
-    if (!self || self->is_stopped_) return taken->set_value(has_stopped);
-    with_nodes_command(nodes, [&](auto const& command) { self->calls_.add_first(command); });
-    self->when_settled_.push_back(taken);
-    self->turn();
+    if (!self || is_stopped_) return taken->set_value(has_stopped);
+    with_nodes_command(nodes, [&](auto const& command) { calls_.add_first(command); });
+    when_settled_.push_back(taken);
+    turn();
   });
   auto const longest = std::chrono::nanoseconds(router_.limits().timeout.ns);
   if (answer.wait_for(longest) != std::future_status::ready) {
@@ -35,25 +35,19 @@ SYNOD_INLINE void call_host::change_nodes(std::string const& list, std::source_l
 
 SYNOD_INLINE void call_host::wake() { router_.wake(); }
 
-SYNOD_INLINE std::string call_host::failure() const {
-  std::lock_guard const lock(failure_mutex_);
-  return failure_ ? failure_->what() : "";
-}
-
 SYNOD_INLINE void call_host::add(ticket id, delivery how, std::uint64_t order, instant until,
                                  std::span<std::byte const> bytes) {
+  if (is_stopped_) return caller_->on_reply(id, call_status::not_running, {});
   outstanding_call call{
-      .how = how, .until = until, .order = order, .bytes = bytes.size(), .handler = this, .id = id};
+      .how = how, .until = until, .order = order, .bytes = bytes.size(), .id = id};
   call.since = is_in_caller_ ? round_began_ : now();
-  call_status const verdict = router_.admit(call);
-  if (!is_stopped_ && verdict == call_status::done) return calls_.add(call, bytes);
-  on_reply(call, is_stopped_ ? call_status::not_running : verdict, {});
+  router_.add(route_, call, bytes);
 }
 
 SYNOD_INLINE void call_host::turn() noexcept {
   SYNOD_EXPECTS(!is_in_caller_, "turn: called by `on_turn`");
   if (is_stopped_) return;
-  if (router_.is_woken()) take_submitted();
+  if (router_.is_woken()) router_.take_inbox(now());
   for (int round = 0; round == 0 || has_replied_; ++round) {
     if (round == max_rounds) {  // the loop has more to do
       wake();
@@ -79,71 +73,28 @@ SYNOD_INLINE void call_host::turn() noexcept {
   arm(earlier(next_deadline(), calls_.next_deadline()));
 }
 
-SYNOD_INLINE void call_host::revoke_leases_now() {
-  if (is_stopped_ || is_in_caller_) return;
-  scheduler_->stopping.cancel();
-  if (scheduler_->is_stop_delayed()) turn();
-}
-
-SYNOD_INLINE void call_host::stop() {
+SYNOD_INLINE void call_host::end_calls() {
   SYNOD_EXPECTS(!is_in_caller_, "service: stopped by `on_turn`; post that to the loop");
-  if (is_stopped_) return;
-  is_stopped_ = true;
   router_.close();
   timer_.cancel();
-  take_submitted();
+  router_.take_inbox(now());
   end();
-  calls_.end();
+  router_.end_calls();
   tell_settled(has_stopped);
   if (caller_ != nullptr) caller_->on_end(failure_ ? &*failure_ : nullptr);
   scheduler_->stop();
   while (router_.is_delivering() || !calls_.finished().empty()) tell();
-  close();
 }
 
 SYNOD_INLINE call_host::call_host(boost::asio::io_context& loop,
                                   std::span<synod::detail::call_type const> types,
                                   call_limits const& chosen,
                                   std::function<void(std::string_view)> events)
-    : loop_(loop),
+    : loop_host(loop, std::move(events)),
       calls_(session_timeout, detail::call_router::leeway_of(chosen.timeout), chosen.sessions),
       types_(types),
-      router_(chosen, false,
-              [this] {
-                detail::post_to(loop_, [weak = weak_from_this()] {
-                  if (auto const self = weak.lock()) self->turn();
-                });
-              }),
-      events_(std::move(events)),
-      timer_(loop),
-      scheduler_(std::make_shared<detail::loop_scheduler>(loop)) {}
-
-SYNOD_INLINE void call_host::say(std::string_view event) const {
-  if (!events_) return;
-  [[maybe_unused]] detail::discarded_sigpipe const guard{};  // the default writes to stderr
-  events_(detail::single_line(event));
-}
-
-SYNOD_INLINE void call_host::fail(std::string const& why, failure_kind kind) {
-  say("stopped: " + why);
-  {
-    std::lock_guard const lock(failure_mutex_);
-    failure_.emplace(why, kind);
-  }
-  detail::post_to(loop_, [weak = weak_from_this()] {
-    if (auto const self = weak.lock()) self->stop();
-  });
-}
-
-SYNOD_INLINE void call_host::take_submitted() {
-  router_.take_inbox(
-      now(),
-      [this](outstanding_call const& call, call_status verdict, std::span<std::byte const> bytes) {
-        verdict == call_status::done ? calls_.add(call, bytes)
-                                     : calls_.finished().push({}, call, verdict);
-      },
-      [this](std::span<std::uint64_t const> scopes) { calls_.cancel(scopes); });
-}
+      router_(chosen, false, [this] { post_while_alive([this] { turn(); }); }),
+      timer_(loop) {}
 
 SYNOD_INLINE void call_host::tell_settled(char const* why_not) {
   for (auto const& each : std::exchange(when_settled_, {})) each->set_value(why_not);
@@ -152,9 +103,7 @@ SYNOD_INLINE void call_host::tell_settled(char const* why_not) {
 SYNOD_INLINE void call_host::tell_later() {
   if (is_telling_ || (!router_.is_delivering() && calls_.finished().empty())) return;
   is_telling_ = true;
-  detail::post_to(loop_, [weak = weak_from_this()] {
-    auto const self = weak.lock();
-    if (!self) return;
+  post_while_alive([this] {
     // A listener may throw, and may end this: the others are told all the same.
     struct finally {
       call_host& host;
@@ -162,8 +111,8 @@ SYNOD_INLINE void call_host::tell_later() {
         host.is_telling_ = false;
         host.tell_later();
       }
-    } const rest{*self};
-    self->tell();
+    } const rest{*this};
+    tell();
   });
 }
 
@@ -172,7 +121,7 @@ SYNOD_INLINE void call_host::tell() {
   router_.deliver(calls_.finished(), [this, at = now()](finished_call const& one,
                                                         std::span<std::byte const> response) {
     count(one.what, one.status, at);
-    router_.release(one.what);
+    router_.release(one.what, one.status);
     if (one.status == call_status::done) {
       one.what.type->tell(one.what.listener, response);
     } else {
@@ -185,14 +134,15 @@ SYNOD_INLINE void call_host::arm(std::optional<instant> due) {
   if (!due || (armed_ && *armed_ <= *due)) return;
   armed_ = due;
   timer_.expires_at(to_chrono(*due));
-  detail::wait_on(timer_, [weak = weak_from_this()](boost::system::error_code stopped) {
-    if (stopped) return;
-    auto const self = weak.lock();
-    if (!self || self->is_stopped_) return;
-    self->armed_.reset();
-    self->on_time();
-    self->turn();
-  });
+  detail::wait_on(timer_,
+                  [this, weak = loop_host::weak_from_this()](boost::system::error_code stopped) {
+                    if (stopped) return;
+                    auto const self = weak.lock();
+                    if (!self || is_stopped_) return;
+                    armed_.reset();
+                    on_time();
+                    turn();
+                  });
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters

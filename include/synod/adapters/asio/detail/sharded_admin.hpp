@@ -21,10 +21,10 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-class sharded_admin final : public admin_backend, private running_host, private shard_admin {
+class sharded_admin final : public admin_backend, private host_runner, private shard_admin {
  public:
   explicit sharded_admin(client_options const& options)
-      : running_host([&](boost::asio::io_context& loop) {
+      : host_runner([&](boost::asio::io_context& loop) {
           // A client without calls agrees with every state machine.
           return start_sharded_client<sharded_client_host>(
               loop, options, sharding::machine_program{.versions = {machine_version{}}});

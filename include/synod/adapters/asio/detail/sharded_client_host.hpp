@@ -21,8 +21,8 @@ class sharded_client_host final : public sharded_host {
       : sharded_host(loop, options.events),
         tls_(detail::open(options.tls, false, event_sink())),
         runner_(std::make_shared<node_runner>(loop)),
-        client_(runner_->node(), *timers(), with_own_events(options), machine, tls_.get()) {
-    if (auto const failed = client_.start()) throw service_error(*failed);
+        client_(runner_->node(), host_timers(), with_own_events(options), machine, tls_.get()) {
+    client_.start();
   }
 
   sharding::shard_calls& router() const override { return client_.calls(); }
@@ -41,7 +41,7 @@ class sharded_client_host final : public sharded_host {
 };
 
 template <class Host>
-std::shared_ptr<call_host> start_sharded_client(boost::asio::io_context& loop,
+std::shared_ptr<loop_host> start_sharded_client(boost::asio::io_context& loop,
                                                 client_options const& options,
                                                 sharding::local_program const& machine) {
   return std::make_shared<Host>(loop, options, machine);

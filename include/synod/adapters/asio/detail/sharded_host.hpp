@@ -12,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/adapters/asio/call_host.hpp"
+#include "synod/adapters/asio/detail/loop_host.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/shard/detail/calls/shard_calls.hpp"
 #include "synod/shard/detail/machine/group_state.hpp"
@@ -24,25 +24,14 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 
 namespace sharding = synod::detail::sharding;
 
-/// Takes its timers, its events and its way of stopping from `call_host`. Calls use `router`.
-class sharded_host : public call_host {
+class sharded_host : public loop_host {
  public:
   /// Stays valid after `stop`.
   virtual sharding::shard_calls& router() const = 0;
 
  protected:
-  sharded_host(boost::asio::io_context& loop, std::function<void(std::string_view)> events)
-      : call_host(loop, {}, {}, std::move(events)) {}
+  using loop_host::loop_host;
   ~sharded_host() = default;
-
-  std::function<void(std::string_view)> event_sink() {
-    return [this](std::string_view event) { say(event); };
-  }
-
- private:
-  void propose(ticket, payload) noexcept final {}
-  void query(ticket, std::span<std::byte const>) noexcept final {}
-  void serve(instant) noexcept final {}
 };
 
 class sharded_node_base : public sharded_host {
@@ -61,11 +50,11 @@ class sharded_client_host;
 
 /// Both throw `service_error`. They are templates so that one translation unit can compile them.
 template <class Host>
-std::shared_ptr<call_host> start_sharded_node(boost::asio::io_context&, sharded_options const&,
+std::shared_ptr<loop_host> start_sharded_node(boost::asio::io_context&, sharded_options const&,
                                               sharding::local_program const& machine,
                                               sharding::state_factory const&);
 template <class Host>
-std::shared_ptr<call_host> start_sharded_client(boost::asio::io_context&, client_options const&,
+std::shared_ptr<loop_host> start_sharded_client(boost::asio::io_context&, client_options const&,
                                                 sharding::local_program const& machine);
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

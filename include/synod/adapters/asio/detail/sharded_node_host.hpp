@@ -10,7 +10,6 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
-#include <ctime>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -20,8 +19,10 @@
 #include "synod/adapters/asio/detail/background_hasher.hpp"
 #include "synod/adapters/asio/detail/background_worker.hpp"
 #include "synod/adapters/asio/detail/blocked_signals.hpp"
+#include "synod/adapters/asio/detail/certificate_watch.hpp"
 #include "synod/adapters/asio/detail/forked_child.hpp"
 #include "synod/adapters/asio/detail/node_runner.hpp"
+#include "synod/adapters/asio/detail/node_shell.hpp"
 #include "synod/adapters/asio/detail/sharded_host.hpp"
 #include "synod/adapters/asio/detail/thread_background.hpp"
 #include "synod/adapters/asio/large_machine.hpp"  // released programs rely on it
@@ -36,39 +37,37 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-class sharded_node_host final : public sharded_node_base {
+class sharded_node_host final : public sharded_node_base, private status_source {
  public:
   sharded_node_host(boost::asio::io_context& loop, sharded_options const& options)
       : sharded_node_base(loop, options.events),
         options_(options),
-        tls_(detail::open(options.tls, true, event_sink())),
-        client_tls_(tls_.get()),
+        shell_(loop, options, event_sink()),
+        client_tls_(shell_.tls().get()),
         runner_(std::make_shared<node_runner>(loop)),
-        certificate_check_(runner_->node(), [this] { check_certificates(); }) {
+        certificates_(runner_->node(), shell_.tls().get()) {
     options_.events = event_sink();
   }
 
   void start(sharding::local_program const& machine, sharding::state_factory const& make_state) {
     sharding::node_addresses const at = sharding::check_options(options_);
-    // A wrong `id` usually shows here, before the directory records it.
-    if (auto const why = peer_acceptor{loop_}.listen(at.listen))
-      refuse(at.listen_option, *why, failure_kind::address);
-    if (!options_.status.empty()) listen_for_status();
+    shell_.probe(at.listen, at.listen_option);
+    shell_.listen(*this);
     open_storage();
     node_ = sharding::make_shard_node<sharding::running_node>(
         {.node = runner_->node(),
-         .clock = *timers(),
+         .clock = host_timers(),
          .storage = *storage_,
          .machine = machine,
          .make_state = make_state,
          .on_failure = [this](service_error const& why) { fail(why.what(), why.kind); },
          .background = workers(),
-         .tls = {tls_.get(), &client_tls_}},
+         .tls = {shell_.tls().get(), &client_tls_}},
         options_);
-    if (auto const failed = node_->start()) throw service_error(*failed);
+    node_->start();
     router_ = node_->network().shared_calls();
-    if (status_) status_->begin();
-    if (tls_) check_certificates();
+    shell_.start();
+    certificates_.start();
   }
 
   sharding::shard_calls& router() const override { return *router_; }
@@ -76,7 +75,7 @@ class sharded_node_host final : public sharded_node_base {
     return read_in_loop(&sharded_node_host::current_metrics, last_metrics_);
   }
   std::string metrics_text() override {
-    return read_in_loop(&sharded_node_host::current_text, last_text_);
+    return read_in_loop(&sharded_node_host::prometheus_text, last_text_);
   }
 
  private:
@@ -84,8 +83,8 @@ class sharded_node_host final : public sharded_node_base {
 
   /// From any thread. The action is dropped if the node has stopped by then.
   void post_while_running(task action) {
-    post_to(loop_, [this, weak = weak_from_this(), run = std::move(action)] {
-      if (auto const self = weak.lock(); self && node_) run();
+    post_while_alive([this, run = std::move(action)] {
+      if (node_) run();
     });
   }
 
@@ -133,35 +132,12 @@ class sharded_node_host final : public sharded_node_base {
     });
   }
 
-  void listen_for_status() {
-    status_ = std::make_shared<status_pages>(
-        loop_, status_pages::host{.metrics = [this] { return current_text(); },
-                                  .unready = [this] { return unready(); },
-                                  .page =
-                                      [this] {
-                                        return detail::page_of(node_->status(), options_.cluster,
-                                                               options_.id, unready());
-                                      },
-                                  .warn = event_sink()});
-    if (auto const why = status_->listen(read_address("status", options_.status)))
-      refuse("status", *why, failure_kind::address);
-  }
-
-  std::string unready() const {
-    std::uint64_t const expiry = tls_ ? tls_->expires_at() : 0;
-    if (expiry != 0 && expiry < static_cast<std::uint64_t>(std::time(nullptr)))
-      return "its certificate has expired";
-    return node_->unready();
-  }
-
-  void check_certificates() {
-    tls_->look();
-    certificate_check_.set(now() + seconds(1));
-  }
+  std::string unready() const override { return certificates_.unready(node_->unready()); }
+  status_report tables() const override { return node_->status(); }
 
   sharded_metrics network_metrics() const {
     sharded_metrics all = node_->network().metrics();
-    if (tls_) all.certificate_expires_at = tls_->expires_at();
+    all.certificate_expires_at = certificates_.expires_at();
     return all;
   }
 
@@ -176,18 +152,15 @@ class sharded_node_host final : public sharded_node_base {
     return all;
   }
 
-  std::string current_text() const {
+  std::string prometheus_text() const override {
     sharded_metrics const all = network_metrics();
-    sharding::metrics_text out;
-    out.add("map_version", all.map_version);
-    out.add("connected_nodes", all.connected);
-    out.add("waiting_calls", all.calls);
-    out.add("requests", all.requests);
-    out.add("relayed_total", all.relayed);
-    out.add("clients", all.clients);
-    out.add("client_rejections_total", all.client_rejections);
-    if (all.certificate_expires_at != 0)
-      out.add("certificate_expiry_timestamp_seconds", all.certificate_expires_at);
+    metrics_writer out;
+    synod::detail::write_connections(out, all, all);
+    out.add("map_version", "Version of this node's shard map; 0 until a joining node is added.",
+            all.map_version);
+    out.add("requests", "Requests that this node is serving.", all.requests);
+    out.add("relayed_total", "Requests relayed for clients without a direct connection.",
+            all.relayed);
     return out.take() + node_->metrics() + metrics_of(node_->status());
   }
 
@@ -212,12 +185,12 @@ class sharded_node_host final : public sharded_node_base {
     {
       std::lock_guard const lock(metrics_mutex_);
       last_metrics_ = current_metrics();
-      last_text_ = current_text();
+      last_text_ = prometheus_text();
       has_ended_ = true;
       metrics_changed_.notify_all();
     }
-    certificate_check_.cancel();
-    if (status_) status_->stop();
+    certificates_.stop();
+    shell_.stop();
     node_->stop();
   }
 
@@ -235,11 +208,10 @@ class sharded_node_host final : public sharded_node_base {
   }
 
   sharded_options options_;
-  std::shared_ptr<encryption> tls_;
+  node_shell shell_;
   client_port_encryption client_tls_;
   std::shared_ptr<node_runner> runner_;
-  alarm_queue::alarm certificate_check_;
-  std::shared_ptr<status_pages> status_;
+  certificate_watch certificates_;
   std::unique_ptr<sharding::group_storage> storage_;
   std::unique_ptr<sharding::shard_node> node_;
   std::shared_ptr<sharding::shard_calls> router_;
@@ -253,7 +225,7 @@ class sharded_node_host final : public sharded_node_base {
 };
 
 template <class Host>
-std::shared_ptr<call_host> start_sharded_node(boost::asio::io_context& loop,
+std::shared_ptr<loop_host> start_sharded_node(boost::asio::io_context& loop,
                                               sharded_options const& options,
                                               sharding::local_program const& machine,
                                               sharding::state_factory const& make_state) {

@@ -38,8 +38,9 @@ class tcp_network final : public peer_network, public std::enable_shared_from_th
   tcp_network(boost::asio::io_context& loop, peer_options const& options, link_events& events)
       : loop_(loop), options_(options), events_(events), acceptor_(loop) {}
 
-  std::optional<std::string> listen(peer_address const& at) override {
-    return acceptor_.listen(at);
+  maybe_error listen(peer_address const& at) override {
+    if (auto const why = acceptor_.listen(at)) return service_error{*why, failure_kind::address};
+    return std::nullopt;
   }
   std::uint16_t port() const override { return acceptor_.port(); }
   void start_accepting() override { acceptor_.accept(shared_from_this()); }

@@ -21,6 +21,7 @@
 #include "synod/adapters/http/detail/json.hpp"
 #include "synod/adapters/http/detail/transfers.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/service/service_options.hpp"
 #include "synod/wire/detail/single_line.hpp"
 #include "synod/wire/peer_address.hpp"
@@ -172,7 +173,8 @@ class http_api {
   }
 
   static duration pause_before(int attempt) {
-    std::uint64_t const longest = milliseconds(10).ns << std::min(attempt, 6);
+    constexpr synod::detail::backoff pauses{milliseconds(10), milliseconds(640)};
+    std::uint64_t const longest = pauses.at(static_cast<std::uint64_t>(attempt)).ns;
     return {longest / 2 + random_bits() % (longest / 2)};
   }
   http_transfer_ptr prepare(http_request const& request, std::size_t endpoint, int attempt,

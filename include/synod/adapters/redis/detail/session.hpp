@@ -23,6 +23,7 @@
 #include "synod/adapters/redis/detail/statuses.hpp"
 #include "synod/adapters/redis/redis_options.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/service/operation.hpp"
 
@@ -189,7 +190,7 @@ class redis_session {
     epoch_ = hello.number(2);
     bool const is_new = std::exchange(created_, hello.number(1)) != hello.number(1);
     if (SYNOD_MUTANT(redis_resends_without_session, is_new, false)) fail_unresolvable();
-    retry_delay_ = milliseconds(5);
+    retry_delay_ = retry_pauses.first;
     last_sent_ = 0;
     is_ready_ = true;
     after_hello(hello);
@@ -207,7 +208,7 @@ class redis_session {
           if (is_due) connect();
         });
     // Well below `recovery_delay`, within which a holder must be back.
-    retry_delay_ = std::min(duration{2 * retry_delay_.ns}, milliseconds(200));
+    retry_delay_ = retry_pauses.after(retry_delay_);
   }
 
   redis_command script_call(std::uint64_t sequence, redis_command const& arguments) const {
@@ -308,7 +309,8 @@ class redis_session {
   std::uint64_t created_ = 0;     // identifies the session's record in Redis
   std::uint64_t epoch_ = 0;
   std::uint64_t highest_seen_ = 0;
-  duration retry_delay_ = milliseconds(5);
+  static constexpr synod::detail::backoff retry_pauses{milliseconds(5), milliseconds(200)};
+  duration retry_delay_ = retry_pauses.first;
   bool is_ready_ = false;
   bool is_stopped_ = false;
   std::string last_event_;

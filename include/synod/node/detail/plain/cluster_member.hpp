@@ -147,7 +147,7 @@ class cluster_member {
     transport_ = table_.get();
     guard_.emplace(options_, opened_history_, *replica_, *table_, log_, members_,
                    [this](peer_refusal const& why) { owner_.on_final_refusal(why); });
-    if (auto wrong = transport_->listen(listen_address())) return wrong;
+    if (auto const failed = transport_->listen(listen_address())) return failed->what();
     if (!guard_->takes_part()) reports_.info(guard_->unready());
     if constexpr (reconfigurable<Core>) {
       changes_.emplace(reconfiguration_options{options_.self, options_.nodes, options_.replaces,
@@ -362,14 +362,12 @@ class cluster_member {
 
   void poll() noexcept {
     if (!transport_) return;
-    before_poll();
     instant const at = now();
     bool const has_output = log_.next_completion().value_or(group_timers::never) <= at;
     replica_->poll(at, false);
     group_host_.fire_timers(at, has_output);
     owner_.happened();
   }
-  virtual void before_poll() noexcept {}
   virtual std::unique_ptr<state_hasher<state_type>> make_hasher() {
     return std::make_unique<state_hasher<state_type>>();
   }

@@ -46,7 +46,7 @@ class peer_table final : private link_protocol {
   peer_table& operator=(peer_table const&) = delete;
   ~peer_table() { stop(); }
 
-  std::optional<std::string> listen(peer_address const& at) { return links_.network().listen(at); }
+  maybe_error listen(peer_address const& at) { return links_.network().listen(at); }
   std::uint16_t port() const { return links_.network().port(); }
   void begin() {
     links_.network().start_accepting();

@@ -46,12 +46,10 @@ class shard_client final : public adapters::detail::remote_client, private route
     hello_.calls = adapters::calls_in(machine.versions);
   }
 
-  std::optional<service_error> start() try {
+  /// Throws `service_error`.
+  void start() {
     for (adapters::peer_address const& at : adapters::detail::check(options_)) server_at(at);
     dial_all();
-    return std::nullopt;
-  } catch (service_error const& failed) {
-    return failed;
   }
   void stop() {
     links_.stop();

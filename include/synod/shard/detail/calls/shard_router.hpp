@@ -25,9 +25,7 @@
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
 /// Create it with `make_shared`. After `stop` it no longer uses `links`, and may outlive them.
-class shard_router final : public shard_calls,
-                           public std::enable_shared_from_this<shard_router>,
-                           private reply_handler {
+class shard_router final : public shard_calls, public std::enable_shared_from_this<shard_router> {
  public:
   shard_router(adapters::detail::alarm_queue& node, scheduler& timers, router_links& links,
                adapters::call_limits const& limits)
@@ -48,7 +46,7 @@ class shard_router final : public shard_calls,
   duration default_timeout() const override { return router_.limits().timeout; }
   std::uint64_t random_bits() override { return random_(); }
   std::size_t waiting_calls() const noexcept { return router_.waiting_calls(); }
-  std::uint64_t overload_rejections() const noexcept { return overload_rejections_; }
+  std::uint64_t overload_rejections() const noexcept { return router_.overload_rejections(); }
 
   void post(call_options const& options, std::function<void(call_status)> then) override {
     if (clock_.is_inherited()) return then(call_status::not_running);
@@ -71,30 +69,25 @@ class shard_router final : public shard_calls,
                           .until = node_.now() + timeout,
                           .order = order,
                           .bytes = request.size(),
-                          .handler = this,
-                          .id = add_waiter(group, std::move(then)),
+                          .id = add_waiter(std::move(then)),
                           .leeway = call_router::leeway_of(timeout)};
     if (call_status const verdict = check(group, options); verdict != call_status::done)
       return finish(call, verdict, {});
     lane& to = lane_of(group);
     mark_due(to);
-    if (call_status const verdict = router_.admit(call, &to.used, shards_);
-        verdict != call_status::done)
-      return on_reply(call, verdict, {});
     if (options.cancel) {
-      last_scope_ = last_scope_ % (UINT32_MAX - 1) + 1;
-      call.scope = std::uint64_t{group} << 32 | last_scope_;
+      call.scope = router_.new_scope(to);
       waiter_of(call.id).link =
           options.cancel->subscribe([this, scope = call.scope] { router_.cancel(scope); });
     }
-    to.route.calls.add(call, request);
+    router_.add(to, call, request, shards_);
   }
 
   /// The groups whose calls have found no leader for at least `span`.
   std::vector<group_id> cut_off_groups(duration span) const {
     std::vector<group_id> found;
     for (auto const& [group, each] : lanes_) {
-      if (each.route.is_cut_off(span, node_.now())) found.push_back(group);
+      if (each.is_cut_off(span, node_.now())) found.push_back(group);
     }
     return found;
   }
@@ -106,7 +99,7 @@ class shard_router final : public shard_calls,
     if (found == lanes_.end()) return;
     // One reading of the clock serves a whole batch of responses.
     if (!found->second.is_due) now_ = node_.now();
-    found->second.route.on_response(response, now_);
+    found->second.on_response(response, now_);
     mark_due(found->second);
   }
 
@@ -115,22 +108,22 @@ class shard_router final : public shard_calls,
     if (is_stopped_ || links_.map() == nullptr) return;
     if (std::exchange(shards_, links_.map()->shards()) == 0) turn_.set({});
     for (auto& [group, each] : lanes_) {
-      if (each.route.retry_now()) mark_due(each);
+      if (each.retry_now()) mark_due(each);
     }
   }
 
   void on_disconnect(node_id hop) {
     now_ = node_.now();
     for (auto& [group, each] : lanes_) {
-      each.route.on_disconnect(hop, now_);
-      if (each.route.calls.waits()) mark_due(each);
+      each.on_disconnect(hop, now_);
+      if (each.calls.waits()) mark_due(each);
     }
   }
 
   void on_leader(group_id group, node_id leader) {
     auto const found = lanes_.find(group);
     if (found == lanes_.end()) return;
-    found->second.route.set_leader(leader);
+    found->second.set_leader(leader);
     mark_due(found->second);
   }
 
@@ -144,7 +137,7 @@ class shard_router final : public shard_calls,
     router_.close();
     take_inbox();
     posted_.splice(posted_.begin(), awaiting_map_);
-    for (auto& [group, each] : lanes_) each.route.calls.end();
+    router_.end_calls();
     lanes_.clear();
     due_.clear();
     turn_.cancel();
@@ -158,26 +151,32 @@ class shard_router final : public shard_calls,
 
   using call_router = adapters::detail::call_router;
 
-  struct lane {
-    lane(shard_router& router, group_id id)
-        : group(id),
-          route(id, router.links_, router.random_()),
-          timer(router.node_, [&router, this] { router.mark_due(*this); }) {}
+  static_assert(max_shards < 0xffff, "`call_router` tells groups apart by 16 bits");
 
+  struct lane final : shard_route, call_router::route {
+    lane(shard_router& router, group_id id)
+        : shard_route(id, router.links_, router.random_()),
+          call_router::route(router.router_, id, calls),
+          owner(router),
+          group(id),
+          timer(router.node_, [this] { owner.mark_due(*this); }) {}
+
+    void on_outcome(outstanding_call const& call, call_status status,
+                    byte_view response) noexcept override {
+      owner.on_outcome(*this, call, status, response);
+    }
+    void on_cancelled() override { owner.mark_due(*this); }
+
+    shard_router& owner;
     group_id group;
-    shard_route route;
     adapters::detail::alarm_queue::alarm timer;
-    adapters::detail::call_usage used{true};
     instant last_used;
     bool is_due = false;
   };
-
   struct waiter {
-    group_id group = 0;
     response_handler then;
     subscription link;
   };
-
   struct posted_task {
     call_options options;
     std::function<void(call_status)> then;
@@ -203,14 +202,14 @@ class shard_router final : public shard_calls,
   lane& lane_of(group_id group) { return lanes_.try_emplace(group, *this, group).first->second; }
   waiter& waiter_of(ticket id) { return waiters_[static_cast<std::size_t>(id.value)]; }
 
-  ticket add_waiter(group_id group, response_handler then) {
+  ticket add_waiter(response_handler then) {
     if (free_waiters_.empty()) {
       free_waiters_.push_back({waiters_.size()});
       waiters_.emplace_back();
     }
     ticket const id = free_waiters_.back();
     free_waiters_.pop_back();
-    waiter_of(id) = {group, std::move(then), {}};
+    waiter_of(id) = {std::move(then), {}};
     return id;
   }
 
@@ -247,21 +246,7 @@ class shard_router final : public shard_calls,
   }
 
   void take_inbox() {
-    bool has_cancelled = false;
-    auto const cancel = [&](std::span<std::uint64_t const> scopes) {
-      has_cancelled = true;
-      while (!scopes.empty()) {
-        auto const group = static_cast<group_id>(scopes.front() >> 32);
-        auto const count = static_cast<std::size_t>(
-            std::ranges::upper_bound(scopes, scopes.front() | UINT32_MAX) - scopes.begin());
-        if (auto const found = lanes_.find(group); found != lanes_.end()) {
-          found->second.route.calls.cancel(scopes.first(count));
-          mark_due(found->second);
-        }
-        scopes = scopes.subspan(count);
-      }
-    };
-    router_.take_inbox(now_, [](auto const&...) {}, cancel);
+    bool const has_cancelled = router_.take_inbox(now_);
     if (shards_ != 0 || has_cancelled || next_expiry_ <= node_.now()) {
       posted_.splice(posted_.begin(), awaiting_map_);
       next_expiry_ = {UINT64_MAX};
@@ -300,9 +285,9 @@ class shard_router final : public shard_calls,
     if (found == lanes_.end()) return;
     lane& each = found->second;
     each.is_due = false;
-    instant const due = each.route.poll(now_).value_or(each.last_used + idle_lifetime);
+    instant const due = each.poll(now_).value_or(each.last_used + idle_lifetime);
     // A session that is being closed keeps its route: late commands must be shut out first.
-    bool const is_idle = each.used.calls() == 0 && each.route.calls.is_settled();
+    bool const is_idle = each.is_unused() && each.calls.is_settled();
     if (is_idle && each.last_used + idle_lifetime <= now_) {
       lanes_.erase(found);
     } else {
@@ -310,12 +295,10 @@ class shard_router final : public shard_calls,
     }
   }
 
-  void on_reply(outstanding_call const& call, call_status status,
-                byte_view response) noexcept override {
-    lane& from = lanes_.find(waiter_of(call.id).group)->second;
+  void on_outcome(lane& from, outstanding_call const& call, call_status status,
+                  byte_view response) {
     from.last_used = now_;
-    router_.release(call, &from.used);
-    if (status == call_status::timed_out && from.route.is_unavailable()) {
+    if (status == call_status::timed_out && from.is_unavailable()) {
       status = rejection_.value_or(call_status::shard_unavailable);
       if (!rejection_ && !is_stopped_) links_.on_unavailable(from.group);
     }
@@ -323,7 +306,6 @@ class shard_router final : public shard_calls,
   }
 
   void finish(outstanding_call const& call, call_status status, byte_view response) {
-    if (status == call_status::overloaded) ++overload_rejections_;
     ended_.push(response, call, status);
     turn_.set({});
   }
@@ -353,9 +335,7 @@ class shard_router final : public shard_calls,
   std::vector<waiter> waiters_;
   std::vector<ticket> free_waiters_;
   byte_queue<finished_call> ended_;
-  std::uint32_t last_scope_ = 0;  // a scope has the group in its upper half
   std::optional<call_status> rejection_;
-  std::uint64_t overload_rejections_ = 0;
   instant now_;
   adapters::detail::alarm_queue::alarm turn_;
 };

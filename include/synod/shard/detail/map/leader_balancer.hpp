@@ -9,6 +9,7 @@
 #include <set>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/shard/detail/map/control_task.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -37,7 +38,7 @@ class leader_balancer final : public control_task {
   static constexpr std::size_t transfers_per_run = 128;
 
   /// Outlasts a transfer, in case the preferred leader cannot keep its leadership.
-  struct backoff {
+  struct retry_state {
     instant until;
     duration delay;
   };
@@ -68,16 +69,16 @@ class leader_balancer final : public control_task {
   bool try_transfer(group_id group, node_id preferred, instant time) {
     if (time < stable_at_[node_of(preferred)] || !node_.groups.has_caught_up(group, preferred))
       return false;
-    backoff& pause = backoffs_[group];
+    retry_state& pause = backoffs_[group];
     if (time < pause.until) return false;
-    pause.delay = std::clamp(duration{2 * pause.delay.ns}, settling_time, max_backoff);
+    pause.delay = backoff{settling_time, max_backoff}.after(pause.delay);
     pause.until = time + pause.delay;
     node_.groups.transfer_leadership(group, preferred);
     return true;
   }
 
   std::set<group_id> misplaced_;
-  std::map<group_id, backoff> backoffs_;
+  std::map<group_id, retry_state> backoffs_;
   std::map<node_id, instant> stable_at_;
   bool needs_scan_ = false;
 };

@@ -13,6 +13,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/ring/hash_ring.hpp"
+#include "synod/service/detail/service_error.hpp"
 #include "synod/shard/detail/map/shard_map.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -70,29 +71,25 @@ inline void spread_leaders(shard_map& map) {
 }
 
 /// `nodes` comes from `parse_nodes`.
-inline std::optional<shard_map> initial_map(std::vector<map_node> nodes, std::uint32_t shards,
-                                            std::uint32_t replicas, std::string& why) {
-  auto const reject = [&](std::string reason) {
-    why = std::move(reason);
-    return std::nullopt;
-  };
+inline maybe_error initial_map(std::vector<map_node> nodes, std::uint32_t shards,
+                               std::uint32_t replicas, shard_map& map) {
   if (shards == 0 || shards > max_shards)
-    return reject("shards: must be from 1 to " + std::to_string(max_shards));
+    return service_error("shards: must be from 1 to " + std::to_string(max_shards));
   if (replicas == 0 || replicas > max_replicas)
-    return reject("replicas: must be from 1 to " + std::to_string(max_replicas));
+    return service_error("replicas: must be from 1 to " + std::to_string(max_replicas));
   auto table = ring_placement(nodes, shards, replicas);
   if (!table) {
     std::string const what = table.status() == call_status::too_few_zones ? "zones" : "nodes";
-    return reject("peers: too few " + what + " for " + std::to_string(replicas) +
-                  " replicas; add " + what +
-                  " or lower `replicas`, or set `joins` to enter a running cluster");
+    return service_error("peers: too few " + what + " for " + std::to_string(replicas) +
+                         " replicas; add " + what +
+                         " or lower `replicas`, or set `joins` to enter a running cluster");
   }
-  shard_map map;
+  map = {};
   map.replicas = replicas;
   map.nodes = std::move(nodes);
   map.table = *std::move(table);
   spread_leaders(map);
-  return map;
+  return std::nullopt;
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

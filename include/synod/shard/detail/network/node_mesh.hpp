@@ -44,9 +44,7 @@ class node_mesh final : private adapters::detail::link_protocol {
         events_(events),
         links_(node, options, *this) {}
 
-  std::optional<std::string> listen(adapters::peer_address const& at) {
-    return links_.network().listen(at);
-  }
+  maybe_error listen(adapters::peer_address const& at) { return links_.network().listen(at); }
   /// Addresses in `configured` override those in the map, until the map changes them.
   void start(std::vector<map_node> const& configured, std::string client_address) {
     client_address_ = std::move(client_address);

@@ -48,14 +48,12 @@ class node_network final : private mesh_events, private router_links, private se
         tick_(node, [this] { tick(); }) {}
 
   /// After an error, destroy the network.
-  std::optional<service_error> start() try {
-    using adapters::detail::refuse;
-    node_addresses const at = check_options(options_);
-    if (auto const why = mesh_.listen(at.listen))
-      refuse(at.listen_option, *why, failure_kind::address);
-    if (auto const why =
+  maybe_error open(node_addresses const& at) {
+    using adapters::detail::blame;
+    if (auto const failed = mesh_.listen(at.listen)) return blame(at.listen_option, *failed);
+    if (auto const failed =
             at.clients ? clients_.listen(*at.clients, options_.administrators) : std::nullopt)
-      refuse("clients", *why, failure_kind::address);
+      return blame("clients", *failed);
     if (auto failed = identity_.open(at.peers, machine_, node_.driver().random_bits()))
       return failed;
     clients_.set_address(identity_.self(), at.advertised_clients);
@@ -63,8 +61,6 @@ class node_network final : private mesh_events, private router_links, private se
     check_upgrade();
     router_->on_new_routes();
     return std::nullopt;
-  } catch (service_error const& failed) {
-    return failed;
   }
 
   /// Not from inside `network_host::propose` or `query`.

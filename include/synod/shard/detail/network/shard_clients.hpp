@@ -33,8 +33,7 @@ class shard_clients final : private adapters::detail::client_codec {
         max_clients_(max_clients),
         tls_(tls) {}
 
-  std::optional<std::string> listen(adapters::peer_address const& at,
-                                    std::vector<std::string> administrators) {
+  maybe_error listen(adapters::peer_address const& at, std::vector<std::string> administrators) {
     port_.emplace(node_, mesh_link_options(client_silence, tls_, 0), max_clients_,
                   static_cast<client_codec&>(*this),
                   [this](std::string const& who, std::string const& why) {

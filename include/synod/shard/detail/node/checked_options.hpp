@@ -35,11 +35,8 @@ inline void check_ranges(sharded_options const& o) {
   within("id", o.id, UINT32_MAX);
   within("shards", o.shards, max_shards);
   within("replicas", o.replicas, max_replicas);
-  within("max_clients", o.max_clients);
-  within("max_sessions", o.max_sessions, 1'000'000);
   within("max_moves", o.max_moves, max_map_moves);
   within("max_snapshot_transfers", o.max_snapshot_transfers, 1024);
-  within("snapshot_entries", o.snapshot_entries);
   within("max_log_bytes", o.max_log_bytes);
   within("abandon_after", duration{o.abandon_after}.ns);
   within("transactions.max_transactions", o.transactions.max_transactions);
@@ -48,10 +45,6 @@ inline void check_ranges(sharded_options const& o) {
   within("transactions.max_image_bytes", o.transactions.max_image_bytes);
   within("transactions.max_result_bytes", o.transactions.max_result_bytes, 1U << 20);
   within("transactions.image_ttl", o.transactions.image_ttl.ns);
-  if (o.state_check_percent != 0) within("state_check_percent", o.state_check_percent, 100);
-  adapters::detail::check_calls(o.cluster, o.call_timeout, o.max_calls);
-  if (o.election_timeout < milliseconds(10) || o.election_timeout > minutes(1))
-    adapters::detail::refuse("election_timeout", "must be between 10 ms and a minute");
 }
 
 /// Throws `service_error`.
@@ -59,18 +52,16 @@ inline node_addresses check_options(sharded_options const& o) {
   using adapters::detail::read_address;
   using adapters::detail::refuse;
   check_ranges(o);
-  adapters::detail::check_administrators(o);
-  std::string why;
-  auto const nodes = parse_nodes(o.peers, why);
-  if (!nodes) refuse("peers", why);
-  auto const self = std::find_if(nodes->begin(), nodes->end(),
+  adapters::detail::check_node_options(o);
+  std::vector<map_node> nodes;
+  if (auto const failed = parse_nodes(o.peers, nodes))
+    throw adapters::detail::blame("peers", *failed);
+  auto const self = std::find_if(nodes.begin(), nodes.end(),
                                  [&](map_node const& each) { return each.id.value == o.id; });
-  if (self == nodes->end())
-    refuse("id", "node " + std::to_string(o.id) + " is not among the peers");
-  if (!o.status.empty()) (void)read_address("status", o.status);
+  if (self == nodes.end()) refuse("id", "node " + std::to_string(o.id) + " is not among the peers");
 
   node_addresses parsed;
-  parsed.peers = *nodes;
+  parsed.peers = nodes;
   parsed.listen = read_address("peers", self->address);
   if (!o.clients.empty()) {
     adapters::peer_address at = read_address("clients", o.clients);

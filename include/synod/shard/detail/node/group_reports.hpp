@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -13,6 +14,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/service/detail/node_metrics.hpp"
 #include "synod/shard/detail/node/shard_replica.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -49,81 +51,53 @@ class event_digest {
   std::map<std::string_view, line> lines_;
 };
 
-/// Prometheus text. A name that ends in "_total" is a counter.
-class metrics_text {
- public:
-  void add(std::string_view name, std::uint64_t value) {
-    declare(name);
-    sample(name, {}, {}, value);
-  }
-  void add_cluster_id(std::uint64_t id) {
-    declare("cluster_info");
-    sample("cluster_info", "id", std::to_string(id), 1);
-  }
-  /// One sample of 1 for each node.
-  void add_nodes(std::string_view name, std::span<node_id const> nodes) {
-    declare(name);
-    for (node_id const each : nodes) sample(name, "node", std::to_string(each.value), 1);
-  }
-  void add_each(std::string_view name, std::span<shard_replica const* const> groups,
-                auto const& value_of) {
-    declare(name);
+inline void write_groups(metrics_writer& out, std::span<shard_replica const* const> all) {
+  auto const count = [&](auto const& is_counted) {
+    return static_cast<std::uint64_t>(std::count_if(all.begin(), all.end(), is_counted));
+  };
+  out.add("groups", "Groups with a replica on this node.", all.size());
+  out.add("groups_led", "Groups that this node leads.",
+          count([](auto* group) { return group->leads(); }));
+  out.add("groups_asleep", "Groups that are idle and send no heartbeats.",
+          count([](auto* group) { return group->is_asleep(); }));
+  out.add("groups_leaderless", "Groups for which this node knows no leader.",
+          count([](auto* group) { return !group->raft_state().leader; }));
+}
+
+inline void write_replicas(metrics_writer& out, std::span<shard_replica const* const> groups,
+                           adapters::detail::state_check<shard_replica> const& check) {
+  using group = shard_replica const&;
+  using guard_type = adapters::detail::divergence_guard;
+  auto const each = [&](char const* name, char const* help, auto const& value_of) {
+    out.family(name, help);
     for (shard_replica const* const one : groups)
-      sample(name, "shard", shard_label(one->id()), value_of(*one));
-  }
-  void add_limits(limit_metrics const& all) {
-    add("state_bytes", all.state_bytes);
-    add("quota_bytes", all.quota_bytes);
-    add("over_quota", all.is_over_quota ? 1 : 0);
-    add("quota_rejections_total", all.quota_rejections);
-    add("disk_available_bytes", all.disk_available_bytes);
-    add("disk_required_bytes", all.disk_required_bytes);
-    add("disk_full", all.is_disk_full ? 1 : 0);
-    add("disk_rejections_total", all.disk_rejections);
-  }
-  void add_checks(std::span<shard_replica const* const> groups,
-                  adapters::detail::state_check<shard_replica> const& check) {
-    using guard_type = adapters::detail::divergence_guard;
-    auto const each = [&](std::string_view name, log_index (guard_type::*index)() const noexcept) {
-      add_each(name, groups, [&](shard_replica const& one) {
-        guard_type const* const guard = check.guard_of(one.id());
-        return guard != nullptr ? (guard->*index)().value : 0;
-      });
-    };
-    add("groups_diverged", check.alarms());
-    each("shard_state_verified_index", &guard_type::verified);
-    each("shard_state_diverged_index", &guard_type::diverged);
-  }
-  void add_shards(std::span<shard_replica const* const> groups) {
-    using group = shard_replica const&;
-    auto const each = [&](std::string_view name, auto const& value_of) {
-      add_each(name, groups, value_of);
-    };
-    each("shard_leader",
-         [](group g) { return node_of(g.raft_state().leader.value_or(node_id{})).value; });
-    each("shard_leads", [](group g) { return g.leads() ? 1u : 0u; });
-    each("shard_asleep", [](group g) { return g.is_asleep() ? 1u : 0u; });
-    each("shard_term", [](group g) { return g.raft_state().term.value; });
-    each("shard_applied_index", [](group g) { return g.replica().applied().value; });
-    each("shard_log_bytes", [](group g) { return g.log_bytes(); });
-  }
-  std::string take() noexcept { return std::move(text_); }
-
- private:
-  void declare(std::string_view name) {
-    text_.append("# TYPE synod_")
-        .append(name)
-        .append(name.ends_with("_total") ? " counter\n" : " gauge\n");
-  }
-  void sample(std::string_view name, std::string_view label, std::string const& text,
-              std::uint64_t value) {
-    text_.append("synod_").append(name);
-    if (!label.empty()) text_.append("{").append(label).append("=\"").append(text).append("\"}");
-    text_.append(" ").append(std::to_string(value)).append("\n");
-  }
-
-  std::string text_;
-};
+      out.sample(value_of(*one), metrics_writer::label("shard", shard_label(one->id())));
+  };
+  auto const each_index = [&](char const* name, char const* help, auto index) {
+    each(name, help, [&](group g) {
+      guard_type const* const guard = check.guard_of(g.id());
+      return guard != nullptr ? (guard->*index)().value : 0;
+    });
+  };
+  out.add("groups_diverged", "Groups with a divergence alarm.", check.alarms());
+  each_index("shard_state_verified_index",
+             "Last index at which a majority had this replica's state hash.",
+             &guard_type::verified);
+  each_index("shard_state_diverged_index", "Index of an unresolved hash mismatch; 0 if none.",
+             &guard_type::diverged);
+  each("shard_leader", "Node ID of the leader; 0 if unknown.",
+       [](group g) { return node_of(g.raft_state().leader.value_or(node_id{})).value; });
+  each("shard_leads", "1 if this replica leads.", [](group g) { return g.leads() ? 1u : 0u; });
+  each("shard_asleep", "1 if this replica is idle.",
+       [](group g) { return g.is_asleep() ? 1u : 0u; });
+  each("shard_term", "This replica's term.", [](group g) { return g.raft_state().term.value; });
+  each("shard_applied_index", "Last entry that this replica has applied.",
+       [](group g) { return g.replica().applied().value; });
+  each("shard_log_bytes", "Memory of this replica's log entries.",
+       [](group g) { return g.log_bytes(); });
+  each("shard_state_bytes", "Size of this replica's last snapshot.",
+       [](group g) { return g.space.bytes(); });
+}
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
 

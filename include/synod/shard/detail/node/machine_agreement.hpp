@@ -22,6 +22,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/reflect/equality.hpp"
+#include "synod/service/detail/service_error.hpp"
 #include "synod/shard/detail/group_storage.hpp"
 #include "synod/shard/detail/map/shard_map.hpp"
 #include "synod/shard/detail/network/mesh_link.hpp"
@@ -39,8 +40,8 @@ class machine_agreement {
 
   /// `created_with` is the signature in the directory; empty on a node that has not joined yet.
   /// Returns why this program must not use the directory. Writes nothing.
-  std::optional<std::string> open(local_program const& own,
-                                  std::optional<std::uint64_t> created_with, bool is_new = false) {
+  maybe_error open(local_program const& own, std::optional<std::uint64_t> created_with,
+                   bool is_new = false) {
     own_ = own;
     released_ = own.released;
     types_ = own.types;
@@ -50,13 +51,14 @@ class machine_agreement {
     machine_program original = *created_with == own_.signature ? own_ : released_;
     if (!is_new) original = original.without_schemas();
     if (!stored && *created_with != original.signature) {
-      return "data: another machine type or version than the directory was created with. To "
-             "upgrade the state machine, first run this version of synod with the previous one";
+      return service_error{
+          "data: another machine type or version than the directory was created with. To "
+          "upgrade the state machine, first run this version of synod with the previous one"};
     }
     set_history(stored ? *std::move(stored) : machine_history{original, original});
     std::string const fault = fault_of(own_, history_->required, types_);
     if (fault.empty()) return std::nullopt;
-    return "data: this program has " + fault;
+    return service_error{"data: this program has " + fault};
   }
   void save() {
     if (history_) storage_.put_record(record, mesh_bytes(*history_));

@@ -62,17 +62,22 @@ class node_health {
     return {};
   }
 
-  void add_metrics(metrics_text& out) const {
-    out.add("nodes", map_.nodes.size());
-    out.add("nodes_down", seen_.down.size());
-    out.add_nodes("node_down", seen_.down);
-    out.add("shards_without_majority", seen_.unavailable.size());
-    out.add("moves", map_.moves.size());
+  void add_metrics(metrics_writer& out) const {
+    out.add("nodes", "Nodes in the shard map.", map_.nodes.size());
+    out.add("nodes_down", "Nodes that this node is not connected to.", seen_.down.size());
+    out.family("node_down", "1 for each node that this node is not connected to.");
+    for (node_id const each : seen_.down)
+      out.sample(1, metrics_writer::label("node", std::to_string(each.value)));
+    out.add("shards_without_majority",
+            "Shards of the whole service for which this node is not connected to a majority.",
+            seen_.unavailable.size());
+    out.add("moves", "Moves in progress.", map_.moves.size());
     auto const is_blocked = [this](auto const& each) {
       return !seen_.obstacle(each.first, each.second).empty();
     };
-    out.add("moves_blocked", static_cast<std::uint64_t>(
-                                 std::count_if(map_.moves.begin(), map_.moves.end(), is_blocked)));
+    out.add("moves_blocked", "Moves that wait for a majority, a node or disk space.",
+            static_cast<std::uint64_t>(
+                std::count_if(map_.moves.begin(), map_.moves.end(), is_blocked)));
   }
   void add_tables(status_report& to) const {
     auto& nodes = to.table("Members", {"ID", "address", "zone", "state"}, map_.nodes.size());

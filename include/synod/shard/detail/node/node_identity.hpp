@@ -17,6 +17,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/hash/xxh3.hpp"
+#include "synod/node/checked_options.hpp"
 #include "synod/shard/detail/group_storage.hpp"
 #include "synod/shard/detail/map/placement.hpp"
 #include "synod/shard/detail/map/shard_map.hpp"
@@ -63,8 +64,8 @@ class node_identity {
       : storage_(storage), options_(options), self_{options.id} {}
 
   /// Loads or creates the records, and makes this boot durable.
-  std::optional<service_error> open(std::vector<map_node> const& peers,
-                                    local_program const& machine, std::uint64_t process) {
+  maybe_error open(std::vector<map_node> const& peers, local_program const& machine,
+                   std::uint64_t process) {
     // A node that joins takes the signature of the cluster, which may still run cf587d5.
     cluster_settings const wanted{(options_.joins ? machine.released : machine).signature,
                                   options_.shards, options_.replicas, hash_of(mesh_bytes(limits_))};
@@ -72,7 +73,7 @@ class node_identity {
     if (auto failed = is_new ? create(wanted, peers) : load(wanted)) return failed;
     std::optional<std::uint64_t> created_with;
     if (stored_.settings.origin != 0) created_with = stored_.settings.machine;
-    if (auto const why = machines_.open(machine, created_with, is_new)) return service_error(*why);
+    if (auto failed = machines_.open(machine, created_with, is_new)) return failed;
     machines_.save();
     storage_.put_record("limits", mesh_bytes(limits_));
     stored_.ledger.add_boot(
@@ -285,15 +286,15 @@ class node_identity {
         std::string_view{reinterpret_cast<char const*>(bytes.data()), bytes.size()});
   }
 
-  std::optional<service_error> create(cluster_settings const& wanted,
-                                      std::vector<map_node> const& peers) {
+  maybe_error create(cluster_settings const& wanted, std::vector<map_node> const& peers) {
     stored_.settings = wanted;
     if (options_.joins) return std::nullopt;
     if (options_.bootstrap == bootstrap_policy::never)
       return service_error("bootstrap: is `never`, and the directory is empty", failure_kind::data);
-    std::string why;
-    first_map_ = initial_map(peers, options_.shards, options_.replicas, why);
-    if (!first_map_) return service_error("peers: " + why);
+    shard_map first;
+    if (auto const failed = initial_map(peers, options_.shards, options_.replicas, first))
+      return adapters::detail::blame("peers", *failed);
+    first_map_ = std::move(first);
     std::vector<std::byte> const encoded = encode_map(*first_map_);
     storage_.put_record("first-map", encoded);
     storage_.put_record("bootstrap", mesh_bytes(history_version));
@@ -303,7 +304,7 @@ class node_identity {
     return std::nullopt;
   }
 
-  std::optional<service_error> load(cluster_settings wanted) {
+  maybe_error load(cluster_settings wanted) {
     auto const found = decode<stored_identity>(storage_.record("identity"));
     if (!found || found->format != stored_.format || !found->ledger.is_valid_for(self_) ||
         !load_map("map", map_) || !load_map("first-map", first_map_)) {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/service/detail/service_error.hpp"
 #include "synod/shard/detail/map/shard_map.hpp"
 #include "synod/wire/peer_address.hpp"
 
@@ -65,9 +66,9 @@ inline std::optional<std::string> parse_node(std::string_view entry, map_node& n
   return std::nullopt;
 }
 
-/// The result is sorted by ID. A single node may have port 0.
-inline std::optional<std::vector<map_node>> parse_nodes(std::string_view list, std::string& why) {
-  std::vector<map_node> nodes;
+/// `nodes` is sorted by ID. A single node may have port 0.
+inline maybe_error parse_nodes(std::string_view list, std::vector<map_node>& nodes) {
+  nodes.clear();
   bool const has_several = list.find(',') != list.npos;
   auto const add = [&](std::string_view entry) -> std::optional<std::string> {
     if (nodes.size() == max_map_nodes)
@@ -81,13 +82,10 @@ inline std::optional<std::vector<map_node>> parse_nodes(std::string_view list, s
     nodes.push_back(std::move(node));
     return std::nullopt;
   };
-  if (auto const wrong = adapters::detail::read_entries(list, add)) {
-    why = *wrong;
-    return std::nullopt;
-  }
+  if (auto const wrong = adapters::detail::read_entries(list, add)) return service_error{*wrong};
   std::sort(nodes.begin(), nodes.end(),
             [](map_node const& a, map_node const& b) { return a.id < b.id; });
-  return nodes;
+  return std::nullopt;
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -34,11 +34,12 @@ class running_node final : public shard_node, network_host, host_port {
         host_(env_.node, env_.storage, options_, *this, env_.background),
         resolver_(host_, network_.calls(), options_.abandon_after) {}
 
-  std::optional<service_error> start() override {
-    failure_ = network_.start();
+  void start() override {
+    failure_ = network_.open(check_options(options_));
     if (!failure_ && network_.map() != nullptr) on_map(*network_.map());
-    if (failure_) stop();
-    return failure_;
+    if (!failure_) return;
+    stop();
+    throw service_error{*failure_};
   }
   void stop() override {
     shutdown_.cancel();
@@ -52,16 +53,17 @@ class running_node final : public shard_node, network_host, host_port {
   node_network& network() override { return network_; }
   shard_calls& calls() override { return network_.calls(); }
   hosted_groups& groups() override { return host_; }
-  std::optional<service_error> const& failure() const override { return failure_; }
+  maybe_error const& failure() const override { return failure_; }
   std::string metrics() const override {
-    metrics_text out;
+    metrics_writer out;
     if (network_.map() != nullptr) node_health{network_, host_}.add_metrics(out);
-    out.add_cluster_id(network_.cluster_id());
+    write_cluster_id(out, network_.cluster_id());
     host_.add_metrics(out);
-    out.add("backups", images_.size());
+    out.add("backups", "Backups for which this node keeps a frozen state.", images_.size());
     load_metrics load = host_.load();
     network_.add_call_metrics(load);
-    return out.take() + load_text(load);
+    write_load(out, load);
+    return out.take();
   }
   status_report status() const override {
     status_report all;
@@ -207,7 +209,7 @@ class running_node final : public shard_node, network_host, host_port {
   std::uint32_t own_max_sessions_ = options_.max_sessions;
   std::set<std::string> warned_;
   std::unique_ptr<group_state> any_state_;  // this node may host no replica
-  std::optional<service_error> failure_;
+  maybe_error failure_;
   node_network network_;
   shard_host host_;
   image_server images_{env_.node, host_, env_.background.backups};

@@ -200,29 +200,25 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   std::string unready() const { return host_.unready(node_.now()); }
 
   load_metrics load() const noexcept { return host_.load(); }
-  void add_metrics(metrics_text& out) const {
+  void add_metrics(metrics_writer& out) const {
     std::vector<shard_replica const*> all;
     for (auto const& group : slots_) {
       if (group) all.push_back(group.get());
     }
-    auto const count = [&](auto const& is_counted) {
-      return static_cast<std::uint64_t>(std::count_if(all.begin(), all.end(), is_counted));
-    };
-    out.add("groups", all.size());
-    out.add("groups_led", count([](auto* group) { return group->leads(); }));
-    out.add("groups_asleep", count([](auto* group) { return group->is_asleep(); }));
-    out.add("groups_leaderless", count([](auto* group) { return !group->raft_state().leader; }));
-    out.add("log_bytes", host_.compactor.log_bytes());
-    out.add("snapshot_transfers", transfers_.active());
-    out.add("snapshot_transfers_waiting", transfers_.waiting());
-    out.add("group_messages_total", messages_);
-    out.add("group_batches_total", batches_);
-    out.add("group_send_overflows_total", overflows_);
-    out.add("follower_reads_total", follower_reads_);
-    out.add_limits(host_.space.metrics());
-    out.add_checks(all, host_.check);
-    out.add_shards(all);
-    out.add_each("shard_state_bytes", all, [](auto const& one) { return one.space.bytes(); });
+    write_groups(out, all);
+    out.add("log_bytes", "Memory of all groups' log entries.", host_.compactor.log_bytes());
+    out.add("snapshot_transfers", "Snapshots being sent.", transfers_.active());
+    out.add("snapshot_transfers_waiting", "Snapshots that wait because of max_snapshot_transfers.",
+            transfers_.waiting());
+    out.add("group_messages_total", "Raft messages queued for other nodes.", messages_);
+    out.add("group_batches_total", "Batches of Raft messages sent.", batches_);
+    out.add("group_send_overflows_total",
+            "Messages and batches dropped because a queue or connection did not accept them.",
+            overflows_);
+    out.add("follower_reads_total",
+            "Queries that this node accepted for shards that it does not lead.", follower_reads_);
+    write_space(out, host_.space.metrics());
+    write_replicas(out, all, host_.check);
   }
 
  private:

@@ -43,7 +43,8 @@ class shard_node {
  public:
   virtual ~shard_node() = default;
 
-  virtual std::optional<service_error> start() = 0;
+  /// Throws `service_error`.
+  virtual void start() = 0;
   /// Ends all calls and closes all connections.
   virtual void stop() = 0;
   /// Call it when the storage's thread has reported progress.
@@ -52,7 +53,7 @@ class shard_node {
   virtual node_network& network() = 0;
   virtual shard_calls& calls() = 0;
   virtual hosted_groups& groups() = 0;
-  virtual std::optional<service_error> const& failure() const = 0;
+  virtual maybe_error const& failure() const = 0;
   /// Those of the groups, as Prometheus text.
   virtual std::string metrics() const = 0;
   /// The nodes and shards, and the state machines of the shards that this node leads.

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/shard/detail/calls/shard_calls.hpp"
 #include "synod/shard/detail/transactions/commit_protocol.hpp"
 
@@ -212,8 +213,7 @@ class running_transaction : public std::enable_shared_from_this<running_transact
       conflicts_ += strategy_ == lock_strategy::enqueue_all ? max_yields : 1;
       strategy_ = conflicts_ < max_yields ? lock_strategy::yielding : lock_strategy::in_order;
     }
-    if (cause == obstacle::silent_shard)
-      patience_ = std::min(duration{2 * patience_.ns}, max_patience);
+    if (cause == obstacle::silent_shard) patience_ = backoff{{}, max_patience}.after(patience_);
     is_paused_ = cause == obstacle::in_doubt;
     if (!is_paused_) start_attempt();
   }

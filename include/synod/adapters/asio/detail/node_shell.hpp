@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: BSL-1.0
+// The outside of a plain or a sharded node: TLS, the probe of its address, and the status pages.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <boost/asio/io_context.hpp>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "synod/adapters/asio/detail/peer_acceptor.hpp"
+#include "synod/adapters/asio/encryption.hpp"
+#include "synod/adapters/asio/status_pages.hpp"
+#include "synod/base/abi.hpp"
+#include "synod/node/checked_options.hpp"
+#include "synod/node/detail/status_text.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// What the status pages show.
+class status_source {
+ public:
+  virtual std::string prometheus_text() const = 0;
+  /// Why `/readyz` fails; empty if it succeeds.
+  virtual std::string unready() const = 0;
+  virtual status_report tables() const = 0;
+
+ protected:
+  ~status_source() = default;
+};
+
+/// All but `stop` throw `service_error`.
+class node_shell {
+ public:
+  /// From `service_options` or `sharded_options`.
+  node_shell(boost::asio::io_context& loop, auto const& options,
+             std::function<void(std::string_view)> warn)
+      : loop_(loop),
+        cluster_(options.cluster),
+        id_(options.id),
+        status_address_(options.status),
+        warn_(std::move(warn)),
+        tls_(detail::open(options.tls, true, warn_)) {}
+
+  /// Null without TLS.
+  std::shared_ptr<encryption> const& tls() const noexcept { return tls_; }
+
+  /// Call it before the directory records the node's ID: a wrong one usually shows as another
+  /// node's address.
+  void probe(peer_address const& own, char const* option) const {
+    if (auto const why = peer_acceptor{loop_}.listen(own))
+      refuse(option, *why, failure_kind::address);
+  }
+
+  /// Binds the status address, if any. The node is used from `start` to `stop`.
+  void listen(status_source const& node) {
+    if (status_address_.empty()) return;
+    auto const page = [this, &node] {
+      return page_of(node.tables(), cluster_, id_, node.unready());
+    };
+    pages_ = std::make_shared<status_pages>(
+        loop_, status_pages::host{.metrics = [&node] { return node.prometheus_text(); },
+                                  .unready = [&node] { return node.unready(); },
+                                  .page = page,
+                                  .warn = warn_});
+    if (auto const why = pages_->listen(read_address("status", status_address_)))
+      refuse("status", *why, failure_kind::address);
+  }
+  void start() {
+    if (pages_) pages_->begin();
+  }
+  void stop() {
+    if (pages_) pages_->stop();
+  }
+
+ private:
+  boost::asio::io_context& loop_;
+  std::string cluster_;
+  std::uint64_t id_;
+  std::string status_address_;
+  std::function<void(std::string_view)> warn_;
+  std::shared_ptr<encryption> tls_;
+  std::shared_ptr<status_pages> pages_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: BSL-1.0
+// Timers in the order of their deadlines, for nodes, groups and clients.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/time.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// A deadline, and a number of the owner's that identifies the timer and breaks ties.
+using timer_key = std::pair<instant, std::uint64_t>;
+
+/// It has no clock and no lock. A timer that follows a removed one reuses its memory.
+template <class Value>
+class timer_queue {
+  using by_deadline = std::map<timer_key, Value>;
+
+ public:
+  bool empty() const noexcept { return timers_.empty(); }
+  /// The queue is not empty.
+  std::pair<timer_key const, Value> const& front() const noexcept { return *timers_.begin(); }
+  std::optional<instant> next_deadline() const noexcept {
+    if (empty()) return std::nullopt;
+    return front().first.first;
+  }
+  bool has_due(instant now) const noexcept { return !empty() && front().first.first <= now; }
+  auto begin() const noexcept { return timers_.begin(); }
+  auto end() const noexcept { return timers_.end(); }
+
+  /// Does nothing if the key is in the queue.
+  void add(timer_key const& key, Value value) {
+    if (spares_ == 0 || spare_[spares_ - 1].empty())
+      return void(timers_.emplace(key, std::move(value)));
+    auto node = std::move(spare_[--spares_]);
+    node.key() = key;
+    node.mapped() = std::move(value);
+    timers_.insert(std::move(node));
+  }
+  /// Returns its value, or `Value{}` if there is no such timer.
+  Value remove(timer_key const& key) noexcept {
+    auto const found = timers_.find(key);
+    return found == timers_.end() ? Value{} : take(found);
+  }
+  /// The queue is not empty.
+  Value pop() noexcept { return take(timers_.begin()); }
+
+ private:
+  Value take(typename by_deadline::iterator at) noexcept {
+    auto node = timers_.extract(at);
+    Value value = std::exchange(node.mapped(), {});
+    if (spares_ < spare_.size()) spare_[spares_++].swap(node);
+    return value;
+  }
+
+  by_deadline timers_;
+  std::array<typename by_deadline::node_type, 8> spare_;  // empty after a move
+  std::size_t spares_ = 0;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

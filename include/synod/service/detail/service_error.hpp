@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: BSL-1.0
+// The one error type of nodes and clients. service/service_options.hpp exports it.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <optional>
+#include <stdexcept>
+#include <string>
+
+#include "synod/base/abi.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+/// Why a service does not start, or has ended by itself.
+enum class failure_kind : std::uint8_t {
+  option,    ///< one is wrong, or does not fit what the log or the other nodes say
+  data,      ///< the log: damaged, another node's, in use, not writable
+  address,   ///< one cannot be listened on
+  disk,      ///< it failed while the node ran
+  removed,   ///< the node belongs to the service no more
+  internal,  ///< a defect, or a program that is too old
+};
+
+/// Thrown where a service or a client cannot start: `what()` begins with the option that is wrong.
+struct service_error : std::runtime_error {
+  explicit service_error(std::string const& what, failure_kind why = failure_kind::option)
+      : std::runtime_error(what), kind(why) {}
+
+  failure_kind kind;
+};
+
+namespace detail {
+
+/// What a step of a node returns. Only constructors, `start` and the checks of options throw it.
+using maybe_error = std::optional<service_error>;
+
+/// For the public functions that return only the text.
+inline std::optional<std::string> error_text(maybe_error const& failed) {
+  if (!failed) return std::nullopt;
+  return failed->what();
+}
+
+}  // namespace detail
+
+namespace adapters::detail {
+using synod::detail::maybe_error;
+}
+
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"
