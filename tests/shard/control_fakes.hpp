@@ -20,7 +20,7 @@ inline std::string entry_of(std::uint64_t id, unsigned zones = 0) {
 }
 inline shard_map map_of(unsigned nodes, unsigned shards, unsigned zones = 0,
                         unsigned replicas = 3) {
-  std::string list = entry_of(1, zones), why;
+  std::string list = entry_of(1, zones);
   for (unsigned id = 2; id <= nodes; ++id) list.append(",").append(entry_of(id, zones));
   std::vector<map_node> listed;
   shard_map map;
