@@ -67,12 +67,11 @@ class Upgrade(ProcessCase):
         peers = ",".join(f"{n + 1}={addresses[n + 3]}" for n in range(3))
         nodes = {}
 
-        def restart(n, version, max_names=4, meanwhile=lambda: None):
+        def restart(n, version, max_names=4):
             if n in nodes:
                 self.assertIsNone(nodes[n].poll(), self.output())
                 nodes[n].kill()
                 nodes[n].wait()
-            meanwhile()
             data = self.folder / str(n)
             nodes[n] = self.spawn(self.roles[version], kind, clients[n], n + 1, peers, data, max_names, status[n])
 
@@ -104,9 +103,8 @@ class Upgrade(ProcessCase):
                 progress()
                 wait_for_protocol("old")
                 if had_limits:
-                    if n == 2:  # only upgraded nodes can lead while it is down
-                        restart(n, "old", meanwhile=wait_for_limits)
-                    wait_for_limits()
+                    # An upgraded leader rejects it until the last node is upgraded (docs/compatibility.md).
+                    wait_until(lambda: re.search("^done$|some node does not know", ask(admin, "limit 4")), "a leader")
                     offset += 1
                 else:
                     self.assertIn("some node does not know", ask(admin, "limit 9"))

@@ -266,14 +266,6 @@ TEST_CASE_METHOD(upgrade_rig, "machine upgrade: from the released form of the sa
   CHECK(balance(ann) == 10);
 }
 
-TEST_CASE_METHOD(upgrade_rig, "machine upgrade: schemas alone do not suspend the limits") {
-  bootstrap<v1::bank>({1, 2, 3});
-  roll<v1::bank>({1, 2});
-  CHECK(!hosts[1].process->node->groups().state(0).is_upgrading());
-  roll<v2::bank>({1});
-  CHECK(hosts[1].process->node->groups().state(0).is_upgrading());
-}
-
 TEST_CASE_METHOD(upgrade_rig, "machine upgrade: a directory and a client of cf587d5") {
   bootstrap<v1::bank>({1, 2, 3});
   caller<v1::bank> const released{*this, machine_program{program_of<v1::bank>().signature}};

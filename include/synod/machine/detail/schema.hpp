@@ -69,13 +69,6 @@ void drop_schema(auto& version) {
   version.state.members.resize(state_layout{version.state.members}.members.size());
 }
 
-/// A schema that `in_force` lacks altogether is not a change of the state machine.
-template <class Version>
-Version comparable_with(Version const& in_force, Version version) {
-  if (!detail::schema_of(in_force)) detail::drop_schema(version);
-  return version;
-}
-
 inline type_view type_of_call(type_view schema, std::size_t place,
                               call_role role = call_role::request) noexcept {
   return schema.child(1 + place).child(static_cast<std::uint64_t>(role));

@@ -20,12 +20,6 @@
 #include "synod/reflect/decode.hpp"
 #include "synod/reflect/fingerprint.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
-/// Defined in schema.hpp, which only typed machines need.
-template <class Version>
-Version comparable_with(Version const& in_force, Version version);
-}  // namespace synod::inline SYNOD_ABI::detail
-
 namespace synod::inline SYNOD_ABI::machine::detail {
 
 using synod::detail::limit_view;
@@ -180,8 +174,7 @@ bool is_upgrading([[maybe_unused]] auto const& inner) {
   if constexpr (requires { inner.known_versions(); }) {
     auto const known = inner.known_versions();
     for (std::size_t n = 0; inner.has_agreed() && n < known.size(); ++n) {
-      auto const& in_force = inner.agreed(n).in_force;
-      if (!in_force.covers(synod::detail::comparable_with(in_force, known[n]))) return true;
+      if (!inner.agreed(n).in_force.covers(known[n])) return true;
     }
   }
   return false;

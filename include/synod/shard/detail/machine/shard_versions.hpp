@@ -137,10 +137,7 @@ class shard_versions {
       for (std::size_t call = 0; call < current[n].calls.size(); ++call)
         current[n].calls[call].is_retired = user.agreed(n).is_retired(call);
     }
-    machine_versions known;
-    for (machine_version const& each : *known_)
-      known.push_back(comparable_with(current.front(), each));
-    return !extends(current, known);
+    return !extends(current, *known_);
   }
 
   /// Whether all replicas of the shard with the state `current` can read `image`.
