@@ -25,8 +25,8 @@ using synod::detail::metrics_writer;
 
 void add_node(metrics_writer& out, local_member const& self) {
   auto const store = self.store().query(synod::coordination::store_calls::status{});
-  out.add("etcd_server_has_leader", "1 if a leader is known.", self.leader() != 0 ? 1 : 0);
-  out.add("etcd_server_is_leader", "1 if this node leads.", self.leader() == self.id() ? 1 : 0);
+  out.add("etcd_server_has_leader", "Whether a leader is known.", self.leader() != 0 ? 1 : 0);
+  out.add("etcd_server_is_leader", "Whether this node leads.", self.leader() == self.id() ? 1 : 0);
   out.add("etcd_server_quota_backend_bytes", "Limit on the size of the database.",
           self.metrics().limits.quota_bytes);
   out.add("etcd_mvcc_db_total_size_in_bytes", "Size of the database.", database_bytes(self));

@@ -95,8 +95,7 @@ void users::reload() {
 std::string users::metrics() const {
   synod::detail::metrics_writer out;
   out.add("users_reload_failures_total", "Failed reloads of the users file.", failures_);
-  out.add("users_last_reload_successful",
-          "0 while the users file is unusable and the previous users apply.",
+  out.add("users_last_reload_successful", "Whether the users file was usable at the last reload.",
           failure_.empty() ? 1 : 0);
   return out.take();
 }

@@ -61,7 +61,7 @@ struct service_metrics {
 template <text_stream Stream>
 Stream& operator<<(Stream& to, service_metrics const& m) {
   detail::metrics_writer out;
-  out.add("leads", "1 if this node leads.", m.who_leads.leads ? 1 : 0);
+  out.add("leads", "Whether this node leads.", m.who_leads.leads ? 1 : 0);
   out.add("leader", "ID of the leader; 0 if unknown.",
           m.who_leads.leader ? m.who_leads.leader->value : 0);
   std::size_t voters = 0;

@@ -67,7 +67,9 @@ class loop_caller {
 /// What a service and a client share. Whoever derives from it says how entries and questions travel
 /// (`propose`, `query`), and drives it by `turn` after everything that happens in the loop.
 /// Listeners are told in a turn of the loop of their own: they may do anything, also end the host.
-class call_host : public synod::detail::call_target, public detail::loop_host {
+class call_host : public synod::detail::call_target,
+                  public detail::loop_host,
+                  public std::enable_shared_from_this<call_host> {
  public:
   // --- from any thread ---
 
@@ -114,17 +116,6 @@ class call_host : public synod::detail::call_target, public detail::loop_host {
 
   /// Calls that were not answered yet.
   std::size_t waiting_calls() const noexcept { return router_.waiting_calls(); }
-
-  std::shared_ptr<call_host> shared_from_this() { return {loop_host::shared_from_this(), this}; }
-  std::shared_ptr<call_host const> shared_from_this() const {
-    return {loop_host::shared_from_this(), this};
-  }
-  std::weak_ptr<call_host> weak_from_this() noexcept {
-    return std::static_pointer_cast<call_host>(loop_host::weak_from_this().lock());
-  }
-  std::weak_ptr<call_host const> weak_from_this() const noexcept {
-    return std::static_pointer_cast<call_host const>(loop_host::weak_from_this().lock());
-  }
 
   // --- in the thread of the loop ---
 
@@ -175,7 +166,8 @@ class call_host : public synod::detail::call_target, public detail::loop_host {
  private:
   static constexpr int max_rounds = 8;  // of one turn
 
-  void wind_down() final { end_calls(); }
+  std::weak_ptr<loop_host> weak_loop_host() final { return weak_from_this(); }
+  void end_calls_and_timers() final { end_calls(); }
   void end_calls();
 
   static constexpr char const* has_stopped = "nodes: the service has stopped";

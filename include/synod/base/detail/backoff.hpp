@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The rule for all pauses between the library's own attempts.
+// How the pauses of nodes and clients grow from one attempt to the next.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"

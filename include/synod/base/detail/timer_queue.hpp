@@ -4,12 +4,12 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/time.hpp"
@@ -19,7 +19,7 @@ namespace synod::inline SYNOD_ABI::detail {
 /// A deadline, and a number of the owner's that identifies the timer and breaks ties.
 using timer_key = std::pair<instant, std::uint64_t>;
 
-/// It has no clock and no lock. A timer that follows a removed one reuses its memory.
+/// It has no clock and no lock. It keeps the memory of up to `max_spares` removed timers for reuse.
 template <class Value>
 class timer_queue {
   using by_deadline = std::map<timer_key, Value>;
@@ -38,9 +38,13 @@ class timer_queue {
 
   /// Does nothing if the key is in the queue.
   void add(timer_key const& key, Value value) {
-    if (spares_ == 0 || spare_[spares_ - 1].empty())
+    if (spare_.empty()) {
+      if (spare_.capacity() <= timers_.size() && spare_.capacity() < max_spares)
+        spare_.reserve(2 * spare_.capacity() + 1);
       return void(timers_.emplace(key, std::move(value)));
-    auto node = std::move(spare_[--spares_]);
+    }
+    auto node = std::move(spare_.back());
+    spare_.pop_back();
     node.key() = key;
     node.mapped() = std::move(value);
     timers_.insert(std::move(node));
@@ -54,16 +58,17 @@ class timer_queue {
   Value pop() noexcept { return take(timers_.begin()); }
 
  private:
+  static constexpr std::size_t max_spares = 16'383;
+
   Value take(typename by_deadline::iterator at) noexcept {
     auto node = timers_.extract(at);
     Value value = std::exchange(node.mapped(), {});
-    if (spares_ < spare_.size()) spare_[spares_++].swap(node);
+    if (spare_.size() < spare_.capacity()) spare_.push_back(std::move(node));
     return value;
   }
 
   by_deadline timers_;
-  std::array<typename by_deadline::node_type, 8> spare_;  // empty after a move
-  std::size_t spares_ = 0;
+  std::vector<typename by_deadline::node_type> spare_;  // only `add` grows it
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

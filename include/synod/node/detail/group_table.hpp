@@ -39,9 +39,10 @@ class host_environment {
   virtual bool is_up(node_id) const = 0;
   /// False for a connected node that belongs to no group.
   virtual bool is_member(node_id) const { return true; }
-  virtual void request_turn() = 0;
+  /// For a host that does not run a turn after every event.
+  virtual void request_turn() {}
   /// Begins a message about the group; empty if the node has no other.
-  virtual std::string prefix_of(group_id) const = 0;
+  virtual std::string prefix_of(group_id) const { return {}; }
   virtual void report(report_level, std::string_view line) = 0;
   virtual verdict_store verdicts_of(group_id) = 0;
   /// A majority of the group has another state. The node must stop.

@@ -35,12 +35,12 @@ void write_cluster_id(auto& out, std::uint64_t id) {
 void write_space(metrics_writer& out, auto const& all) {
   out.add("state_bytes", "Size of the state, as counted against the quota.", all.state_bytes);
   out.add("quota_bytes", "Lowest quota among the connected members; 0 if none.", all.quota_bytes);
-  out.add("over_quota", "1 while the state is at its quota.", all.is_over_quota ? 1 : 0);
+  out.add("over_quota", "Whether the state is at its quota.", all.is_over_quota ? 1 : 0);
   out.add("quota_rejections_total", "Commands rejected for the quota.", all.quota_rejections);
   out.add("disk_available_bytes", "Free space on this node's volume.", all.disk_available_bytes);
   out.add("disk_required_bytes", "Free space that this node needs; 0 if it is not checked.",
           all.disk_required_bytes);
-  out.add("disk_full", "1 while this node or a connected member is short of space.",
+  out.add("disk_full", "Whether this node or a connected member is short of space.",
           all.is_disk_full ? 1 : 0);
   out.add("disk_rejections_total", "Commands rejected for lack of space.", all.disk_rejections);
 }

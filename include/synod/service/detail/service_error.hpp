@@ -33,7 +33,7 @@ struct service_error : std::runtime_error {
 
 namespace detail {
 
-/// What a step of a node returns. Only constructors, `start` and the checks of options throw it.
+/// What a step of a node returns. It is thrown only on the way to a public function.
 using maybe_error = std::optional<service_error>;
 
 /// For the public functions that return only the text.

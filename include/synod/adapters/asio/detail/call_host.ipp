@@ -19,7 +19,7 @@ SYNOD_INLINE void call_host::change_nodes(std::string const& list, std::source_l
   if (scheduler_->is_inherited() || router_.is_closed()) throw service_error(has_stopped);
   auto const taken = std::make_shared<std::promise<char const*>>();
   auto answer = taken->get_future();
-  detail::post_to(loop_, [this, weak = loop_host::weak_from_this(), nodes, taken] {
+  detail::post_to(loop_, [this, weak = weak_from_this(), nodes, taken] {
     auto const self = weak.lock();
     if (!self || is_stopped_) return taken->set_value(has_stopped);
     with_nodes_command(nodes, [&](auto const& command) { calls_.add_first(command); });
@@ -93,7 +93,8 @@ SYNOD_INLINE call_host::call_host(boost::asio::io_context& loop,
     : loop_host(loop, std::move(events)),
       calls_(session_timeout, detail::call_router::leeway_of(chosen.timeout), chosen.sessions),
       types_(types),
-      router_(chosen, false, [this] { post_while_alive([this] { turn(); }); }),
+      router_(chosen, false,
+              [this] { detail::post_while_alive(loop_, weak_from_this(), [this] { turn(); }); }),
       timer_(loop) {}
 
 SYNOD_INLINE void call_host::tell_settled(char const* why_not) {
@@ -103,7 +104,7 @@ SYNOD_INLINE void call_host::tell_settled(char const* why_not) {
 SYNOD_INLINE void call_host::tell_later() {
   if (is_telling_ || (!router_.is_delivering() && calls_.finished().empty())) return;
   is_telling_ = true;
-  post_while_alive([this] {
+  detail::post_while_alive(loop_, weak_from_this(), [this] {
     // A listener may throw, and may end this: the others are told all the same.
     struct finally {
       call_host& host;
@@ -134,15 +135,14 @@ SYNOD_INLINE void call_host::arm(std::optional<instant> due) {
   if (!due || (armed_ && *armed_ <= *due)) return;
   armed_ = due;
   timer_.expires_at(to_chrono(*due));
-  detail::wait_on(timer_,
-                  [this, weak = loop_host::weak_from_this()](boost::system::error_code stopped) {
-                    if (stopped) return;
-                    auto const self = weak.lock();
-                    if (!self || is_stopped_) return;
-                    armed_.reset();
-                    on_time();
-                    turn();
-                  });
+  detail::wait_on(timer_, [this, weak = weak_from_this()](boost::system::error_code stopped) {
+    if (stopped) return;
+    auto const self = weak.lock();
+    if (!self || is_stopped_) return;
+    armed_.reset();
+    on_time();
+    turn();
+  });
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters

@@ -22,8 +22,16 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
+/// From any thread. The owner is kept alive during the task, which is dropped if it is gone.
+template <class Owner>
+void post_while_alive(boost::asio::io_context& loop, std::weak_ptr<Owner> owner, auto task) {
+  detail::post_to(loop, [weak = std::move(owner), run = std::move(task)] {
+    if (auto const alive = weak.lock()) run();
+  });
+}
+
 /// Owned by a `shared_ptr`. Its virtual functions are inline, for the reason in `loop_scheduler`.
-class loop_host : public std::enable_shared_from_this<loop_host> {
+class loop_host {
  public:
   // --- from any thread ---
 
@@ -53,7 +61,7 @@ class loop_host : public std::enable_shared_from_this<loop_host> {
   /// Writes and closes files, which may take long. All callers have been told.
   virtual void close() noexcept {}
   /// The part of `stop` before `close`.
-  virtual void wind_down() {
+  virtual void end_calls_and_timers() {
     end();
     scheduler_->stop();
   }
@@ -63,19 +71,14 @@ class loop_host : public std::enable_shared_from_this<loop_host> {
   /// Stops after the current event.
   void fail(std::string const& why, failure_kind kind);
 
-  /// From any thread. The host is kept alive during the task, which is dropped if it is gone.
-  void post_while_alive(auto task) {
-    post_to(loop_, [weak = weak_from_this(), run = std::move(task)] {
-      if (auto const self = weak.lock()) run();
-    });
-  }
-
   boost::asio::io_context& loop_;
   std::shared_ptr<loop_scheduler> scheduler_;
   maybe_error failure_;  // other threads need the mutex
   bool is_stopped_ = false;
 
  private:
+  virtual std::weak_ptr<loop_host> weak_loop_host() = 0;
+
   std::function<void(std::string_view)> events_;
   mutable std::mutex failure_mutex_;
 };

@@ -33,7 +33,7 @@ class status_source {
   ~status_source() = default;
 };
 
-/// All but `stop` throw `service_error`.
+/// The constructor, `probe` and `listen` throw `service_error`.
 class node_shell {
  public:
   /// From `service_options` or `sharded_options`.

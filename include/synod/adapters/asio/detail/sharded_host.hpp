@@ -24,7 +24,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 
 namespace sharding = synod::detail::sharding;
 
-class sharded_host : public loop_host {
+class sharded_host : public loop_host, public std::enable_shared_from_this<sharded_host> {
  public:
   /// Stays valid after `stop`.
   virtual sharding::shard_calls& router() const = 0;
@@ -32,6 +32,9 @@ class sharded_host : public loop_host {
  protected:
   using loop_host::loop_host;
   ~sharded_host() = default;
+
+ private:
+  std::weak_ptr<loop_host> weak_loop_host() final { return weak_from_this(); }
 };
 
 class sharded_node_base : public sharded_host {

@@ -83,7 +83,7 @@ class sharded_node_host final : public sharded_node_base, private status_source 
 
   /// From any thread. The action is dropped if the node has stopped by then.
   void post_while_running(task action) {
-    post_while_alive([this, run = std::move(action)] {
+    post_while_alive(loop_, weak_from_this(), [this, run = std::move(action)] {
       if (node_) run();
     });
   }

@@ -122,9 +122,6 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
     return node == member_.options_.self || member_.is_connected(node);
   }
   bool is_member(node_id node) const override { return !this->replica_ || has_replica_on(node); }
-  /// The member touches its group at the end of each turn, and wakes itself after other events.
-  void request_turn() override {}
-  std::string prefix_of(group_id) const override { return {}; }
   void report(report_level level, std::string_view line) override {
     if (member_.options_.reports) member_.options_.reports(level, line);
   }

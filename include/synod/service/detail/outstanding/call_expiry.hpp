@@ -16,7 +16,7 @@
 
 namespace synod::inline SYNOD_ABI::detail::outstanding {
 
-/// Invariant: the next scan is due within `resolution`, and within the leeway of every deadline.
+/// Invariant: the next scan is due within `resolution`, and by each deadline plus its leeway.
 class call_expiry {
  public:
   explicit call_expiry(duration resolution) noexcept : resolution_(resolution) {}

@@ -42,10 +42,10 @@ class group_state {
   virtual std::size_t apply(context const&, byte_view command,
                             std::span<std::byte> out) noexcept = 0;
   virtual std::size_t query(byte_view request, std::span<std::byte> out) const noexcept = 0;
-  virtual std::optional<instant> next_deadline() const noexcept = 0;
-  virtual void expire(instant now, log_index index) noexcept = 0;
+  virtual std::optional<instant> next_deadline() const noexcept { return std::nullopt; }
+  virtual void expire(instant, log_index) noexcept {}
   virtual std::size_t store_all_members(bool) { return 0; }
-  virtual error halted() const noexcept = 0;
+  virtual error halted() const noexcept { return {}; }
   virtual std::uint64_t fingerprint() const noexcept = 0;
   virtual void save(std::vector<std::byte>& out) const = 0;
   virtual bool saves_within(std::uint64_t budget) const noexcept = 0;

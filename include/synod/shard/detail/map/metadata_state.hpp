@@ -52,9 +52,6 @@ class metadata_state final : public group_state {
     metadata::map_report const report{true, editor_->moves_pending(), encode_map(editor_->map())};
     return respond(map_format::encoded(report), out);
   }
-  std::optional<instant> next_deadline() const noexcept override { return std::nullopt; }
-  void expire(instant, log_index) noexcept override {}
-  error halted() const noexcept override { return {}; }
   std::uint64_t fingerprint() const noexcept override {
     return editor_ ? synod::fingerprint(editor_->map()) : 0;
   }

@@ -87,8 +87,8 @@ inline void write_replicas(metrics_writer& out, std::span<shard_replica const* c
              &guard_type::diverged);
   each("shard_leader", "Node ID of the leader; 0 if unknown.",
        [](group g) { return node_of(g.raft_state().leader.value_or(node_id{})).value; });
-  each("shard_leads", "1 if this replica leads.", [](group g) { return g.leads() ? 1u : 0u; });
-  each("shard_asleep", "1 if this replica is idle.",
+  each("shard_leads", "Whether this replica leads.", [](group g) { return g.leads() ? 1u : 0u; });
+  each("shard_asleep", "Whether this replica is idle.",
        [](group g) { return g.is_asleep() ? 1u : 0u; });
   each("shard_term", "This replica's term.", [](group g) { return g.raft_state().term.value; });
   each("shard_applied_index", "Last entry that this replica has applied.",

@@ -65,7 +65,7 @@ class node_health {
   void add_metrics(metrics_writer& out) const {
     out.add("nodes", "Nodes in the shard map.", map_.nodes.size());
     out.add("nodes_down", "Nodes that this node is not connected to.", seen_.down.size());
-    out.family("node_down", "1 for each node that this node is not connected to.");
+    out.family("node_down", "Each node that this node is not connected to.");
     for (node_id const each : seen_.down)
       out.sample(1, metrics_writer::label("node", std::to_string(each.value)));
     out.add("shards_without_majority",
