@@ -75,31 +75,12 @@ class call_host : public synod::detail::call_target,
 
   void call(synod::detail::untyped_call const& call, synod::detail::call_listener listener,
             std::source_location by) override {
-    SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
-                     "call: would deadlock on the event loop's thread; use submit there");
-    struct waiting {
-      synod::detail::call_listener listener;
-      std::mutex mutex;
-      std::shared_ptr<std::condition_variable> heard;
-      bool is_told = false;
-    } one{listener, {}, std::make_shared<std::condition_variable>(), false};
-    submit(call, {&one, [](void* who, call_status status, void* answer) {
-                    waiting& w = *static_cast<waiting*>(who);
-                    w.listener.tell(status, answer);
-                    auto const heard = w.heard;  // `w` may be gone once it is unlocked
-                    std::unique_lock lock(w.mutex);
-                    w.is_told = true;
-                    lock.unlock();  // or the caller would wake only to block on the mutex
-                    heard->notify_one();
-                  }});
-    std::unique_lock lock(one.mutex);
-    one.heard->wait(lock, [&] { return one.is_told; });
+    submit_and_wait(call, listener, by);
   }
 
   void submit(synod::detail::untyped_call const& call,
               synod::detail::call_listener listener) override {
-    if (scheduler_->is_inherited() || !router_.submit(call, type_in(types_, call), listener))
-      listener.tell(call_status::not_running);
+    pass_to_router(call, listener);
   }
   void cancel(synod::detail::cancel_scope& scope) override {
     if (!scheduler_->is_inherited()) router_.cancel(scope);
@@ -169,6 +150,10 @@ class call_host : public synod::detail::call_target,
   std::weak_ptr<loop_host> weak_loop_host() final { return weak_from_this(); }
   void end_calls_and_timers() final { end_calls(); }
   void end_calls();
+  void pass_to_router(synod::detail::untyped_call const& call,
+                      synod::detail::call_listener listener);
+  void submit_and_wait(synod::detail::untyped_call const& call,
+                       synod::detail::call_listener listener, std::source_location by);
 
   static constexpr char const* has_stopped = "nodes: the service has stopped";
   static constexpr char const* knows_no_roles =
@@ -179,7 +164,8 @@ class call_host : public synod::detail::call_target,
   // --- what became of calls ---
 
   struct sole_route final : detail::call_router::route {
-    explicit sole_route(call_host& of) : route(of.router_, 0, of.calls_), host(of) {}
+    explicit sole_route(call_host& of);
+    ~sole_route();
 
     void on_outcome(outstanding_call const& call, call_status status,
                     std::span<std::byte const> response) noexcept override {

@@ -58,7 +58,9 @@ class call_usage {
   std::array<pool, 2> pools_;
 };
 
-class call_router {
+/// A template, so that a program compiles only the functions that it uses.
+template <int Lazy = 0>
+class basic_call_router {
  public:
   /// The calls to one group. A derived class sends them. It may not outlive the router.
   class route : reply_handler {
@@ -70,7 +72,7 @@ class call_router {
     bool is_unused() const noexcept { return share_.calls() == 0; }
 
    protected:
-    route(call_router& router, std::uint32_t group, outstanding_calls& calls)
+    route(basic_call_router& router, std::uint32_t group, outstanding_calls& calls)
         : router_(router), calls_(calls), first_scope_(std::uint64_t{group} << scope_bits) {
       router_.routes_.emplace(first_scope_, this);
     }
@@ -83,7 +85,7 @@ class call_router {
     virtual void on_cancelled() {}
 
    private:
-    friend call_router;
+    friend basic_call_router;
 
     void on_reply(outstanding_call const& call, call_status status,
                   std::span<std::byte const> response) noexcept final {
@@ -92,7 +94,7 @@ class call_router {
       on_outcome(call, status, response);
     }
 
-    call_router& router_;
+    basic_call_router& router_;
     outstanding_calls& calls_;
     std::uint64_t first_scope_;
     call_usage share_{true};
@@ -101,7 +103,7 @@ class call_router {
   /// With `shares`, queries count separately, and each route has a share beyond the limits, so that
   /// a stuck one blocks no other. `wake` requests a turn. It is called from any thread, perhaps
   /// with the inbox locked, and at most once before the next `take_inbox`.
-  call_router(call_limits const& limits, bool shares, std::function<void()> wake)
+  basic_call_router(call_limits const& limits, bool shares, std::function<void()> wake)
       : limits_(limits), has_shares_(shares), wake_(std::move(wake)), usage_(shares) {}
 
   call_limits const& limits() const noexcept { return limits_; }
@@ -289,6 +291,7 @@ class call_router {
   inbox taken_;
   byte_queue<finished_call> delivering_;
 };
+using call_router = basic_call_router<>;
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
 

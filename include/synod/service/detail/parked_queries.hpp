@@ -15,7 +15,6 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/base/detail/timer_queue.hpp"
 #include "synod/service/outstanding_call.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -27,12 +26,12 @@ class parked_queries {
 
   void add(std::size_t slot, std::uint64_t number, outstanding_call const& call) {
     by_number_[number] = slot;
-    by_deadline_.add({call.until, slot}, call.leeway);
+    by_deadline_[{call.until.ns, slot}] = call.leeway;
     by_scope_.insert({call.scope, slot});
   }
   void remove(std::size_t slot, std::uint64_t number, outstanding_call const& call) {
     by_number_.erase(number);
-    by_deadline_.remove({call.until, slot});
+    by_deadline_.erase({call.until.ns, slot});
     by_scope_.erase({call.scope, slot});
   }
 
@@ -44,8 +43,8 @@ class parked_queries {
   std::vector<std::size_t> expired(instant now) const {
     std::vector<std::size_t> slots;
     for (auto const& one : by_deadline_) {
-      if (one.first.first > now) break;
-      slots.push_back(static_cast<std::size_t>(one.first.second));
+      if (one.first.first > now.ns) break;
+      slots.push_back(one.first.second);
     }
     return slots;
   }
@@ -60,8 +59,8 @@ class parked_queries {
   /// When the first query must have timed out, or `limit` if that is earlier.
   instant next_expiry(instant limit) const {
     for (auto const& [deadline, leeway] : by_deadline_) {
-      if (deadline.first >= limit) break;
-      limit = std::min(limit, deadline.first + leeway);
+      if (deadline.first >= limit.ns) break;
+      limit = std::min(limit, instant{deadline.first} + leeway);
     }
     return limit;
   }
@@ -70,7 +69,7 @@ class parked_queries {
   using key_and_slot = std::pair<std::uint64_t, std::size_t>;
 
   std::map<std::uint64_t, std::size_t> by_number_;
-  timer_queue<duration> by_deadline_;
+  std::map<key_and_slot, duration> by_deadline_;
   std::set<key_and_slot> by_scope_;
 };
 

@@ -8,6 +8,40 @@
 
 namespace synod::inline SYNOD_ABI::adapters {
 
+SYNOD_INLINE call_host::sole_route::sole_route(call_host& of)
+    : route(of.router_, 0, of.calls_), host(of) {}
+SYNOD_INLINE call_host::sole_route::~sole_route() = default;
+
+SYNOD_INLINE void call_host::pass_to_router(synod::detail::untyped_call const& call,
+                                            synod::detail::call_listener listener) {
+  if (scheduler_->is_inherited() || !router_.submit(call, type_in(types_, call), listener))
+    listener.tell(call_status::not_running);
+}
+
+SYNOD_INLINE void call_host::submit_and_wait(synod::detail::untyped_call const& call,
+                                             synod::detail::call_listener listener,
+                                             std::source_location by) {
+  SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
+                   "call: would deadlock on the event loop's thread; use submit there");
+  struct waiting {
+    synod::detail::call_listener listener;
+    std::mutex mutex;
+    std::shared_ptr<std::condition_variable> heard;
+    bool is_told = false;
+  } one{listener, {}, std::make_shared<std::condition_variable>(), false};
+  submit(call, {&one, [](void* who, call_status status, void* answer) {
+                  waiting& w = *static_cast<waiting*>(who);
+                  w.listener.tell(status, answer);
+                  auto const heard = w.heard;  // `w` may be gone once it is unlocked
+                  std::unique_lock lock(w.mutex);
+                  w.is_told = true;
+                  lock.unlock();  // or the caller would wake only to block on the mutex
+                  heard->notify_one();
+                }});
+  std::unique_lock lock(one.mutex);
+  one.heard->wait(lock, [&] { return one.is_told; });
+}
+
 SYNOD_INLINE void call_host::change_nodes(std::string const& list, std::source_location by) {
   SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
                    "change_nodes: would deadlock on the event loop's thread");

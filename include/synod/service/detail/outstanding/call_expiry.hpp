@@ -26,7 +26,8 @@ class call_expiry {
 
   void watch(outstanding_call const& call) noexcept { scan_by(call.until + call.leeway); }
   void scan_by(instant due) noexcept { due_ = std::min(due_, due); }
-  void expire(open_calls& all, instant now) {
+  /// Of `open_calls`. A template, so that only the code that sends compiles it.
+  void expire(auto& all, instant now) {
     if (now < due_) return;
     if (all.pacing.commands.is_overloaded() || all.pacing.queries.is_overloaded())
       reject_late_calls(all, now);
@@ -59,7 +60,7 @@ class call_expiry {
   }
 
  private:
-  void plan_next_scan(open_calls& all, instant now) {
+  void plan_next_scan(auto& all, instant now) {
     due_ = all.attempts.parked().next_expiry(now + resolution_);
     auto const in_time = [this](outstanding_call const& call) { watch(call); };
     all.queues.commands.for_each_head(in_time);
@@ -78,7 +79,7 @@ class call_expiry {
     }
   }
   /// Ends the waiting calls that the service would not reach in time.
-  void reject_late_calls(open_calls& all, instant now) {
+  void reject_late_calls(auto& all, instant now) {
     std::vector<std::size_t> ending;
     auto const judge = [&](std::size_t which, std::uint64_t& ahead) {
       slot const& one = all.slots[which];
