@@ -124,6 +124,8 @@ lint_tree() { # cheap rules that no tool knows
     "$(files '*' | matches -nIE "$PWD/|(^|[^A-Za-z0-9._-])/(home|Users)/[a-z]")"
   complain "a header of ours in angle brackets" \
     "$(files 'include/*.[hi]pp' | matches -n '#include <synod/')"
+  complain "metrics that bypass metrics_writer" \
+    "$(files 'include/*.[hi]pp' 'apps/*pp' | matches -nE '"[^"]*# (TYPE|HELP) ' --exclude=metrics_writer.hpp)"
   complain "no #pragma once" "$(files 'include/*.[hi]pp' | matches -L '^#pragma once$')"
   while IFS= read -r file; do
     if [[ $(wc -l <"$file") -gt 500 ]] && ! grep -q '^// long because ' "$file"; then

@@ -92,6 +92,13 @@ class Reference(EtcdTest):
                 flags = set(re.findall(r"^ +(?:-\w, ?)?(--[\w-]+)", usage.stdout, re.MULTILINE))
                 self.assert_documented(flags - {"--help", "--version"}, "".join(map(page, pages)), 3)
 
+    def test_each_metric_has_help_that_reads_like_no_sample(self):
+        if not PROGRAM.with_name("synod-etcd").exists():
+            self.skipTest("synod-etcd is not built")
+        text = self.start().http("/metrics")[1]
+        self.assertIn("# TYPE synod_leads ", text)
+        self.assertEqual(re.findall(r"(?m)^# HELP (\w+) [A-Z]", text), re.findall(r"(?m)^# TYPE (\w+)", text))
+
     def test_metrics_of_a_running_node(self):
         if not PROGRAM.with_name("synod-etcd").exists():
             self.skipTest("synod-etcd is not built")
