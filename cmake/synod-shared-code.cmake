@@ -31,6 +31,9 @@ endif()
 # That pays for the shared code, and for the targets that spend minutes in their own. The precompiled header is not
 # optimized; clang would reject it only because __OPTIMIZE__ differs.
 set(optimized_flags "-O1 -mllvm -fast-isel -mllvm -optimize-regalloc=false -Xclang -fno-validate-pch")
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 17) # later ones lack the option, and make one pass
+  string(APPEND optimized_flags " -mllvm -instcombine-max-iterations=1")
+endif()
 set(optimized_targets synod-test-machines synod-test-quorums synod-test-rings synod-sim synod-judge
   synod-no-exceptions-ring_memory synod-no-exceptions-machine_kv_memory)
 

@@ -61,10 +61,16 @@ def run(command: Sequence[str], files: Sequence[Path]) -> str:
     return f"{done.stdout}{done.stderr}lint: {command[0]} failed\n" if done.returncode else ""
 
 
+def is_only_source(file: Path) -> bool:
+    return list(file.parent.glob("*.cpp")) == [file]
+
+
 def self_contained(file: Path) -> bool:
     """A test or a one-file program: no other file refers to its names."""
+    if re.search(r"^namespace synod\b", file.read_text(), re.MULTILINE):
+        return False
     has_main = re.search(r'^(int main|extern "C" int LLVMFuzzerTestOneInput)\(', file.read_text(), re.MULTILINE) is not None
-    return file.name.endswith("_test.cpp") or (has_main and file.name != "main.cpp")
+    return file.name.endswith("_test.cpp") or (has_main and (file.name != "main.cpp" or is_only_source(file)))
 
 
 def batches(files: Sequence[Path]) -> list[list[Path]]:
@@ -80,8 +86,10 @@ def batches(files: Sequence[Path]) -> list[list[Path]]:
             groups[file.parent].append(file)
         elif file.suffix == ".hpp" and "#define SYNOD_MUTANTS" not in file.read_text():
             groups[None].append(file)
-        elif re.search(r"^(namespace synod\b|#define|#if __has_include)", file.read_text(), re.MULTILINE):
+        elif re.search(r"^(#define|#if __has_include)", file.read_text(), re.MULTILINE):
             groups[file].append(file)
+        elif file.name == "main.cpp" and self_contained(file):
+            groups[Path(file.parts[0], file.name)].append(file)
         else:
             groups[None if self_contained(file) and file.parent.name != "fuzz" else file.parent].append(file)
     rest = [group[at:at + FILES_PER_UNIT] for group in groups.values() for at in range(0, len(group), FILES_PER_UNIT)]
