@@ -9,6 +9,7 @@
 #undef SYNOD_SEPARATE_COMPILATION
 #define SYNOD_SEPARATE_COMPILATION
 
+#include "synod/adapters/asio/running_host.hpp"  // released programs rely on it
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
