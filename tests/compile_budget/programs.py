@@ -21,7 +21,7 @@ BASELINE = "tests/compile_budget/asio_baseline.cpp"
 # programs spend less of their time on code generation than the baseline does.
 BUDGETS = {"examples/locks/lock_node.cpp": 2.45, "examples/locks/lock_client.cpp": 2.3, "examples/bank.cpp": 1.8}
 
-HEADER_ONLY_BUDGETS = {"examples/locks/lock_node.cpp": 40, "examples/locks/lock_client.cpp": 10, "examples/bank.cpp": 19}
+HEADER_ONLY_BUDGETS = {"examples/locks/lock_node.cpp": 34.5, "examples/locks/lock_client.cpp": 9, "examples/bank.cpp": 19}
 
 
 def functions(source: Path, *flags: str) -> float:
