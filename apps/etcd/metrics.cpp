@@ -31,9 +31,10 @@ void add_node(metrics_writer& out, local_member const& self) {
           self.metrics().limits.quota_bytes);
   out.add("etcd_mvcc_db_total_size_in_bytes", "Size of the database.", database_bytes(self));
   out.family("etcd_debugging_mvcc_keys_total", "Number of keys.", "gauge").sample(store.keys);
-  out.add("etcd_debugging_mvcc_current_revision", "Current revision.", store.revision);
+  out.add("etcd_debugging_mvcc_current_revision", "Current revision.",
+          static_cast<std::uint64_t>(store.revision));
   out.add("etcd_debugging_mvcc_compact_revision", "Revision of the last compaction.",
-          store.compact_revision);
+          static_cast<std::uint64_t>(store.compact_revision));
   out.add("synod_etcd_leases", "Live leases.", self.leases().live.size());
   out.add("etcd_mvcc_db_total_size_in_use_in_bytes",
           "Size of the database, all of which is in use.", database_bytes(self));

@@ -17,7 +17,6 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/hash/xxh3.hpp"
-#include "synod/node/checked_options.hpp"
 #include "synod/shard/detail/group_storage.hpp"
 #include "synod/shard/detail/map/placement.hpp"
 #include "synod/shard/detail/map/shard_map.hpp"
@@ -293,7 +292,7 @@ class node_identity {
       return service_error("bootstrap: is `never`, and the directory is empty", failure_kind::data);
     shard_map first;
     if (auto const failed = initial_map(peers, options_.shards, options_.replicas, first))
-      return adapters::detail::blame("peers", *failed);
+      return service_error(std::string{"peers: "} + failed->what());
     first_map_ = std::move(first);
     std::vector<std::byte> const encoded = encode_map(*first_map_);
     storage_.put_record("first-map", encoded);
