@@ -55,8 +55,6 @@ class exit_on_end final : public synod::adapters::loop_caller {
   explicit exit_on_end(synod_daemon::node_process& process) : process_(process) {}
 
  private:
-  void on_reply(synod::ticket, synod::call_status, std::span<std::byte const>) noexcept override {}
-  void on_turn() noexcept override {}
   void on_end(synod::service_error const* failed) noexcept override { process_.end(failed); }
 
   synod_daemon::node_process& process_;

@@ -37,9 +37,10 @@ namespace detail {
 
 class wake_sink {
  public:
-  virtual void wake(wake_key space, wake_key key) noexcept = 0;
-  virtual void wait_on(wake_key space, wake_key key) noexcept = 0;
-  virtual void wait_on_range(wake_key space, wake_key first, wake_key end) noexcept = 0;
+  // A sink observes either commands or queries.
+  virtual void wake(wake_key /*space*/, wake_key /*key*/) noexcept {}
+  virtual void wait_on(wake_key /*space*/, wake_key /*key*/) noexcept {}
+  virtual void wait_on_range(wake_key /*space*/, wake_key /*first*/, wake_key /*end*/) noexcept {}
 
  protected:
   ~wake_sink() = default;

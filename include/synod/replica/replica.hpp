@@ -504,7 +504,8 @@ class replica {
       return true;
     }
     bool may_commit() const noexcept {
-      if constexpr (has_leases) return self.lease_.may_commit(self, now);
+      if constexpr (has_leases)
+        return self.lease_.is_off(self) || self.lease_.may_commit(self, now);
       return true;
     }
     void appended(log_position first) noexcept {
@@ -646,7 +647,8 @@ class replica {
           if (leads_) time_.observe(machine().now(), now);
         }
         more |= writes_.refill(*this, now);
-        if constexpr (has_leases) more |= leads_ && lease_.serve(*this, now);
+        if constexpr (has_leases)
+          more |= leads_ && !lease_.is_off(*this) && lease_.serve(*this, now);
         more |= writes_.flush_if_due(*this, now);
         if constexpr (moves_time) more |= time_.propose_if_due(*this, now);
       }

@@ -52,11 +52,10 @@ namespace synod::inline SYNOD_ABI::adapters {
 class loop_caller {
  public:
   /// As of `reply_handler`, for the call that was added with this ticket.
-  virtual void on_reply(ticket id, call_status status,
-                        std::span<std::byte const> answer) noexcept = 0;
+  virtual void on_reply(ticket, call_status, std::span<std::byte const> /*answer*/) noexcept {}
   /// In every turn of the host, and again after replies: the place to `add` calls. It may not stop
   /// or destroy the host, nor call `turn`: post that to the loop.
-  virtual void on_turn() noexcept = 0;
+  virtual void on_turn() noexcept {}
   /// All calls have had their replies. `failed`: why the host has ended by itself; or null.
   virtual void on_end(service_error const* failed) noexcept = 0;
 

@@ -33,8 +33,6 @@ class timer_queue {
     return front().first.first;
   }
   bool has_due(instant now) const noexcept { return !empty() && front().first.first <= now; }
-  auto begin() const noexcept { return timers_.begin(); }
-  auto end() const noexcept { return timers_.end(); }
 
   /// Does nothing if the key is in the queue.
   void add(timer_key const& key, Value value) {

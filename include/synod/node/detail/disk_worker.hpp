@@ -159,8 +159,6 @@ class disk_host::disk_worker final : public worker, private target {
   // --- for the driver's worker ---
 
   sessions const& machine() const override { return replica_.machine(); }
-  bool snapshot_due() const override { return false; }
-  bool snapshot_needs_retry() const override { return false; }
   bool add_to_snapshot(std::span<std::byte const> bytes, std::uint64_t total) override {
     if (!replacing_) return replica_.add_to_snapshot(bytes, total);
     if (!holds(replacing_->stub)) return false;
@@ -174,7 +172,6 @@ class disk_host::disk_worker final : public worker, private target {
   std::size_t unwritten_snapshot_parts() const override {
     return replica_.unwritten_snapshot_parts();
   }
-  std::optional<wide_snapshot_info> snapshot_to_restore() const override { return std::nullopt; }
   std::optional<std::span<std::byte const>> read_snapshot(
       snapshot_chunk const& part) const override {
     return replica_.read_snapshot(part);

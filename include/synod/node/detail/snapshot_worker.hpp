@@ -40,17 +40,21 @@ class snapshot_target {
  public:
   virtual ~snapshot_target() = default;
   virtual Machine const& machine() const = 0;
-  virtual bool snapshot_due() const = 0;
-  virtual bool snapshot_needs_retry() const = 0;
   virtual bool begin_snapshot() = 0;
   virtual bool add_to_snapshot(std::span<std::byte const>, std::uint64_t total) = 0;
   virtual void give_up_snapshot() = 0;
   virtual std::size_t unwritten_snapshot_parts() const = 0;
-  virtual std::optional<synod::detail::wide_snapshot_info> snapshot_to_restore() const = 0;
   virtual std::optional<std::span<std::byte const>> read_snapshot(snapshot_chunk const&) const = 0;
   virtual result<Machine> install_machine(result<Machine>,
                                           synod::detail::wide_snapshot_info const&) = 0;
   virtual void give_up_restore() = 0;
+
+  // Optional: without these, the worker begins nothing by itself.
+  virtual bool snapshot_due() const { return false; }
+  virtual bool snapshot_needs_retry() const { return false; }
+  virtual std::optional<synod::detail::wide_snapshot_info> snapshot_to_restore() const {
+    return std::nullopt;
+  }
 };
 
 /// The frozen view of a machine that has none, but is cheap to copy.

@@ -22,6 +22,11 @@ namespace synod::inline SYNOD_ABI::detail {
 template <class Replica, class Machine>
 class leader_lease {
  public:
+  /// For the rest of this term: the leader has no lease, and has inherited none. Commits then do
+  /// not consult this part.
+  bool is_off(Replica const& node) const noexcept {
+    return off_in_ == node.core().leadership().ballot;
+  }
   bool is_held(Replica const& node, instant now) const noexcept {
     return node.leads_ && node.settings_.read_lease != duration{} &&
            lease_.is_held(lease_clock(node, now));
@@ -45,7 +50,11 @@ class leader_lease {
     duration const own = node.settings_.read_lease;
     if (!lease_.is_due(now)) return false;
     lease_.pause_until({});
-    if ((own == duration{} && logged_lease(node) == own) || !may_log_lease(node)) return false;
+    if (!may_log_lease(node)) return false;
+    if (own == duration{} && logged_lease(node) == own) {
+      off_in_ = node.core().leadership().ballot;
+      return false;
+    }
     if (logged_lease(node) != own) {
       log_lease(node, own, now);
     } else {
@@ -94,6 +103,7 @@ class leader_lease {
   }
 
   read_lease lease_;
+  ballot off_in_;
   log_index logged_at_;  // this leader's last lease entry
 };
 

@@ -16,15 +16,11 @@
 
 namespace synod::inline SYNOD_ABI::detail {
 
-/// Is this thread's `current_wake_sink` during its lifetime, and ignores every call.
+/// Is this thread's `current_wake_sink` during its lifetime.
 class wake_scope : public wake_sink {
  public:
   wake_scope(wake_scope const&) = delete;
   wake_scope& operator=(wake_scope const&) = delete;
-
-  void wake(wake_key, wake_key) noexcept override {}
-  void wait_on(wake_key, wake_key) noexcept override {}
-  void wait_on_range(wake_key, wake_key, wake_key) noexcept override {}
 
  protected:
   explicit wake_scope(bool is_enabled = true) noexcept {

@@ -60,10 +60,7 @@ class file_device : public log_device {
       to.complete(batch.number);
     });
   }
-  void flush(instant) override {}
   void sync() override { writer_.drain(); }
-  void poll(instant) override {}
-  std::optional<instant> next_poll() const override { return std::nullopt; }
   std::uint64_t durable() const override {
     return writer_.durable() + SYNOD_MUTANT(shared_log_completes_early, 0u, 1u);
   }

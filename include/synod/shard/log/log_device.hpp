@@ -34,10 +34,11 @@ class log_device {
 
   /// May move from the vectors of the batch.
   virtual void append(device_batch&) = 0;
-  virtual void flush(instant now) = 0;
   virtual void sync() = 0;
-  virtual void poll(instant now) = 0;
-  virtual std::optional<instant> next_poll() const = 0;
+  // Optional: the turns of the node drive a device that has no thread.
+  virtual void flush(instant) {}
+  virtual void poll(instant) {}
+  virtual std::optional<instant> next_poll() const { return std::nullopt; }
   /// The number of the last durable batch.
   virtual std::uint64_t durable() const = 0;
   /// The disk space that a sync may waste.
