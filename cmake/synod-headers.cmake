@@ -106,6 +106,7 @@ set(SYNOD_HEADERS
   synod/reflect/base_types.hpp
   synod/reflect/decode.hpp
   synod/reflect/detail/accessor.hpp
+  synod/reflect/detail/memory_overhead.hpp
   synod/reflect/detail/type_node.hpp
   synod/reflect/detail/type_view.hpp
   synod/reflect/detail/value_scanner.hpp
@@ -410,6 +411,8 @@ set(SYNOD_HEADERS
   synod/node/client_calls.hpp
   synod/node/detail/call_adapter.hpp
   synod/node/detail/call_catalog.hpp
+  synod/node/detail/memory_plan.hpp
+  synod/node/detail/memory_watch.hpp
   synod/node/detail/plain/cluster_member.hpp
   synod/node/detail/admin_calls.hpp
   synod/node/detail/admission.hpp
@@ -421,7 +424,10 @@ set(SYNOD_HEADERS
   synod/node/detail/plain/space_exchange.hpp
   synod/node/detail/proposal_filter.hpp
   synod/node/detail/plain/replica_group.hpp
+  synod/node/detail/quota_pacer.hpp
   synod/node/detail/request_table.hpp
+  synod/node/detail/saved_view.hpp
+  synod/node/detail/snapshot_buffer.hpp
   synod/node/detail/snapshot_streams.hpp
   synod/node/detail/snapshot_throttle.hpp
   synod/node/detail/snapshot_worker.hpp
@@ -439,6 +445,8 @@ set(SYNOD_HEADERS
   synod/service/required_versions.hpp
   synod/service/version_announcer.hpp
   synod/wire/byte_buffer.hpp
+  synod/wire/detail/buffer_account.hpp
+  synod/wire/detail/handshake_queue.hpp
   synod/wire/detail/peer_link.hpp
   synod/wire/detail/link_lanes.hpp
   synod/wire/detail/single_line.hpp
@@ -684,6 +692,7 @@ set(SYNOD_HEADERS
   synod/node/detail/group_compactor.hpp
   synod/node/detail/group_host.hpp
   synod/shard/detail/node/group_core.hpp
+  synod/shard/detail/node/replica_settings.hpp
   synod/shard/detail/node/shard_host.hpp
   synod/shard/detail/machine/group_machine.hpp
   synod/shard/detail/node/group_messages.hpp
@@ -999,6 +1008,8 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/admin_backend.hpp
   synod/adapters/asio/detail/blocked_signals.hpp
   synod/adapters/asio/detail/certificate_watch.hpp
+  synod/adapters/asio/detail/handshake_service.hpp
+  synod/adapters/asio/detail/heap_trimmer.hpp
   synod/adapters/asio/detail/host_runner.hpp
   synod/adapters/asio/detail/host_runner.ipp
   synod/adapters/asio/detail/loop_host.hpp
@@ -1092,6 +1103,7 @@ set(SYNOD_TLS_HEADERS
   synod/adapters/openssl/detail/handles.hpp
   synod/adapters/openssl/detail/pem_blocks.hpp
   synod/adapters/openssl/detail/pem_file.hpp
+  synod/adapters/openssl/detail/session_tickets.hpp
   synod/adapters/openssl/detail/standard_context.hpp
   synod/adapters/openssl/tls_stream.hpp
   synod/redis_tls.hpp

@@ -27,6 +27,9 @@ std::string with_flag_names(std::string_view message, node_options const& option
       {"peer_listen:", "peer-listen:"},
       {"`quota_bytes`", "--quota-mib"},
       {"`disk_reserve_bytes`", "--disk-reserve-mib"},
+      {"memory_bytes:", "memory-mib:"},
+      {"`memory_bytes`", "--memory-mib"},
+      {"`max_client_bytes`", "--client-memory-mib"},
       {"`joins`", "--join"},
       {"`replaces`", "--replace"},
       {"call `change_nodes`", options.change_nodes_advice}};

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iostream>
 #include <utility>
+#include "apps/daemon/failure.hpp"
 #include "apps/tool/command_line.hpp"
 #include "apps/tool/decimal_options.hpp"
 #include "apps/tool/era_flags.hpp"
@@ -142,6 +143,9 @@ void describe_limits(node_flags& flags, node_options& o) {
                "maximum interval between a leader's messages");
   flags.number("--request-timeout-ms", o.request_timeout_ms, 100, 600'000,
                "deadline for a command; keep it below the clients' read timeout");
+  flags.number("--memory-mib", o.memory_mib, 0, 1U << 24,
+               "memory that this node may use: 112 plus four times the state; lowers the quota and "
+               "the other limits that are not given. 0: no limit");
   flags.number("--max-clients", o.max_clients, 1, 1'000'000, "maximum client connections");
   flags.number("--client-memory-mib", o.client_memory_mib, 8, 65'536,
                "limit for all client buffers; above it, the largest client is disconnected");
@@ -180,6 +184,9 @@ node_flags::node_flags(std::string const& program, std::string const& descriptio
                 "CA certificates for verifying clients and peers");
   describe_operation(*parser_, into);
   describe_limits(*this, into);
+  shares_memory("--quota-mib", into.quota_mib, memory_plan::state, memory_plan::mib);
+  shares_memory("--client-memory-mib", into.client_memory_mib, memory_plan::client_buffers,
+                memory_plan::mib);
   parser_->set_version_flag("--version", program + " " + synod::version_string);
   parser_->footer("Signals: SIGTERM and SIGINT stop the node; SIGHUP reloads " + reloaded + ".\n" +
                   exit_codes);
@@ -219,6 +226,24 @@ void node_flags::texts(std::string const& name, std::vector<std::string>& values
   parser_->add_option(name, values, help)->type_name(type)->allow_extra_args(false)->check(check);
 }
 
+void node_flags::shares_memory(char const* name, std::uint32_t& value, memory_share const& share,
+                               std::uint64_t unit) {
+  fits_.emplace_back([this, name, &value, share, unit](memory_plan& plan) {
+    std::uint64_t total = value * unit;
+    plan.fit(name, total, !is_given(name), share);
+    value = static_cast<std::uint32_t>(total / unit);
+  });
+}
+
+std::string node_flags::fit_memory() {
+  shares_memory("--max-clients", options_.max_clients,
+                memory_plan::connections(!options_.certificate.empty()));
+  memory_plan plan{options_.memory_bytes()};
+  for (auto const& fit : fits_) fit(plan);
+  auto const failed = plan.failure();
+  return failed ? failure_of(*failed, options_).text : "";
+}
+
 void node_flags::allow_single_node() {
   for (char const* const name : {"--id", "--listen", "--peers", "--data"}) {
     CLI::Option* const option = parser_->get_option(name)->required(false);
@@ -236,6 +261,7 @@ std::optional<exit_code> node_flags::parse(int count, char const* const* words,
     line.parse(count, words);
     options_.joins = options_.joins || options_.replaces != 0;
     check_together(options_);
+    if (std::string const wrong = fit_memory(); !wrong.empty()) throw CLI::ValidationError(wrong);
     if (std::string const wrong = check ? check() : ""; !wrong.empty())
       throw CLI::ValidationError(wrong);
     return std::nullopt;

@@ -9,8 +9,12 @@
 #include <string>
 #include <vector>
 #include "apps/daemon/node_options.hpp"
+#include "synod/node/detail/memory_plan.hpp"
 
 namespace synod_daemon {
+
+using synod::adapters::detail::memory_plan;
+using synod::adapters::detail::memory_share;
 
 /// Keeps CLI11, which is slow to compile, in one unit. The variables outlive `parse`.
 class node_flags {
@@ -42,7 +46,15 @@ class node_flags {
                                  std::function<std::string()> const& check = {});
   bool is_given(std::string const& name) const;
 
+  /// --memory-mib lowers this flag's default, and rejects a value beyond its share.
+  void shares_memory(char const* name, std::uint32_t& value, memory_share const& share,
+                     std::uint64_t unit = 1);
+
  private:
+  /// Returns the error, if any.
+  std::string fit_memory();
+
+  std::vector<std::function<void(memory_plan&)>> fits_;
   struct parser;
   std::unique_ptr<parser> parser_;
   node_options& options_;

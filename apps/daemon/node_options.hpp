@@ -60,11 +60,13 @@ struct node_options {
   std::uint32_t snapshot_entries = 100'000;
   std::uint32_t keep_entries = 10'000;
   std::uint32_t sync_delay_ms = 0;
+  std::uint32_t memory_mib = 0;
   std::uint32_t quota_mib = 0;
   std::uint32_t disk_reserve_mib = 32;
   /// How this program's operators change the list of nodes; for messages.
   std::string change_nodes_advice = "send SYNOD NODES";
 
+  std::uint64_t memory_bytes() const { return std::uint64_t{memory_mib} << 20; }
   /// Where this node listens for the others.
   synod::adapters::peer_address const& own_address() const;
 };

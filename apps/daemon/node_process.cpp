@@ -8,8 +8,10 @@
 #include <system_error>
 #include "apps/daemon/data_directory.hpp"
 #include "apps/daemon/failure.hpp"
+#include "apps/daemon/memory.hpp"
 #include "apps/daemon/process.hpp"
 #include "apps/tool/out_of_memory.hpp"
+#include "synod/adapters/asio/detail/heap_trimmer.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/text.hpp"
 #include "synod/tls.hpp"
@@ -63,7 +65,9 @@ synod::service_options service_options_of(node_options const& options) {
           .state_check_percent = options.state_check_percent,
           .quota_bytes = std::uint64_t{options.quota_mib} << 20,
           .disk_reserve_bytes = std::uint64_t{options.disk_reserve_mib} << 20,
-          .snapshot_bytes_per_second = std::uint64_t{options.snapshot_kib_per_second} << 10};
+          .snapshot_bytes_per_second = std::uint64_t{options.snapshot_kib_per_second} << 10,
+          .memory_bytes = options.memory_bytes(),
+          .max_client_bytes = std::uint64_t{options.client_memory_mib} << 20};
 }
 
 event_log* log_of_violations = nullptr;
@@ -79,6 +83,7 @@ node_process::node_process(node_options const& options, event_log& out)
       stop_signals_(loop_, SIGTERM, SIGINT),
       reload_signal_(loop_, SIGHUP) {
   check_backup_directory(options.backup_dir, out);
+  prepare_memory(options, out);
 }
 
 node_process::~node_process() { block_reload_signal(true); }
@@ -126,6 +131,9 @@ void node_process::run(std::string const& clients_at, std::function<void()> cons
   out_.info(text_of("ready: clients ", clients_at, ", nodes ", to_text(options_.own_address()),
                     tls_ ? ", TLS" : "", ", data ", options_.data, ", at most ", max_clients_,
                     " clients and ", descriptors_, " open files"));
+  // With --memory-mib, the service does this.
+  auto const trimmer =
+      options_.memory_mib == 0 ? synod::adapters::detail::keep_heap_trimmed(loop_) : nullptr;
   loop_.run();
   if (failed_) throw *failed_;
   out_.info("stopped");

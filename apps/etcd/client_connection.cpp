@@ -67,8 +67,9 @@ void client_connection::read() {
 }
 
 void client_connection::on_read(boost::system::error_code failed, std::size_t count) {
-  is_reading_ = false;
   context_.now = std::chrono::steady_clock::now();
+  if (!failed && tls_ && !tls_->is_open() && !is_closing_) return await_handshake_turn(count);
+  is_reading_ = false;
   schedule();
   // A backlog of writes must not stay in the socket: keep-alives and window updates are behind it.
   while (!failed) {
@@ -81,6 +82,18 @@ void client_connection::on_read(boost::system::error_code failed, std::size_t co
   }
   if (failed == boost::asio::error::would_block) return;
   failed == boost::asio::error::eof ? end_input() : close();
+}
+
+void client_connection::await_handshake_turn(std::size_t count) {
+  handshake_.wait(socket_, input_.room(0).first(count),
+                  [this, count, since = context_.now, self = shared_from_this()](bool is_wanted) {
+                    if (!is_wanted) return close();
+                    is_reading_ = false;
+                    context_.now = std::chrono::steady_clock::now();
+                    phase_start_ += context_.now - since;
+                    schedule();
+                    receive(count);
+                  });
 }
 
 void client_connection::receive(std::size_t count) {
@@ -204,7 +217,7 @@ void client_connection::report_violation(std::string const& what) {
 }
 
 void client_connection::sweep() {
-  if (!is_open()) return;
+  if (!is_open() || handshake_.is_waiting()) return;
   if (session_) session_->wake_if_waiting();
   transport_time const since =
       session_ ? session_->incomplete_since().value_or(context_.now) : phase_start_;

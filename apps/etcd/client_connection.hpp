@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "apps/etcd/http_session.hpp"
+#include "synod/adapters/asio/detail/handshake_service.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 
 namespace synod_etcd {
@@ -64,6 +65,7 @@ class client_connection : public std::enable_shared_from_this<client_connection>
   boost::asio::mutable_buffer input_buffer();
   void read();
   void on_read(boost::system::error_code failed, std::size_t count);
+  void await_handshake_turn(std::size_t count);
   void receive(std::size_t count);
   void decrypt(std::string_view bytes);
   void deliver(std::string_view bytes);
@@ -88,6 +90,7 @@ class client_connection : public std::enable_shared_from_this<client_connection>
   std::size_t read_size_ = 0;
   std::size_t counted_ = 0;
   transport_time phase_start_;  // of the handshake, or of closing
+  synod::adapters::detail::handshake_turn handshake_;
   bool is_scheduled_ = false;
   bool is_reading_ = false;
   bool is_blocked_ = false;

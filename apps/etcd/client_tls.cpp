@@ -54,9 +54,7 @@ class client_encryption final : public adapters::encryption {
     std::string error;
     auto made = adapters::detail::standard_tls_context(files_, error);
     if (!made) return error;
-    // Each connection presents its certificate again.
-    SSL_CTX_set_session_cache_mode(made.get(), SSL_SESS_CACHE_OFF);
-    SSL_CTX_set_num_tickets(made.get(), 0);
+    adapters::detail::issue_tickets(made.get());
     // Without authorities nobody is verified, and a client may offer any certificate.
     if (files_.authorities.empty())
       SSL_CTX_set_cert_verify_callback(

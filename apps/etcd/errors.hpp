@@ -80,6 +80,7 @@ inline rpc_status status_of(synod::call_status status) {
     case from::future_revision: return errors::future_revision;
     case from::busy: return {status_code::unavailable, "synod-etcd: an import is incomplete"};
     case from::invalid_argument: return described(status_code::invalid_argument);
+    case from::log_full:
     case from::too_many_leases:
     case from::too_many_keys:
     case from::result_too_large: return described(status_code::resource_exhausted);

@@ -124,14 +124,18 @@ void serve_lease_list(member& node, pb::LeaseLeasesRequest const&, rpc_ptr const
 class keep_alive_stream final : public stream_handler,
                                 public std::enable_shared_from_this<keep_alive_stream> {
  public:
-  keep_alive_stream(member& node, rpc_ptr call) : node_(node), call_(std::move(call)) {}
+  /// `in_flight` counts the renewals of all streams.
+  keep_alive_stream(member& node, rpc_ptr call, std::shared_ptr<std::size_t> in_flight)
+      : node_(node), call_(std::move(call)), in_flight_(std::move(in_flight)) {}
 
   void on_request(message& request) override {
     lease_calls::renew const command{
         lease_named_in(static_cast<pb::LeaseKeepAliveRequest&>(request))};
     auto* const slot = &pending_.emplace_back();
-    if (pending_.size() >= window) call_->pause_requests(true);
+    ++*in_flight_;
+    if (is_full()) call_->pause_requests(true);
     node_.submit(*call_, command, [self = shared_from_this(), slot](lease_reply const& renewed) {
+      --*self->in_flight_;
       slot->emplace(renewed);
       self->flush();
     });
@@ -143,7 +147,13 @@ class keep_alive_stream final : public stream_handler,
   void on_writable() override { flush(); }
 
  private:
-  static constexpr std::size_t window = 64;  // further requests wait in the transport
+  static constexpr std::size_t own_window = 64;
+  static constexpr std::size_t shared_window = 16'384;
+
+  /// Further requests then wait in the transport.
+  bool is_full() const {
+    return pending_.size() >= own_window && std::max(pending_.size(), *in_flight_) >= shared_window;
+  }
 
   void flush() {
     for (; !pending_.empty() && pending_.front() && call_->is_writable(); pending_.pop_front()) {
@@ -152,11 +162,12 @@ class keep_alive_stream final : public stream_handler,
       call_->write(lease_response<pb::LeaseKeepAliveResponse>(node_, *renewed));
     }
     if (has_ended_ && pending_.empty()) return call_->finish({});
-    call_->pause_requests(pending_.size() >= window);
+    call_->pause_requests(is_full());
   }
 
   member& node_;
   rpc_ptr call_;
+  std::shared_ptr<std::size_t> in_flight_;
   std::deque<std::optional<lease_reply>> pending_;
   bool has_ended_ = false;
 };
@@ -199,12 +210,13 @@ void add_lease(routes& to, member& node) {
   to.add_unary<pb::LeaseLeasesRequest>("/etcdserverpb.Lease/LeaseLeases",
                                        {"/lease/leases", "/kv/lease/leases"},
                                        on_node(serve_lease_list));
-  to.methods.push_back({.path = "/etcdserverpb.Lease/LeaseKeepAlive",
-                        .json_paths = {"/lease/keepalive"},
-                        .request_type = &pb::LeaseKeepAliveRequest::default_instance(),
-                        .open_stream = [&node](rpc_ptr const& call) {
-                          return std::make_shared<keep_alive_stream>(node, call);
-                        }});
+  to.methods.push_back(
+      {.path = "/etcdserverpb.Lease/LeaseKeepAlive",
+       .json_paths = {"/lease/keepalive"},
+       .request_type = &pb::LeaseKeepAliveRequest::default_instance(),
+       .open_stream = [&node, in_flight = std::make_shared<std::size_t>()](rpc_ptr const& call) {
+         return std::make_shared<keep_alive_stream>(node, call, in_flight);
+       }});
 }
 
 }  // namespace synod_etcd

@@ -73,6 +73,8 @@ void describe_limits(synod_daemon::node_flags& flags, etcd_options& o) {
                "interval of progress notifications on idle watches");
   flags.number("--max-concurrent-streams", o.transport.max_streams, 1, 1'000'000,
                "maximum calls per connection");
+  flags.shares_memory("--max-watches", s.max_watches, {4096, 20, 512});
+  flags.shares_memory("--max-response-mib", s.max_response_mib, {8U << 20, 20}, 1U << 20);
 }
 
 }  // namespace

@@ -45,9 +45,11 @@ std::string padding_after(std::uint64_t size) {
 class snapshot_stream final : public stream_handler,
                               public std::enable_shared_from_this<snapshot_stream> {
  public:
-  snapshot_stream(local_member& self, rpc_ptr call, std::uint64_t number)
+  snapshot_stream(local_member& self, rpc_ptr call, std::uint64_t number,
+                  std::shared_ptr<void> download)
       : self_(self),
         call_(std::move(call)),
+        download_(std::move(download)),
         path_(synod_daemon::text_of(self.options().data, "/", temporary_name, "-", number)) {
     if (!digest_ || EVP_DigestInit_ex(digest_.get(), EVP_sha256(), nullptr) != 1)
       throw std::bad_alloc{};
@@ -60,10 +62,13 @@ class snapshot_stream final : public stream_handler,
   }
 
  private:
+  static constexpr long max_downloads = 8;  // each has a file of the state's size
   static constexpr std::uint64_t chunk_bytes = 128 << 10;
 
   void start() {
     if (std::exchange(has_started_, true)) return;
+    if (download_.use_count() > max_downloads + 1)
+      return fail(synod_daemon::text_of(max_downloads, " other snapshots are being downloaded"));
     try {
       self_.node().start_backup(path_, synod::milliseconds(self_.settings().request_timeout_ms),
                                 [stream = shared_from_this()](std::string const& problem) {
@@ -85,7 +90,18 @@ class snapshot_stream final : public stream_handler,
     if (!failed) std::filesystem::remove(path_, failed);
     if (failed) return fail(path_ + ": " + failed.message());
     padding_ = padding_after(unread_);
+    sent_at_ = member::clock::now();
+    end_if_stalled();
     send_chunk();
+  }
+
+  void end_if_stalled() {
+    auto const left = sent_at_ + self_.options().transport.client_timeout - member::clock::now();
+    if (!call_->is_open()) return;
+    if (left.count() <= 0) return fail("the client has not read for --client-timeout-ms");
+    self_.after(left, [weak = weak_from_this()] {
+      if (auto const stream = weak.lock()) stream->end_if_stalled();
+    });
   }
   void send_chunk() {
     is_blocked_ = !call_->is_open() || !call_->is_writable();
@@ -109,10 +125,13 @@ class snapshot_stream final : public stream_handler,
     response.set_blob(std::move(blob));
     response.set_version(api_version);
     call_->write(response);
+    sent_at_ = member::clock::now();
   }
 
   local_member& self_;
   rpc_ptr call_;
+  std::shared_ptr<void> download_;  // its owners are the open downloads and the route
+  member::clock::time_point sent_at_;
   std::string path_;
   std::ifstream file_;
   std::uint64_t unread_ = 0;
@@ -130,8 +149,8 @@ void add_snapshot(routes& to, local_member& self) {
       {.path = "/etcdserverpb.Maintenance/Snapshot",
        .json_paths = {"/maintenance/snapshot"},
        .request_type = &pb::SnapshotRequest::default_instance(),
-       .open_stream = [&self, count = std::uint64_t{0}](rpc_ptr const& call) mutable {
-         return std::make_shared<snapshot_stream>(self, call, ++count);
+       .open_stream = [&self, count = std::make_shared<std::uint64_t>()](rpc_ptr const& call) {
+         return std::make_shared<snapshot_stream>(self, call, ++*count, count);
        }});
 }
 

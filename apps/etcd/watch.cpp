@@ -66,6 +66,7 @@ class stream final : public stream_handler, public turn_hook, public tick_hook {
   ~stream() override;
 
   void on_request(message& received) override;
+  void on_requests_end() override;
   void on_writable() override;
 
   /// Queues a watch that has no unread events before `revision`.
@@ -86,6 +87,7 @@ class stream final : public stream_handler, public turn_hook, public tick_hook {
   void serve(watch& one);
   void send_events(watch& one, pb::WatchResponse& response, std::int64_t revision);
   void send_requested_progress();
+  void finish_if_unused();
   void send(pb::WatchResponse& response, std::int64_t id, std::int64_t revision);
 
   std::shared_ptr<hub> hub_;
@@ -96,6 +98,7 @@ class stream final : public stream_handler, public turn_hook, public tick_hook {
   std::set<std::pair<std::int64_t, std::int64_t>> running_;  // start revision, id
   std::int64_t next_id_ = 0;
   bool owes_progress_ = false;
+  bool have_requests_ended_ = false;
 };
 
 /// Wakes the watches whose keys have changed, and shares the loop's time among the streams.
@@ -234,6 +237,16 @@ void stream::on_request(message& received) {
   hub_->run_later();
 }
 
+void stream::on_requests_end() {
+  have_requests_ended_ = true;
+  finish_if_unused();
+}
+
+/// jetcd ends a watch by cancelling it and closing its side of the stream, without a reset.
+void stream::finish_if_unused() {
+  if (have_requests_ended_ && running_.empty()) call_->finish({});
+}
+
 void stream::on_writable() {
   if (!behind_.empty()) hub_->add_ready(*this);
   hub_->run_later();
@@ -322,6 +335,7 @@ void stream::take_turn() {
   behind_.pop_front();
   serve(next);
   send_requested_progress();
+  finish_if_unused();
   if (!behind_.empty()) hub_->add_ready(*this);
 }
 

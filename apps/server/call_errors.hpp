@@ -17,10 +17,14 @@ inline char const* error_of(synod::call_status status, translation const& asked)
     case call_status::overloaded: return "TRYAGAIN too many commands are pending: not executed";
     // "Now": an earlier attempt of a SYNOD SESSION CALL may have been executed.
     case call_status::over_quota:
-      return "OOM not executed now: the database has reached --quota-mib; delete keys or raise it";
+      return "OOM not executed now: the database has reached --quota-mib; delete keys or raise it, "
+             "and --memory-mib if that is set";
     case call_status::disk_full:
       return "OOM not executed now: a node's disk is nearly full (--disk-reserve-mib); delete keys "
              "or add space";
+    case call_status::log_full:
+      return "OOM not executed now: a node's log is full because its snapshots fail or are too "
+             "slow (--memory-mib)";
     case call_status::out_of_order:
       return "TRYAGAIN not executed: the order of this connection's commands could not be "
              "preserved";

@@ -52,9 +52,11 @@ void clients::accept(std::size_t index) {
   if (draining_) return;
   acceptors_[index].async_wait(asio::socket_base::wait_read, [this, index](error_code wrong) {
     if (wrong == asio::error::operation_aborted || draining_) return;
-    asio::ip::tcp::socket socket{acceptors_[index].get_executor()};
-    if (!wrong) wrong = synod::adapters::detail::accept_socket(acceptors_[index], socket);
-    if (!wrong) admit(std::move(socket));
+    for (int left = 16; left != 0 && !wrong; --left) {
+      asio::ip::tcp::socket socket{acceptors_[index].get_executor()};
+      wrong = synod::adapters::detail::accept_socket(acceptors_[index], socket);
+      if (!wrong) admit(std::move(socket));
+    }
     if (!wrong || wrong == asio::error::would_block) return accept(index);
     out_.write(log_level::warn, accept_said_,
                text_of("cannot accept a client connection: ", wrong.message()));

@@ -193,8 +193,9 @@ void connection::on_reply(std::uint64_t number, synod::call_status status,
     r.stands = r.reply.empty() ? request::state::awaits_apply : request::state::done;
     return;
   }
-  bool const is_full =
-      status == synod::call_status::over_quota || status == synod::call_status::disk_full;
+  bool const is_full = status == synod::call_status::over_quota ||
+                       status == synod::call_status::disk_full ||
+                       status == synod::call_status::log_full;
   // Such a rejection arrives during `issue`, so a second attempt keeps its place in the order.
   if (is_full && which == issued_ && forbid_storing(r.what)) {
     r.stands = request::state::queued;
@@ -280,7 +281,8 @@ void connection::expire(clock::time_point now) {
     all_.mark(*this);
   }
   if (lingering_ && now >= linger_until_) return drop();
-  if (tls_ && !tls_->is_open() && now >= since_ + longest_handshake) drop();
+  if (tls_ && !tls_->is_open() && !handshake_.is_waiting() && now >= since_ + longest_handshake)
+    drop();
 }
 
 // What was not asked because the client did not read has its time before it.
@@ -381,7 +383,7 @@ void connection::pump() {
 // --- reading ---
 
 void connection::read_on() {
-  if (reading_ || dropped_ || !(may_parse() || lingering_)) return;
+  if (reading_ || handshake_.is_waiting() || dropped_ || !(may_parse() || lingering_)) return;
   if (!make_room()) return;
   reading_ = true;
   std::size_t const room = std::min(in_.size() - tail_, longest_read);
@@ -451,7 +453,14 @@ void connection::on_read(error_code wrong, std::size_t count) {
   } else if (lingering_) {
     return read_on();
   } else if (tls_) {
-    return unseal(count);
+    if (tls_->is_open()) return unseal(count);
+    return handshake_.wait(
+        socket_, std::as_bytes(std::span{in_}.subspan(tail_, count)),
+        [this, count, began = clock::now(), self = shared_from_this()](bool is_wanted) {
+          if (dropped_) return;
+          since_ += clock::now() - began;
+          is_wanted && !closing_ ? unseal(count) : drop();
+        });
   }
   tail_ += count;
   // A pipeline is read whole: what is left would wait for the sync of its beginning.

@@ -15,6 +15,7 @@
 #include "apps/server/database.hpp"
 #include "apps/server/resp_reader.hpp"
 #include "apps/server/transaction.hpp"
+#include "synod/adapters/asio/detail/handshake_service.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/base/array_queue.hpp"
 #include "synod/base/reply.hpp"
@@ -174,6 +175,7 @@ class connection : public std::enable_shared_from_this<connection> {
   clients& all_;
   boost::asio::ip::tcp::socket socket_;
   std::unique_ptr<synod::adapters::encrypted_stream> tls_;
+  synod::adapters::detail::handshake_turn handshake_;
   std::uint64_t id_;
   std::uint64_t order_;
   std::uint64_t first_;  // number of the first slot

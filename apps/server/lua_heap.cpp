@@ -10,6 +10,7 @@
 #include <new>
 
 #include "apps/server/batch.hpp"
+#include "apps/tool/out_of_memory.hpp"
 
 namespace synod_server::lua {
 
@@ -25,7 +26,7 @@ std::byte* reserve() {
     std::uint64_t const high = attempt % 2 == 0 ? near - attempt / 2 : near + attempt / 2;
     auto const hint = static_cast<std::uintptr_t>(attempt == 0 ? 0 : high << 32 | base_low_bits);
     // NOLINTNEXTLINE(performance-no-int-to-ptr): mmap takes its hint as a pointer
-    void* const mapped = mmap(reinterpret_cast<void*>(hint), reserved_bytes, PROT_READ | PROT_WRITE,
+    void* const mapped = mmap(reinterpret_cast<void*>(hint), reserved_bytes, PROT_NONE,
                               MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (mapped == MAP_FAILED) break;
     std::uint64_t const address = reinterpret_cast<std::uintptr_t>(mapped);
@@ -60,6 +61,11 @@ void* heap::allocate(std::size_t size, std::size_t limit) noexcept {
   }
   if (state_.used + block_size(size) > limit) return nullptr;
   state_.used += block_size(size);
+  if (state_.used > writable_) {
+    writable_ = (state_.used + retained_bytes - 1) / retained_bytes * retained_bytes;
+    // Failing the script on this node alone would make the replicas diverge.
+    if (mprotect(base_, writable_, PROT_READ | PROT_WRITE) != 0) tool::exit_for_memory();
+  }
   return base_ + state_.used - block_size(size);
 }
 
@@ -85,6 +91,8 @@ void heap::checkpoint() {
 void heap::restore() noexcept {
   if (state_.used > retained_bytes) {
     madvise(base_ + retained_bytes, state_.used - retained_bytes, MADV_DONTNEED);
+    mprotect(base_ + retained_bytes, writable_ - retained_bytes, PROT_NONE);
+    writable_ = retained_bytes;
   }
   state_ = saved_;
   std::copy(image_.begin(), image_.end(), base_);

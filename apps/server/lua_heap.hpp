@@ -39,6 +39,7 @@ class heap {
   void* allocate(std::size_t size, std::size_t limit) noexcept;
 
   std::byte* base_;
+  std::size_t writable_ = 0;  // only these bytes count against the limit of the data segment
   state state_;
   state saved_;
   std::vector<std::byte> image_;

@@ -87,6 +87,8 @@ void serve(server_options const& options, node_process& process) {
     out.add("resp_clients", "Client connections.", all.connected());
     out.add("resp_client_rejections_total", "Connections rejected at --max-clients.",
             all.counts().rejected);
+    out.add("resp_client_evictions_total", "Connections closed at --client-memory-mib.",
+            all.counts().evicted);
     return out.take() + (who ? who->metrics() : "");
   };
   lua::initialize();

@@ -35,6 +35,12 @@ void describe(synod_daemon::node_flags& flags, server_options& o) {
                "limit for cached scripts; above it, the least recently used are evicted");
   flags.number("--watch-memory-mib", o.batch.watch_memory_mib, 1, batch_limits::max_mib,
                "limit for watched keys; above it, the oldest watches fail their EXEC");
+  // Together they take the shares of watches and sessions, which this server hardly uses.
+  flags.shares_memory("--script-memory-mib", o.batch.script_memory_mib, {4U << 20, 10}, 1U << 20);
+  flags.shares_memory("--max-response-mib", o.max_response_mib, {4U << 20, 10}, 1U << 20);
+  flags.shares_memory("--max-transaction-mib", o.max_transaction_mib, {2U << 20, 5}, 1U << 20);
+  flags.shares_memory("--script-cache-mib", o.batch.script_cache_mib, {1U << 20, 2}, 1U << 20);
+  flags.shares_memory("--watch-memory-mib", o.batch.watch_memory_mib, {1U << 20, 2}, 1U << 20);
 }
 
 }  // namespace

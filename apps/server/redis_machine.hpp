@@ -70,6 +70,7 @@ class redis_machine {
   std::uint32_t watched_keys() const noexcept { return watches_.size(); }
   /// Scripts and watches have their own limits, so that a lock can be released at the quota.
   std::uint64_t state_bytes() const noexcept { return keys_.state_bytes(); }
+  std::uint64_t synod_memory_overhead() const noexcept { return keys_.synod_memory_overhead(); }
   static bool allowed_when_full(bytes_view entry) noexcept;
   std::size_t max_response_bytes() const noexcept { return keys_.max_response_bytes() + 1024; }
 
@@ -102,3 +103,6 @@ class redis_machine {
 static_assert(synod::freezable<redis_machine> && synod::keeps_time<redis_machine>);
 
 }  // namespace synod_server
+
+template <>
+inline constexpr bool synod::detail::reads_snapshot_once<synod_server::redis_machine> = true;

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <ctime>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -52,6 +53,14 @@ class tls_encryption final : public encryption {
     reload_if_due();
     return std::make_unique<tls_stream>(context_.get(), options);
   }
+  std::unique_ptr<encrypted_stream> resume(std::uint64_t server) override {
+    if (opening_.is_node) return begin(link_side::to_node);
+    reload_if_due();
+    auto& saved = sessions_[server];
+    if (!saved) saved = std::make_shared<detail::saved_session>();
+    return std::make_unique<tls_stream>(context_.get(), link_side::to_node, saved);
+  }
+
   /// Checks the files once a minute, and warns daily of an approaching expiry.
   void look() override {
     std::time_t const now = std::time(nullptr);
@@ -115,6 +124,7 @@ class tls_encryption final : public encryption {
       return false;
     }
     context_ = std::move(loaded);
+    sessions_.clear();
     expiry_ = detail::earliest_expiry(context_.get());
     next_warning_ = 0;
     say("tls: new certificates are in use");
@@ -138,6 +148,7 @@ class tls_encryption final : public encryption {
   file_states read_at_;
   std::shared_ptr<SSL_CTX> context_;
   detail::chain_expiry expiry_;
+  std::map<std::uint64_t, std::shared_ptr<detail::saved_session>> sessions_;
   std::string failure_;  // of the last reload; empty if it succeeded
   clock::time_point next_retry_;
   clock::time_point looked_at_ = clock::now() - look_interval;

@@ -110,8 +110,10 @@ class fault_set {
     sim_.trace("the faults end");
     net_.heal();
     for (simulated_driver* const clock : skewed_) clock->skew_clock({}, sim_clock::true_rate);
-    for (simulated_driver* const process : hindered_)
+    for (simulated_driver* const process : hindered_) {
       process->background.stalls_until = process->background.fails_until = {};
+      process->background.log_weight = 1;
+    }
   }
 
   /// Ends the process, and starts it again later.
@@ -152,6 +154,7 @@ class fault_set {
         {&self::stall_jobs, 3, {"fault: stalled background job"}, once},
         {&self::fail_jobs, 4, {"fault: failing background job"}},
         {&self::limit_memory, 6, {"fault: out of memory"}, once},
+        {&self::inflate_log, 4, {"fault: large entries"}},
         {&self::charge_for_handshakes, 4, {"fault: costly handshakes"}, once},
         {&self::hand_over, 3, {"change: leadership transfer", "change: shutdown with a transfer"}},
         {&self::forward<&fault_target::delay_initial_member>,
@@ -270,6 +273,15 @@ class fault_set {
     record(host, "fault: failing background job");
     background_of(host).fails_until = sim_.now() + outage();
   }
+  /// The node's log reaches its cap after a few entries, often while its snapshots fail.
+  void inflate_log() {
+    std::size_t const host = target_.any_node();
+    if (!target_.is_running(host)) return;
+    record(host, "fault: large entries");
+    background_of(host).log_weight = std::uint64_t{16'384} << sim_.below(4);
+    if (sim_.one_in(2)) background_of(host).fails_until = sim_.now() + outage();
+  }
+
   void limit_memory() { watch_memory(1000 + sim_.below(5000)); }
   /// A background job needs as much again. A node that exceeds the limit is killed.
   void watch_memory(std::uint64_t limit) {

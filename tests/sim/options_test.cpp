@@ -69,6 +69,7 @@ reasons common_reasons() {
           {"status", by_driver},
           {"tls", by_driver},
           {"administrators", by_driver},
+          {"max_client_bytes", "responses are far below its minimum; tests/service_tcp"},
           {"peer_listen", by_driver},
           {"cluster", only_text},
           {"events", only_text}};
@@ -84,7 +85,8 @@ TEST_CASE("the node simulation draws every option of a plain service", "[sim]") 
                        tls, cluster, call_timeout, election_timeout, max_calls, snapshot_entries,
                        events, open_log, bootstrap, peer_listen, state_check_percent, quota_bytes,
                        disk_reserve_bytes, max_clients, max_sessions, max_keyed_bytes,
-                       snapshot_bytes_per_second, read_lease, administrators)
+                       snapshot_bytes_per_second, read_lease, administrators, memory_bytes,
+                       max_client_bytes)
     SYNOD_NOTE_MEMBERS(tuning, drawn.tuning, limits, sessions, max_call_bytes, max_waiting_bytes,
                        heartbeat, answer_timeout, keep_entries, about, reports, more_metrics,
                        catch_up_bytes, broadcasts_commits, program)
@@ -119,7 +121,8 @@ TEST_CASE("the shard simulation draws every option of a sharded service", "[sim]
                        events, bootstrap, peer_listen, max_clients, max_sessions, sleep_after,
                        max_moves, max_snapshot_transfers, max_log_bytes, snapshot_in_place_bytes,
                        abandon_after, transactions, awaits_restore, quota_bytes, disk_reserve_bytes,
-                       state_check_percent, snapshot_bytes_per_second, administrators)
+                       state_check_percent, snapshot_bytes_per_second, administrators, memory_bytes,
+                       max_client_bytes)
     SYNOD_NOTE_MEMBERS(service, drawn.transactions, max_transactions, max_operations,
                        max_result_bytes, max_images, max_image_bytes, image_ttl)
   }

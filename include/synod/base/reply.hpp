@@ -31,6 +31,7 @@ enum class call_status : std::uint8_t {
   disk_full,           ///< not done: a node's free space is down to `disk_reserve_bytes`
   too_many_clients,    ///< not done: timed out while a node was at `max_clients`
   too_many_sessions,   ///< not done: timed out while the service was at `max_sessions`
+  log_full,            ///< not done: a node's snapshots fail, or cannot keep up with its log
 
   // Not done: rejected by the machine (machine/fallible.hpp). `name_of` describes each. The values
   // are sent to clients and stored in snapshots, so add new ones at the end.
@@ -91,7 +92,7 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::out_of_order: return "not done: the call order could not be preserved";
     case call_status::over_quota:
       return "not done: the state has reached its quota; delete data or raise quota_bytes on every "
-             "node";
+             "node, and memory_bytes if that is set";
     case call_status::disk_full:
       return "not done: a node's disk is nearly full (disk_reserve_bytes); delete data or add "
              "space";
@@ -100,6 +101,9 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::too_many_sessions:
       return "not done: too many sessions; raise the service's max_sessions, and "
              "sessions.max_sessions with set_limit if that is lower";
+    case call_status::log_full:
+      return "not done: a node's log is full because its snapshots fail or are too slow; give it "
+             "more memory (memory_bytes)";
     case call_status::lease_expired: return "not done: the lease has expired or was revoked";
     case call_status::too_many_leases:
       return "not done: too many leases; raise leases.max_leases with set_limit";

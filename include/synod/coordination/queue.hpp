@@ -143,7 +143,8 @@ class consumer {
       call_status const status =
           client_->finish(queue_calls::settle{delivery.receipts, handler(*batch)}, token);
       bool const lacks_room = status == call_status::queue_full ||
-                              status == call_status::over_quota || status == call_status::disk_full;
+                              status == call_status::over_quota ||
+                              status == call_status::disk_full || status == call_status::log_full;
       if (status == call_status::done) delivery.take();
       if (lacks_room) client_->finish(queue_calls::release{delivery.take(), seconds(1)}, token);
       return status;

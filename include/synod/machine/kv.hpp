@@ -160,6 +160,8 @@ class kv {
     return detail::kv_snapshot_head::size + bytes() +
            (detail::kv_snapshot_record::least_size + sizeof(instant)) * std::uint64_t{size()};
   }
+  /// For synod's nodes: what heads, index slots and a snapshot's order add to `state_bytes`.
+  std::uint64_t synod_memory_overhead() const noexcept { return std::uint64_t{72} * size(); }
   /// Whether a service accepts the command at its quota or disk reserve: it stores no value.
   static bool allowed_when_full(std::span<std::byte const> command) noexcept {
     if (command.empty()) return true;
@@ -541,5 +543,8 @@ static_assert(freezable<kv>);
 static_assert(keeps_time<kv>);
 
 }  // namespace synod::inline SYNOD_ABI::machine
+
+template <>
+inline constexpr bool synod::detail::reads_snapshot_once<synod::machine::kv> = true;
 
 #include "synod/base/detail/restore_macros.inc"

@@ -265,6 +265,7 @@ class typed_machine {
   result<typed_machine> restored(std::span<std::byte const> bytes) const {
     typed_machine made;
     detail::byte_reader from{bytes};
+    from.release_as_read();
     if (!from.get(made.agreed_)) return from.error();
     if (SYNOD_MUTANT(snapshot_forgets_version, false, true)) made.agreed_ = {};
     made.follow_agreement();

@@ -16,6 +16,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/time.hpp"
+#include "synod/node/detail/memory_plan.hpp"
 #include "synod/service/service_options.hpp"
 #include "synod/wire/detail/single_line.hpp"
 #include "synod/wire/peer_address.hpp"
@@ -63,9 +64,29 @@ void check_node_options(auto const& o) {
   if (!o.status.empty()) (void)read_address("status", o.status);
   if (o.state_check_percent > 100) refuse("state_check_percent", "is more than 100");
   if (o.max_clients == 0) refuse("max_clients", "is zero");
+  if (o.max_client_bytes < std::uint64_t{8} << 20) refuse("max_client_bytes", "is less than 8 MiB");
   if (o.max_sessions == 0 || o.max_sessions > 1'000'000)
     refuse("max_sessions", "not from 1 to 1,000,000");
   if (o.snapshot_entries == 0) refuse("snapshot_entries", "is zero");
+}
+
+/// With the limits that follow from `memory_bytes`. Throws `service_error`.
+template <class Options>
+Options fitted_to_memory(Options o) {
+  memory_plan plan{o.memory_bytes};
+  plan.fit_common(o);
+  Options const usual{};
+  if constexpr (requires { o.max_keyed_bytes; }) {
+    plan.fit("`max_keyed_bytes`", o.max_keyed_bytes, o.max_keyed_bytes == usual.max_keyed_bytes,
+             memory_plan::watches);
+    plan.fit("`max_sessions`", o.max_sessions, o.max_sessions == usual.max_sessions,
+             memory_plan::sessions);
+  } else {
+    plan.fit("`max_log_bytes`", o.max_log_bytes, o.max_log_bytes == usual.max_log_bytes,
+             memory_plan::logs);
+  }
+  if (auto const failed = plan.failure()) throw service_error{*failed};
+  return o;
 }
 
 /// Gives the nodes. Throws `service_error`.

@@ -43,6 +43,17 @@ struct writable<std::pair<Key const, T>> {
   using type = std::pair<Key, T>;
 };
 
+// The bytes of a snapshot, whose memory is freed while they are decoded.
+struct shrinking_input {
+  // Nobody reads the range again. Returns where the next one should begin.
+  std::byte const* (*release)(shrinking_input&, std::byte const* first, std::byte const* end);
+};
+SYNOD_SHARED inline thread_local shrinking_input* current_input = nullptr;
+// Whether `Machine::restored` may get such bytes: it never looks back at what a reader has
+// released.
+template <class Machine>
+inline constexpr bool reads_snapshot_once = false;
+
 class byte_reader {
  public:
   constexpr explicit byte_reader(std::span<std::byte const> in, std::size_t start = 0) noexcept
@@ -50,6 +61,17 @@ class byte_reader {
 
   constexpr std::size_t at() const noexcept { return at_; }
   constexpr synod::error const& error() const noexcept { return error_; }
+
+  // From here on, containers release the bytes of their elements to the `current_input`, if any.
+  void release_as_read() noexcept { kept_ = current_input != nullptr ? in_.data() + at_ : nullptr; }
+  constexpr void release_before(std::size_t place) noexcept {
+    if (kept_ != nullptr) kept_ = release(kept_, in_.data() + place);
+  }
+  // `get`, which passes each element to `adjust` before it is inserted.
+  template <class Container, class Adjust>
+  bool get_each(Container& value, Adjust const& adjust) {
+    return get_inserting(value, adjust);
+  }
 
   // False: refused, and error() says why and where.
   template <class T>
@@ -86,6 +108,8 @@ class byte_reader {
       if (!get_flag(there, "decode: invalid presence flag of an optional")) return false;
       if (!there) return value.reset(), true;
       return get(value.emplace());
+    } else if constexpr (requires { value.synod_decode(*this); }) {
+      return value.synod_decode(*this);
     } else if constexpr (kind == shape::structure) {
       return members_of<T>::all_of(value,
                                    [this](char const*, auto& member) { return this->get(member); });
@@ -114,6 +138,9 @@ class byte_reader {
  private:
   static constexpr unsigned max_depth = 64;
 
+  static std::byte const* release(std::byte const* first, std::byte const* end) noexcept {
+    return end - first < 1 << 20 ? first : current_input->release(*current_input, first, end);
+  }
   constexpr bool refuse(errc code, char const* what, std::size_t place) noexcept {
     error_ = {code, what, place};
     return false;
@@ -200,6 +227,7 @@ class byte_reader {
       value.resize(n);
       for (auto& each : value) {
         if (!get(each)) return false;
+        release_before(at_);
       }
     }
     --depth_;
@@ -238,8 +266,8 @@ class byte_reader {
 
   // Elements of an ordered container come in its order, those of an unordered one in that of their
   // bytes: there is one encoding.
-  template <class Container>
-  constexpr bool get_inserting(Container& value) {
+  template <class Container, class... Adjust>
+  constexpr bool get_inserting(Container& value, Adjust const&... adjust) {
     using element = typename writable<typename Container::value_type>::type;
     std::size_t const place = at_;
     std::size_t n = 0;
@@ -251,7 +279,10 @@ class byte_reader {
     for (std::size_t i = 0; i < n; ++i) {
       std::size_t const here = at_;
       element next{};
+      [[maybe_unused]] std::byte const* const kept = kept_;
+      if constexpr (unordered_container<Container>) kept_ = nullptr;  // the bytes are compared
       if (!get(next)) return false;
+      (adjust(next), ...);
       bool in_order = true;
       if constexpr (requires { value.key_comp(); }) {
         in_order = value.empty() ||
@@ -260,7 +291,9 @@ class byte_reader {
         auto const bytes = in_.subspan(here, at_ - here);
         in_order = i == 0 || compare_encodings(previous, bytes) <= 0;
         previous = bytes;
+        kept_ = kept;
       }
+      release_before(here);
       if (in_order) value.insert(value.end(), std::move(next));
       if (value.size() != i + 1) {
         return refuse(errc::bad_input, "decode: elements out of order, or twice", here);
@@ -279,6 +312,7 @@ class byte_reader {
 
   std::span<std::byte const> in_;
   std::size_t at_ = 0;
+  std::byte const* kept_ = nullptr;  // the first byte that may be released
   unsigned depth_ = 0;
   synod::error error_;
 };

@@ -415,7 +415,13 @@ class applier {
     std::optional<snapshot_info> const info = store.snapshot();
     SYNOD_EXPECTS(info && info->at.index > applied_,
                   "replica: a decided entry is not in the store");
-    result<Machine> saved = machine_in(store, *info, machine_);
+    result<Machine> saved = [&] {
+      if constexpr (requires { typename Observer::snapshot_loader; }) {
+        return Observer::snapshot_loader::load(store, *info, machine_);
+      } else {
+        return machine_in(store, *info, machine_);
+      }
+    }();
     if (!saved) return saved.error();
     install_machine(std::move(saved).value(), *info, tell, observer);
     return {};

@@ -17,6 +17,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/machine/state_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
+#include "synod/reflect/detail/memory_overhead.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/service/detail/status_report.hpp"
 
@@ -106,6 +107,7 @@ class any_typed_machine {
   void write_to(chunk_writer& to) const { held_->write_to(to); }
   std::uint64_t saved_size() const noexcept { return held_->saved_size(); }
   bool saves_within(std::uint64_t budget) const noexcept { return held_->saves_within(budget); }
+  std::uint64_t synod_memory_overhead() const noexcept { return held_->overhead(); }
   /// Whether the machine offers a frozen view. If not, `freeze` copies the whole state.
   bool can_freeze() const noexcept { return held_->can_freeze(); }
   auto freeze() const { return frozen_copy<any_typed_machine>{any_typed_machine{held_->frozen()}}; }
@@ -172,6 +174,7 @@ class any_typed_machine {
     virtual void write_to(chunk_writer&) const = 0;
     virtual std::uint64_t saved_size() const noexcept = 0;
     virtual bool saves_within(std::uint64_t) const noexcept = 0;
+    virtual std::uint64_t overhead() const noexcept = 0;
     virtual bool can_freeze() const noexcept = 0;
     virtual result<any_typed_machine> restored(std::span<std::byte const>) const = 0;
     virtual agreed_version const& agreed(std::size_t) const noexcept = 0;
@@ -182,6 +185,9 @@ class any_typed_machine {
  private:
   std::unique_ptr<base> held_;
 };
+
+template <>
+inline constexpr bool reads_snapshot_once<any_typed_machine> = true;
 
 template <class Machine>
 struct any_typed_machine::holder : base {
@@ -230,16 +236,15 @@ struct any_typed_machine::holder : base {
   }
   error halted() const noexcept override { return value.halted(); }
   std::uint64_t fingerprint() const noexcept override { return value.fingerprint(); }
-  void save(std::vector<std::byte>& out) const override { value.save(out); }
-  void write_to(chunk_writer& to) const override {
-    if constexpr (offers_frozen_copy<Machine>) {
-      value.write_to(to);
-    } else {  // rare, so spare the compiler a second encoder
-      std::vector<std::byte> all;
-      value.save(all);
-      for (std::byte const each : all) to.put(each);
-    }
+  /// Not by `value.save`, which would cost the compiler a second encoder.
+  void save(std::vector<std::byte>& out) const override {
+    std::size_t const before = out.size();
+    out.resize(before + static_cast<std::size_t>(value.saved_size()));
+    chunk_writer to{std::span<std::byte>{out.data() + before, out.size() - before}};
+    value.write_to(to);
   }
+  void write_to(chunk_writer& to) const override { value.write_to(to); }
+  std::uint64_t overhead() const noexcept override { return memory_overhead(value.value()); }
   std::uint64_t saved_size() const noexcept override { return value.saved_size(); }
   bool saves_within(std::uint64_t budget) const noexcept override {
     return value.saves_within(budget);

@@ -32,6 +32,10 @@ struct limit_metrics {
   std::uint64_t session_rejections = 0;
   std::size_t clients = 0;
   std::uint64_t client_rejections = 0;
+  std::uint64_t client_bytes = 0;  ///< as counted against `max_client_bytes`
+  std::uint64_t client_evictions = 0;
+  bool is_log_full = false;  ///< here or on a connected node
+  std::uint64_t log_rejections = 0;
 };
 
 struct service_metrics {

@@ -188,6 +188,13 @@ class outstanding_calls {
                        });
   }
 
+  /// Before `end`: asks the service to close the idle sessions, and expects no answer.
+  template <class To>
+  void close_sessions(To& to, instant now) {
+    all_.sessions.drop_idle(duration{all_.session_timeout.ns / 2}, now);
+    sender_.send_closes(all_, to);
+  }
+
   /// Everything ends: as not running where that is certain, otherwise as unknown.
   void end() {
     end_waiting(all_.queues.commands);

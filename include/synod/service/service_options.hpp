@@ -122,6 +122,11 @@ struct service_options {
   /// With `tls`: the common names or DNS names of the client certificates that may make
   /// administrative calls (docs/synodctl.md). Empty: every client may.
   std::vector<std::string> administrators = {};
+  /// The memory that this node may use, at least 128 MiB. It sets a quota, caps the log, and lowers
+  /// the limits that have their default values (docs/memory.md). 0: no limit.
+  std::uint64_t memory_bytes = 0;
+  /// The buffers of all connections to `clients` together; at least 8 MiB.
+  std::uint64_t max_client_bytes = std::uint64_t{256} << 20;
 };
 
 struct client_options {

@@ -50,19 +50,22 @@ class session_pool {
   // --- opening ---
 
   /// The one to be opened next; none where one is being opened, or there are enough. Beside
-  /// others, a session for renewals is reserved for them, and counted apart.
-  std::optional<index> begin_opening(bool is_for_renewal = false) {
+  /// others, a session for renewals is reserved for them, and counted apart. As many are opened
+  /// at once as the `waiting` renewals need, so that no commit delays them twice.
+  std::optional<index> begin_opening(bool is_for_renewal = false, std::size_t waiting = 1) {
     auto const is_used = [](session const& each) { return each.now != stage::unused; };
     bool const is_reserved = is_for_renewal && std::any_of(all_.begin(), all_.end(), is_used);
     auto which = static_cast<index>(all_.size());
     std::uint32_t alike = 0;
     for (index i = 0; i < all_.size(); ++i) {
       if (!is_used(all_[i])) which = i;
-      if (all_[i].now == stage::opening && all_[i].is_for_renewal == is_for_renewal)
-        return std::nullopt;
+      if (all_[i].now == stage::opening && all_[i].is_for_renewal == is_for_renewal) {
+        if (waiting <= use_.window) return std::nullopt;
+        waiting -= use_.window;
+      }
       if (is_used(all_[i]) && all_[i].is_reserved == is_reserved) ++alike;
     }
-    if (alike == use_.max_sessions) return std::nullopt;
+    if (alike == std::uint64_t{use_.max_sessions} * (is_reserved ? 8 : 1)) return std::nullopt;
     if (which == all_.size()) all_.emplace_back();
     all_[which] = {stage::opening, {}, 0, {}, is_for_renewal, is_reserved};
     return which;
@@ -138,6 +141,15 @@ class session_pool {
     for (session& each : all_) {
       bool const rests = each.now == stage::open && each.commands == 0 && now - each.used > longest;
       if (SYNOD_MUTANT(sessions_rest_for_ever, rests, false)) each.now = stage::unused;
+    }
+  }
+
+  /// Calls `each(id)` for those that are open and have no command, and forgets them.
+  void take_idle(auto const& each) {
+    for (session& one : all_) {
+      if (one.now != stage::open || one.commands != 0) continue;
+      one.now = stage::unused;
+      each(one.client.session());
     }
   }
 

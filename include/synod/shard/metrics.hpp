@@ -30,6 +30,8 @@ struct sharded_metrics {
   /// The earliest expiry in the certificate chain, in seconds since 1970; 0: there is no TLS.
   std::uint64_t certificate_expires_at = 0;
   std::vector<shard_replica_metrics> replicas = {};  ///< of data shards, on this node
+  std::uint64_t client_bytes = 0;                    ///< as counted against `max_client_bytes`
+  std::uint64_t client_evictions = 0;
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -73,6 +73,9 @@ struct sharded_options {
   /// For all snapshots to one peer together. 0: no limit.
   std::uint64_t snapshot_bytes_per_second = 0;
   std::vector<std::string> administrators = {};
+  /// The shards of this node get equal parts of it.
+  std::uint64_t memory_bytes = 0;
+  std::uint64_t max_client_bytes = std::uint64_t{256} << 20;
 };
 
 }  // namespace synod::inline SYNOD_ABI

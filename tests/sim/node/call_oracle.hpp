@@ -184,7 +184,12 @@ class call_oracle final : private reply_handler {
       if (status == call_status::over_quota) sim_.count("seen: a write rejected by the quota");
       if (status == call_status::over_quota && !facts_->features.has_quota)
         violate("is over a quota that no node has", number);
-      if ((status == call_status::over_quota || status == call_status::disk_full) &&
+      if (status == call_status::log_full) sim_.count("seen: a write rejected at the log's cap");
+      if (status == call_status::log_full && !facts_->features.has_quota &&
+          !sim_.outcome().counts.contains("fault: large entries"))
+        violate("is rejected for a log that is short", number);
+      if ((status == call_status::over_quota || status == call_status::disk_full ||
+           status == call_status::log_full) &&
           (call.is_allowed_when_full || call.how == delivery::question))
         violate("needs no space, but is rejected for the lack of it", number);
       if (call.effect.length != 0 || call.before_recovery.length != 0)

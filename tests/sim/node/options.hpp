@@ -83,6 +83,7 @@ inline node_options draw_options(world& sim, plain_features const& features) {
     options.snapshot_entries = 1 + sim.below(4);
     options.max_clients = static_cast<std::uint32_t>(1 + sim.below(2));
     options.max_sessions = static_cast<std::uint32_t>(1 + sim.below(12));
+    options.memory_bytes = sim.one_in(3) ? 0 : (128 + sim.below(64)) << 20;
     options.max_keyed_bytes = sim.below(1000);
     options.disk_reserve_bytes = sim.one_in(2) ? 0 : 1 + sim.below(10'000);
     tuning.catch_up_bytes = 1 + sim.below(300);

@@ -105,7 +105,8 @@ class cluster_operator {
                              std::to_string(next.joins) + " in: " + name_of(status);
     world_.trace(line);
     if (status == call_status::timed_out || status == call_status::shard_unavailable ||
-        status == call_status::unknown || status == call_status::disk_full)
+        status == call_status::unknown || status == call_status::disk_full ||
+        status == call_status::log_full)
       return world_.after(milliseconds(20), [this, next] { request(next); });
     if (status == call_status::done) {
       world_.count(next.joins == 0    ? "change: remove"

@@ -68,6 +68,7 @@ inline sharded_options draw_options(detail::node_sim::world& sim, shard_features
     options.transactions.max_transactions = 8 + from_one_to(8);
     options.transactions.max_images = 1;
     options.transactions.image_ttl = seconds(5 + sim.below(20));
+    options.memory_bytes = sim.one_in(3) ? 0 : (128 + sim.below(64)) << 20;
     options.max_sessions = 256;
     options.disk_reserve_bytes = sim.one_in(2) ? 0 : 1 + sim.below(2'000'000);
   }

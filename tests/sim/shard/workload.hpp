@@ -193,6 +193,13 @@ class workload {
         one.outcome = ending::not_done;
         world_.count(name_of(status));
         break;
+      case call_status::log_full:
+        if (!world_.outcome().counts.contains("fault: large entries") &&
+            !world_.outcome().counts.contains("feature: quota"))
+          world_.fail("a write is rejected although no log was long");
+        one.outcome = ending::not_done;
+        world_.count(name_of(status));
+        break;
       case call_status::disk_full:
         if (!world_.outcome().counts.contains("fault: nearly full disk") &&
             !world_.outcome().counts.contains("fault: full disk"))

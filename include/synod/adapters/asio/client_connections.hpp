@@ -65,6 +65,7 @@ class client_connections : public std::enable_shared_from_this<client_connection
   std::uint16_t port() { return tcp().port(); }
   void begin() { table_.network().start_accepting(); }
   void stop() { table_.stop(); }
+  detail::client_table<call_host>& table() noexcept { return table_; }
   detail::client_table<call_host> const& table() const noexcept { return table_; }
 
   /// Whether a request of a client bears this number, not one of the node's own.

@@ -38,7 +38,8 @@ class encrypted_stream {
   /// The common names and DNS names in the other side's certificate, once it is verified.
   virtual std::vector<std::string> peer_names() const { return {}; }
 
-  byte_buffer to_send;  ///< for the socket, which takes it from the front
+  byte_buffer to_send;          ///< for the socket, which takes it from the front
+  bool is_from_client = false;  ///< set by a node, whose peers go first
 };
 
 /// Who is at the other end of a connection.
@@ -73,6 +74,11 @@ class encryption {
   /// Like `begin(link_side::from_client)`. An implementation may ignore the options.
   virtual std::unique_ptr<encrypted_stream> accept_client(accept_options const&) {
     return begin(link_side::from_client);
+  }
+  /// Like `begin(link_side::to_node)`, but it may resume the last session with that server, whose
+  /// number is the caller's.
+  virtual std::unique_ptr<encrypted_stream> resume(std::uint64_t /*server*/) {
+    return begin(link_side::to_node);
   }
 };
 

@@ -62,10 +62,12 @@ class service_host final : public service_node<Machine>,
                service_options const& options, service_tuning const& tuning)
       : service_node<Machine>(loop, types,
                               {options.call_timeout, options.max_calls, tuning.max_call_bytes,
-                               tuning.max_waiting_bytes, tuning.sessions},
+                               detail::memory_plan{options.memory_bytes}.lowered(
+                                   tuning.max_waiting_bytes, detail::memory_plan::waiting_calls),
+                               tuning.sessions},
                               options.events),
         types_(types),
-        options_(options),
+        options_(detail::fitted_to_memory(options)),
         tuning_(tuning),
         shell_(loop, options, [this](std::string_view event) { warn(event); }),
         group_(loop, options, tuning, calls_, *this, shell_.tls()) {
@@ -100,6 +102,8 @@ class service_host final : public service_node<Machine>,
       all.load.call_latency.add(clients_->table().latency());
       all.limits.clients = clients_->table().size();
       all.limits.client_rejections = clients_->table().rejections();
+      all.limits.client_bytes = clients_->table().port().buffers().used;
+      all.limits.client_evictions = clients_->table().port().buffers().evictions;
     }
     return all;
   }
@@ -185,6 +189,7 @@ class service_host final : public service_node<Machine>,
     if (auto const wrong = clients_->listen(at))
       detail::refuse("clients", *wrong, failure_kind::address);
     clients_->set_administrators(options_.administrators);
+    clients_->table().port().set_max_bytes(options_.max_client_bytes);
     clients_->begin();
   }
 

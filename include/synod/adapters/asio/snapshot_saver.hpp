@@ -35,7 +35,7 @@ namespace synod::inline SYNOD_ABI::adapters {
 /// The bytes come through a socket, a part for each `read`; who saves waits meanwhile. It runs
 /// at a lower priority, so that it does not keep the loop waiting where cores are few.
 ///
-/// A child process takes the memory of the snapshot, and of each page that either of the two
+/// A child process takes the memory of each page that either of the two
 /// changes. To begin one takes 10 to 70 ms for each GiB that this process has; whatever that holds
 /// open, the child closes at once.
 class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
@@ -66,7 +66,8 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
     }
     int const to = ends[1];
     if (!detail::has_frozen_view(machine))
-      return worker_.start_child(to, [&] { detail::send_all(to, snapshot_of(machine)); });
+      return worker_.start_child(to,
+                                 [&] { send(detail::saved_view<Machine const&>{machine}, to); });
     bool const is_urgent = synod::detail::disk_of(machine) != nullptr;  // commands may wait for it
     auto const start = [&](auto view) { begin_thread(std::move(view), to, is_urgent); };
     if (!detail::runs_without_exception([&] { detail::with_frozen_view(machine, start); }))
@@ -94,16 +95,16 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
   bool is_over() noexcept { return worker_.is_idle(); }
 
  private:
+  /// It also destroys the view, which may take long.
+  static void send(auto view, int to) {
+    stream_snapshot(view, [&](auto bytes, std::uint64_t) { return detail::send_all(to, bytes); });
+  }
   /// If saving throws, the reader sees an early end of the stream.
   template <class View>
   void begin_thread(View view, int to, bool is_urgent) {
     worker_.start_thread(
         [to, frozen = std::move(view)]() mutable {
-          detail::runs_without_exception([&] {
-            View last = std::move(frozen);  // whose end may take long
-            stream_snapshot(last,
-                            [&](auto bytes, std::uint64_t) { return detail::send_all(to, bytes); });
-          });
+          detail::runs_without_exception([&] { send(std::move(frozen), to); });
           ::close(to);
         },
         is_urgent);

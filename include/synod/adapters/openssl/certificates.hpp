@@ -20,6 +20,7 @@
 #include "synod/adapters/openssl/detail/certificate_chain.hpp"
 #include "synod/adapters/openssl/detail/handles.hpp"
 #include "synod/adapters/openssl/detail/pem_file.hpp"
+#include "synod/adapters/openssl/detail/session_tickets.hpp"
 #include "synod/base/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
@@ -116,9 +117,6 @@ inline std::shared_ptr<SSL_CTX> read_certificates(certificate_files const& files
   };
   if (!passes("certificate", files.certificate, context ? "" : detail::openssl_error())) return {};
   SSL_CTX_set_min_proto_version(c, TLS1_3_VERSION);
-  // Each connection shows its certificates: none is let in by what an earlier one has shown.
-  SSL_CTX_set_session_cache_mode(c, SSL_SESS_CACHE_OFF);
-  SSL_CTX_set_num_tickets(c, 0);
   // Who signed a certificate is not shown unless its file says so: the other side knows them.
   SSL_CTX_set_mode(c, SSL_MODE_NO_AUTO_CHAIN);
   bool const is_usable =
@@ -127,6 +125,7 @@ inline std::shared_ptr<SSL_CTX> read_certificates(certificate_files const& files
       passes("authorities", files.authorities, detail::load_authorities(c, files.authorities)) &&
       passes("certificate", files.certificate, detail::chain_problem(c, is_node)) &&
       passes("key", files.key, detail::try_handshake(c));
+  if (is_usable) detail::issue_tickets(c);
   return is_usable ? context : nullptr;
 }
 

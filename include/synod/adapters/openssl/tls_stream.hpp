@@ -12,6 +12,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstring>
+#include <ctime>
+#include <memory>
 #include <new>
 #include <optional>
 #include <span>
@@ -23,6 +25,7 @@
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/openssl/certificates.hpp"
 #include "synod/adapters/openssl/detail/certificate_names.hpp"
+#include "synod/adapters/openssl/detail/session_tickets.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/wire/peer_hello.hpp"
@@ -32,8 +35,11 @@ namespace synod::inline SYNOD_ABI::adapters {
 /// Both sides show a certificate. That of a node must be one (`detail::is_of_node`).
 class tls_stream final : public encrypted_stream {
  public:
-  tls_stream(SSL_CTX* context, link_side side)
-      : ssl_(SSL_new(context)), wants_node_(side != link_side::from_client) {
+  /// A client resumes the `saved` session, or saves a new one there.
+  tls_stream(SSL_CTX* context, link_side side, std::shared_ptr<detail::saved_session> saved = {})
+      : ssl_(SSL_new(context)),
+        saved_(std::move(saved)),
+        wants_node_(side != link_side::from_client) {
     BIO* const bytes = ssl_ ? BIO_new(in_memory()) : nullptr;
     if (bytes == nullptr) throw std::bad_alloc{};
     BIO_set_data(bytes, this);
@@ -43,9 +49,17 @@ class tls_stream final : public encrypted_stream {
     SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, &judge);
     if (side == link_side::to_node) {
       SSL_set_connect_state(ssl_.get());
+      if (saved_ && saved_->session && std::time(nullptr) < saved_->expiry) {
+        // OpenSSL invalidates the session of a connection that breaks.
+        decltype(saved_->session) const copy{SSL_SESSION_dup(saved_->session.get())};
+        SSL_set_session(ssl_.get(), copy.get());
+      }
       SSL_do_handshake(ssl_.get());  // says hello
     } else {
       SSL_set_accept_state(ssl_.get());
+      resume_only(wants_node_ ? "peer" : "client");
+      if (wants_node_) SSL_set_num_tickets(ssl_.get(), 0);
+      if (!wants_node_) SSL_set_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS);
     }
   }
   /// The server's side. Installs an ALPN callback in the context.
@@ -53,8 +67,10 @@ class tls_stream final : public encrypted_stream {
       : tls_stream(context, link_side::from_client) {
     protocols_ = options.protocols;
     SSL_CTX_set_alpn_select_cb(context, &select_protocol, nullptr);
-    SSL_set_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS);
-    if (!options.requires_certificate) SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, &judge);
+    if (!options.requires_certificate) {
+      SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, &judge);
+      resume_only("anyone");
+    }
     if (options.allows_tls_1_2 &&
         SSL_set_cipher_list(ssl_.get(), "ECDHE+AESGCM:ECDHE+CHACHA20") == 1) {
       SSL_set_options(ssl_.get(), SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
@@ -97,6 +113,7 @@ class tls_stream final : public encrypted_stream {
       int const done = SSL_read_ex(ssl_.get(), room.data(), room.size(), &count);
       if (done != 1) return problem(done);
       said.append(count);
+      if (saved_) save_session();
     }
     return std::nullopt;
   }
@@ -109,6 +126,20 @@ class tls_stream final : public encrypted_stream {
   void end() override { SSL_shutdown(ssl_.get()); }
 
  private:
+  /// A session is valid only on a port that makes the same demands on certificates.
+  void resume_only(std::string_view kind) {
+    SSL_set_session_id_context(ssl_.get(), reinterpret_cast<unsigned char const*>(kind.data()),
+                               static_cast<unsigned>(kind.size()));
+  }
+  /// The ticket precedes the server's first data.
+  void save_session() {
+    auto const into = std::exchange(saved_, nullptr);
+    SSL_SESSION* const current = SSL_get_session(ssl_.get());
+    if (SSL_session_reused(ssl_.get()) == 1 || SSL_SESSION_has_ticket(current) != 1) return;
+    into->session.reset(SSL_SESSION_dup(current));
+    into->expiry = detail::session_expiry(ssl_.get());
+  }
+
   static int select_protocol(SSL* ssl, unsigned char const** selected, unsigned char* size,
                              unsigned char const* offered, unsigned offered_size, void*) {
     auto const* const self = static_cast<tls_stream const*>(SSL_get_app_data(ssl));
@@ -226,6 +257,7 @@ class tls_stream final : public encrypted_stream {
   }
 
   detail::openssl_ptr<SSL, &SSL_free> ssl_;
+  std::shared_ptr<detail::saved_session> saved_;
   std::span<std::byte const> arrived_;  // not taken yet, of what `receive` was given
   std::string refused_;                 // the other side's certificate, and why
   std::string_view protocols_;

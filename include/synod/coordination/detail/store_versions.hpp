@@ -117,6 +117,30 @@ struct versions {
   /// Adds a missing key from another store, without history.
   SYNOD_LAZY void adopt(key_value const& item);
 
+  /// Reads all members, and shares each key between the maps as commands do. Otherwise a node would
+  /// need more memory after a restart than before.
+  template <class Reader, class Self = versions>
+  bool synod_decode(Reader& from) {
+    Self& self = *this;
+    auto& [position, keys, changes, replaced, attached, sizes, bytes] = self;
+    auto const share = [&self](shared_text& key) {
+      auto const found = seek(self.live, key.view());
+      if (found != self.live.end() && found->first == key) key = found->first;
+    };
+    shared_text previous;
+    auto const share_with_log = [&self, &previous](auto& each) {
+      auto const change = self.log.find(each.first.second);
+      if (change == self.log.end() || change->second.key != each.first.first) return;
+      if (previous != change->second.key) previous = change->second.key;
+      each.first.first = self.log.value_at(change).key = previous;
+    };
+    return from.get(position) && from.get(keys) &&
+           from.get_each(changes, [&](auto& each) { share(each.second.key); }) &&
+           from.get_each(replaced, share_with_log) &&
+           from.get_each(attached, [&](auto& each) { share(each.first.second); }) &&
+           from.get(sizes) && from.get(bytes);
+  }
+
  private:
   SYNOD_LAZY record const* rewind(std::string_view key, record const* current,
                                   store_position at) const;

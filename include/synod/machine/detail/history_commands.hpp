@@ -31,6 +31,8 @@ class history_commands {
   static synod::detail::command_scope& commands(Sessions& state) noexcept {
     return state.progress_.commands;
   }
+  /// What precedes the inner machine in a snapshot.
+  static void save_own(Sessions const& state, std::vector<std::byte>& out) { state.save_own(out); }
   static bool is_supported(Sessions const& state) noexcept {
     return state.limits_.known_protocol >= history_version;
   }

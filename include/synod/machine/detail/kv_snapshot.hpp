@@ -149,6 +149,7 @@ class kv_snapshot_reader {
     if (count > (size_ - in_.at()) / kv_snapshot_record::least_size) {
       return error{errc::bad_input, "kv: more keys than bytes", 9};
     }
+    in_.release_as_read();
     kv_table table{seed};
     kv_table::loader into{table, count};
     for (std::uint32_t i = 0; i < count; ++i) {
@@ -183,6 +184,7 @@ class kv_snapshot_reader {
       return {errc::bad_input, "kv: invalid deadline", place};
     }
     last_ = here;
+    in_.release_before(place);
     instant const at = deadline ? instant{*deadline} : never;
     into.add(
         key, value,

@@ -119,9 +119,15 @@ bool load_limits(auto& inner, std::span<std::byte const> limits) {
 template <class Inner>
 result<Inner> restored_with_limits(Inner const& like, std::span<std::byte const> state,
                                    std::span<std::byte const> limits) {
-  result<Inner> made = like.restored(state);
+  // Shrinking bytes allow one attempt. A typed machine enforces no limits while it is read.
+  constexpr bool is_strict =
+      synod::detail::lists_limits<Inner> && !requires { like.saves_within(0); };
+  bool const has_one_attempt = synod::detail::current_input != nullptr;
+  result<Inner> made = is_strict && has_one_attempt && !limits.empty()
+                           ? result<Inner>{error{errc::unknown, "not attempted"}}
+                           : like.restored(state);
   if constexpr (synod::detail::lists_limits<Inner>) {
-    if (limits.empty()) return made;
+    if (limits.empty() || (!made && has_one_attempt && !is_strict)) return made;
     if (!made) {
       Inner lenient = like;
       detail::load_limits(lenient, limits);

@@ -59,7 +59,19 @@ class client_port final : private link_protocol {
         max_clients_(max_clients),
         codec_(codec),
         warn_(std::move(warn)),
-        links_(host, options, *this) {}
+        links_(host, options, *this) {
+    buffers_.on_excess = [this] { eviction_.set({}); };
+  }
+
+  void set_max_bytes(std::uint64_t bytes) noexcept {
+    buffers_.limit = SYNOD_MUTANT(client_buffers_have_no_limit, bytes, buffers_.limit);
+  }
+  buffer_account const& buffers() const noexcept { return buffers_; }
+  void evict(peer_link& link, std::string const& why) {
+    ++buffers_.evictions;
+    report(link, why);
+    links_.fail(link, why);
+  }
 
   /// Empty: every client is one.
   void set_administrators(std::vector<std::string> names) { administrators_ = std::move(names); }
@@ -109,6 +121,7 @@ class client_port final : private link_protocol {
     } else {
       link.is_restricted = SYNOD_MUTANT(every_client_administers, !is_administrator(link), false);
       links_.establish({next_id_++}, link);
+      link.charge_to(&buffers_);
       link.open();
       codec_.welcome(link);
     }
@@ -123,6 +136,17 @@ class client_port final : private link_protocol {
   }
   void on_local_problem(std::string const& why, bool) override { report("new clients", why); }
 
+  void evict_largest() {
+    while (buffers_.used > buffers_.limit) {
+      peer_link* largest = nullptr;
+      auto const consider = [&](node_id, peer_link& link) {
+        if (largest == nullptr || link.counted_bytes() > largest->counted_bytes()) largest = &link;
+      };
+      links_.for_each(consider);
+      if (largest == nullptr || largest->counted_bytes() == 0) return;
+      evict(*largest, "its buffers are the largest, and `max_client_bytes` is used up");
+    }
+  }
   bool is_administrator(peer_link const& link) const {
     if (administrators_.empty()) return true;
     std::vector<std::string> const names = link.names();
@@ -142,6 +166,8 @@ class client_port final : private link_protocol {
   report_once reports_;
   client_id next_id_ = first_client_id;
   std::uint64_t rejections_ = 0;
+  buffer_account buffers_;
+  alarm_queue::alarm eviction_{host_, [this] { evict_largest(); }};
   peer_links links_;
 };
 

@@ -30,7 +30,7 @@ class group_compactor {
       : groups_(groups), max_log_bytes_(max_log_bytes) {}
 
   std::uint64_t log_bytes() const noexcept { return total_; }
-  void set_disk_budget(std::uint64_t bytes) noexcept { limit_ = std::min(max_log_bytes_, bytes); }
+  void set_budget(std::uint64_t bytes) noexcept { limit_ = std::min(max_log_bytes_, bytes); }
 
   /// Takes a snapshot soon, whatever the thresholds are.
   void request(group_id id) {
@@ -120,6 +120,9 @@ class group_compactor {
     bool const is_due = requested_.erase(group.id()) != 0 || group.replica().snapshot_due();
     bool const needs_size = to_measure_.erase(group.id()) != 0 && !is_due;
     if (needs_worker(group)) return continue_work(group);
+    // Measurements must not displace the snapshot that a long log needs, which measures too.
+    bool const is_long = total_ > limit_ && group.logged.bytes >= limit_ / groups_.size();
+    if (needs_size && is_long && take_snapshot(group, now)) return;
     if (needs_size) return group.measure_state() ? void(busy_ = group.id()) : void();
     if (is_due || compaction_limit(group) > group.log().base().index) take_snapshot(group, now);
   }

@@ -31,7 +31,7 @@ class group_host {
       : settings(chosen),
         groups(environment),
         compactor(groups, settings.max_log_bytes),
-        space(groups, environment, settings, compactor),
+        space(groups, environment, settings, compactor, driver),
         check(groups, environment, settings, driver),
         budget(driver),
         environment_(environment),

@@ -18,7 +18,9 @@
 #include "synod/base/abi.hpp"
 #include "synod/consensus/progress.hpp"
 #include "synod/node/detail/group_compactor.hpp"
+#include "synod/node/detail/memory_watch.hpp"
 #include "synod/node/detail/proposal_filter.hpp"
+#include "synod/node/detail/quota_pacer.hpp"
 #include "synod/replica/snapshots.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -37,6 +39,8 @@ struct space_usage {
   log_index measured_index;                     ///< of a size that was counted without a snapshot
   std::optional<std::uint64_t> measured_bytes;  ///< until the next `update`
 
+  quota_pacer pacer;
+
   std::uint64_t bytes() const noexcept { return reported.value_or(saved.bytes); }
   /// An estimate.
   std::uint64_t next_snapshot() const noexcept {
@@ -49,14 +53,18 @@ template <class Group>
 class group_space {
  public:
   group_space(group_table<Group>& groups, host_environment& environment,
-              host_settings const& settings, group_compactor<Group>& compactor)
-      : groups_(groups),
+              host_settings const& settings, group_compactor<Group>& compactor,
+              node_driver const& driver)
+      : memory(settings, driver),
+        groups_(groups),
         environment_(environment),
         settings_(settings),
         compactor_(compactor),
         warnings_([&environment](report_level level, std::string_view line) {
           environment.report(level, line);
         }) {}
+
+  memory_watch memory;
 
   /// Also for a peer that is down, with the default report.
   void receive(node_id peer, space_report const& report) {
@@ -80,13 +88,18 @@ class group_space {
 
   /// False while no limit is near: then commands need no check.
   bool is_tight(Group const& group) const {
-    return std::min(quota_room(group), disk_room(group)) < space_rules::ample;
+    return std::min(quota_room(group), disk_room(group)) < space_rules::ample || is_log_full(group);
+  }
+  /// Whether the group's leader must wait for a member's snapshot.
+  bool holds_proposals(Group const& group) const {
+    return memory.holds() || has_signal(group, space_report::log_is_long);
   }
   /// `done` if the state may grow, given further bytes in flight. Counts a rejection.
   call_status decide(Group const& group, std::uint64_t bytes) {
     call_status const status = verdict(group, bytes);
     quota_rejections_ += status == call_status::over_quota ? 1 : 0;
     disk_rejections_ += status == call_status::disk_full ? 1 : 0;
+    log_rejections_ += status == call_status::log_full ? 1 : 0;
     return status;
   }
   /// `filter_proposal`. `others`: bytes in flight that did not pass through here.
@@ -104,15 +117,56 @@ class group_space {
     in_flight_bytes_ += entries.bytes.size();
     return entries;
   }
+  /// The last step before a proposal, also for the node's own calls, which may have been admitted
+  /// long ago. Returns the entries that `quota_pacer` lets pass, and responds to the others.
+  payload pace(Group& group, ticket request, payload entries, flow_id flow, auto const& is_allowed,
+               auto const& respond) {
+    space_usage& used = group.space;
+    if (SYNOD_MUTANT(growth_outruns_measurements, !is_paced(group), true) || entries.entries == 0 ||
+        flow == flow_id::urgent() ||
+        used.pacer.allowance(quota_, used.saved.bytes) > used.saved.unsaved + space_rules::ample)
+      return entries;
+    auto const& sessions = group.replica().machine();
+    if (used.saved.bytes >= quota_) {
+      return filter_proposal(
+          entries, sessions, is_allowed, [&](std::uint64_t) { return decide(group, 0); }, respond,
+          flow == flow_id{});
+    }
+    payload passed{{}, 0};
+    for (payload_reader each{entries}; !each.done(); ++passed.entries) {
+      auto const entry = each.next();
+      if (!used.pacer.admits(quota_, used.saved, passed.bytes.size()) &&
+          growing_request(entry, sessions, is_allowed))
+        break;
+      passed.bytes = entries.bytes.first(passed.bytes.size() + framed_bytes(entry.size()));
+    }
+    if (passed.entries == 0) {
+      if (needs_measuring(group)) {
+        used.pacer.on_deferred(group.now());
+        compactor_.request_size(group.id());
+      }
+      on_answer(request);
+      respond(refused(flow.is_paced() ? refusal::overloaded : refusal::full));
+      return passed;
+    }
+    for (std::uint32_t offset = passed.entries; offset < entries.entries; ++offset)
+      respond(answer{outcome::superseded, offset, {}, refusal::stopped, {}});
+    proposal& noted = in_flight_[request];
+    noted.group = group.id();
+    used.pacer.in_flight += noted.paced_bytes = passed.bytes.size();
+    return passed;
+  }
   /// For every answer of a replica.
   void on_answer(ticket request) noexcept {
     if (in_flight_.empty()) return;
     auto const found = in_flight_.extract(request);
     if (!found) return;
-    auto const [id, bytes] = found.mapped();
+    auto const [id, bytes, paced_bytes] = found.mapped();
     in_flight_bytes_ -= bytes;
-    if (Group* const group = groups_.find(id))
+    if (Group* const group = groups_.find(id)) {
       group->space.in_flight -= std::min(group->space.in_flight, bytes);
+      group->space.pacer.in_flight -= std::min(group->space.pacer.in_flight, paced_bytes);
+    }
   }
 
   // --- turns ---
@@ -125,13 +179,16 @@ class group_space {
     bool const is_saved_anew = held && held->at.index != used.saved_index;
     auto size = std::exchange(used.measured_bytes, std::nullopt);
     if (std::exchange(used.applied, applied) == applied && !is_saved_anew && !size &&
-        now < measure_at_)
+        !memory.is_at_cap() && now < measure_at_)
       return;
     count(used, -1);
     if (is_saved_anew) {
       used.saved_index = held->at.index;
-      size = held->bytes;
+      if (held->at.index >= used.measured_index) size = held->bytes;
     }
+    if constexpr (Group::takes_snapshots)
+      memory.update(group, used.saved_index, is_saved_anew, now);
+    space_rules::saved_state const before = used.saved;
     if (size) {
       if (used.saved.bytes != 0) sizes_.erase(sizes_.find(used.saved.bytes));
       sizes_.insert(*size);
@@ -143,34 +200,50 @@ class group_space {
     log_index const saved =
         std::max({used.saved_index, used.measured_index, group.log().base().index});
     used.saved.unsaved = saved < applied ? group.log().bytes_of(next(saved), applied) : 0;
+    if (size) {
+      used.pacer.on_measured(
+          before.bytes != 0 || before.unsaved != 0 ? space_rules::minus(*size, before.bytes) : 0,
+          space_rules::minus(before.unsaved, used.saved.unsaved));
+    }
     if constexpr (requires { group.replica().machine().inner().state_bytes(); })
       used.reported = group.replica().machine().inner().state_bytes();
     count(used, 1);
     keeps_stubs_ = group.disk != nullptr;
     if (quota_ != 0 || slack_ == 0) review(group, now);
     if (quota_ != 0 && has_outgrown_its_log(group, now)) save_or_measure(group, now);
+    if (has_shrunk(group)) save_or_measure(group, now);
   }
   void forget(Group const& group) {
+    memory.forget(group.memory);
     count(group.space, -1);
     if (group.space.saved.bytes != 0) sizes_.erase(sizes_.find(group.space.saved.bytes));
     over_quota_.erase(group.id());
   }
   /// After the `update`s of a turn. Asking the file system costs a system call.
   void turn(instant now) {
-    if (now < measure_at_ && unsaved_bytes_ < unsaved_at_measure_ + space_rules::mib) return;
+    bool const was_at_cap = memory.is_at_cap();
+    memory.turn(state_bytes_, now);
+    std::uint64_t const own_quota = space_rules::lower_quota(
+        settings_.quota_bytes,
+        keeps_stubs_ ? 0 : memory.quota(std::max<std::size_t>(groups_.size(), 2) - 1));
+    if (now < measure_at_ && unsaved_bytes_ < unsaved_at_measure_ + space_rules::mib &&
+        was_at_cap == memory.is_at_cap() && own_quota == published_.quota)
+      return;
     unsaved_at_measure_ = unsaved_bytes_;
-    std::uint64_t const old_quota = std::exchange(quota_, settings_.quota_bytes);
+    std::uint64_t const old_quota = std::exchange(quota_, own_quota);
     for (auto const& [id, report] : peers_) {
       if (SYNOD_MUTANT(outsiders_set_the_quota, environment_.is_member(id), true))
         quota_ = space_rules::lower_quota(quota_, report.quota);
     }
-    measure_disk();
+    compactor_.set_budget(std::min(measure_disk(), memory.log_budget(compactor_.log_bytes(), now)));
     if (quota_ != old_quota || (is_waiting() && now >= review_at_)) {
       review_at_ = now + review_interval;
-      groups_.for_each([&](Group& group) { review(group, now); });
+      groups_.for_each(
+          [&](Group& group) { review(memory.is_at_cap() ? groups_.touch(group) : group, now); });
     }
     measure_at_ = now + space_rules::update_interval;
-    space_report const own{settings_.quota_bytes, space_rules::headroom_of(slack_)};
+    space_report const own{
+        own_quota, slack_ == 0 ? 0 : memory.signal().value_or(space_rules::headroom_of(slack_))};
     if (std::exchange(published_, own) != own) environment_.publish(own);
     report_changes(now);
   }
@@ -189,10 +262,18 @@ class group_space {
     all.is_disk_full = published_.headroom == 0 || full_peer() != node_id{};
     all.quota_rejections = quota_rejections_;
     all.disk_rejections = disk_rejections_;
+    all.is_log_full = memory.is_full() || peer_with(space_report::log_is_full) != node_id{};
+    all.log_rejections = log_rejections_;
     return all;
   }
 
  private:
+  struct proposal {
+    group_id group = 0;
+    std::uint64_t bytes = 0;
+    std::uint64_t paced_bytes = 0;
+  };
+
   static constexpr duration review_interval = milliseconds(500);
   static constexpr std::uint64_t max_probed_bytes = 8 * space_rules::mib;
   static constexpr std::uint64_t max_cost_per_byte = 128;
@@ -211,13 +292,40 @@ class group_space {
                          : space_rules::quota_room(quota_, used.saved.bytes, used.saved.unsaved);
   }
   std::uint64_t disk_room(Group const& group) const {
-    std::uint64_t room = published_.headroom;
+    std::uint64_t room = published_.disk_room();
     for (auto const& [node, report] : peers_) {
-      if (report.headroom < room && group.has_replica_on(node)) room = report.headroom;
+      if (report.disk_room() < room && group.has_replica_on(node)) room = report.disk_room();
     }
     return room;
   }
+  bool has_signal(Group const& group, std::uint64_t signal) const {
+    for (auto const& [node, report] : peers_) {
+      if (report.headroom == signal && group.has_replica_on(node)) return true;
+    }
+    return false;
+  }
+  bool is_log_full(Group const& group) const {
+    return memory.is_full() || has_signal(group, space_report::log_is_full) ||
+           (needs_measuring(group) &&
+            group.space.pacer.is_overdue(group.space.saved.bytes, group.now()));
+  }
+  bool is_paced(Group const& group) const noexcept {
+    return Group::takes_snapshots && quota_ != 0 && !group.space.reported && group.has_quota();
+  }
+  bool needs_measuring(Group const& group) const noexcept {
+    space_usage const& used = group.space;
+    return is_paced(group) && used.saved.bytes < quota_ &&
+           used.saved.unsaved > used.pacer.allowance(quota_, used.saved.bytes) / 2;
+  }
+  /// Then a snapshot is cheap, and frees a log that was sized for the former state.
+  static bool has_shrunk(Group const& group) noexcept {
+    space_usage const& used = group.space;
+    return used.reported && !group.disk &&
+           used.saved.unsaved > 16 * space_rules::mib + *used.reported &&
+           *used.reported < used.saved.bytes / 2;
+  }
   call_status verdict(Group const& group, std::uint64_t bytes) const {
+    if (is_log_full(group)) return call_status::log_full;
     auto const less = [](std::uint64_t room, std::uint64_t taken) {
       return room < space_rules::ample ? space_rules::minus(room, taken) : room;
     };
@@ -240,11 +348,15 @@ class group_space {
     return true;
   }
   /// For free space, or for a snapshot that time makes due.
-  bool is_waiting() const noexcept { return slack_ == 0 || (quota_ != 0 && unsaved_bytes_ != 0); }
-  /// Groups are saved one at a time, but all of them may have grown.
-  void measure_disk() {
+  bool is_waiting() const noexcept {
+    return slack_ == 0 || memory.is_at_cap() || memory.holds() ||
+           (quota_ != 0 && unsaved_bytes_ != 0);
+  }
+  /// Groups are saved one at a time, but all of them may have grown. Returns how long the logs may
+  /// be.
+  std::uint64_t measure_disk() {
     if (settings_.disk_reserve_bytes != 0) available_ = environment_.available_bytes();
-    if (!available_) return;
+    if (!available_) return space_rules::unlimited;
     std::uint64_t const largest = sizes_.empty() ? 0 : *sizes_.rbegin();
     std::uint64_t const next = largest + growth_;
     required_ = space_rules::required_bytes(settings_.disk_reserve_bytes,
@@ -252,7 +364,7 @@ class group_space {
     slack_ = space_rules::minus(*available_, required_);
     std::uint64_t const budget = space_rules::log_budget(groups_.size() == 1 ? next : largest,
                                                          slack_ / settings_.log_overhead);
-    compactor_.set_disk_budget(SYNOD_MUTANT(log_outgrows_the_disk, budget, space_rules::unlimited));
+    return SYNOD_MUTANT(log_outgrows_the_disk, budget, space_rules::unlimited);
   }
   void review(Group& group, instant now) {
     space_usage& used = group.space;
@@ -267,6 +379,7 @@ class group_space {
                              *used.reported < used.saved.bytes / 8 * 7;
     bool const is_overdue = slack_ == 0 && !is_sending && used.measured_index > used.saved_index;
     if ((is_outdated || is_overdue) && has_room_for_snapshot(group)) save_or_measure(group, now);
+    if (needs_measuring(group)) compactor_.request_size(group.id());
   }
   /// A new snapshot would restart a transfer, which might then never end.
   void save_or_measure(Group& group, instant now) {
@@ -293,19 +406,27 @@ class group_space {
     return false;
   }
   /// 0 unless this node has room and a peer has none.
-  node_id full_peer() const {
+  node_id full_peer() const { return peer_with(0); }
+  node_id peer_with(std::uint64_t headroom) const {
     for (auto const& [id, report] : peers_) {
-      if (report.headroom == 0 && published_.headroom != 0 && environment_.is_member(id)) return id;
+      if (report.headroom == headroom && published_.headroom != headroom &&
+          environment_.is_member(id))
+        return id;
     }
     return {};
   }
   void report_changes(instant now) {
     limit_metrics const all = metrics();
     auto const reason = [&] {
+      if (all.is_log_full)
+        return space_rules::log_reason(memory.cap(), peer_with(space_report::log_is_full).value);
       return (all.is_over_quota ? environment_.prefix_of(*over_quota_.begin()) : "") +
-             space_rules::reason(all, full_peer().value);
+             space_rules::reason(all, full_peer().value,
+                                 memory.has_limit() && quota_ != settings_.quota_bytes);
     };
-    warnings_.update(space_rules::verdict(all.is_over_quota ? 0 : 1, all.is_disk_full ? 0 : 1, 0),
+    warnings_.update(all.is_log_full ? call_status::log_full
+                                     : space_rules::verdict(all.is_over_quota ? 0 : 1,
+                                                            all.is_disk_full ? 0 : 1, 0),
                      reason, now);
   }
 
@@ -318,7 +439,7 @@ class group_space {
   std::map<node_id, space_report> peers_;  // connected ones with a quota or little room
   std::multiset<std::uint64_t> sizes_;     // of the snapshots
   std::set<group_id> over_quota_;
-  std::map<ticket, std::pair<group_id, std::uint64_t>> in_flight_;  // only near a limit
+  std::map<ticket, proposal> in_flight_;  // only near a limit
   std::uint64_t in_flight_bytes_ = 0;
   std::uint64_t state_bytes_ = 0;
   std::uint64_t unsaved_bytes_ = 0;
@@ -334,6 +455,7 @@ class group_space {
   instant probe_at_;
   std::uint64_t quota_rejections_ = 0;
   std::uint64_t disk_rejections_ = 0;
+  std::uint64_t log_rejections_ = 0;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

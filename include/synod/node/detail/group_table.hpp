@@ -31,6 +31,8 @@ struct host_settings {
   std::uint64_t disk_reserve_bytes = 0;
   std::uint64_t max_log_bytes = space_rules::unlimited;  ///< of all groups
   std::uint64_t log_overhead = 1;  ///< bytes on disk for each byte of an entry
+  std::uint64_t memory_bytes = 0;
+  bool has_disk = true;  ///< otherwise snapshots are in memory too
 };
 
 class host_environment {

@@ -22,6 +22,7 @@
 #include "synod/node/detail/disk_state.hpp"
 #include "synod/node/detail/group_host.hpp"
 #include "synod/node/detail/leadership_yield.hpp"
+#include "synod/node/detail/snapshot_buffer.hpp"
 #include "synod/node/detail/snapshot_streams.hpp"
 #include "synod/raft/snapshot.hpp"
 #include "synod/replica/replica.hpp"
@@ -69,6 +70,7 @@ class hosted_group {
     }
   };
   struct events {
+    using snapshot_loader = snapshot_buffer;
     Self& group;
     void on_answer(ticket id, answer const& what) noexcept {
       if (group.host != nullptr) group.host->space.on_answer(id);
@@ -107,10 +109,9 @@ class hosted_group {
     {
       return group.disk != nullptr;
     }
-    bool holds_proposals() const noexcept
-      requires may_be_on_disk
-    {
-      return group.disk != nullptr && group.disk->holds_proposals();
+    bool holds_proposals() const noexcept {
+      if (group.disk != nullptr) return group.disk->holds_proposals();
+      return group.host != nullptr && group.has_quota() && group.host->space.holds_proposals(group);
     }
     result<log_index> resume_from_disk(Machine& state) const
       requires may_be_on_disk
@@ -142,6 +143,7 @@ class hosted_group {
   bool is_busy = false;
   log_usage logged;
   space_usage space;
+  memory_usage memory;
   check_status<state_type> check;
   std::shared_ptr<synod::detail::disk_state> disk;  ///< null for a machine in memory
 
@@ -167,6 +169,8 @@ class hosted_group {
     if (disk && link == nullptr) return false;
     if (disk && !disk->request_full_snapshot()) return awaits_full_snapshot_.insert(to), false;
     if (disk) disk->on_chunk(raft::chunk_in(request));
+    if (link != nullptr && host != nullptr && host->groups.size() == 1)
+      host->space.memory.on_chunk(raft::chunk_in(request), self().now());
     if (link == nullptr || !link->is_paced()) return send(request, bytes);
     streams_.send(to, request, bytes, *link, store_, send);
     return true;

@@ -20,6 +20,7 @@
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
 #include "synod/consensus/log.hpp"
+#include "synod/node/detail/snapshot_buffer.hpp"
 #include "synod/node/detail/snapshot_worker.hpp"
 #include "synod/replica/snapshots.hpp"
 
@@ -35,7 +36,6 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// | `post(action)`            | from any thread to the loop, unless it is destroyed before      |
 /// | `make_saver(part, ended)` | a shared `saver`, with the members of `snapshot_saver`          |
 /// | `fork_bytes()`            | the size above which a child process is cheaper than saving     |
-/// | `release(bytes)`          | frees a large buffer                                            |
 template <class Machine, class Background>
 class large_snapshots {
  public:
@@ -57,11 +57,11 @@ class large_snapshots {
     if (saving_ && saving_->is_over()) saving_.reset();
     if (retry_at_ && background_.now() < *retry_at_) return;
     retry_at_.reset();
-    if (of.snapshot_due() || needs_retry(of)) begin_snapshot(of, log);
     if (background_.is_running()) return;  // it still destroys the previous machine
+    if (of.snapshot_due() || needs_retry(of)) begin_snapshot(of, log);
     if (auto const whole = of.snapshot_to_restore()) {
       is_restoring_ = true;
-      bytes_.clear();
+      bytes_.emplace(whole->bytes);
       read(of, log, *whole, std::forward<Became>(became));
     }
   }
@@ -97,7 +97,6 @@ class large_snapshots {
   bool is_busy() { return background_.is_running() || saving_ || is_restoring_ || retry_at_; }
 
  private:
-  static constexpr std::uint64_t part_bytes = std::uint64_t{256} << 10;
   static constexpr synod::detail::backoff pauses{milliseconds(100), seconds(10)};
 
   /// The last size accounts for the responses that sessions keep, which are not measured.
@@ -127,21 +126,19 @@ class large_snapshots {
   /// A part a turn.
   template <class Log, class Became>
   void read(auto& of, Log const& log, auto const& whole, Became became) {
-    std::uint64_t const count = std::min(part_bytes, whole.bytes - bytes_.size());
-    auto const part = log.read_snapshot(
-        {whole.at, bytes_.size(), static_cast<std::uint32_t>(count), whole.bytes});
-    if (!part) return void(is_restoring_ = false);  // there is a newer one
-    if (bytes_.empty()) bytes_.reserve(static_cast<std::size_t>(whole.bytes));
-    bytes_.insert(bytes_.end(), part->begin(), part->end());
+    if (!bytes_->read_part(log, whole.at)) {  // there is a newer one
+      bytes_.reset();
+      return void(is_restoring_ = false);
+    }
     background_.post([this, &of, &log, whole, became] {
-      bytes_.size() < whole.bytes ? read(of, log, whole, became) : restore(of, whole, became);
+      !bytes_->is_full() ? read(of, log, whole, became) : restore(of, whole, became);
     });
   }
   template <class Became>
   void restore([[maybe_unused]] auto& of, auto const& whole, Became became) {
     bool const has_begun = background_.run([this, whole, became] {
-      auto made = std::make_shared<result<Machine>>(machine_of(bytes_, like_));
-      Background::release(bytes_);
+      auto made = std::make_shared<result<Machine>>(bytes_->decode(like_));
+      bytes_.reset();
       background_.post([this, whole, became, made] {
         auto before = std::make_shared<result<Machine>>(became(std::move(*made), whole));
         is_restoring_ = false;
@@ -149,7 +146,7 @@ class large_snapshots {
       });
     });
     if (has_begun) return;
-    Background::release(bytes_);
+    bytes_.reset();
     is_restoring_ = false;
     if constexpr (requires { of.give_up_restore(); }) of.give_up_restore();
     back_off();
@@ -159,8 +156,8 @@ class large_snapshots {
   std::shared_ptr<typename Background::saver> saving_;
   bool is_saving_ = false;
   bool is_restoring_ = false;
-  std::vector<std::byte> bytes_;  // of the snapshot that is restored
-  std::uint64_t last_bytes_ = 0;  // of the last snapshot saved here
+  std::optional<snapshot_buffer> bytes_;  // of the snapshot that is restored
+  std::uint64_t last_bytes_ = 0;          // of the last snapshot saved here
   std::optional<instant> retry_at_;
   duration pause_ = pauses.first;
   Background background_;  // last, so that its thread ends first

@@ -70,6 +70,7 @@ class peer_links final : private link_events {
     network_->stop();
     auto const close = [](std::shared_ptr<peer_link> const& link) {
       link->flush_and_close();
+      link->charge_to(nullptr);
       link->attachment.reset();
     };
     for (auto& [node, each] : peers_) {
@@ -188,6 +189,7 @@ class peer_links final : private link_events {
     auto const kept = link.shared();
     auto const attachment = std::exchange(link.attachment, nullptr);
     link.close();
+    link.charge_to(nullptr);
     node_id const node = std::exchange(link.established, {});
     if (node == node_id{}) return void(std::erase(pending_, kept));
     peers_.at(node).link.reset();

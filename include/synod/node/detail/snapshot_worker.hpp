@@ -14,6 +14,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/machine/state_machine.hpp"
+#include "synod/node/detail/saved_view.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -57,18 +58,6 @@ class snapshot_target {
   }
 };
 
-/// The frozen view of a machine that has none, but is cheap to copy.
-template <class Machine>
-struct copied_view {
-  Machine copy;
-  std::vector<std::byte> bytes = {};
-
-  void save(auto&& sink) {
-    if (bytes.empty()) copy.save(bytes);
-    sink(std::span<std::byte const>{bytes});
-  }
-};
-
 /// Whether another thread can save the machine. An `is_cheap_to_copy(machine)` that lookup by
 /// argument finds takes the place of `freeze`.
 template <class Machine>
@@ -80,7 +69,7 @@ bool has_frozen_view(Machine const& machine) noexcept {
 template <class Machine>
 void with_frozen_view([[maybe_unused]] Machine const& machine, [[maybe_unused]] auto const& use) {
   if constexpr (requires { is_cheap_to_copy(machine); }) {
-    use(copied_view<Machine>{machine});
+    use(saved_view<Machine>{machine});
   } else if constexpr (freezable<Machine>) {
     use(machine.freeze());
   }

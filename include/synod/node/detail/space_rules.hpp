@@ -23,9 +23,16 @@ struct space_report {
   /// More than a group commits between two measurements.
   static constexpr std::uint64_t ample = std::uint64_t{256} << 20;
 
+  // Values of `headroom` that no disk gives. Nodes before 0.3.0 admit one command at a time.
+  static constexpr std::uint64_t log_is_full = 1;
+  static constexpr std::uint64_t log_is_long = 2;
+
   std::uint64_t quota = 0;  ///< 0: none
   std::uint64_t headroom = ample;
 
+  constexpr std::uint64_t disk_room() const noexcept {
+    return headroom == log_is_full || headroom == log_is_long ? ample : headroom;
+  }
   friend bool operator==(space_report const&, space_report const&) = default;
 };
 
@@ -73,6 +80,11 @@ constexpr call_status verdict(std::uint64_t quota_left, std::uint64_t disk_left,
   return disk_left < ample && in_flight >= disk_left ? call_status::disk_full : call_status::done;
 }
 
+/// How long commands wait for a snapshot or a measurement, before they are rejected instead.
+constexpr duration patience(std::uint64_t state_bytes) noexcept {
+  return {seconds(5).ns + 50 * state_bytes};
+}
+
 /// A state whose size is known only from its last snapshot.
 struct saved_state {
   std::uint64_t bytes = 0;
@@ -95,11 +107,20 @@ struct saved_state {
   }
 };
 
+/// `peer`: 0 for this node.
+inline std::string log_reason(std::uint64_t cap, std::uint64_t peer) {
+  return (peer != 0 ? "the log of node " + std::to_string(peer) + " is full"
+                    : "the log has reached " + std::to_string(cap / mib) + " MiB") +
+         ", because snapshots fail or are too slow";
+}
+
 /// `fullest_peer`: 0 for this node.
-inline std::string reason(limit_metrics const& now, std::uint64_t fullest_peer) {
+inline std::string reason(limit_metrics const& now, std::uint64_t fullest_peer,
+                          bool is_by_memory = false) {
   using std::to_string;
   if (now.is_over_quota)
-    return "the state has reached " + to_string(now.quota_bytes) + " bytes (`quota_bytes`)";
+    return "the state has reached " + to_string(now.quota_bytes) +
+           (is_by_memory ? " bytes (`memory_bytes`)" : " bytes (`quota_bytes`)");
   if (fullest_peer != 0)
     return "the disk of node " + to_string(fullest_peer) + " is nearly full (`disk_reserve_bytes`)";
   return to_string(now.disk_available_bytes / mib) +

@@ -17,6 +17,7 @@
 #include "synod/base/time.hpp"
 #include "synod/hash/xxh3_digest.hpp"
 #include "synod/machine/state_machine.hpp"
+#include "synod/node/detail/saved_view.hpp"
 #include "synod/node/detail/state_digest.hpp"
 
 namespace synod::inline SYNOD_ABI::machine {
@@ -72,13 +73,11 @@ template <class State>
 hashed_state hash_state(State const& state) noexcept {
   if constexpr (saveable<State>) {
     hashed_state hashed = hash_saved_bytes<State>([&](auto const& sink) {
+      auto const pass_on = [&](std::span<std::byte const> chunk) { return sink(chunk), true; };
       if constexpr (requires { state.disk(); }) {
-        auto const pass_on = [&](std::span<std::byte const> chunk) { return sink(chunk), true; };
         if (state.disk() != nullptr) return state.freeze().save(pass_on);
       }
-      std::vector<std::byte> bytes;
-      state.save(bytes);
-      sink(bytes);
+      saved_view<State const&>{state}.save(pass_on);
     });
     if constexpr (!saves_canonically<State>) {
       if (hashed.digest) hashed.digest->fingerprint = state.fingerprint();

@@ -20,6 +20,10 @@ void write_connections(metrics_writer& out, auto const& all, auto const& port) {
   out.add("clients", "Connections to the clients address.", port.clients);
   out.add("client_rejections_total", "Connections rejected at max_clients.",
           port.client_rejections);
+  out.add("client_bytes", "Buffers of those connections.", port.client_bytes);
+  out.add("client_evictions_total",
+          "Connections closed at max_client_bytes, or because they did not read.",
+          port.client_evictions);
   if (all.certificate_expires_at != 0) {
     out.add("certificate_expiry_timestamp_seconds",
             "Earliest expiry in the certificate chain, in Unix time.", all.certificate_expires_at);
@@ -43,6 +47,10 @@ void write_space(metrics_writer& out, auto const& all) {
   out.add("disk_full", "Whether this node or a connected member is short of space.",
           all.is_disk_full ? 1 : 0);
   out.add("disk_rejections_total", "Commands rejected for lack of space.", all.disk_rejections);
+  out.add("log_full", "Whether the log of this node or a connected member is at its cap.",
+          all.is_log_full ? 1 : 0);
+  out.add("log_rejections_total", "Commands rejected because snapshots fail or are too slow.",
+          all.log_rejections);
 }
 
 /// Of `load_metrics`.

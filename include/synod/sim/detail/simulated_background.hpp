@@ -63,14 +63,12 @@ class simulated_saver {
   template <class Machine>
   void begin(Machine const& machine) {
     if (events_.is_failing()) return end();
-    if (!adapters::detail::has_frozen_view(machine)) return void(bytes_ = snapshot_of(machine));
+    if (!adapters::detail::has_frozen_view(machine))
+      return collect(adapters::detail::saved_view<Machine const&>{machine});
     try {
       adapters::detail::with_frozen_view(machine, [this]<class View>(View view) {
         scan_ = [this, frozen = std::make_shared<View>(std::move(view))] {
-          stream_snapshot(*frozen, [this](std::span<std::byte const> part, std::uint64_t) {
-            bytes_.insert(bytes_.end(), part.begin(), part.end());
-            return true;
-          });
+          this->collect(*frozen);
         };
       });
     } catch (...) {
@@ -94,6 +92,12 @@ class simulated_saver {
  private:
   static constexpr std::size_t smallest_part = 64;
 
+  void collect(auto&& view) {
+    stream_snapshot(view, [this](std::span<std::byte const> part, std::uint64_t) {
+      bytes_.insert(bytes_.end(), part.begin(), part.end());
+      return true;
+    });
+  }
   void deliver() {
     if (events_.is_failing()) return end();
     try {
@@ -147,7 +151,6 @@ class simulated_background {
     return std::make_shared<saver>(host_, part, ended);
   }
   std::uint64_t fork_bytes() const noexcept { return host_.background.fork_bytes; }
-  static void release(std::vector<std::byte>& bytes) noexcept { bytes = {}; }
 
  private:
   void finish() {

@@ -23,6 +23,7 @@ struct background_conditions {
   instant stalls_until = {};  ///< no job ends before
   instant fails_until = {};   ///< until then none starts, and a saver dies
   std::uint64_t fork_bytes = 0;
+  std::uint64_t log_weight = 1;  ///< see `node_driver`
 };
 
 /// Must live as long as the world runs.
@@ -65,6 +66,7 @@ class simulated_driver : public adapters::detail::node_driver {
     if (step_cost) busy_until_ = true_time() + step_cost();
     return now();
   }
+  std::uint64_t log_weight() const noexcept override { return background.log_weight; }
   std::uint64_t random_bits() override { return sim_.bits(); }
   void set_timer(std::optional<instant> due) final {
     if (!due || (armed_ && *armed_ <= *due)) return;

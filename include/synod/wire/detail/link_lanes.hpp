@@ -56,6 +56,19 @@ class link_lanes {
   bool has_snapshot_in_flight() const noexcept {
     return queued_bytes(lane::snapshots) != 0 || echoed_ < snapshot_end_;
   }
+  std::uint64_t echoed_bytes() const noexcept { return echoed_; }
+  std::size_t memory() const noexcept {
+    std::size_t sum = 0;
+    for (data_lane const& each : lanes_) sum += each.unsent.capacity() + each.received.capacity();
+    return sum;
+  }
+  /// Not during `receive`.
+  void release_empty_buffers() noexcept {
+    for (data_lane& each : lanes_) {
+      if (each.unsent.empty()) each.unsent.release();
+      if (each.received.empty()) each.received.release();
+    }
+  }
   /// When to `pump` if no echo arrives: a snapshot waits for its rate limit.
   std::optional<instant> next_deadline() const noexcept { return resumes_at_; }
 

@@ -16,6 +16,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/wire/byte_buffer.hpp"
+#include "synod/wire/detail/buffer_account.hpp"
 #include "synod/wire/detail/link_lanes.hpp"
 #include "synod/wire/peer_frames.hpp"
 #include "synod/wire/peer_hello.hpp"
@@ -73,6 +74,7 @@ class peer_link {
     append_frame(out_, kind, tail, values...);
     ++frames_;
     wake();
+    recount();
     return true;
   }
 
@@ -80,6 +82,7 @@ class peer_link {
   template <class... Values>
   bool send_in(lane which, unsigned share, frame_kind kind, std::span<std::byte const> tail,
                Values const&... values) {
+    if (is_over_account()) return false;
     std::size_t const size = peer_frame_bytes(tail.size(), values...);
     if (lanes_.may_bypass(which, size, clock{*this})) {
       if (!send(share, kind, tail, values...)) return false;
@@ -97,10 +100,31 @@ class peer_link {
   bool is_congested(lane which) const noexcept { return lanes_.is_congested(which, clock{*this}); }
   /// Whether a large response of this size would add to a backlog.
   bool is_backed_up_for(std::size_t response_bytes) const noexcept {
+    if (account_ != nullptr && response_bytes > 256 && account_->is_above(counted_ != 0 ? 2 : 3))
+      return true;
     if (SYNOD_MUTANT(large_responses_pile_up, response_bytes <= 4096, true)) return false;
     return is_congested(lane::requests) ||
            lanes_.queued_bytes(lane::requests) + out_.size() > options_.max_queue_bytes / 8;
   }
+
+  /// Null ends the accounting.
+  void charge_to(buffer_account* account) {
+    if (account_ != nullptr) account_->used -= std::exchange(counted_, 0);
+    account_ = account;
+    recount();
+  }
+  /// What the protocol holds for this link.
+  void set_attached_bytes(std::size_t bytes) {
+    attached_bytes_ = bytes;
+    recount();
+  }
+  std::size_t counted_bytes() const noexcept { return counted_; }
+  /// Then it takes no more data, even before the account has made room.
+  bool is_over_account() const noexcept {
+    return account_ != nullptr && counted_ != 0 && account_->used > account_->limit &&
+           account_->used - account_->limit > account_->limit / 4;
+  }
+
   /// Puts the data that waits for the link ahead of the next control frame.
   void release_lanes() {
     if (stage == link_stage::open) use_lanes([&] { lanes_.release_all(now()); });
@@ -147,6 +171,19 @@ class peer_link {
     });
     return failed;
   }
+  void recount() {
+    if (account_ == nullptr) return;
+    std::size_t const held = out_.capacity() + lanes_.memory() + attached_bytes_ + socket_bytes_;
+    account_->used -= counted_;
+    counted_ = held > buffer_account::free_bytes ? held - buffer_account::free_bytes : 0;
+    account_->used += counted_;
+    if (account_->used > account_->limit) account_->on_excess();
+  }
+  /// Not while a frame is being delivered.
+  void release_empty_queues() noexcept {
+    if (out_.empty()) out_.release();
+    lanes_.release_empty_buffers();
+  }
   void resume_lanes() {
     has_lane_timer_ = false;
     if (stage == link_stage::open) use_lanes([&] { lanes_.pump(now()); });
@@ -162,6 +199,8 @@ class peer_link {
   peer_options const& options_;
   byte_buffer out_;
   std::size_t frames_ = 0;  // in `out_`
+  buffer_account* account_ = nullptr;
+  std::size_t socket_bytes_ = 0;  // the buffers of the derived class
 
  private:
   struct clock {
@@ -173,6 +212,7 @@ class peer_link {
     std::size_t const before = out_.size();
     action();
     if (stage == link_stage::closed) return;
+    recount();
     if (out_.size() != before) {
       ++frames_;
       wake();
@@ -182,6 +222,8 @@ class peer_link {
   }
 
   link_lanes lanes_{options_, out_};
+  std::size_t counted_ = 0;
+  std::size_t attached_bytes_ = 0;
   bool has_lane_timer_ = false;
 };
 

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "synod/adapters/asio/detail/heap_trimmer.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/status_pages.hpp"
@@ -44,7 +45,8 @@ class node_shell {
         id_(options.id),
         status_address_(options.status),
         warn_(std::move(warn)),
-        tls_(detail::open(options.tls, true, warn_)) {}
+        tls_(detail::open(options.tls, true, warn_)),
+        trimmer_(options.memory_bytes != 0 ? keep_heap_trimmed(loop) : nullptr) {}
 
   /// Null without TLS.
   std::shared_ptr<encryption> const& tls() const noexcept { return tls_; }
@@ -74,6 +76,7 @@ class node_shell {
     if (pages_) pages_->begin();
   }
   void stop() {
+    trimmer_.reset();
     if (pages_) pages_->stop();
   }
 
@@ -84,6 +87,7 @@ class node_shell {
   std::string status_address_;
   std::function<void(std::string_view)> warn_;
   std::shared_ptr<encryption> tls_;
+  std::shared_ptr<void> trimmer_;  // otherwise the heap is the program's business
   std::shared_ptr<status_pages> pages_;
 };
 

@@ -77,10 +77,13 @@ class peer_acceptor {
 
   template <class Owner>
   void on_ready(std::shared_ptr<Owner> const& owner, std::size_t index) {
-    if (index >= acceptors_.size()) return;
-    tcp::socket socket(loop_);
-    error_code const failed = accept_socket(acceptors_[index], socket);
-    if (!failed) {
+    error_code failed;
+    // Several, so that those whose dialers have given up do not hold back the rest.
+    for (int left = 16; left != 0 && !failed; --left) {
+      if (index >= acceptors_.size()) return;
+      tcp::socket socket(loop_);
+      failed = accept_socket(acceptors_[index], socket);
+      if (failed) break;
       enable_keep_alive(socket);
       owner->on_accepted(std::move(socket));
     }

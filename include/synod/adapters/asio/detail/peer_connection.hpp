@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "synod/adapters/asio/detail/any_handler.hpp"
+#include "synod/adapters/asio/detail/handshake_service.hpp"
 #include "synod/adapters/asio/detail/sockets.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/base/chrono.hpp"
@@ -101,6 +102,7 @@ class peer_connection final : public peer_link,
 
  private:
   static constexpr std::size_t bytes_at_once = std::size_t{64} << 10;
+  static constexpr std::size_t small_read = 2048;
   static constexpr std::size_t kept_memory = std::size_t{1} << 20;
 
   void end(std::string const& reason) {
@@ -113,11 +115,12 @@ class peer_connection final : public peer_link,
   // --- in -------------------------------------------------------------------------------------
   void read() {
     std::size_t const size = in_.size();
-    std::size_t least = stage == link_stage::open ? bytes_at_once / 4 : max_hello_bytes;
+    std::size_t least = stage == link_stage::open ? read_bytes_ / 4 : max_hello_bytes;
     if (needed_ > size && needed_ - size > least) least = needed_ - size;
-    if (in_.empty() && stage == link_stage::open) least = bytes_at_once;
+    if (in_.empty() && stage == link_stage::open) least = read_bytes_;
     // Bytes of TLS are read apart, and never kept.
-    std::span<std::byte> const room = tls_ ? sealed_.room(bytes_at_once) : in_.room(least);
+    std::span<std::byte> const room = tls_ ? sealed_.room(read_bytes_) : in_.room(least);
+    count_buffers();
     socket_.async_read_some(
         boost::asio::buffer(room.data(), room.size()),
         any_handler{[self = this->shared_from_this()](error_code failed, std::size_t count) {
@@ -137,13 +140,51 @@ class peer_connection final : public peer_link,
                             : ""));
     }
     heard_ = true;
+    if (!is_from_client() || tls_->is_open()) return receive(count);
+    handshake_.wait(socket_, sealed_.room(count).first(count),
+                    [this, count, self = this->shared_from_this()](bool is_wanted) {
+                      if (stage == link_stage::closed) return;
+                      if (!is_wanted) return end("closed by the other side");
+                      if (!std::exchange(has_had_turn_, true)) watch(options_.hello_timeout);
+                      receive(count);
+                    });
+  }
+  bool is_from_client() const noexcept { return tls_ && tls_->is_from_client; }
+
+  void receive(std::size_t count) {
     if (!tls_) {
       in_.append(count);
     } else if (!decrypt(count)) {
       return;
     }
     take_frames();
-    if (stage != link_stage::closed) read();
+    if (stage == link_stage::closed) return;
+    fit_input(count);
+    read();
+  }
+
+  /// There may be thousands of clients, so one keeps large buffers only while it uses them.
+  void fit_input(std::size_t count) {
+    if (stage == link_stage::open && (count >= read_bytes_ / 2 || account_ == nullptr))
+      read_bytes_ = bytes_at_once;
+    if (account_ == nullptr || !in_.empty() ||
+        !(std::exchange(is_shrink_due_, false) || account_->is_above(1)))
+      return;
+    if (count < small_read / 2) read_bytes_ = small_read;
+    if (tls_ || in_.capacity() > read_bytes_) in_.release();
+    if (sealed_.capacity() > read_bytes_) sealed_.release();
+    release_output();
+  }
+  void release_output() noexcept {
+    release_empty_queues();
+    if (!is_writing_) writing_.release();
+    if (tls_ && tls_->to_send.empty()) tls_->to_send.release();
+  }
+  void count_buffers() {
+    if (account_ == nullptr) return;
+    socket_bytes_ = in_.capacity() + sealed_.capacity() + writing_.capacity() +
+                    (tls_ ? tls_->to_send.capacity() : 0);
+    recount();
   }
 
   /// False: the connection is not to go on.
@@ -225,6 +266,7 @@ class peer_connection final : public peer_link,
     error_code first;
     rest += socket_.write_some(rest, first);
     if (rest.size() == 0) return on_written({});
+    count_buffers();
     // A broken socket fails again, but only the first error gives the cause.
     if (first == boost::asio::error::would_block) first = {};
     boost::asio::async_write(
@@ -243,6 +285,8 @@ class peer_connection final : public peer_link,
     if (is_writing_) return;
     if (writing_.capacity() > kept_memory) writing_.release();
     if (out_.capacity() > kept_memory) out_.release();
+    if (account_ != nullptr && account_->is_above(1)) release_output();
+    count_buffers();
     if (stage == link_stage::refused || !refused_.empty()) {
       error_code ignored;
       socket_.shutdown(tcp::socket::shutdown_send, ignored);
@@ -265,7 +309,13 @@ class peer_connection final : public peer_link,
 
   void on_time() {
     if (!refused_.empty()) return end(refused_);
+    if (handshake_.is_waiting()) return watch(options_.hello_timeout);
     if (stage != link_stage::open) return owner_.on_late(*this);
+    if (account_ != nullptr && has_stopped_reading()) {
+      ++account_->evictions;
+      return end("it does not read");
+    }
+    is_shrink_due_ = true;
     silent_ = heard_ ? duration{} : duration{silent_.ns + options_.keep_alive.ns};
     if (silent_ >= options_.silence) {
       return end("silent for " + std::to_string(silent_.ns / 1'000'000) + " ms");
@@ -273,6 +323,16 @@ class peer_connection final : public peer_link,
     if (!sent_) send(2, frame_kind::alive, {});
     heard_ = sent_ = false;
     watch(options_.keep_alive);
+  }
+
+  /// A client may keep sending without reading. It has less time while others need the memory.
+  bool has_stopped_reading() noexcept {
+    bool const has_echoed =
+        std::exchange(echoed_, lanes().echoed_bytes()) != lanes().echoed_bytes();
+    bool const is_stuck =
+        !has_echoed && ((is_writing_ && !sent_) || lanes().queued_bytes(lane::requests) != 0);
+    stuck_ = {is_stuck ? stuck_.ns + options_.keep_alive.ns : 0};
+    return stuck_ >= (account_->is_above(2) ? seconds(3) : seconds(30));
   }
 
   Owner& owner_;
@@ -286,7 +346,13 @@ class peer_connection final : public peer_link,
   byte_buffer writing_;  // is being written
   std::size_t needed_ = 0;
   std::uint64_t taken_ = 0;
+  std::size_t read_bytes_ = small_read;
+  std::uint64_t echoed_ = 0;
   duration silent_;
+  duration stuck_;
+  handshake_turn handshake_;
+  bool has_had_turn_ = false;
+  bool is_shrink_due_ = true;
   bool heard_ = false;
   bool sent_ = false;
   bool is_writing_ = false;

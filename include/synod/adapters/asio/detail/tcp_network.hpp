@@ -26,7 +26,9 @@ class client_port_encryption final : public encryption {
  public:
   explicit client_port_encryption(encryption* tls) : tls_(tls) {}
   std::unique_ptr<encrypted_stream> begin(link_side) override {
-    return begin_stream(tls_, link_side::from_client);
+    auto stream = begin_stream(tls_, link_side::from_client);
+    if (stream) stream->is_from_client = true;
+    return stream;
   }
 
  private:
@@ -61,12 +63,14 @@ class tcp_network final : public peer_network, public std::enable_shared_from_th
   // --- called by the acceptor and the dialers ---
 
   void on_accepted(boost::asio::ip::tcp::socket socket) {
-    events_.on_accepted(
-        *connect(std::move(socket), link_stage::hello_awaited, link_side::from_node));
+    events_.on_accepted(*connect(std::move(socket), link_stage::hello_awaited,
+                                 begin_stream(options_.encryption, link_side::from_node)));
   }
   void on_dialled(node_id node, boost::asio::ip::tcp::socket socket) {
-    events_.on_dialled(node,
-                       *connect(std::move(socket), link_stage::hello_sent, link_side::to_node));
+    events_.on_dialled(
+        node, *connect(std::move(socket), link_stage::hello_sent,
+                       options_.encryption != nullptr ? options_.encryption->resume(node.value)
+                                                      : nullptr));
   }
   void on_accept_failed(std::string const& reason) { events_.on_accept_failed(reason); }
   void on_dial_failed(node_id node, std::string const& reason) {
@@ -78,9 +82,9 @@ class tcp_network final : public peer_network, public std::enable_shared_from_th
 
  private:
   std::shared_ptr<peer_link> connect(boost::asio::ip::tcp::socket socket, link_stage stage,
-                                     link_side side) {
-    auto link = std::make_shared<peer_connection<link_events>>(
-        events_, std::move(socket), options_, stage, begin_stream(options_.encryption, side));
+                                     std::unique_ptr<encrypted_stream> tls) {
+    auto link = std::make_shared<peer_connection<link_events>>(events_, std::move(socket), options_,
+                                                               stage, std::move(tls));
     link->begin();
     return link;
   }

@@ -4,8 +4,6 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <sys/mman.h>
-
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <chrono>
@@ -52,13 +50,6 @@ class thread_background {
     return std::make_shared<saver>(loop_, saver::listener{part, ended});
   }
   static constexpr std::uint64_t fork_bytes() noexcept { return std::uint64_t{4} << 20; }
-  /// Piece by piece: while the system takes memory back, no other thread gets any from it.
-  static void release(std::vector<std::byte>& bytes) noexcept {
-    constexpr std::size_t piece = std::size_t{2} << 20;
-    std::size_t at = piece - reinterpret_cast<std::uintptr_t>(bytes.data()) % piece;
-    for (; at + piece <= bytes.size(); at += piece) ::madvise(&bytes[at], piece, MADV_DONTNEED);
-    std::vector<std::byte>{}.swap(bytes);
-  }
 
  private:
   loop& loop_;

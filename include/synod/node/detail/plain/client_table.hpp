@@ -115,6 +115,8 @@ class client_table final : private client_codec {
   void set_administrators(std::vector<std::string> names) {
     port_.set_administrators(std::move(names));
   }
+  client_port& port() noexcept { return port_; }
+  client_port const& port() const noexcept { return port_; }
   std::size_t size() const noexcept { return port_.size(); }
   std::uint64_t rejections() const noexcept { return port_.rejections(); }
   duration_histogram const& latency() const noexcept { return requests_.latency(); }
@@ -127,7 +129,7 @@ class client_table final : private client_codec {
                            ? synod::detail::answer_to_query(request->number, what, request->flow)
                            : answer_to(request->number, what, request->flow);
     if (!send_request(*to, 2, reply, what.response))
-      port_.links().fail(*to, "it does not read");  // it will ask again
+      port_.evict(*to, "it does not read its responses in time");  // it will ask again
   }
   void stop() {
     port_.links().for_each([](node_id, peer_link& link) {

@@ -205,6 +205,7 @@ class cluster_member {
     group_host_.settings.quota_bytes = quota;
     group_host_.settings.disk_reserve_bytes = reserve;
   }
+  host_settings& settings() noexcept { return group_host_.settings; }
   group_type& group() noexcept { return group_; }
   group_type const& group() const noexcept { return group_; }
   group_space<group_type>& space() noexcept { return group_host_.space; }

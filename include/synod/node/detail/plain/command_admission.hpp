@@ -42,6 +42,10 @@ class command_admission final : synod::detail::command_gate {
     reject_entry(0, {}, machine::session_status::too_many_sessions, respond);
     return {};
   }
+  payload pace(ticket id, payload entries, flow_id flow, auto const& respond) {
+    return space_.pace(group_, id, entries, flow, allowed_command{*this}, respond);
+  }
+
   limit_metrics metrics() const noexcept {
     limit_metrics all = space_.metrics();
     all.sessions = sessions().open_sessions();

@@ -14,6 +14,7 @@
 #include "synod/base/protocol_version.hpp"
 #include "synod/node/call_limits.hpp"
 #include "synod/node/detail/call_adapter.hpp"
+#include "synod/node/detail/plain/command_admission.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/service/outstanding_calls.hpp"
 
@@ -28,6 +29,8 @@ class querying_member final : public Member {
   synod::detail::call_catalog calls;
   /// They have the leader's response to the announcement, whereas the replica may be far behind.
   outstanding_calls const* own_calls = nullptr;
+  /// See `group_space::pace`.
+  command_admission<typename Base::group_type>* admission = nullptr;
 
   void propose(ticket id, payload entries, flow_id flow = {}) noexcept {
     std::vector<std::byte> adapted;
@@ -46,6 +49,11 @@ class querying_member final : public Member {
       entries = synod::detail::fitting_prefix(
           {adapted, entries.entries}, local()->settings().max_batch_bytes,
           [&](answer const& what) { this->Base::owner_.on_answer(id, what); });
+    }
+    if (admission != nullptr && this->is_running() && entries.entries != 0) {
+      entries = admission->pace(
+          id, entries, flow, [&](answer const& what) { this->Base::owner_.on_answer(id, what); });
+      if (entries.entries == 0) return;
     }
     Member::propose(id, entries, flow);
   }

@@ -72,13 +72,16 @@ class replica_group {
   replica_group(auto& host, service_options options, service_tuning tuning,
                 outstanding_calls& calls, group_observer& observer,
                 std::shared_ptr<encryption> tls = {})
-      : options_(std::move(options)),
+      : options_(fitted_to_memory(std::move(options))),
         tuning_(std::move(tuning)),
         nodes_(detail::check(options_)),
         calls_(calls),
         observer_(observer),
         node_(host, node_options(std::move(tls)), events_) {
     node_.set_space_limits(options_.quota_bytes, options_.disk_reserve_bytes);
+    node_.settings().memory_bytes = options_.memory_bytes;
+    node_.settings().has_disk = !options_.data.empty() || options_.open_log;
+    node_.admission = &admission_;
   }
 
   sessions make_machine(Machine initial) const {
@@ -119,6 +122,9 @@ class replica_group {
   /// Recovers and listens. `serve` is due afterwards.
   void start(sessions initial) {
     if (auto const held = node_.log().snapshot(); held && held->bytes >> 20 != 0) {
+      memory_plan plan{synod::detail::disk_of(initial) ? 0 : options_.memory_bytes};
+      plan.fit_stored(held->bytes);
+      if (auto const failed = plan.failure()) throw service_error{*failed};
       inform("loading a snapshot of " + std::to_string(held->bytes >> 20) + " MiB");
     }
     if constexpr (requires { initial.inner().types(); }) {
@@ -215,6 +221,11 @@ class replica_group {
     chosen.replica.keep_entries = tuning_.keep_entries;
     chosen.replica.catch_up_bytes = tuning_.catch_up_bytes;
     chosen.replica.broadcasts_commits = tuning_.broadcasts_commits;
+    memory_plan const plan{options_.memory_bytes};
+    if (options_.memory_bytes != 0 && tuning_.catch_up_bytes == 0)
+      chosen.replica.catch_up_bytes = plan.limit(memory_plan::logs);
+    chosen.replica.max_waiting_bytes =
+        plan.lowered(chosen.replica.max_waiting_bytes, memory_plan::waiting_calls);
     chosen.replica.max_keyed_bytes = options_.max_keyed_bytes;
     chosen.replica.snapshot_entries = options_.snapshot_entries;
     chosen.replica.batching = !options_.data.empty() || options_.open_log;  // memory needs no time

@@ -58,6 +58,7 @@ class service_client final : public remote_client {
 
   void start() { links_.dial(current_); }
   void stop() {
+    if (link() != nullptr) calls_.close_sessions(*this, host_.now());
     links_.stop();
     timeout_.cancel();
   }

@@ -116,6 +116,7 @@ class call_receiver {
     if (!all.sessions.on_response(one.session, decoded))
       return on_unknown(all, which);  // of something else
     if (is_rejected) {
+      if (!decoded.response.empty()) return all.finish(which, call_status::log_full);
       return all.finish(which, is_over_quota ? call_status::over_quota : call_status::disk_full);
     }
     // A response that is too long to be kept comes with the first answer alone.

@@ -28,13 +28,15 @@ class call_sender {
   template <class To>
   void send_renewals(open_calls& all, To& to) {
     while (!all.queues.renewals.empty() && all.firsts == 0 && all.pacing.may_renew(all.sent_at)) {
+      bool has_room = true;
       for (std::size_t left = all.queues.renewals.size(); left != 0; --left) {
         std::size_t const which = all.queues.renewals.front();
         slot& one = all.slots[which];
         if (!fits(one.bytes.size() + request_head)) break;
         all.queues.renewals.drop_front(1);
-        bool const is_ready = !one.is_call() || one.is_numbered || all.give_session(one);
-        is_ready ? append(all, which) : all.queues.renewals.push_back(which);
+        if (one.is_call() && !one.is_numbered && has_room) has_room = all.give_session(one);
+        !one.is_call() || one.is_numbered ? append(all, which)
+                                          : all.queues.renewals.push_back(which);
       }
       if (auto const opens = batch_.empty() ? all.open_session(true) : std::nullopt)
         append(all, *opens);
@@ -62,6 +64,20 @@ class call_sender {
       all.pacing.send_in_turn([&] { send_orders(all, to); }, [&] { propose(all, to); });
       send_queries(all, to);
     } while (!all.pacing.is_refused() && (all.responses != before || !all.orders.due.empty()));
+  }
+
+  template <class To>
+  void send_closes(open_calls& all, To& to) {
+    if (in_batch_ != 0) return;
+    all.sessions.take_idle([&](log_index id) {
+      std::byte entry[request_head];
+      std::size_t const size = machine::encode_command(machine::session_close{id}, entry).value();
+      batch_.resize(batch_.size() + framed_bytes(size));
+      frame_entry({entry, size}, batch_.data() + batch_.size() - framed_bytes(size));
+      ++in_batch_;
+    });
+    batch_id_ = {all.attempts.next_number()};
+    flush(to);
   }
 
  private:

@@ -119,7 +119,9 @@ class open_calls {
   bool give_session(slot& one) { return give_session(one, one.command()); }
   /// The entry that opens another one; nothing where one is being opened, or there are enough.
   std::optional<std::size_t> open_session(bool is_urgent = false) {
-    auto const which = sessions.begin_opening(is_urgent);
+    auto const which = sessions.begin_opening(
+        is_urgent,
+        SYNOD_MUTANT(renewals_open_one_session, is_urgent, false) ? queues.renewals.size() : 1);
     if (!which) return std::nullopt;
     std::size_t const added =
         session_entry(slot_kind::open_session, *which, machine::session_open{session_timeout});

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <numeric>
 #include <source_location>
 #include <utility>
@@ -79,8 +80,8 @@ class image_transfer {
     auto const pinned = on_each<std::uint8_t>([&](group_id shard, auto const& done) {
       runner_.calls().send(
           shard, delivery::question,
-          request_bytes(pinned_image{image_step::pin, image_, held->id()}), options_,
-          [done](call_status status, byte_view response) {
+          request_bytes(pinned_image{image_step::pin, image_, held->id(), silent_seconds}),
+          options_, [done](call_status status, byte_view response) {
             status = status == call_status::done ? status_in(response) : status;
             done(status == call_status::done ? reply<std::uint8_t>{std::uint8_t{0}} : status);
           });
@@ -89,6 +90,8 @@ class image_transfer {
     auto const unlocked =
         wait<responses>([&](auto const& then) { held->commit({}, options_, then); });
     if (pinned.status() == call_status::not_understood) return capture_in_replicas();
+    keep_alive_ = std::make_shared<std::vector<group_id>>(shards_);
+    keep_alive(runner_.calls(), keep_alive_, image_);
     return pinned ? unlocked.status() : pinned.status();
   }
   /// `not_found`: the image is gone.
@@ -125,6 +128,7 @@ class image_transfer {
 
  private:
   enum class kept_images : std::uint8_t { none, pinned, replicated };
+  static constexpr std::uint64_t silent_seconds = 20;
   static constexpr duration poll_interval = milliseconds(2);
 
   std::vector<participant> on_whole_shards(action what) const {
@@ -145,7 +149,24 @@ class image_transfer {
       captured_sizes_[shards_[place]] = (*sizes)[place];
     return sizes.status();
   }
+  /// A node gets no other request while the shards of the others are read.
+  static void keep_alive(shard_calls& calls, std::weak_ptr<std::vector<group_id>> const& shards,
+                         std::uint64_t image) {
+    calls.clock().start_timer(
+        calls.clock().now() + seconds(2), [&calls, shards, image](bool is_due) {
+          auto const all = is_due ? shards.lock() : nullptr;
+          if (!all) return;
+          for (group_id const shard : *all) {
+            calls.send(shard, delivery::question,
+                       request_bytes(pinned_image{image_step::measure, image}), {seconds(2)},
+                       [](call_status, byte_view) {});
+          }
+          keep_alive(calls, shards, image);
+        });
+  }
+
   void drop_images() {
+    keep_alive_.reset();
     kept_images const kept = std::exchange(kept_, kept_images::none);
     if (kept == kept_images::none) return;
     bool const is_pinned = kept == kept_images::pinned;
@@ -203,6 +224,7 @@ class image_transfer {
   std::uint64_t image_ = 0;
   std::vector<group_id> shards_;
   std::map<group_id, std::uint64_t> captured_sizes_;
+  std::shared_ptr<std::vector<group_id>> keep_alive_;
   kept_images kept_ = kept_images::none;
 };
 

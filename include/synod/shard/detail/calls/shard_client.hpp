@@ -52,7 +52,8 @@ class shard_client final : public adapters::detail::remote_client, private route
     dial_all();
   }
   void stop() {
-    links_.stop();
+    router_->close_sessions();
+    mesh_link::stop_all(links_);
     connected_.clear();
     router_->stop();
   }

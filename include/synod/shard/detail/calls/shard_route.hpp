@@ -112,6 +112,10 @@ class shard_route {
     abandon_if([hop](in_flight const& each) { return each.hop == hop; });
   }
 
+  void close_sessions(instant now) {
+    hop_ = target_ != node_id{} ? links_.next_hop(target_) : node_id{};
+    if (hop_ != node_id{}) calls.close_sessions(*this, now);
+  }
   /// Ends the pause between attempts. Returns whether there was one.
   bool retry_now() { return std::exchange(retry_at_, {}) > now_; }
 

@@ -130,6 +130,10 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
   /// Replaces `timed_out` while all nodes reject this client.
   void set_rejection(std::optional<call_status> status) noexcept { rejection_ = status; }
 
+  /// Just before `stop`, while the links are open.
+  void close_sessions() {
+    for (auto& [group, each] : lanes_) each.close_sessions(node_.now());
+  }
   /// Ends all calls before it returns. A handler may call it.
   void stop() {
     auto const self = shared_from_this();

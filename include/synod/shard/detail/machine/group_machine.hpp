@@ -63,6 +63,8 @@ class group_machine {
   std::uint64_t fingerprint() const noexcept { return state_->fingerprint(); }
 
   void save(std::vector<std::byte>& out) const { state_->save(out); }
+  void write_to(chunk_writer& to) const { state_->write_to(to); }
+  std::uint64_t synod_memory_overhead() const noexcept { return state_->overhead(); }
   bool saves_within(std::uint64_t budget) const noexcept { return state_->saves_within(budget); }
   result<group_machine> restored(byte_view saved) const {
     auto loaded = state_->restored(saved);
@@ -130,5 +132,9 @@ class group_sessions : public machine::sessions<group_machine> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+template <>
+inline constexpr bool synod::detail::reads_snapshot_once<synod::detail::sharding::group_machine> =
+    true;
 
 #include "synod/base/detail/restore_macros.inc"

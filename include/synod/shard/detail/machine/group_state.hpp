@@ -18,6 +18,7 @@
 #include "synod/machine/detail/call_kind.hpp"
 #include "synod/machine/era.hpp"
 #include "synod/machine/limit_visitor.hpp"
+#include "synod/reflect/chunk_writer.hpp"
 #include "synod/shard/detail/ids.hpp"
 #include "synod/shard/transaction.hpp"
 
@@ -48,6 +49,13 @@ class group_state {
   virtual error halted() const noexcept { return {}; }
   virtual std::uint64_t fingerprint() const noexcept = 0;
   virtual void save(std::vector<std::byte>& out) const = 0;
+  virtual void write_to(chunk_writer& to) const {
+    std::vector<std::byte> all;
+    save(all);
+    to.copy(all);
+  }
+  /// See `memory_overhead`.
+  virtual std::uint64_t overhead() const noexcept { return 0; }
   virtual bool saves_within(std::uint64_t budget) const noexcept = 0;
   /// Whether `copy` is cheap, and another thread may use the copy.
   virtual bool can_freeze() const noexcept = 0;

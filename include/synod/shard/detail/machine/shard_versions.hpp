@@ -173,6 +173,24 @@ class shard_versions {
     auto const end = start + static_cast<std::ptrdiff_t>(encoded_size(user.agreed()));
     out.erase(std::copy(none.begin(), none.end(), out.begin() + start), out.begin() + end);
   }
+  static void write_to(any_typed_machine const& user, chunk_writer& to) {
+    if (!is_assumed(user)) return user.write_to(to);
+    to.copy(to_bytes(agreed_version{}));
+    std::size_t skip = encoded_size(user.agreed());
+    std::uint64_t left = user.saved_size() - skip - part_version_bytes(user);
+    auto middle = [&](byte_view chunk) {
+      std::size_t const first = std::min(skip, chunk.size());
+      auto const count =
+          static_cast<std::size_t>(std::min<std::uint64_t>(left, chunk.size() - first));
+      skip -= first;
+      left -= count;
+      to.copy(chunk.subspan(first, count));
+      return !to.is_stopped();
+    };
+    chunk_writer whole{&middle};
+    user.write_to(whole);
+    whole.flush();
+  }
   static std::uint64_t saved_size(any_typed_machine const& user) {
     if (!is_assumed(user)) return user.saved_size();
     return user.saved_size() + encoded_size(agreed_version{}) - encoded_size(user.agreed()) -

@@ -107,12 +107,13 @@ class mesh_link {
                                             2, frame_kind::forwarded, mesh_bytes(record)))
       return true;
     if (is_request && (is_congested() || link_->is_congested(lane::requests))) return false;
-    has_overflowed_ |= queued_bytes_ > max_queued_bytes;
-    if (has_overflowed_) return true;
+    has_overflowed_ |= queued_bytes_ > max_queued_bytes || link_->is_over_account();
     if (batches_.empty()) flush_.set({});
+    if (has_overflowed_) return true;
     if (batches_.empty() || batches_.back().size() >= batch_bytes) batches_.emplace_back();
     machine::detail::append(batches_.back(), record);
     queued_bytes_ += encoded_size(record);
+    link_->set_attached_bytes(queued_bytes_);
     return true;
   }
 
@@ -154,6 +155,7 @@ class mesh_link {
            link_->send_in(lane::requests, 1, frame_kind::forwarded, batches_.front())) {
       queued_bytes_ -= batches_.front().size();
       batches_.pop_front();
+      link_->set_attached_bytes(queued_bytes_);
     }
   }
 

@@ -16,6 +16,7 @@
 #include <variant>
 
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/memory_plan.hpp"
 #include "synod/shard/detail/calls/shard_router.hpp"
 #include "synod/shard/detail/network/node_mesh.hpp"
 #include "synod/shard/detail/network/shard_clients.hpp"
@@ -44,15 +45,19 @@ class node_network final : private mesh_events, private router_links, private se
         clients_(node, identity_, server_, log_, options_.max_clients, tls.clients),
         router_(std::make_shared<shard_router>(
             node, clock, static_cast<router_links&>(*this),
-            adapters::call_limits{options_.call_timeout, options_.max_calls})),
+            adapters::call_limits{
+                .timeout = options_.call_timeout,
+                .max_calls = options_.max_calls,
+                .max_waiting_bytes = adapters::detail::memory_plan{options_.memory_bytes}.lowered(
+                    adapters::call_limits{}.max_waiting_bytes,
+                    adapters::detail::memory_plan::waiting_calls)})),
         tick_(node, [this] { tick(); }) {}
 
   /// After an error, destroy the network.
   maybe_error open(node_addresses const& at) {
     using adapters::detail::blame;
     if (auto const failed = mesh_.listen(at.listen)) return blame(at.listen_option, *failed);
-    if (auto const failed =
-            at.clients ? clients_.listen(*at.clients, options_.administrators) : std::nullopt)
+    if (auto const failed = at.clients ? clients_.listen(*at.clients, options_) : std::nullopt)
       return blame("clients", *failed);
     if (auto failed = identity_.open(at.peers, machine_, node_.driver().random_bits()))
       return failed;
@@ -147,7 +152,9 @@ class node_network final : private mesh_events, private router_links, private se
             .requests = server_.size(),
             .relayed = server_.relayed(),
             .clients = clients_.size(),
-            .client_rejections = clients_.rejections()};
+            .client_rejections = clients_.rejections(),
+            .client_bytes = clients_.bytes(),
+            .client_evictions = clients_.evictions()};
   }
 
  private:

@@ -18,6 +18,7 @@
 #include "synod/shard/detail/network/mesh_link.hpp"
 #include "synod/shard/detail/network/request_server.hpp"
 #include "synod/shard/detail/node/node_identity.hpp"
+#include "synod/shard/options.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
@@ -33,13 +34,14 @@ class shard_clients final : private adapters::detail::client_codec {
         max_clients_(max_clients),
         tls_(tls) {}
 
-  maybe_error listen(adapters::peer_address const& at, std::vector<std::string> administrators) {
+  maybe_error listen(adapters::peer_address const& at, sharded_options const& options) {
     port_.emplace(node_, mesh_link_options(client_silence, tls_, 0), max_clients_,
                   static_cast<client_codec&>(*this),
                   [this](std::string const& who, std::string const& why) {
                     log_.report("no connection with " + who + ": " + why);
                   });
-    port_->set_administrators(std::move(administrators));
+    port_->set_administrators(options.administrators);
+    port_->set_max_bytes(options.max_client_bytes);
     auto failed = port_->links().network().listen(at);
     if (!failed) port_->links().network().start_accepting();
     return failed;
@@ -50,6 +52,8 @@ class shard_clients final : private adapters::detail::client_codec {
 
   std::size_t size() const noexcept { return port_ ? port_->size() : 0; }
   std::uint64_t rejections() const noexcept { return port_ ? port_->rejections() : 0; }
+  std::uint64_t bytes() const noexcept { return port_ ? port_->buffers().used : 0; }
+  std::uint64_t evictions() const noexcept { return port_ ? port_->buffers().evictions : 0; }
   mesh_link* link_to(origin_id client) const { return mesh_link::of(port_->link_to(client)); }
 
   /// Empty: the node has no client port.

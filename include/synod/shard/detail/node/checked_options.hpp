@@ -52,7 +52,7 @@ inline node_addresses check_options(sharded_options const& o) {
   using adapters::detail::read_address;
   using adapters::detail::refuse;
   check_ranges(o);
-  adapters::detail::check_node_options(o);
+  adapters::detail::check_node_options(adapters::detail::fitted_to_memory(o));
   std::vector<map_node> nodes;
   if (auto const failed = parse_nodes(o.peers, nodes))
     throw adapters::detail::blame("peers", *failed);

@@ -29,7 +29,7 @@ class running_node final : public shard_node, network_host, host_port {
  public:
   running_node(node_environment environment, sharded_options options)
       : env_(std::move(environment)),
-        options_(std::move(options)),
+        options_(adapters::detail::fitted_to_memory(std::move(options))),
         network_(env_.node, env_.clock, env_.storage, options_, env_.machine, *this, env_.tls),
         host_(env_.node, env_.storage, options_, *this, env_.background),
         resolver_(host_, network_.calls(), options_.abandon_after) {}

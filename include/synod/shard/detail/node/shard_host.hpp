@@ -28,6 +28,7 @@
 #include "synod/shard/detail/node/host_port.hpp"
 #include "synod/shard/detail/node/node_records.hpp"
 #include "synod/shard/detail/node/node_views.hpp"
+#include "synod/shard/detail/node/replica_settings.hpp"
 #include "synod/shard/detail/node/snapshot_transfers.hpp"
 #include "synod/shard/options.hpp"
 #include "synod/wire/byte_buffer.hpp"
@@ -55,12 +56,16 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
                options.quota_bytes,
                options.disk_reserve_bytes,
                options.max_log_bytes,
-               2}),  // the shared log takes twice the size of its entries
+               2,  // the shared log takes twice the size of its entries
+               options.memory_bytes,
+               !options.data.empty()}),
         transfers_(options.max_snapshot_transfers) {}
 
   /// Starts the stored replicas. Until then, all messages are dropped.
   void start(std::uint32_t shards, std::function<bool(group_id)> const& is_preferred) {
     slots_.resize(std::size_t{shards} + 1);
+    if (auto const failed = check_stored_size(options_, storage_))
+      return fail(failed->kind, failed->what());
     for (group_id const id : storage_.groups()) {
       if (index_of(id) >= slots_.size())
         return fail(id, failure_kind::data, "stored, but not in the map");
@@ -123,9 +128,9 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
     byte_string const adapted = adapter_(entries, group->state().user(), port_.wanted_version());
     if (!adapted.empty())
       entries = fitting_prefix({adapted, entries.entries}, max_proposal_bytes, respond);
-    entries = host_.space.admit(
-        *group, request, entries,
-        [&](byte_view command) { return group->state().allowed_when_full(command); }, respond);
+    auto const is_allowed = [&](byte_view call) { return group->state().allowed_when_full(call); };
+    entries = host_.space.admit(*group, request, entries, is_allowed, respond);
+    entries = host_.space.pace(*group, request, entries, flow, is_allowed, respond);
     host_.set_busy(*group, true);
     if (entries.entries != 0) group->replica().propose(request, entries, now, flow);
   }
@@ -223,7 +228,6 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
 
  private:
   static constexpr instant never = adapters::detail::group_timers::never;
-  static constexpr std::size_t max_proposal_bytes = std::size_t{2} << 20;
 
   static std::size_t index_of(group_id id) noexcept { return decltype(host_.groups)::index_of(id); }
   shard_replica* find(group_id id) const noexcept { return host_.groups.find(id); }
@@ -240,19 +244,6 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   }
 
   duration heartbeat() const noexcept { return {duration{options_.election_timeout}.ns / 10}; }
-  replica_options replica_settings() const {
-    replica_options chosen;
-    chosen.max_batch_bytes = max_proposal_bytes;
-    // With several shards, a caller's next command is unlikely to be for the same one.
-    if (slots_.size() > 2) chosen.batch_delay = {};
-    chosen.logs_initial_state = SYNOD_MUTANT(shard_initial_state_is_local, true, false);
-    chosen.answer_timeout = seconds(2);
-    chosen.max_apply_entries = 10'000;
-    chosen.snapshot_entries = options_.snapshot_entries;
-    chosen.keep_entries = std::min(chosen.keep_entries, chosen.snapshot_entries);
-    if (workers_.snapshots) chosen.snapshot_in_place_bytes = options_.snapshot_in_place_bytes;
-    return chosen;
-  }
   group_sessions initial_machine(group_id id) {
     group_sessions made{{port_.initial_state(id), responses_.room(group_machine::buffer_bytes)},
                         options_.max_sessions};
@@ -274,8 +265,9 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
                              .max_message_bytes = max_proposal_bytes};
     auto group = std::make_unique<shard_replica>(id, storage_.open(id, self),
                                                  static_cast<group_owner&>(*this));
-    error const bad =
-        group->start(core, replica_settings(), initial_machine(id), is_preferred, node_.now());
+    error const bad = group->start(
+        core, replica_settings(options_, slots_.size() - 1, workers_.snapshots != nullptr),
+        initial_machine(id), is_preferred, node_.now());
     if (bad.code != errc::ok) {
       fail(id, failure_kind::data, bad.what);
       return nullptr;

@@ -198,6 +198,14 @@ class shard_state : public group_state {
     }
     shard_versions::save(machine_.user(), out);
   }
+  void write_to(chunk_writer& to) const override {
+    if (machine_.staged()) return group_state::write_to(to);
+    to.copy(to_bytes(format, table_, machine_.data()));
+    shard_versions::write_to(machine_.user(), to);
+  }
+  std::uint64_t overhead() const noexcept override {
+    return machine_.user().synod_memory_overhead();
+  }
   bool saves_within(std::uint64_t budget) const noexcept override {
     std::uint64_t const own = encoded_size(table_) + encoded_size(machine_.data());
     if (machine_.staged() && !machine_.staged()->user.saves_within(budget)) return false;

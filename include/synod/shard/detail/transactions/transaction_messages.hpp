@@ -169,6 +169,7 @@ struct pinned_image {
   image_step step = image_step::pin;
   std::uint64_t image = 0;
   transaction id{};
+  /// With `pin`: the seconds of silence after which the client counts as gone. 0: `image_ttl`.
   std::uint64_t offset = 0;
 };
 
