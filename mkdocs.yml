@@ -75,6 +75,7 @@ nav:
       - tls.md
       - monitoring.md
       - limits.md
+      - memory.md
       - group-size.md
       - load.md
       - data-safety.md
@@ -155,6 +156,7 @@ nav:
           - decisions/0036-leases-of-other-systems.md
           - decisions/0037-calls-are-whole-and-types-exact.md
           - decisions/0038-including-synod-changes-nothing.md
+          - decisions/0039-memory-is-divided-up-front.md
 
 theme:
   name: material

@@ -82,6 +82,7 @@ Options fitted_to_memory(Options o) {
     plan.fit("`max_sessions`", o.max_sessions, o.max_sessions == usual.max_sessions,
              memory_plan::sessions);
   } else {
+    plan.fit("`quota_bytes`", o.quota_bytes, false, memory_plan::state);
     plan.fit("`max_log_bytes`", o.max_log_bytes, o.max_log_bytes == usual.max_log_bytes,
              memory_plan::logs);
   }

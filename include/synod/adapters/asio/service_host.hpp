@@ -218,7 +218,9 @@ class service_host final : public service_node<Machine>,
             {reinterpret_cast<char const*>(logged.data()), logged.size()}};
   }
   std::string prometheus_text() const override {
-    return to_text(current_metrics()) + detail::metrics_of(machine_report({})) +
+    synod::detail::metrics_writer own;
+    own.add("backups", "Backups that this node keeps for a download.", download_.is_held() ? 1 : 0);
+    return to_text(current_metrics()) + own.take() + detail::metrics_of(machine_report({})) +
            (tuning_.more_metrics ? tuning_.more_metrics() : "");
   }
   std::string unready() const override { return group_.unready(); }

@@ -121,7 +121,8 @@ class group_compactor {
     bool const needs_size = to_measure_.erase(group.id()) != 0 && !is_due;
     if (needs_worker(group)) return continue_work(group);
     // Measurements must not displace the snapshot that a long log needs, which measures too.
-    bool const is_long = total_ > limit_ && group.logged.bytes >= limit_ / groups_.size();
+    bool const is_long = total_ > limit_ && group.logged.bytes >= limit_ / groups_.size() &&
+                         compaction_limit(group) > group.log().base().index;
     if (needs_size && is_long && take_snapshot(group, now)) return;
     if (needs_size) return group.measure_state() ? void(busy_ = group.id()) : void();
     if (is_due || compaction_limit(group) > group.log().base().index) take_snapshot(group, now);

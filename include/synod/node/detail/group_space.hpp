@@ -177,6 +177,9 @@ class group_space {
     log_index const applied = group.replica().applied();
     auto const held = group.log().snapshot();
     bool const is_saved_anew = held && held->at.index != used.saved_index;
+    // An installed snapshot says nothing about the commands that this node has seen.
+    bool const is_own =
+        !is_saved_anew || (used.applied != log_index{} && group.log().base().index <= used.applied);
     auto size = std::exchange(used.measured_bytes, std::nullopt);
     if (std::exchange(used.applied, applied) == applied && !is_saved_anew && !size &&
         !memory.is_at_cap() && now < measure_at_)
@@ -201,9 +204,8 @@ class group_space {
         std::max({used.saved_index, used.measured_index, group.log().base().index});
     used.saved.unsaved = saved < applied ? group.log().bytes_of(next(saved), applied) : 0;
     if (size) {
-      used.pacer.on_measured(
-          before.bytes != 0 || before.unsaved != 0 ? space_rules::minus(*size, before.bytes) : 0,
-          space_rules::minus(before.unsaved, used.saved.unsaved));
+      used.pacer.on_measured(is_own ? space_rules::minus(*size, before.bytes) : 0,
+                             space_rules::minus(before.unsaved, used.saved.unsaved));
     }
     if constexpr (requires { group.replica().machine().inner().state_bytes(); })
       used.reported = group.replica().machine().inner().state_bytes();
@@ -300,7 +302,7 @@ class group_space {
   }
   bool has_signal(Group const& group, std::uint64_t signal) const {
     for (auto const& [node, report] : peers_) {
-      if (report.headroom == signal && group.has_replica_on(node)) return true;
+      if (report.signals(signal) && group.has_replica_on(node)) return true;
     }
     return false;
   }
@@ -407,10 +409,9 @@ class group_space {
   }
   /// 0 unless this node has room and a peer has none.
   node_id full_peer() const { return peer_with(0); }
-  node_id peer_with(std::uint64_t headroom) const {
+  node_id peer_with(std::uint64_t signal) const {
     for (auto const& [id, report] : peers_) {
-      if (report.headroom == headroom && published_.headroom != headroom &&
-          environment_.is_member(id))
+      if (report.signals(signal) && !published_.signals(signal) && environment_.is_member(id))
         return id;
     }
     return {};

@@ -71,7 +71,6 @@ class memory_plan {
   template <class Options>
   void fit_common(Options& options) {
     Options const usual{};
-    fit("`quota_bytes`", options.quota_bytes, false, state);
     fit("`max_client_bytes`", options.max_client_bytes,
         options.max_client_bytes == usual.max_client_bytes, client_buffers);
     fit("`max_clients`", options.max_clients, options.max_clients == usual.max_clients,

@@ -105,7 +105,7 @@ class memory_watch {
   /// For `space_report::headroom`. Without a limit, one slow follower rarely holds up its leader.
   std::optional<std::uint64_t> signal() const noexcept {
     if (!is_at_cap() || (!has_limit() && failed_ == 0 && log_ / 4 < cap_)) return std::nullopt;
-    return is_full_ ? space_report::log_is_full : space_report::log_is_long;
+    return (is_full_ ? space_report::log_is_full : 0) | (holds() ? space_report::log_is_long : 0);
   }
   std::uint64_t cap() const noexcept { return cap_; }
 

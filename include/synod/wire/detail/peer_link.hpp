@@ -121,7 +121,8 @@ class peer_link {
   std::size_t counted_bytes() const noexcept { return counted_; }
   /// Then it takes no more data, even before the account has made room.
   bool is_over_account() const noexcept {
-    return account_ != nullptr && counted_ != 0 && account_->used > account_->limit &&
+    return account_ != nullptr && counted_ > account_->limit / 64 &&
+           account_->used > account_->limit &&
            account_->used - account_->limit > account_->limit / 4;
   }
 

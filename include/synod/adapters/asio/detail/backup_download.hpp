@@ -33,6 +33,7 @@ class backup_download {
  public:
   explicit backup_download(Node& node) noexcept : node_(node) {}
 
+  bool is_held() const noexcept { return current_ != nullptr; }
   std::vector<std::byte> serve(read_backup_part const& request) {
     if (!current_ || current_->id != request.id) {
       if (request.offset != 0) return admin_rejection(call_status::not_found);

@@ -165,12 +165,12 @@ class peer_connection final : public peer_link,
 
   /// There may be thousands of clients, so one keeps large buffers only while it uses them.
   void fit_input(std::size_t count) {
-    if (stage == link_stage::open && (count >= read_bytes_ / 2 || account_ == nullptr))
-      read_bytes_ = bytes_at_once;
-    if (account_ == nullptr || !in_.empty() ||
-        !(std::exchange(is_shrink_due_, false) || account_->is_above(1)))
-      return;
-    if (count < small_read / 2) read_bytes_ = small_read;
+    if (stage != link_stage::open) return;
+    if (account_ == nullptr) return void(read_bytes_ = bytes_at_once);
+    bool const is_short = account_->is_above(1);
+    if (count >= read_bytes_) read_bytes_ = std::min(4 * read_bytes_, bytes_at_once);
+    if (!in_.empty() || !(std::exchange(is_shrink_due_, false) || is_short)) return;
+    if (is_short || count < small_read) read_bytes_ = small_read;
     if (tls_ || in_.capacity() > read_bytes_) in_.release();
     if (sealed_.capacity() > read_bytes_) sealed_.release();
     release_output();
@@ -261,18 +261,24 @@ class peer_connection final : public peer_link,
     is_writing_ = sent_ = true;
     writing_.swap(next);
     if (out_.empty()) frames_ = 0;
+    write_rest();
+  }
+  void write_rest() {
     // The socket usually takes everything, which saves a completion and a poll of the reactor.
-    auto rest = boost::asio::buffer(writing_.bytes().data(), writing_.size());
-    error_code first;
-    rest += socket_.write_some(rest, first);
-    if (rest.size() == 0) return on_written({});
+    error_code failed;
+    writing_.drop_front(
+        socket_.write_some(boost::asio::buffer(writing_.bytes().data(), writing_.size()), failed));
+    if (writing_.empty()) return on_written({});
     count_buffers();
     // A broken socket fails again, but only the first error gives the cause.
-    if (first == boost::asio::error::would_block) first = {};
-    boost::asio::async_write(
-        socket_, rest,
-        any_handler{[self = this->shared_from_this(), first](error_code failed, std::size_t) {
-          self->on_written(failed && first ? first : failed);
+    if (failed == boost::asio::error::would_block) failed = {};
+    socket_.async_write_some(
+        boost::asio::buffer(writing_.bytes().data(), writing_.size()),
+        any_handler{[self = this->shared_from_this(), failed](error_code again, std::size_t count) {
+          self->writing_.drop_front(count);
+          self->sent_ = true;
+          if (!again && !self->writing_.empty()) return self->write_rest();
+          self->on_written(again && failed ? failed : again);
         }});
   }
 

@@ -56,6 +56,19 @@ inline SSL_TICKET_RETURN on_use(SSL*, SSL_SESSION* session, unsigned char const*
   return std::time(nullptr) < end ? SSL_TICKET_RETURN_USE_RENEW : SSL_TICKET_RETURN_IGNORE_RENEW;
 }
 
+/// A port that allows TLS 1.2 turns tickets off, since they would cost that version its forward
+/// secrecy.
+inline int on_hello(SSL* ssl, int*, void*) {
+  unsigned char const* versions = nullptr;
+  std::size_t size = 0;
+  SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_supported_versions, &versions, &size);
+  for (std::size_t at = 1; at + 1 < size; at += 2) {
+    if ((versions[at] << 8 | versions[at + 1]) == TLS1_3_VERSION)
+      SSL_clear_options(ssl, SSL_OP_NO_TICKET);
+  }
+  return SSL_CLIENT_HELLO_SUCCESS;
+}
+
 /// From the private key, the certificate and the authorities, so that a change of any ends all
 /// sessions.
 inline bool derive_keys(SSL_CTX* context, std::array<unsigned char, 80>& keys) {
@@ -91,6 +104,7 @@ inline void issue_tickets(SSL_CTX* context) {
   ERR_clear_error();
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_session_ticket_cb(context, &tickets::on_issue, &tickets::on_use, nullptr);
+  SSL_CTX_set_client_hello_cb(context, &tickets::on_hello, nullptr);
   SSL_CTX_set_timeout(context, ticket_seconds);
   SSL_CTX_set_num_tickets(context, 1);
 }

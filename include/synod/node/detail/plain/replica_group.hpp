@@ -57,7 +57,11 @@ class replica_group {
   struct member_events {
     replica_group& group;
 
-    void on_answer(ticket id, answer const& what) noexcept { group.observer_.on_answer(id, what); }
+    void on_answer(ticket id, answer const& what) noexcept {
+      if (what.what == outcome::refused)
+        group.node_.space().on_answer(id);  // perhaps not by the replica
+      group.observer_.on_answer(id, what);
+    }
     void happened() noexcept { group.observer_.on_activity(); }
     void on_final_refusal(peer_refusal const& why) noexcept { group.refused(why); }
   };
@@ -121,10 +125,11 @@ class replica_group {
   }
   /// Recovers and listens. `serve` is due afterwards.
   void start(sessions initial) {
+    memory_plan plan{synod::detail::disk_of(initial) ? 0 : options_.memory_bytes};
+    plan.fit("`quota_bytes`", options_.quota_bytes, false, memory_plan::state);
+    if (auto const held = node_.log().snapshot()) plan.fit_stored(held->bytes);
+    if (auto const failed = plan.failure()) throw service_error{*failed};
     if (auto const held = node_.log().snapshot(); held && held->bytes >> 20 != 0) {
-      memory_plan plan{synod::detail::disk_of(initial) ? 0 : options_.memory_bytes};
-      plan.fit_stored(held->bytes);
-      if (auto const failed = plan.failure()) throw service_error{*failed};
       inform("loading a snapshot of " + std::to_string(held->bytes >> 20) + " MiB");
     }
     if constexpr (requires { initial.inner().types(); }) {

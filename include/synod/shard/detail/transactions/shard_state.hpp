@@ -199,8 +199,14 @@ class shard_state : public group_state {
     shard_versions::save(machine_.user(), out);
   }
   void write_to(chunk_writer& to) const override {
-    if (machine_.staged()) return group_state::write_to(to);
-    to.copy(to_bytes(format, table_, machine_.data()));
+    auto const& staged = machine_.staged();
+    to.put(staged ? staged_format : format);
+    to.put(table_);
+    to.put(machine_.data());
+    if (staged) {
+      to.copy(to_bytes(staged->about, shard_versions::saved_size(staged->user)));
+      shard_versions::write_to(staged->user, to);
+    }
     shard_versions::write_to(machine_.user(), to);
   }
   std::uint64_t overhead() const noexcept override {
