@@ -156,6 +156,20 @@ class lagging_scripts : public script_base {
     for (int i = 0; i < 10; ++i) write(3 - leader_);
     if (leads(leader_)) sim_.fail("a leader whose scan hangs does not hand over");
   }
+  /// The leader reaches only the follower that waits for its scan. The third node must take over.
+  void hang_scan_of_cut_off_leader() {
+    group_.protocol = protocol_version;
+    leader_ = bootstrap({1, 2, 3});
+    lagging_ = after(leader_);
+    ready_ = after(lagging_);
+    kill(lagging_);
+    fill_log(leader_, true);
+    hold_loads(leader_);
+    group_.start(lagging_);
+    sim_.run_for(seconds(1));
+    cut(leader_, ready_);
+    write(ready_);
+  }
 
  private:
   void build_backlog(std::vector<std::size_t> const& slow) {
@@ -245,6 +259,7 @@ inline constexpr node_scenario lagging_scenarios[] = {
 
 /// These need a machine on disk.
 inline constexpr node_scenario lagging_disk_scenarios[] = {
-    {"hung scan beside state checks", run_lagging<&lagging_scripts::hang_scan_of_leader>}};
+    {"hung scan beside state checks", run_lagging<&lagging_scripts::hang_scan_of_leader>},
+    {"hung scan beside a partition", run_lagging<&lagging_scripts::hang_scan_of_cut_off_leader>}};
 
 }  // namespace synod::test
