@@ -15,7 +15,7 @@ cmd_bench() {
     bench_protocols
     return
   fi
-  if [[ ${names[0]} =~ ^(cluster|coordination|etcd|overload|reads|sharding)$ ]]; then
+  if [[ ${names[0]} =~ ^(budgets|cluster|coordination|etcd|overload|reads|sharding)$ ]]; then
     "bench_${names[0]}" "$@"
     return
   fi
@@ -35,6 +35,12 @@ cmd_bench() {
       --benchmark_out="build/bench/$name.json" --benchmark_out_format=json "$@"
     echo "dev: wrote build/bench/$name.json"
   done
+}
+
+bench_budgets() { # benchmarks/overload/README.md
+  need python
+  cmd_build synod-server synod-etcd synod-coordinator synodctl
+  python3 -B benchmarks/overload/budgets.py --json build/bench/budgets.json "$@"
 }
 
 bench_reads() { # the figures of docs/reads.md

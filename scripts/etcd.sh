@@ -84,7 +84,7 @@ bench_etcd() {
 }
 
 bench_overload() { # benchmarks/overload/README.md
-  local etcd
+  local etcd status=0
   need python
   etcd=$(pinned_etcd)
   go_program tests/etcd/overload build/bench/etcd-clients || return
@@ -92,5 +92,7 @@ bench_overload() { # benchmarks/overload/README.md
   build release synod-bench-overload
   python3 -B benchmarks/overload/targets.py --synod build/release/benchmarks/synod-bench-overload \
     --synod-etcd "$SYNOD_ETCD" --etcd "$etcd" --etcd-clients build/bench/etcd-clients \
-    --json build/bench/overload.json "$@"
+    --json build/bench/overload.json "$@" || status=$?
+  if [[ $# -eq 0 ]]; then cmd_bench budgets; fi
+  return $status
 }

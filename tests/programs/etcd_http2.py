@@ -17,6 +17,8 @@ END_STREAM, ACK, END_HEADERS = 1, 1, 4
 LARGE_WINDOW = 1 << 30
 PUT, RANGE, TXN = (f"/etcdserverpb.KV/{name}" for name in ("Put", "Range", "Txn"))
 WATCH = "/etcdserverpb.Watch/Watch"
+GRANT, KEEP_ALIVE = (f"/etcdserverpb.Lease/Lease{name}" for name in ("Grant", "KeepAlive"))
+SNAPSHOT = "/etcdserverpb.Maintenance/Snapshot"
 
 
 def varint(number: int) -> bytes:
@@ -29,6 +31,10 @@ def varint(number: int) -> bytes:
 
 def field(number: int, value: bytes) -> bytes:
     return varint(number << 3 | 2) + varint(len(value)) + value
+
+
+def integer(number: int, value: int) -> bytes:
+    return varint(number << 3) + varint(value)
 
 
 def message(*fields: bytes) -> bytes:
@@ -74,6 +80,14 @@ class Stream:
     @property
     def status(self) -> tuple[int, str]:
         return int(self.fields["grpc-status"]), self.fields.get("grpc-message", "")
+
+    def messages(self) -> list[bytearray]:
+        found, end = [], 0
+        while end < len(self.body):
+            start = end + 5
+            end = start + int.from_bytes(self.body[end + 1 : start], "big")
+            found.append(self.body[start:end])
+        return found
 
 
 class Client:

@@ -31,10 +31,9 @@ class Tls(EtcdTest):
         for name in ("ca", "stranger", "node", "client"):
             self.issue(name, is_root=name in ("ca", "stranger"))
         files = {"certificate": "node.pem", "key": "node.key", "authorities": "ca.pem"}
-        self.node = self.member(*options)
-        self.node.start(
-            *(f"--tls-{kind}={self.folder / name}" for kind, name in files.items())
-        )
+        flags = [f"--tls-{kind}={self.folder / name}" for kind, name in files.items()]
+        self.node = self.member(*options, *flags)
+        self.node.start()
         eventually(lambda: b" 200 " in self.get(self.dial(), "/readyz"))
 
     def serve_with_variables(self, **files: str) -> None:
@@ -71,6 +70,52 @@ class Tls(EtcdTest):
         connected.sendall(f"GET {path} HTTP/1.0\r\n\r\n".encode())
         with connected.makefile("rb") as reader:
             return reader.read()
+
+    def resume(self, earlier: ssl.SSLSocket, port: int = 0) -> ssl.SSLSocket:
+        """Offers the session of a connection."""
+        plain = socket.create_connection(("127.0.0.1", port or self.node.port), PATIENCE)
+        secure = earlier.context.wrap_socket(
+            plain, server_hostname="127.0.0.1", session=earlier.session
+        )
+        self.addCleanup(secure.close)
+        return secure
+
+    def used(self, secure: ssl.SSLSocket) -> ssl.SSLSocket:
+        """The ticket arrives with the first response."""
+        secure.sendall(b"GET /version HTTP/1.1\r\nHost: a\r\n\r\n")
+        self.assertIn(b" 200 ", secure.recv(4096))
+        self.assertTrue(secure.session.has_ticket)
+        return secure
+
+    def assert_new_authorities_end_the_session(self, secure: ssl.SSLSocket) -> None:
+        both = [(self.folder / name).read_text() for name in ("ca.pem", "stranger.pem")]
+        (self.folder / "next.pem").write_text("".join(both))
+        (self.folder / "next.pem").replace(self.folder / "ca.pem")
+        self.assertFalse(self.used(self.resume(secure)).session_reused)
+
+    def test_sessions_outlast_a_restart_but_not_the_authorities(self) -> None:
+        self.serve()
+        second = self.used(self.resume(self.used(self.dial())))
+        self.assertTrue(second.session_reused)
+        self.node.kill()
+        self.node.start()
+        third = self.used(self.resume(second))
+        self.assertTrue(third.session_reused)
+        self.assert_new_authorities_end_the_session(third)
+
+    def test_sessions_resume_with_etcd_variables(self) -> None:
+        self.serve_with_variables(ETCD_TRUSTED_CA_FILE="ca.pem")
+        second = self.used(self.resume(self.used(self.dial())))
+        self.assertTrue(second.session_reused)
+        self.assert_new_authorities_end_the_session(second)
+
+    def test_a_clients_ticket_is_useless_on_the_peer_port(self) -> None:
+        self.serve()
+        peer_port = int(self.node.peers.rpartition(":")[2])
+        secure = self.resume(self.used(self.dial()), peer_port)
+        self.assertFalse(secure.session_reused)
+        with contextlib.suppress(ssl.SSLError, ConnectionResetError):
+            self.assertEqual(secure.recv(1), b"")
 
     def test_both_protocols_on_both_versions(self) -> None:
         self.serve()
