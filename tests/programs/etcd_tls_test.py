@@ -91,7 +91,8 @@ class Tls(EtcdTest):
         both = [(self.folder / name).read_text() for name in ("ca.pem", "stranger.pem")]
         (self.folder / "next.pem").write_text("".join(both))
         (self.folder / "next.pem").replace(self.folder / "ca.pem")
-        self.assertFalse(self.used(self.resume(secure)).session_reused)
+        self.node.process.send_signal(signal.SIGHUP)
+        eventually(lambda: not self.used(self.resume(secure)).session_reused)
 
     def test_sessions_outlast_a_restart_but_not_the_authorities(self) -> None:
         self.serve()
