@@ -60,7 +60,7 @@ synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies
   sessions_rest_for_ever OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent
   diverged_node_restarts minority_keeps_serving voter_changes_its_disk earlier_holders_count
     lagging_peers_reject_generations rejections_forget_attempts replay_hashes_every_marker
-  cancelled_queries_stay held_query_blocks_its_order joins_at_stale_commit)
+  cancelled_queries_stay held_query_blocks_its_order joins_at_stale_commit renewals_open_one_session)
 synod_mutants(NAME resilience MUTANTS
   all_hosts_are_ejected attempts_outlive_the_call backoff_never_resets backoff_overflows
   bucket_forgets_parts bucket_overflows copies_are_free credits_never_expire
@@ -72,7 +72,7 @@ synod_mutants(NAME resilience MUTANTS
   strangers_are_suspects throttle_opens_at_half transition_is_no_probe variance_is_negative)
 if(TEST adapters_asio)
   synod_mutants(NAME adapters_asio MUTANTS
-    any_protocol mixes_protocols
+    any_protocol mixes_protocols handshakes_go_in_order
     call_answers_at_once calls_outlive_their_group events_interrupt losers_are_not_stopped)
 endif()
 if(TEST service_tcp)
@@ -169,7 +169,8 @@ if(TEST shard)
     log_takes_all_bytes links_have_no_window heartbeats_wait_for_entries renewals_wait_for_the_link
     shard_renewals_wait_for_the_link chunks_in_flight_are_repeated chunks_wait_for_replies
     snapshot_rate_is_ignored bursts_start_large each_group_fills_a_window parts_overtake_commits
-    large_responses_pile_up batches_never_overlap renewals_wait_for_other_groups)
+    large_responses_pile_up batches_never_overlap renewals_wait_for_other_groups
+    loads_keep_their_bytes growth_outruns_measurements logs_have_no_cap client_buffers_have_no_limit)
 endif()
 synod_mutants(NAME store MUTANTS R24)
 synod_mutants(NAME file_log MUTANTS

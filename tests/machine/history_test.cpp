@@ -7,6 +7,7 @@
 #include "synod/machine/session_nodes.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "tests/machine/session_script.hpp"
+#include "tests/support/stored_snapshot.hpp"
 
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
 namespace {
@@ -101,6 +102,25 @@ TEST_CASE("a snapshot above a lowered limit loads whole") {
   state const loaded = with_keys(1).machine.restored(saved(one)).value();
   CHECK(loaded.inner().size() == 2);
   CHECK(loaded == one.machine);
+}
+
+TEST_CASE("a large snapshot under a raised limit loads in one pass, which releases its bytes") {
+  node one = bootstrapped(with_keys(2), with_keys(2));
+  REQUIRE(one.tell(limit("kv.max_keys", 100)) == session_status::ok);
+  for (std::uint8_t i = 0; i < 40; ++i) {
+    std::string const value(100'000, static_cast<char>(i));
+    machine::kv_set command;
+    command.value = std::as_bytes(std::span{value});
+    command.key = command.value.first(8);
+    one.tell(test::command(machine::session_direct{test::command(command)}));
+  }
+  REQUIRE(one.machine.inner().size() == 40);
+
+  test::stored_snapshot stored{synod::snapshot_of(one.machine)};
+  CHECK((stored.load(with_keys(2).machine).value() == one.machine));
+  CHECK(stored.released > stored.bytes.size() / 2);
+  stored.resize(stored.bytes.size() - 1);
+  CHECK(!stored.load(with_keys(2).machine));
 }
 
 TEST_CASE("a wider window keeps the stored responses") {

@@ -39,12 +39,24 @@ struct scripted_member : synod::test::scripted_environment {
   kv_sessions state;
   node::space_usage space;
   node::log_usage logged;
+  node::memory_usage memory;
 
   scripted_member const& replica() const { return *this; }
   kv_sessions const& machine() const { return state; }
   static synod::log_index applied() { return {}; }
+  static synod::instant now() { return {}; }
   static bool has_quota() { return true; }
   static bool has_replica_on(synod::node_id) { return true; }
+};
+
+struct idle_driver final : node::node_driver {
+  synod::instant now() const noexcept override { return {}; }
+  std::uint64_t random_bits() override { return 0; }
+  void set_timer(std::optional<synod::instant>) override {}
+  std::shared_ptr<node::peer_network> make_network(synod::adapters::peer_options const&,
+                                                   node::link_events&) override {
+    return nullptr;
+  }
 };
 
 /// A remote client, and the node that it talks to.
@@ -96,7 +108,8 @@ struct admission_rig {
   node::group_compactor<scripted_member> compactor{groups, UINT64_MAX};
   synod::outstanding_calls own;
   synod::outstanding_calls client;
-  node::group_space<scripted_member> space{groups, member, settings, compactor};
+  idle_driver driver;
+  node::group_space<scripted_member> space{groups, member, settings, compactor, driver};
   node::command_admission<scripted_member> admission{member, space, own, 10};
   synod::instant now;
   std::uint64_t index = 0;
@@ -150,6 +163,13 @@ TEST_CASE_METHOD(admission_rig, "admission: a peer's report holds until the next
   CHECK(space.decide(member, 0) == call_status::disk_full);
   space.receive({2}, {});
   CHECK(space.decide(member, 0) == call_status::done);
+}
+
+TEST_CASE_METHOD(admission_rig, "admission: a client can tell a full log from a full disk") {
+  space.receive({2}, {0, node::space_report::log_is_full});
+  submit();
+  CHECK(wait() == call_status::log_full);
+  CHECK(space.metrics().disk_rejections == 0);
 }
 
 TEST_CASE_METHOD(admission_rig, "admission: no snapshot is requested that cannot fit") {

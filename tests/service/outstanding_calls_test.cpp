@@ -536,3 +536,33 @@ TEST_CASE("a call with little time ends within its leeway, and those with more s
   }
   CHECK(calls.next_deadline() == now + milliseconds(100));
 }
+
+TEST_CASE("10,000 renewals take a few round trips", "[renewals_open_one_session]") {
+  struct distant_log {
+    void propose(ticket id, payload entries) {
+      sent[id].assign(entries.bytes.begin(), entries.bytes.end());
+    }
+    void query(ticket, std::span<std::byte const>) {}
+
+    std::map<ticket, std::vector<std::byte>> sent;
+  } link;
+  outstanding_calls renewals;
+  one_log log{&renewals, decltype(one_log::machine)::make({1024, 64, 64}).value(), {}};
+  note const call;
+  std::vector<std::byte> bytes(types[0].size(&call));
+  types[0].write(&call, bytes);
+  instant now;
+  for (int i = 0; i < 10'000; ++i)
+    renewals.add({.how = delivery::renewal, .until = now + seconds(10)}, bytes);
+
+  for (int trip = 0; trip < 4; ++trip, now = now + milliseconds(40)) {
+    renewals.send(link, now);
+    for (auto const& [id, entries] : std::exchange(link.sent, {}))
+      log.propose(id, parse_payload(entries).value());
+  }
+  int done = 0;
+  for (auto& ended = renewals.finished(); !ended.empty(); ended.pop())
+    done += ended.front().status == call_status::done ? 1 : 0;
+  CHECK(done == 10'000);
+  CHECK(log.machine.inner().value().in_turn.size() == 10'000);
+}

@@ -29,7 +29,7 @@ inline std::size_t lapsed_leases = 0;
 struct work {
   duration cost;
   std::string padding = {};
-  bool is_stored = false;
+  std::uint8_t stored_copies = 0;
 };
 /// Another kind of command than `work`.
 struct chore {
@@ -52,7 +52,7 @@ struct busy_machine {
 
   void apply(work const& call) {
     cost_of_last_call = call.cost;
-    if (call.is_stored) stored += call.padding;
+    for (int i = 0; i < call.stored_copies; ++i) stored += call.padding;
   }
   void apply(chore const& call) { cost_of_last_call = call.cost; }
   std::string query(look const& call) const {
@@ -85,6 +85,7 @@ using completion = std::function<void(call_status)>;
 struct caller {
   std::size_t host = 0;
   std::function<void(request const&, completion)> send;
+  std::function<void()> stop = {};  ///< only of a remote one
 };
 
 struct settings {
@@ -92,6 +93,18 @@ struct settings {
   std::uint64_t snapshot_entries = 100'000;
   std::uint64_t snapshot_bytes_per_second = 0;
   bool batches = false;
+  bool saves_in_background = false;
+  std::uint64_t quota_bytes = 0;
+  std::uint64_t memory_bytes = 0;
+  std::optional<std::uint64_t> max_client_bytes = {};
+  std::optional<std::uint32_t> max_sessions = {};
+
+  void set_limits(auto& options) const {
+    options.quota_bytes = quota_bytes;
+    options.memory_bytes = memory_bytes;
+    if (max_client_bytes) options.max_client_bytes = *max_client_bytes;
+    if (max_sessions) options.max_sessions = *max_sessions;
+  }
 };
 
 /// Three nodes, on hosts 1 to 3.
@@ -107,6 +120,7 @@ class cluster {
   virtual std::string metrics(std::size_t node) = 0;
   virtual log_index applied(std::size_t node) = 0;
   virtual std::optional<snapshot_info> snapshot(std::size_t node) = 0;
+  virtual detail::node_sim::background_conditions& background(std::size_t node) = 0;
   virtual caller local(std::size_t node) = 0;
   virtual caller remote() = 0;
 

@@ -15,6 +15,7 @@
 #include "synod/reflect/print.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/service/memory_disk.hpp"
+#include "synod/sim/detail/simulated_member.hpp"
 #include "tests/shard/load_cluster.hpp"
 
 namespace load_test {
@@ -71,19 +72,29 @@ class plain_process : public detail::node_sim::simulated_driver, private reply_h
 
 class plain_node final : public plain_process, hosting::group_observer, hosting::query_holder {
  public:
-  plain_node(detail::node_sim::world& in, network& net, service_options const& options)
+  plain_node(detail::node_sim::world& in, network& net, service_options const& options,
+             bool saves_in_background)
       : plain_process(in, net, options.id),
         events_(options.events),
-        group(node_, options, tuning(options), calls_, *this),
+        group(static_cast<simulated_driver&>(*this), options, tuning(options), calls_, *this),
         clients_(
             node_, hosting::client_limits(), *this, options.cluster, {}, options.max_clients,
             [](std::string const&, std::string const&) {}, this) {
+    if (saves_in_background) snapshot_in_place_bytes = 1;
+    clients_.port().set_max_bytes(options.max_client_bytes);
     auto initial = group.make_machine(detail::any_typed_machine{typed_machine<busy_machine>{}});
     group.open(any_log{std::make_shared<memory_disk>(in.bits())});
     group.start(std::move(initial));
     (void)clients_.network().listen(hosting::read_address("clients", options.clients));
     clients_.network().start_accepting();
     alarm_.set({});
+  }
+
+  std::string metrics() {
+    service_metrics all = group.member().metrics(0);
+    all.limits = group.limits();
+    all.limits.client_bytes = clients_.port().buffers().used;
+    return to_text(all);
   }
 
   // For the `client_table`.
@@ -113,7 +124,9 @@ class plain_node final : public plain_process, hosting::group_observer, hosting:
   std::function<void(std::string_view)> events_;
 
  public:
-  hosting::replica_group<detail::any_typed_machine, raft::core<raft_on_any_log>> group;
+  hosting::replica_group<detail::any_typed_machine, raft::core<raft_on_any_log>,
+                         detail::node_sim::simulated_member>
+      group;
 
  private:
   hosting::client_table<plain_node> clients_;
@@ -132,6 +145,7 @@ class plain_client final : public plain_process {
                  [this] { turn(); }}) {
     client_.start();
   }
+  void stop() { client_.stop(); }
 
  private:
   void serve() override { client_.serve(now()); }
@@ -151,7 +165,8 @@ class plain_nodes final : public cluster {
                               .snapshot_entries = chosen.snapshot_entries,
                               .events = recorder(),
                               .snapshot_bytes_per_second = chosen.snapshot_bytes_per_second};
-      charge(nodes_.emplace_back(in, net_, options), id);
+      chosen.set_limits(options);
+      charge(nodes_.emplace_back(in, net_, options, chosen.saves_in_background), id);
     }
   }
 
@@ -160,14 +175,20 @@ class plain_nodes final : public cluster {
     return member(1)->core().leadership().leader.value_or(node_id{}).value;
   }
   std::uint64_t terms() override { return member(1)->core().leadership().ballot.value; }
-  std::string metrics(std::size_t node) override { return to_text(member(node).metrics(0)); }
+  std::string metrics(std::size_t node) override { return nodes_[node - 1].metrics(); }
   log_index applied(std::size_t node) override { return member(node)->applied(); }
   std::optional<snapshot_info> snapshot(std::size_t node) override {
     return member(node).log().snapshot();
   }
+  detail::node_sim::background_conditions& background(std::size_t node) override {
+    return nodes_[node - 1].background;
+  }
   caller local(std::size_t node) override { return nodes_[node - 1].as_caller(); }
   caller remote() override {
-    return clients_.emplace_back(world_, net_, 4 + clients_.size(), leader()).as_caller();
+    plain_client& client = clients_.emplace_back(world_, net_, 4 + clients_.size(), leader());
+    caller made = client.as_caller();
+    made.stop = [&client] { client.stop(); };
+    return made;
   }
 
  private:

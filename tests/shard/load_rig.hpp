@@ -42,6 +42,9 @@ class sharded_nodes final : public cluster {
     auto& disk = *hosts_.at(node).disk;
     return disk.open(0, disk.replica_of(0)).snapshot();
   }
+  detail::node_sim::background_conditions& background(std::size_t node) override {
+    return hosts_.at(node).process->background;
+  }
   caller local(std::size_t node) override { return through(*hosts_.at(node).process); }
   caller remote() override { return through(hosts_.start_client()); }
 
@@ -53,13 +56,22 @@ class sharded_nodes final : public cluster {
       options.snapshot_entries = chosen.snapshot_entries;
       options.snapshot_bytes_per_second = chosen.snapshot_bytes_per_second;
       options.events = recorder();
+      if (chosen.saves_in_background) options.snapshot_in_place_bytes = 1;
+      chosen.set_limits(options);
     };
     auto all = sharding::hosts_setup(shape, busy_machine{});
     all.latency = latency;
     all.on_start = [this](sharding::shard_process& process, sharded_options const&) {
       charge(process, process.host());
     };
+    if (chosen.saves_in_background) all.make_workers = snapshot_workers;
     return all;
+  }
+  static sharding::shard_workers snapshot_workers(sharding::shard_process& process) {
+    using worker = detail::node_sim::simulated_snapshots<sharding::group_sessions>;
+    return {.snapshots = [&process](auto& target, sharding::group_sessions like) {
+      return std::make_unique<worker>(process, target, std::move(like));
+    }};
   }
   caller through(sharding::shard_process& process) {
     auto send = [this, &process](request const& what, completion done) {
@@ -67,7 +79,7 @@ class sharded_nodes final : public cluster {
       process.calls().send(what.shard, what.how, sharding::request_bytes(call), {what.timeout},
                            [then = std::move(done)](call_status status, auto) { then(status); });
     };
-    return {process.host(), send};
+    return {process.host(), send, [&process] { process.client->stop(); }};
   }
 
   sharding::shard_hosts hosts_;

@@ -236,7 +236,7 @@ transfer send_snapshot(rig& one, std::size_t bytes, std::uint64_t rate, duration
   }
   one.world.pass(seconds(4));
   caller const from = one.nodes->local(leader);
-  one.offer(from, request_of(work{{}, std::string(500'000, 'x'), true}), bytes / 500'000);
+  one.offer(from, request_of(work{{}, std::string(500'000, 'x'), 1}), bytes / 500'000);
   one.world.pass(seconds(1));
   // Until a snapshot covers nearly all of the log.
   for (auto const first = one.nodes->applied(leader);

@@ -91,6 +91,29 @@ TEST_CASE_METHOD(backup_rig,
   CHECK(largest < 450'000);
 }
 
+TEST_CASE_METHOD(backup_rig,
+                 "pinned backup: waits for a slow client, but 20 s for a vanished one") {
+  start({1, 2, 3});
+  fill(1000);
+  auto const frozen = [&] {
+    return metric(1, "backups") + metric(2, "backups") + metric(3, "backups");
+  };
+  image_transfer from{runner_of(service), {}, {}};
+  from.connect().value();
+  REQUIRE(from.capture() == call_status::done);
+  world.pass(seconds(45));
+  for (std::uint32_t shard = 0; shard < shards; ++shard) CHECK(from.read(shard, 0).done());
+
+  for (std::size_t const id : {1U, 2U, 3U}) cut(client_host, id);
+  world.pass(seconds(17));
+  CHECK(frozen() > 0);
+  world.pass(seconds(4));
+  CHECK(frozen() == 0);
+  net.heal();
+  world.pass(seconds(5));
+  CHECK(from.read(0, 0).status() == call_status::not_found);
+}
+
 TEST_CASE_METHOD(backup_rig, "staged restore: survives a restart of all nodes before its commit") {
   start({1, 2, 3});
   fill(1000);
