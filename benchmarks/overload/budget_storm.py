@@ -49,6 +49,8 @@ class Crowd:
 
     def disconnect(self) -> None:
         for client in self.clients:
+            if isinstance(client.connection, ssl.SSLSocket) and not client.has_resumed and not self.waiting:
+                client.session = client.connection.session  # too slow to do during a storm
             if client.connection:
                 client.connection.close()
         self.clients = [Client(client.session) for client in self.clients]
@@ -116,7 +118,7 @@ class Crowd:
         except OSError as error:
             self.back_off(client, str(error))
         else:
-            client.session, client.has_resumed = secure.session, bool(secure.session_reused)
+            client.has_resumed = bool(secure.session_reused)
             self.waiting.remove(client)
 
 
