@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // synod-coordinator: one node of a service that runs `coordination::machine`.
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 #include "apps/daemon/node_flags.hpp"
 #include "apps/daemon/node_process.hpp"
@@ -65,9 +68,14 @@ void serve(coordinator_options const& options, synod_daemon::node_process& proce
   chosen.clients = to_text(options.listen);
   chosen.max_clients = process.max_clients();
   chosen.administrators = options.administrators;
+  synod::coordination::machine initial;
+  if (options.memory_mib != 0) {  // or the history alone would fill a small quota
+    std::uint64_t& history = initial.store.state.retained_bytes;
+    history = std::min(history, (std::uint64_t{options.quota_mib} << 20) / 8);
+  }
   exit_on_end ending{process};
-  synod::service<synod::coordination::machine> running{
-      process.loop(), chosen, {}, process.tuning()};
+  synod::service<synod::coordination::machine> running{process.loop(), chosen, std::move(initial),
+                                                       process.tuning()};
   running.node().attach(ending);
   process.on_reload([&] {
     process.out().info(process.tls() ? "SIGHUP: reloading" : "SIGHUP: no TLS files to reload");

@@ -129,11 +129,14 @@ class lagging_scripts : public script_base {
       group_.slots[id].arguments.padding_pages = 200;
       if (id != 3) group_.start(id);
     }
-    for (int i = 0; i < 300; ++i) call_and_pause(1);  // until the quota has caused a snapshot
+    // With few commands, the quota causes snapshots by time; with many, measurements.
+    for (int i = 0; i < 100; ++i) call_and_pause(1, milliseconds(250));
+    std::uint64_t const pause = sim_.one_in(3) ? 10 : 250;
     group_.start(3);
     std::uint64_t const before = running(1).view().state.length;
-    for (int i = 0; i < 3000 && running(3).view().snapshots_installed == 0; ++i)
-      call_and_pause(1, milliseconds(10));
+    for (std::uint64_t ms = 0; ms < 30'000 && running(3).view().snapshots_installed == 0;
+         ms += pause)
+      call_and_pause(1, milliseconds(pause));
     if (running(3).view().snapshots_installed == 0) sim_.fail("the transfer does not end");
     if (running(1).view().state.length < before + 40) sim_.fail("the transfer holds up writes");
   }
@@ -159,16 +162,15 @@ class lagging_scripts : public script_base {
   /// The leader reaches only the follower that waits for its scan. The third node must take over.
   void hang_scan_of_cut_off_leader() {
     group_.protocol = protocol_version;
-    leader_ = bootstrap({1, 2, 3});
-    lagging_ = after(leader_);
-    ready_ = after(lagging_);
-    kill(lagging_);
-    fill_log(leader_, true);
+    bootstrap({1, 2, 3});
+    kill(3);
+    fill_log(1, true);
+    leader_ = leads(1) ? 1 : 2;
     hold_loads(leader_);
-    group_.start(lagging_);
+    group_.start(3);
     sim_.run_for(seconds(1));
-    cut(leader_, ready_);
-    write(ready_);
+    cut(1, 2);
+    write(3 - leader_);
   }
 
  private:

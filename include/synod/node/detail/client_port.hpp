@@ -68,7 +68,7 @@ class client_port final : private link_protocol {
   }
   buffer_account const& buffers() const noexcept { return buffers_; }
   void evict(peer_link& link, std::string const& why) {
-    ++buffers_.evictions;
+    link.count_eviction();
     report(link, why);
     links_.fail(link, why);
   }

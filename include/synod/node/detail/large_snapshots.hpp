@@ -55,7 +55,10 @@ class large_snapshots {
     if (is_saving_) return read_saved(log);
     if (is_restoring_) return;
     if (saving_ && saving_->is_over()) saving_.reset();
-    if (retry_at_ && background_.now() < *retry_at_) return;
+    // The owner may have saved it in place. A pause would then only hold up its other groups.
+    if (retry_at_ && background_.now() < *retry_at_ &&
+        (needs_retry(of) || of.snapshot_to_restore()))
+      return;
     retry_at_.reset();
     if (background_.is_running()) return;  // it still destroys the previous machine
     if (of.snapshot_due() || needs_retry(of)) begin_snapshot(of, log);

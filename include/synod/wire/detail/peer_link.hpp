@@ -118,6 +118,9 @@ class peer_link {
     attached_bytes_ = bytes;
     recount();
   }
+  void count_eviction() noexcept {
+    if (account_ != nullptr) ++account_->evictions;
+  }
   std::size_t counted_bytes() const noexcept { return counted_; }
   /// Then it takes no more data, even before the account has made room.
   bool is_over_account() const noexcept {

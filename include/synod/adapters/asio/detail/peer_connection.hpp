@@ -318,7 +318,7 @@ class peer_connection final : public peer_link,
     if (handshake_.is_waiting()) return watch(options_.hello_timeout);
     if (stage != link_stage::open) return owner_.on_late(*this);
     if (account_ != nullptr && has_stopped_reading()) {
-      ++account_->evictions;
+      count_eviction();
       return end("it does not read");
     }
     is_shrink_due_ = true;

@@ -38,8 +38,11 @@ class call_sender {
         !one.is_call() || one.is_numbered ? append(all, which)
                                           : all.queues.renewals.push_back(which);
       }
-      if (auto const opens = batch_.empty() ? all.open_session(true) : std::nullopt)
+      for (bool const lacks_sessions = batch_.empty(); lacks_sessions && fits(request_head);) {
+        auto const opens = all.open_session(true);
+        if (!opens) break;
         append(all, *opens);
+      }
       if (batch_.empty()) return;
       flush(to, flow_id::urgent());
     }

@@ -161,7 +161,10 @@ class mesh_link {
 
   void flush() {
     if (!is_open()) return;
-    if (has_overflowed_) return links_.fail(*link_, "it does not read what is sent to it");
+    if (has_overflowed_) {
+      link_->count_eviction();
+      return links_.fail(*link_, "it does not read what is sent to it");
+    }
     send_batches();
     if (!batches_.empty()) flush_.set(node_.now() + milliseconds(2));
   }
