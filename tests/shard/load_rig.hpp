@@ -35,7 +35,9 @@ class sharded_nodes final : public cluster {
     return sum;
   }
   std::string metrics(std::size_t node) override {
-    return hosts_.at(node).process->node->metrics();
+    auto& one = *hosts_.at(node).process->node;
+    return one.metrics() + "synod_client_bytes " +
+           std::to_string(one.network().metrics().client_bytes);
   }
   log_index applied(std::size_t node) override { return hosts_.at(node).groups().applied(0); }
   std::optional<snapshot_info> snapshot(std::size_t node) override {

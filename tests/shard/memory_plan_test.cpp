@@ -56,8 +56,8 @@ TEMPLATE_TEST_CASE("memory_plan: an error names the option that needs the most, 
   CHECK(fitting_error(options) == "memory_bytes: 127 MiB is too small: a node needs 128 MiB");
   options.max_client_bytes = 52 * plan::mib;
   CHECK(fitting_error(options).ends_with("`max_client_bytes` needs 512 MiB"));
-  options.quota_bytes = 200 * plan::mib;
-  CHECK(fitting_error(options).ends_with("`quota_bytes` needs 912 MiB"));
+  options.max_clients = 256 + 10'240;
+  CHECK(fitting_error(options).ends_with("`max_clients` needs 912 MiB"));
   options.memory_bytes = 912 * plan::mib;
   CHECK(fitting_error(options).empty());
 }
