@@ -82,14 +82,14 @@ void serve(server_options const& options, node_process& process) {
   auto tuning = tuning_of(process);
   tuning.about = behind.clients_at;
   tuning.more_metrics = [&] {
-    synod::detail::metrics_writer out;
-    out.add("keys", "Number of keys.", behind->state().inner().size());
-    out.add("resp_clients", "Client connections.", all.connected());
-    out.add("resp_client_rejections_total", "Connections rejected at --max-clients.",
+    synod::detail::metrics_writer own;
+    own.add("keys", "Number of keys.", behind->state().inner().size());
+    own.add("resp_clients", "Client connections.", all.connected());
+    own.add("resp_client_rejections_total", "Connections rejected at --max-clients.",
             all.counts().rejected);
-    out.add("resp_client_evictions_total", "Connections closed at --client-memory-mib.",
+    own.add("resp_client_evictions_total", "Connections closed at --client-memory-mib.",
             all.counts().evicted);
-    return out.take() + (who ? who->metrics() : "");
+    return own.take() + (who ? who->metrics() : "");
   };
   lua::initialize();
   redis_machine keys{synod::adapters::random_bits()};
