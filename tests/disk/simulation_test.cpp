@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: BSL-1.0
 // Whole nodes under faults: machines on disk, lease reads and stale reads.
+#include <array>
 #include <cstdint>
 #include <cstdlib>
+#include <deque>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -44,7 +47,7 @@ struct ticker {
 }  // namespace
 
 TEST_CASE("a machine on disk holds under kills, power failures, partitions and pauses",
-          "[database_overtakes_the_log][load_precedes_the_snapshot][stub_precedes_the_sync][stale_"
+          "[database_overtakes_the_log][stub_precedes_the_sync][stale_"
           "reads_ignore_the_index]") {
   synod::disk_report const report =
       simulate_file_store(seeds(synod::test::repetitions(150)), flaw::none, always);
@@ -52,6 +55,47 @@ TEST_CASE("a machine on disk holds under kills, power failures, partitions and p
   REQUIRE(report);
   for (char const* what : {"snapshots installed", "power failures", "kills", "queries"})
     CHECK(report.text().find(what) != std::string::npos);
+}
+
+TEST_CASE("a node starts after a crash between loading a snapshot and the log's own sync",
+          "[load_precedes_the_snapshot]") {
+  namespace sim = synod::detail::node_sim;
+  synod::detail::scratch_directory directory;
+  sim::world world{1, {}};
+  sim::network net{world};
+  std::deque<sim::service_computer> computers;
+  std::array<std::shared_ptr<sim::node_disk>, 3> logs;
+  std::array<std::unique_ptr<sim::service_process>, 3> nodes;
+  auto const start = [&](std::size_t at) {
+    synod::service_options options{
+        .id = at + 1, .peers = "1=h:1,2=h:2,3=h:3", .snapshot_entries = 5};
+    options.open_log = [log = logs[at]](auto const&, auto&) { return synod::any_log{log}; };
+    nodes[at] = std::make_unique<sim::service_process>(
+        world, computers[at], options, synod::service_tuning{.keep_entries = 0},
+        synod::detail::erase_type<file_store>(
+            file_store{directory.subdirectory(std::to_string(at))}));
+  };
+  for (std::size_t at = 0; at < 3; ++at) {
+    computers.emplace_back(world, net, at + 1);
+    logs[at] = std::make_shared<sim::node_disk>(at + 1, synod::milliseconds(1));
+  }
+  start(0);
+  start(1);
+  for (int i = 0; i < 20; ++i) {
+    nodes[0]->calls.add_first(synod::machine::session_open{synod::seconds(600)});
+    nodes[0]->turn();
+    world.run_for(synod::seconds(1));
+  }
+  logs[2]->on_entries = [&](synod::payload) {
+    logs[2]->hung_until = computers[2].now() + synod::hours(1);
+  };
+  start(2);
+  world.run_for(synod::seconds(10));
+  REQUIRE(nodes[2]->group.member()->counters().snapshots_installed != 0);
+  computers[2].endpoint->kill(true);
+  nodes[2].reset();
+  logs[2]->power_off(0);
+  CHECK_NOTHROW(start(2));
 }
 
 TEST_CASE("reads are linearizable with leases of any length, under drift and pauses",

@@ -62,6 +62,16 @@ TEMPLATE_TEST_CASE("memory_plan: an error names the option that needs the most, 
   CHECK(fitting_error(options).empty());
 }
 
+TEST_CASE(
+    "memory_plan: a state of any size restarts in the memory that it ran in, but not in less") {
+  plan same{200 * plan::mib};
+  plan less{199 * plan::mib};
+  for (plan* const each : {&same, &less}) each->fit_stored(100 * plan::mib, "209715200");
+  CHECK(same.size_text() == "209715200");
+  CHECK_FALSE(same.failure());
+  CHECK(less.failure());
+}
+
 TEST_CASE("memory_plan: checks the options that only one kind of service has") {
   synod::service_options plain;
   synod::sharded_options sharded;

@@ -435,7 +435,8 @@ class sessions {
                                      stored_reply& reply, std::span<std::byte> out) noexcept {
     std::size_t const most = limits_.max_reply_bytes;
     bool const has_more =
-        (has_buffer || protocol_ >= long_responses_version) && out.size() > response_head + most;
+        (has_buffer || history_.has_limits || protocol_ >= long_responses_version) &&
+        out.size() > response_head + most;
     if constexpr (has_buffer) SYNOD_EXPECTS(has_more, "sessions: the response buffer is too small");
     if (!has_more) scratch_.bytes.resize(most);  // the log may have changed the limit
     auto const room = has_more ? out.subspan(response_head) : std::span{scratch_.bytes};

@@ -81,6 +81,8 @@ Options fitted_to_memory(Options o) {
              memory_plan::watches);
     plan.fit("`max_sessions`", o.max_sessions, o.max_sessions == usual.max_sessions,
              memory_plan::sessions);
+    // The start checks it too, unless the state is on disk.
+    if (plan.failure()) plan.fit("`quota_bytes`", o.quota_bytes, false, memory_plan::state);
   } else {
     plan.fit("`quota_bytes`", o.quota_bytes, false, memory_plan::state);
     plan.fit("`max_log_bytes`", o.max_log_bytes, o.max_log_bytes == usual.max_log_bytes,

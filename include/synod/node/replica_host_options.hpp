@@ -34,6 +34,7 @@ struct replica_host_options {
   std::optional<peer_address> peer_listen = {};  ///< empty: its address in `nodes`
   std::uint32_t state_check_percent = 2;         ///< see `service_options`
   std::uint64_t snapshot_bytes_per_second = 0;   ///< see `service_options`
+  std::size_t least_response_bytes = 0;          ///< of the buffer, if the machine asks for less
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

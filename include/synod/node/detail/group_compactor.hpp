@@ -30,6 +30,7 @@ class group_compactor {
       : groups_(groups), max_log_bytes_(max_log_bytes) {}
 
   std::uint64_t log_bytes() const noexcept { return total_; }
+  bool is_measuring() const noexcept { return !due_.empty() || busy_; }
   void set_budget(std::uint64_t bytes) noexcept { limit_ = std::min(max_log_bytes_, bytes); }
 
   /// Takes a snapshot soon, whatever the thresholds are.

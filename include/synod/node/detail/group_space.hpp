@@ -132,10 +132,15 @@ class group_space {
           entries, sessions, is_allowed, [&](std::uint64_t) { return decide(group, 0); }, respond,
           flow == flow_id{});
     }
+    // Each shard lets one command pass, of any size. Together they must not fill the node.
+    bool const is_crowded =
+        groups_.size() > 2 && memory.has_limit() &&
+        (in_flight_bytes_ > entries.bytes.size() || compactor_.is_measuring()) &&
+        state_bytes_ + unsaved_bytes_ + in_flight_bytes_ > memory.total_quota() / 8 * 9;
     payload passed{{}, 0};
     for (payload_reader each{entries}; !each.done(); ++passed.entries) {
       auto const entry = each.next();
-      if (!used.pacer.admits(quota_, used.saved, passed.bytes.size()) &&
+      if ((is_crowded || !used.pacer.admits(quota_, used.saved, passed.bytes.size())) &&
           growing_request(entry, sessions, is_allowed))
         break;
       passed.bytes = entries.bytes.first(passed.bytes.size() + framed_bytes(entry.size()));
@@ -227,7 +232,8 @@ class group_space {
     memory.turn(state_bytes_, now);
     std::uint64_t const own_quota = space_rules::lower_quota(
         settings_.quota_bytes,
-        keeps_stubs_ ? 0 : memory.quota(std::max<std::size_t>(groups_.size(), 2) - 1));
+        keeps_stubs_ ? 0
+                     : memory.quota(std::max<std::size_t>(groups_.size(), 2) - 1, state_bytes_));
     if (now < measure_at_ && unsaved_bytes_ < unsaved_at_measure_ + space_rules::mib &&
         was_at_cap == memory.is_at_cap() && own_quota == published_.quota)
       return;

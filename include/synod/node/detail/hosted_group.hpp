@@ -26,6 +26,7 @@
 #include "synod/node/detail/snapshot_streams.hpp"
 #include "synod/raft/snapshot.hpp"
 #include "synod/replica/replica.hpp"
+#include "synod/service/any_typed_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -197,6 +198,17 @@ class hosted_group {
     snapshot_worker* const background = replica_->saves_in_place() ? nullptr : worker();
     if (background != nullptr && background->is_busy()) return true;
     measures_at_ = replica_->applied();
+    if constexpr (std::same_as<state_type, synod::detail::any_typed_machine>) {
+      // A few thousand elements are quick to count, however long their strings are.
+      Machine const& state = replica_->machine();
+      if (!disk && state.open_sessions() < 256 &&
+          state.inner().synod_memory_overhead() < space_rules::mib &&
+          state.inner().saves_within(space.next_snapshot() + 2 * space_rules::mib)) {
+        std::vector<std::byte> own;
+        Machine::history_access::save_own(state, own);
+        return note_size(frame_overhead + own.size() + state.inner().saved_size()), false;
+      }
+    }
     if (background == nullptr) return note_size(snapshot_of(replica_->machine()).size()), false;
     background->begin_snapshot();
     if (!background->is_busy()) measures_at_.reset();

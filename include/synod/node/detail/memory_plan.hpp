@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <string>
 
 #include "synod/base/abi.hpp"
@@ -76,9 +77,20 @@ class memory_plan {
     fit("`max_clients`", options.max_clients, options.max_clients == usual.max_clients,
         connections(options.tls != nullptr));
   }
-  /// A state that is merely over its quota must start, so that data can be deleted.
-  void fit_stored(std::uint64_t snapshot_bytes) {
-    if (snapshot_bytes / 2 > limit(state)) fit("the stored state", snapshot_bytes, false, state);
+  /// A state that is merely over its quota must start, so that data can be deleted. So must any
+  /// state in the memory that it ran in: `last_size` is the `size_note` of the previous run.
+  void fit_stored(std::uint64_t snapshot_bytes, std::string const& last_size = {}) {
+    std::uint64_t const before = std::strtoull(last_size.c_str(), nullptr, 10);
+    if (snapshot_bytes / 2 > limit(state) && (before == 0 || bytes_ < before))
+      fit("the stored state", snapshot_bytes, false, state);
+  }
+  static constexpr char const* size_note = "memory";
+  std::string size_text() const { return bytes_ == 0 ? "" : std::to_string(bytes_); }
+
+  /// For `sessions.max_reply_bytes` of new groups: a full session in each takes an eighth of the
+  /// allowance.
+  std::uint32_t kept_response_bytes(std::uint32_t usual, std::uint64_t groups) const noexcept {
+    return lowered(usual, {4096, 100, 512 * groups});
   }
 
   /// Names the size that satisfies everything that was fitted.

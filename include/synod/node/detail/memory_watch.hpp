@@ -124,13 +124,18 @@ class memory_watch {
            (now < keeps_log_until_ && !is_at_cap() ? cap_ : cap_ / 8 * 3);
   }
 
-  /// For each of so many groups; 0: none. It moves in steps, so that reports are rare.
-  std::uint64_t quota(std::uint64_t groups) const noexcept {
-    if (!has_limit()) return 0;
+  /// For the saved states of all groups. It moves in steps, so that reports are rare.
+  std::uint64_t total_quota() const noexcept {
     std::uint64_t const allowance = plan().limit(memory_plan::state) / (settings_.has_disk ? 1 : 2);
     std::uint64_t const step = 1 + allowance / 64;
-    return std::max<std::uint64_t>(space_rules::minus(allowance, overhead_ / step * step) / groups,
-                                   1);
+    return space_rules::minus(allowance, overhead_ / step * step);
+  }
+  /// For each of so many groups; 0: none. Each may cross it by one command, so their sum counts
+  /// too.
+  std::uint64_t quota(std::uint64_t groups, std::uint64_t state_bytes) const noexcept {
+    if (!has_limit()) return 0;
+    bool const is_exceeded = groups > 1 && state_bytes > total_quota() + total_quota() / 20;
+    return is_exceeded ? 1 : std::max<std::uint64_t>(total_quota() / groups, 1);
   }
 
  private:

@@ -107,7 +107,8 @@ struct saved_state {
     if (is_full && has_paused(1, now)) return true;
     if (quota == 0) return false;
     // The timer catches small commands that add much.
-    return unsaved >= std::max(minus(quota, bytes) / 2, quota / 16) || has_paused(20, now);
+    return unsaved >= std::max(minus(quota, bytes) / 2, std::max(quota, bytes) / 16) ||
+           has_paused(20, now);
   }
 };
 

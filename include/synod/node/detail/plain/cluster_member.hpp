@@ -102,7 +102,8 @@ class cluster_member {
       protocol.election_timeout = options_.election_timeout;
     }
     replica_options chosen = options_.replica;
-    chosen.max_response_bytes = initial.max_response_bytes();
+    chosen.max_response_bytes =
+        std::max(initial.max_response_bytes(), options_.least_response_bytes);
     chosen.max_apply_entries = std::min<std::uint64_t>(chosen.max_apply_entries, 512);
     chosen.logs_initial_state = true;
     history_.start(initial);

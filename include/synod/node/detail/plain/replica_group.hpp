@@ -93,6 +93,8 @@ class replica_group {
     // Older nodes have the default built in. Without them, `service_options::max_sessions` applies.
     if (limits.max_sessions == service_tuning{}.limits.max_sessions)
       limits.raised_max_sessions = std::uint32_t{1} << 20;
+    limits.max_reply_bytes =
+        memory_plan{options_.memory_bytes}.kept_response_bytes(limits.max_reply_bytes, 1);
     auto made = sessions::make(limits, std::move(initial));
     if (!made) refuse("limits", made.error().what);
     check_tuning();
@@ -127,7 +129,8 @@ class replica_group {
   void start(sessions initial) {
     memory_plan plan{synod::detail::disk_of(initial) ? 0 : options_.memory_bytes};
     plan.fit("`quota_bytes`", options_.quota_bytes, false, memory_plan::state);
-    if (auto const held = node_.log().snapshot()) plan.fit_stored(held->bytes);
+    std::string const last_size = node_.log().note(memory_plan::size_note).value_or("");
+    if (auto const held = node_.log().snapshot()) plan.fit_stored(held->bytes, last_size);
     if (auto const failed = plan.failure()) throw service_error{*failed};
     if (auto const held = node_.log().snapshot(); held && held->bytes >> 20 != 0) {
       inform("loading a snapshot of " + std::to_string(held->bytes >> 20) + " MiB");
@@ -144,6 +147,8 @@ class replica_group {
     if (error const wrong = node_.start(std::move(initial)); wrong.code != errc::ok) {
       refuse(log_option(), node_.in_words(wrong), failure_kind::data);
     }
+    if (last_size != plan.size_text())
+      node_.group().log().put_note(memory_plan::size_note, plan.size_text());
     drop_retired_commands();
     turn_.announce(node_, state(), calls_, node_.now());
     admission_.serve();
@@ -222,6 +227,9 @@ class replica_group {
         std::max(tuning_.max_call_bytes, outstanding_calls::batch_bytes) + service_tuning::overhead;
     chosen.replica.answer_timeout = tuning_.answer_timeout;
     chosen.replica.read_lease = options_.read_lease;
+    // The first answer has a response that is too long to be kept.
+    chosen.least_response_bytes =
+        encoded_size(machine::session_response{}) + tuning_.limits.max_reply_bytes;
     chosen.replica.reports_indexes = true;
     chosen.replica.keep_entries = tuning_.keep_entries;
     chosen.replica.catch_up_bytes = tuning_.catch_up_bytes;

@@ -92,8 +92,9 @@ class group_sessions : public machine::sessions<group_machine> {
  public:
   group_sessions() = default;
   /// `max_sessions` is not zero.
-  group_sessions(group_machine initial, std::uint32_t max_sessions)
-      : base(make({max_sessions, 64, max_group_response_bytes}, std::move(initial)).value()) {}
+  group_sessions(group_machine initial, std::uint32_t max_sessions,
+                 std::uint32_t kept_bytes = max_group_response_bytes)
+      : base(make({max_sessions, 64, kept_bytes}, std::move(initial)).value()) {}
 
   /// The entry that loads a backup also begins its era, so no command runs in between.
   std::size_t apply(log_index index, byte_view command, std::span<std::byte> out) noexcept {

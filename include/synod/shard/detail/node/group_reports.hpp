@@ -55,6 +55,14 @@ inline void write_groups(metrics_writer& out, std::span<shard_replica const* con
   auto const count = [&](auto const& is_counted) {
     return static_cast<std::uint64_t>(std::count_if(all.begin(), all.end(), is_counted));
   };
+  std::uint64_t sessions = 0;
+  std::uint64_t keyed = 0;
+  for (shard_replica const* const group : all) {
+    sessions += group->replica().machine().open_sessions();
+    keyed += group->replica().counters().keyed_queries;
+  }
+  out.add("sessions", "Open sessions.", sessions);
+  out.add("keyed_queries", "Queries that wait on a key.", keyed);
   out.add("groups", "Groups with a replica on this node.", all.size());
   out.add("groups_led", "Groups that this node leads.",
           count([](auto* group) { return group->leads(); }));

@@ -7,12 +7,16 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <span>
+#include <string>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/node/detail/memory_plan.hpp"
 #include "synod/replica/options.hpp"
 #include "synod/shard/detail/group_storage.hpp"
+#include "synod/shard/detail/machine/group_machine.hpp"
+#include "synod/shard/detail/node/node_records.hpp"
 #include "synod/shard/log/group_log.hpp"
 #include "synod/shard/options.hpp"
 
@@ -42,15 +46,24 @@ inline replica_options replica_settings(sharded_options const& options, std::siz
   return chosen;
 }
 
+inline std::uint32_t kept_response_bytes(sharded_options const& options, group_id group) noexcept {
+  return adapters::detail::memory_plan{group == metadata_group ? 0 : options.memory_bytes}
+      .kept_response_bytes(max_group_response_bytes, options.shards);
+}
+
 /// Before any snapshot is loaded.
 inline maybe_error check_stored_size(sharded_options const& options, group_storage& storage) {
-  if (options.memory_bytes == 0) return std::nullopt;
+  adapters::detail::memory_plan plan{options.memory_bytes};
+  char const* const note = adapters::detail::memory_plan::size_note;
+  std::string const last_size = record_text(storage, note);
+  std::string const size = plan.size_text();
+  if (size == last_size) return std::nullopt;
   std::uint64_t bytes = 0;
   for (group_id const id : storage.groups()) {
     if (auto const held = storage.open(id, storage.replica_of(id)).snapshot()) bytes += held->bytes;
   }
-  adapters::detail::memory_plan plan{options.memory_bytes};
-  plan.fit_stored(bytes);
+  plan.fit_stored(bytes, last_size);
+  if (!plan.failure()) storage.put_record(note, std::as_bytes(std::span{size}));
   return plan.failure();
 }
 

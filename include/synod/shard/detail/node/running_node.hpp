@@ -176,7 +176,8 @@ class running_node final : public shard_node, network_host, host_port {
   }
   void check_initial_state(group_id group, group_sessions const& current) override {
     group_sessions const own{{env_.make_state(group, network_.map()->shards()), {}},
-                             own_max_sessions_};
+                             own_max_sessions_,
+                             kept_response_bytes(options_, group)};
     for (std::string const& each :
          adapters::detail::initial_state_check{own}.differences(current)) {
       // Only the hashes, in parentheses, differ between shards that have the same difference.

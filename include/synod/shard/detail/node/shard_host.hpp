@@ -246,7 +246,8 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   duration heartbeat() const noexcept { return {duration{options_.election_timeout}.ns / 10}; }
   group_sessions initial_machine(group_id id) {
     group_sessions made{{port_.initial_state(id), responses_.room(group_machine::buffer_bytes)},
-                        options_.max_sessions};
+                        options_.max_sessions,
+                        kept_response_bytes(options_, id)};
     group_sessions::history_access::commands(made) = {true, id,
                                                       rejected_.empty() ? nullptr : &rejected_};
     return made;
