@@ -130,7 +130,7 @@ class lagging_scripts : public script_base {
       if (id != 3) group_.start(id);
     }
     // With few commands, the quota causes snapshots by time; with many, measurements.
-    for (int i = 0; i < 100; ++i) call_and_pause(1, milliseconds(250));
+    for (int i = 0; i < 200; ++i) call_and_pause(1, milliseconds(250));
     std::uint64_t const pause = sim_.one_in(3) ? 10 : 250;
     group_.start(3);
     std::uint64_t const before = running(1).view().state.length;
