@@ -110,6 +110,7 @@ class snapshot_buffer : private synod::detail::shrinking_input {
     return pages != MAP_FAILED ? static_cast<std::byte*>(pages) : nullptr;
   }
   static void discard(std::byte* at) noexcept {
+    // NOLINTNEXTLINE(bugprone-unused-return-value): after a failure, the pages stay until `unmap`
     (void)::mmap(at, granule, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
   }
   static void unmap(std::span<std::byte> all) noexcept { ::munmap(all.data(), all.size()); }
