@@ -377,6 +377,7 @@ set(SYNOD_HEADERS
   # store
   synod/store/check_storage.hpp
   synod/store/crashable.hpp
+  synod/store/detail/partial_snapshot.hpp
   synod/store/detail/storage_checker.hpp
   synod/store/detail/storage_comparison.hpp
   synod/store/detail/storage_model.hpp
@@ -411,6 +412,12 @@ set(SYNOD_HEADERS
   synod/node/client_calls.hpp
   synod/node/detail/call_adapter.hpp
   synod/node/detail/call_catalog.hpp
+  synod/node/detail/database_thread.hpp
+  synod/node/detail/disk_executor.hpp
+  synod/node/detail/disk_holder.hpp
+  synod/node/detail/disk_outcome.hpp
+  synod/node/detail/disk_pipeline.hpp
+  synod/node/detail/disk_startup.hpp
   synod/node/detail/memory_plan.hpp
   synod/node/detail/memory_watch.hpp
   synod/node/detail/plain/cluster_member.hpp
@@ -506,6 +513,7 @@ set(SYNOD_HEADERS
   synod/reflect/encoding_budget.hpp
   synod/replica/log_retention.hpp
   synod/service/detail/divergence_note.hpp
+  synod/sim/detail/checked_database.hpp
   synod/sim/detail/client_connection.hpp
   synod/sim/detail/machine_coverage.hpp
   synod/sim/detail/node_disk.hpp
@@ -1023,6 +1031,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/running_call.hpp
   synod/adapters/asio/detail/sharded_admin.hpp
   synod/adapters/asio/detail/sockets.hpp
+  synod/adapters/asio/detail/startup_pages.hpp
   synod/adapters/asio/detail/status_http.hpp
   synod/adapters/asio/detail/tcp_connector.hpp
   synod/adapters/asio/detail/thread_background.hpp

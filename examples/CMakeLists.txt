@@ -47,10 +47,12 @@ endif()
 
 find_package(SQLite3 QUIET)
 if(TARGET synod::asio AND TARGET synod::rocksdb AND TARGET SQLite::SQLite3)
-  # ./dev disk-state builds its own program.
-  add_executable(synod-disk-state-node EXCLUDE_FROM_ALL "${PROJECT_SOURCE_DIR}/tests/disk/large_state/node.cpp")
-  target_include_directories(synod-disk-state-node PRIVATE "${PROJECT_SOURCE_DIR}")
-  target_link_libraries(synod-disk-state-node PRIVATE synod-library-node synod::rocksdb)
+  find_library(SYNOD_LMDB_LIBRARY lmdb)
+  if(SYNOD_LMDB_LIBRARY) # ./dev disk-state builds its own program.
+    add_executable(synod-disk-state-node EXCLUDE_FROM_ALL "${PROJECT_SOURCE_DIR}/tests/disk/large_state/node.cpp")
+    target_include_directories(synod-disk-state-node PRIVATE "${PROJECT_SOURCE_DIR}")
+    target_link_libraries(synod-disk-state-node PRIVATE synod-library-node synod::rocksdb SQLite::SQLite3 "${SYNOD_LMDB_LIBRARY}")
+  endif()
   if("heavy" IN_LIST SYNOD_TESTS)
     add_executable(synod-example-disk disk/main.cpp)
     target_link_libraries(synod-example-disk PRIVATE synod-library-node synod::rocksdb SQLite::SQLite3)

@@ -19,8 +19,9 @@ cmd_bench() {
     "bench_${names[0]}" "$@"
     return
   fi
-  if [[ ${names[0]} =~ ^(commands|service|service-tls)$ ]]; then # their logs are in the directory that is named
+  if [[ ${names[0]} =~ ^(commands|disk|service|service-tls)$ ]]; then # their logs are in the directory that is named
     if [[ ${names[0]} == service-tls ]]; then need openssl; fi
+    if [[ ${names[0]} == disk ]]; then need rocksdb; fi
     build release "synod-bench-${names[0]}"
     if [[ $# -eq 0 ]]; then set -- build/bench; fi
     "build/release/benchmarks/synod-bench-${names[0]}" "$@"

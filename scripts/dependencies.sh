@@ -21,6 +21,7 @@ catch2        | catch2                | /usr/include/catch2/catch*.hpp      | Ca
 cli11         | libcli11-dev          | /usr/include/CLI/CLI.hpp            | CLI11::CLI11
 rocksdb       | librocksdb-dev        | /usr/include/rocksdb/db.h           | synod-found::rocksdb
 sqlite        | libsqlite3-dev        | /usr/include/sqlite3.h              | SQLite::SQLite3
+lmdb          | liblmdb-dev           | /usr/include/lmdb.h                 | SYNOD_LMDB_LIBRARY
 openssl       | libssl-dev            | /usr/include/openssl/ssl.h          | OpenSSL::SSL
 crypt         | libcrypt-dev          | /usr/include/crypt.h                | synod-found::crypt
 lua           | liblua5.1-0-dev       | /usr/include/lua5.1/lua.h           | synod-found::lua
@@ -78,7 +79,7 @@ expand_groups() {
       server) expand_groups library openssl cli11 crypt lua ;;
       synod-etcd) expand_groups library openssl cli11 nghttp2 protobuf protoc ;;
       backends) expand_groups library openssl grpc grpc-plugin protobuf protoc hiredis zookeeper libcurl json ;;
-      tests) expand_groups server rocksdb sqlite range-v3 catch2 ;;
+      tests) expand_groups server rocksdb sqlite lmdb range-v3 catch2 ;;
       conan | mypy | ruff | redis-py) printf '%s ' python venv "$part" ;;
       system) # except the cross compilers, which are large
         awk 'NF && $1 != "cross" { printf "%s ", $1 }' <<<"$system_parts"

@@ -94,7 +94,7 @@ endif()
 if(TEST disk)
   synod_mutants(NAME disk MUTANTS
     commands_outrun_the_snapshot database_overtakes_the_log lease_ignores_drift load_precedes_the_snapshot
-    loading_node_leads
+    entries_overtake_answers loading_node_leads scans_cost_only_cpu
     stale_reads_ignore_the_index stub_precedes_the_sync successor_ignores_lease)
 endif()
 if(TEST admin)

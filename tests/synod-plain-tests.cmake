@@ -28,8 +28,9 @@ set(need_exceptions
   shard/detail/node/checked_options shard/detail/network/node_network shard/detail/calls/shard_client shard/detail/node/running_node
   shard/detail/node/shard_node shard/detail/node/node_health sim/detail/key_check
   disk_machine node/detail/disk_calls node/detail/disk_host node/detail/disk_loader
+  node/detail/disk_executor node/detail/disk_holder node/detail/disk_pipeline node/detail/disk_startup
   node/detail/disk_worker node/detail/guarded_database sim/check_disk_machine sim/simulate_disk
-  sim/detail/disk_testing sim/detail/service_cluster sim/detail/service_oracle sim/detail/service_process)
+  sim/detail/checked_database sim/detail/disk_testing sim/detail/service_cluster sim/detail/service_oracle sim/detail/service_process)
 list(TRANSFORM need_exceptions REPLACE ".+" "include/synod/\\0.hpp")
 list(REMOVE_ITEM plain_headers ${need_exceptions})
 foreach(header IN LISTS plain_headers)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The calls of both example machines: a store of strings.
+// The calls of the example machines: a store of strings.
 #pragma once
 
 #include <string>

@@ -20,7 +20,7 @@ template <class Store>
 void serve(std::string const& id, std::string const& peers, std::string const& directory) {
   std::filesystem::create_directories(directory);
   synod::service<Store> store{{.id = std::stoull(id), .peers = peers, .data = directory + "/log"},
-                              Store{directory + "/database"}};
+                              synod::open_database<Store>(directory + "/database")};
   for (std::string line; std::getline(std::cin, line);) {
     std::string verb;
     std::string key;

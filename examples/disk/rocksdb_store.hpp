@@ -6,6 +6,7 @@
 #include <rocksdb/utilities/write_batch_with_index.h>
 
 #include <cstdint>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -30,7 +31,12 @@ class rocksdb_store : public synod::disk_machine {
     rocksdb::DB* opened = nullptr;
     check(rocksdb::DB::Open(options, directory, &opened));
     db_.reset(opened);
-    bytes_ = std::stoull(read("bytes").value_or("0"));
+    if (auto const counted = read("bytes")) {
+      bytes_ = std::stoull(*counted);
+    } else {  // a new or an adopted database
+      view{*db_}.scan(
+          [this](auto key, auto value) { return bytes_ += key.size() + value.size(), true; });
+    }
   }
 
   void apply(put const& call) {
@@ -66,6 +72,7 @@ class rocksdb_store : public synod::disk_machine {
     bytes_ += key.size() + value.size();
   }
   std::uint64_t size_bytes() override { return bytes_; }
+  std::uint64_t available_bytes() const { return std::filesystem::space(db_->GetName()).available; }
 
  private:
   class view final : public synod::disk_view {
@@ -77,7 +84,7 @@ class rocksdb_store : public synod::disk_machine {
       options.snapshot = snapshot_.snapshot();
       options.fill_cache = false;
       std::unique_ptr<rocksdb::Iterator> const at{db_.NewIterator(options)};
-      for (at->Seek("r"); at->Valid(); at->Next()) {
+      for (at->Seek("r"); at->Valid() && at->key().starts_with("r"); at->Next()) {
         std::string_view const key{at->key().data(), at->key().size()};
         if (!visit(key.substr(1), {at->value().data(), at->value().size()})) break;
       }

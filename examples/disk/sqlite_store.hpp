@@ -112,6 +112,7 @@ class sqlite_store : public synod::disk_machine {
     return (pragma("PRAGMA page_count") - pragma("PRAGMA freelist_count")) *
            pragma("PRAGMA page_size");
   }
+  std::uint64_t available_bytes() const { return std::filesystem::space(file_).available; }
 
  private:
   class view final : public synod::disk_view {

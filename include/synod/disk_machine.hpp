@@ -19,11 +19,44 @@ template <detail::is_disk_machine Machine>
 class typed_machine<Machine> : public typed_machine<detail::disk_calls<Machine>> {
  public:
   static detail::any_typed_machine erase(Machine&& machine) {
-    auto host = std::make_shared<detail::disk_host>(std::make_unique<Machine>(std::move(machine)));
-    return detail::any_typed_machine{
-        std::make_unique<detail::disk_holder<Machine>>(std::move(host))};
+    auto const opened = std::make_shared<std::unique_ptr<disk_machine>>(
+        std::make_unique<Machine>(std::move(machine)));
+    return detail::erase_on_disk<Machine>({[opened] { return std::move(*opened); }});
   }
 };
+
+/// Stands for a machine that will be constructed in the database's thread. Pass it to a `service`.
+template <class Machine>
+class [[nodiscard]] database_opener {
+  static_assert(detail::is_disk_machine<Machine>,
+                "open_database: the machine must derive from synod::disk_machine");
+
+ public:
+  /// For `open_database` and `adopt_database`.
+  template <class... Arguments>
+  explicit database_opener(bool adopts, Arguments... arguments)
+      : source_{[... kept = std::move(arguments)] { return std::make_unique<Machine>(kept...); },
+                adopts} {}
+
+  /// For the service.
+  detail::any_typed_machine erase() const { return detail::erase_on_disk<Machine>(source_); }
+
+ private:
+  detail::database_source source_;
+};
+
+/// Keeps copies of the arguments of the machine's constructor.
+template <class Machine, class... Arguments>
+database_opener<Machine> open_database(Arguments... arguments) {
+  return database_opener<Machine>{false, std::move(arguments)...};
+}
+
+/// Likewise, but the records of a database without a checkpoint become the initial state of a new
+/// cluster. It makes no difference once the database has a checkpoint.
+template <class Machine, class... Arguments>
+database_opener<Machine> adopt_database(Arguments... arguments) {
+  return database_opener<Machine>{true, std::move(arguments)...};
+}
 
 }  // namespace synod::inline SYNOD_ABI
 

@@ -52,6 +52,9 @@ start_node<synod::detail::any_typed_machine, raft::core<raft_on_any_log>>(
 }  // namespace adapters
 #endif
 
+template <class Machine>
+class database_opener;  // disk_machine.hpp
+
 /// What all services have, whichever protocol they agree by. `Machine` is the one on bytes.
 template <class Machine>
 class basic_service : protected adapters::running_host {
@@ -134,6 +137,18 @@ class service : public basic_service<detail::any_typed_machine>, public replicat
           service_tuning const& tuning)
       : basic_service(loop, starts<Machine, Core>(options, tuning,
                                                   detail::erase_type<Machine>(std::move(initial)))),
+        replicated<Machine>(host()) {}
+
+  /// With the result of `open_database` or `adopt_database`.
+  template <std::same_as<Machine> OnDisk>
+  service(service_options const& options, database_opener<OnDisk> const& database,
+          service_tuning const& tuning = {})
+      : basic_service(starts<Machine, Core>(options, tuning, database.erase())),
+        replicated<Machine>(host()) {}
+  template <std::same_as<Machine> OnDisk>
+  service(boost::asio::io_context& loop, service_options const& options,
+          database_opener<OnDisk> const& database, service_tuning const& tuning = {})
+      : basic_service(loop, starts<Machine, Core>(options, tuning, database.erase())),
         replicated<Machine>(host()) {}
 
   /// Changes which nodes the service has, and their roles, while it runs: the new list, as `peers`.

@@ -51,10 +51,8 @@ TEST_CASE("the RocksDB example knows its size at once, and after a restart") {
 }
 
 TEST_CASE("the example machines follow the rules") {
-  // begin check
   auto const open = [](std::string const& directory) { return example::rocksdb_store{directory}; };
   synod::disk_report const report = synod::check_disk_machine(open, draw_call);
-  // end check
   INFO(report.text());
   CHECK(report);
   auto const of_sqlite = synod::check_disk_machine(

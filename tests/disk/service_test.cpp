@@ -14,6 +14,7 @@
 #include "synod/client.hpp"
 #include "synod/service.hpp"
 #include "tests/disk/file_store.hpp"
+#include "tests/disk/site.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
 #include "tests/support/free_port.hpp"
@@ -29,48 +30,8 @@ using example::get;
 using example::put;
 using test::eventually;
 using test::file_store;
-
-struct site {
-  test::scratch_directory here;
-  std::vector<std::string> addresses;
-
-  site() {
-    for (int id = 1; id <= 4; ++id)
-      addresses.push_back(std::to_string(id) + "=127.0.0.1:" + std::to_string(test::free_port()));
-  }
-  /// Among the first `nodes`.
-  service_options options(std::size_t id, std::size_t nodes = 1) const {
-    service_options chosen{
-        .id = id, .peers = addresses[0], .data = here / ("log" + std::to_string(id))};
-    for (std::size_t i = 1; i < nodes; ++i) chosen.peers += "," + addresses[i];
-    chosen.call_timeout = test::hang_guard();
-    chosen.election_timeout = milliseconds(200);
-    chosen.snapshot_entries = 20;
-    chosen.events = {};
-    return chosen;
-  }
-  std::string database(std::size_t id) const { return here / ("database" + std::to_string(id)); }
-
-  template <class Store = file_store>
-  auto start(std::size_t id, std::size_t nodes = 1, bool joins = false) const {
-    service_options chosen = options(id, nodes);
-    chosen.joins = joins;
-    return std::make_unique<service<Store>>(chosen, Store{database(id)});
-  }
-  std::string error_at_start() const {
-    try {
-      start(1);
-    } catch (service_error const& failure) {
-      return failure.kind == failure_kind::data ? failure.what() : "";
-    }
-    return "";
-  }
-};
-
-bool mentions(std::string const& text, char const* part) {
-  UNSCOPED_INFO(text);
-  return text.find(part) != std::string::npos;
-}
+using test::mentions;
+using test::site;
 
 /// More than a log keeps behind its snapshot.
 template <class Store>
@@ -119,7 +80,8 @@ TEST_CASE("a database is copied to a new node, compared, backed up and restored"
 }
 
 TEST_CASE("a database that does not fit the log stops the start, and nothing is lost") {
-  site const at;
+  site at;
+  at.keep_entries = 0;
   REQUIRE(at.start(1)->call(append{"a", "x"}).value() == 1);
   auto const copy = [&](std::string const& from, std::string const& to) {
     fs::remove_all(at.here / to);
@@ -127,7 +89,12 @@ TEST_CASE("a database that does not fit the log stops the start, and nothing is 
   };
   copy("database1", "old database");
   copy("log1", "old log");
-  REQUIRE(at.start(1)->call(append{"a", "x"}).value() == 2);
+  {
+    auto const node = at.start(1);
+    REQUIRE(node->call(append{"a", "x"}).value() == 2);
+    log_index const written = node->metrics().applied;
+    while (node->metrics().compacted <= written) REQUIRE(node->call(put{"b", ""}));
+  }
   copy("database1", "database");
   copy("log1", "log");
 
@@ -154,6 +121,16 @@ TEST_CASE("a database that does not fit the log stops the start, and nothing is 
   CHECK_THROWS_AS(
       (service<file_store>{{.id = 1, .peers = at.addresses[0]}, file_store{at.database(2)}}),
       service_error);
+}
+
+TEST_CASE("an old copy of a database catches up from a log that has all its entries") {
+  site const at;
+  REQUIRE(at.start(1)->call(append{"a", "x"}).value() == 1);
+  fs::copy(at.database(1), at.here / "old");
+  REQUIRE(at.start(1)->call(append{"a", "y"}).value() == 2);
+  fs::remove_all(at.database(1));
+  fs::copy(at.here / "old", at.database(1));
+  CHECK(at.start(1)->call(get{"a"}).value() == "xy");
 }
 
 TEST_CASE("a failed database write stops the node, which repeats it after a restart") {

@@ -2,6 +2,7 @@
 // Any bytes as the checkpoint, the records and the trailer of a machine on disk: what is accepted
 // survives a round trip.
 #include "synod/node/detail/disk_formats.hpp"
+#include "synod/store/detail/partial_snapshot.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -18,10 +19,15 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   // Sealed, so that the input gets past the checksum.
   std::vector<std::byte> frame(synod::frame_overhead);
   frame.insert(frame.end(), bytes.begin(), bytes.end());
-  synod::seal_frame(disk::disk_checkpoint::version, size, frame).value();
-  if (auto const checkpoint = disk::disk_checkpoint::decode(frame)) {
-    if (checkpoint->encode() != frame) std::abort();
+  for (std::uint32_t const version :
+       {disk::disk_checkpoint::version, disk::disk_checkpoint::version_with_migration}) {
+    synod::seal_frame(version, size, frame).value();
+    if (auto const checkpoint = disk::disk_checkpoint::decode(frame)) {
+      if (checkpoint->encode() != frame) std::abort();
+    }
   }
+  auto const note = disk::partial_snapshot::parse(disk::text_in(bytes)).text();
+  if (disk::partial_snapshot::parse(note).text() != note) std::abort();
 
   if (auto const trailer = disk::disk_trailer::decode(bytes)) {
     if (!std::ranges::equal(trailer->encode(), bytes.last(disk::disk_trailer::size))) std::abort();

@@ -157,6 +157,13 @@ using recovered_log = basic_recovered_log<max_group_size>;
 
 namespace detail {
 
+/// How much of an incoming snapshot a store has kept across a restart.
+struct received_prefix {
+  log_position at;
+  std::uint64_t total = 0;
+  std::uint64_t bytes = 0;
+};
+
 // For code that is compiled once for all capacities.
 using wide_membership = basic_membership<largest_group_size>;
 using wide_configuration = basic_configuration<largest_group_size>;

@@ -31,11 +31,22 @@ class disk_view {
   virtual void scan(visitor const& visit) = 0;
 };
 
+/// The argument of an optional hook, which changes the schema when a later `version` of the machine
+/// comes into force. It does some of the work, and returns where to continue, or nothing at the
+/// end:
+///
+///     std::optional<std::string> migrate(synod::migration_step const& step);
+struct migration_step {
+  std::uint32_t version = 0;  ///< the new one; the database has the schema of the one before
+  std::string_view cursor;    ///< what the last committed step has returned; empty at first
+};
+
 /// The base of a typed state machine whose state is a database. `apply` writes into an open
 /// transaction, which `apply` and `query` read, and which only `commit` ends. The destructor and a
 /// crash discard it. Report a failure by an exception: the node then stops.
 ///
-/// One thread at a time calls these functions, except for `sync`.
+/// One thread makes all calls but `sync`, and destroys the machine. With `open_database`, it also
+/// constructs it.
 class disk_machine {
  public:
   using disk_machine_tag = void;

@@ -113,6 +113,11 @@ class core {
     return started;
   }
 
+  /// For synod's nodes, right after `start`. These bytes came from the leader of the stored term.
+  void resume_snapshot(synod::detail::received_prefix const& kept) noexcept {
+    s_.receiving = {kept.at, kept.total, kept.bytes};
+  }
+
   /// A leader sends heartbeats; any other voter starts an election (sections 5.1 and 5.2). A voter
   /// with 64 writes not yet on disk (`writes.full()`) waits for another time-out instead.
   template <log_host<core> Host>

@@ -343,7 +343,11 @@ class applier {
       if constexpr (detail::has_budget<Observer>) {  // otherwise this lambda is not inlined
         if (budget != nullptr) {
           std::size_t const kind = detail::call_kind(machine_, command);
-          duration const took = budget->end_step(command);
+          duration took = budget->end_step(command);
+          if constexpr (requires { observer.synod_database(); }) {
+            if (auto const* const database = observer.synod_database())
+              took.ns += database->cost_of_next().ns;
+          }
           budget->costs().add(kind, took, budget->last_step_end());
           pending_.on_applied(kind);
           bytes += framed_bytes(command.size());

@@ -41,7 +41,8 @@
 namespace synod::inline SYNOD_ABI {
 
 /// Queries are confirmed in ReadIndex rounds; those that arrive during a round join the next. A
-/// query is waiting for a round, in the current round, confirmed but not yet run, or held.
+/// query is waiting for a round, in the current round, confirmed but not yet run, running in
+/// another thread, or held.
 class pending_queries {
  public:
   explicit pending_queries(replica_options const& o) noexcept
@@ -104,6 +105,7 @@ class pending_queries {
   template <class Each>
   void serve(log_index applied, instant now, Each&& each, turn_budget* budget = nullptr) {
     auto const may_run = [&] {
+      if (started_ - finished_ >= max_running_) return false;
       return budget == nullptr || SYNOD_MUTANT(queries_never_yield, !budget->is_spent(), true);
     };
     auto const answer_or_hold = [&](requester const& who, std::span<std::byte const> question) {
@@ -149,16 +151,40 @@ class pending_queries {
       unconfirmed_periods_ = 0;
     }
     held_at_ = applied;
-    if (held_.empty() && keyed_.empty() && cancelled_.empty()) {
+    if (held_.empty() && keyed_.empty() && cancelled_.empty() && running_.empty()) {
       held_until_.reset();
     } else if (!held_until_) {
       held_until_ = now + longest_hold_;
     }
   }
+  /// From the `each` of `serve`, which then returns true: another thread runs this query.
+  template <int = 0>
+  void start(requester const& who, std::span<std::byte const> question) {
+    running_.push(question, who);
+    budget_.take(question.size());
+    ++started_;
+  }
+  /// Once for each `start`, in that order. `each` is as for `serve`, `released` as for `release`.
+  void finish(auto const& each, auto const& released) {
+    if (++finished_ <= dropped_) return;
+    requester const& who = running_.front();
+    detail::wait_recorder waits;
+    budget_.give_back(running_.front_bytes().size());
+    if (!each(who, running_.front_bytes())) {
+      finished_ <= released_ ? released(who) : hold(who, running_.front_bytes(), waits);
+      ++changes_.held;
+      changes_.has_watcher |= who.flow == last_woken_;
+    }
+    running_.pop();
+  }
+  void limit_running(std::size_t count) noexcept { max_running_ = count; }
+
   /// Since the last call.
   detail::waiter_changes take_waiter_changes() noexcept { return std::exchange(changes_, {}); }
   /// Whether `serve` has left queries for the next turn.
-  bool has_backlog() const noexcept { return !backlog_.empty() || keyed_.has_woken(); }
+  bool has_backlog() const noexcept {
+    return (!backlog_.empty() || keyed_.has_woken()) && started_ - finished_ < max_running_;
+  }
   bool has_confirmed() const noexcept { return !confirmed_.empty(); }
   /// Drops the queries of flows that have waited too long for their turn, and calls `each(who)`.
   void expire(duration last_step, instant now, auto const& each) {
@@ -190,6 +216,7 @@ class pending_queries {
     if (!held_until_ || now < *held_until_) return;
     held_until_.reset();
     apply_cancellations();
+    released_ = started_;
     auto const only_who = [&](requester const& who, std::span<std::byte const>) { each(who); };
     take(held_, only_who);
     keyed_.take_timed(only_who);
@@ -247,7 +274,7 @@ class pending_queries {
   /// Detaches a disconnected node from its queries, so that their answers are discarded.
   template <int = 0>
   void forget(node_id gone) noexcept {
-    for (queue* const q : {&waiting_, &in_round_, &confirmed_, &held_}) {
+    for (queue* const q : {&waiting_, &in_round_, &confirmed_, &running_, &held_}) {
       q->for_each_head([&](requester& who) { who.forget(gone); });
     }
     backlog_.for_each([&](auto& flow) {
@@ -292,7 +319,10 @@ class pending_queries {
     each(flow.front().who, flow.front().question);
     flow.pop_front();
   }
+  /// And the running queries, whose answers are then ignored.
   void take_backlog(auto const& each) {
+    take(running_, each);
+    dropped_ = started_;
     backlog_.for_each([&](auto& flow) {
       while (!flow.empty()) take_front(flow, each);
     });
@@ -344,6 +374,7 @@ class pending_queries {
   queue waiting_;     // waiting for the next read round
   queue in_round_;    // in the read round that the core is confirming with a quorum
   queue confirmed_;   // waiting for the machine to apply `index_`
+  queue running_;     // in another thread
   queue held_;        // the machine has no answer yet
   queue asked_anew_;  // empty, except while held queries are being rerun
   detail::flow_queues<deferred> backlog_;  // may run, but the budget was spent
@@ -351,6 +382,12 @@ class pending_queries {
   std::vector<ticket> cancelled_;
   detail::waiter_changes changes_;
   std::optional<flow_id> last_woken_;
+  // Running queries are numbered from 1. These are the last numbers of each kind.
+  std::uint64_t started_ = 0;
+  std::uint64_t finished_ = 0;
+  std::uint64_t dropped_ = 0;
+  std::uint64_t released_ = 0;
+  std::size_t max_running_ = 1;
   std::uint64_t keyed_overflows_ = 0;
   std::uint32_t unconfirmed_periods_ = 0;
   instant active_until_;

@@ -116,6 +116,8 @@ class replica {
     }
     result<Core> core = Core::start(options, *stored, now);
     if (!core) return core.error();
+    if constexpr (requires { core->resume_snapshot(handler.partial_snapshot()); })
+      core->resume_snapshot(handler.partial_snapshot());
     replica started({std::move(core).value(), store, std::move(net)}, {std::move(initial), chosen},
                     handler, chosen, stored->life);
     std::uint64_t max_bytes = ~std::uint64_t{0};
@@ -474,6 +476,8 @@ class replica {
   static constexpr bool logs_history = collects && detail::keeps_history<Machine>;
   static constexpr bool has_leases =
       logs_history && moves_time && requires { typename Core::commit_allowed; };
+  // If that is not null, another thread executes entries and queries (node/detail/disk_state.hpp).
+  static constexpr bool may_have_database = requires(Handler& one) { one.synod_database(); };
   static constexpr bool paces = collects && detail::has_budget<Handler>;
   // Used instead of an empty optional, which g++ copies slowly (a store-forwarding stall).
   static constexpr instant never{~std::uint64_t{0}};
@@ -563,7 +567,7 @@ class replica {
     do {
       if (budget() != nullptr) budget()->renew();
       apply();
-    } while (backlog_ != 0);
+    } while (backlog_ != 0 || drain_database());
     if constexpr (logs_history) {
       if (applier_.awaits_initial_state()) writes_.save_initial_state(machine());
     }
@@ -592,9 +596,15 @@ class replica {
   }
   /// A database must not get ahead of this node's log.
   log_index applicable() const noexcept {
-    if constexpr (requires { handler_->is_on_disk() && core().observe().on_disk.last().value; }) {
-      if (SYNOD_MUTANT(database_overtakes_the_log, handler_->is_on_disk(), false))
-        return std::min(core().commit(), core().observe().on_disk.last());
+    if constexpr (may_have_database) {
+      if (auto* const database = handler_->synod_database()) {
+        log_index end = core().commit();
+        if constexpr (requires { core().observe().on_disk.last().value; }) {
+          if (SYNOD_MUTANT(database_overtakes_the_log, true, false))
+            end = std::min(end, core().observe().on_disk.last());
+        }
+        return database->executed(end);
+      }
     }
     return core().commit();
   }
@@ -637,7 +647,10 @@ class replica {
   }
   SYNOD_NOINLINE void do_work(instant now) noexcept {
     for (bool more = true; more && is_running();) {
-      more = false;
+      more = serve_database();
+      if constexpr (may_have_database) {
+        if (!is_running()) break;
+      }
       if constexpr (collects) {
         if (core().leadership().leads != leads_) leadership_changed(now);
         if constexpr (forwards) {
@@ -675,6 +688,41 @@ class replica {
     writes_.on_new_role(*this, now);
     if constexpr (supports_follower_reads) follower_.forget_subscribers();
     if constexpr (has_leases) lease_.reset();
+  }
+
+  // --- a machine on disk ---
+
+  /// Applies the outcomes that have arrived. Returns whether more may be waiting.
+  bool serve_database() noexcept {
+    if constexpr (may_have_database) {
+      if (handler_->synod_database() == nullptr) return false;
+      log_index const before = applied();
+      if (before < applicable() && backlog_ == 0) apply();
+      if constexpr (answers_questions) {
+        if (is_running() && reads_.take_answers(*this)) return true;
+      }
+      return applied() != before;
+    }
+    return false;
+  }
+  /// At startup. Returns whether there are new outcomes.
+  bool drain_database() noexcept {
+    if constexpr (may_have_database) {
+      if (handler_->synod_database() == nullptr || !is_running()) return false;
+      (void)applicable();
+      error const why = handler_->synod_database()->drain();
+      if (why.code != errc::ok) host_.stop(why);
+      return is_running() && applied() < applicable();
+    }
+    return false;
+  }
+  /// Whether the machine has more committed entries than it applies in one turn.
+  bool is_behind() const noexcept {
+    if constexpr (may_have_database) {
+      if (auto const* const database = handler_->synod_database())
+        return backlog_ != 0 || database->is_behind();
+    }
+    return backlog_ != 0;
   }
 
   // --- forwarding ---

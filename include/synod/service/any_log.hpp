@@ -131,6 +131,8 @@ class any_log : public completes_writes, public detail::narrow_reads<any_log> {
                        std::uint64_t offset, detail::replaces_same_index) const noexcept {
       log.store_->replace_snapshot(info, bytes, offset);
     }
+    /// Before `recover`. Optional for a store.
+    detail::received_prefix resume_snapshot() const { return log.store_->resume_snapshot(); }
     bool can_replace_snapshot() const noexcept { return log.store_->can_replace_snapshot(); }
     auto snapshot() const noexcept { return log.store_->snapshot(); }
   };
@@ -158,6 +160,7 @@ class any_log : public completes_writes, public detail::narrow_reads<any_log> {
     virtual std::optional<payload> read(entry_run const&) const noexcept = 0;
     virtual void keep_snapshot(detail::wide_snapshot_info const&, std::span<std::byte const>,
                                std::uint64_t) noexcept = 0;
+    virtual detail::received_prefix resume_snapshot() = 0;
     virtual bool can_replace_snapshot() const noexcept = 0;
     virtual void replace_snapshot(detail::wide_snapshot_info const&, std::span<std::byte const>,
                                   std::uint64_t) noexcept = 0;
@@ -222,6 +225,11 @@ class any_log : public completes_writes, public detail::narrow_reads<any_log> {
     void keep_snapshot(detail::wide_snapshot_info const& info, std::span<std::byte const> bytes,
                        std::uint64_t offset) noexcept override {
       store->keep_snapshot(info, bytes, offset);
+    }
+    detail::received_prefix resume_snapshot() override {
+      detail::received_prefix kept;
+      if constexpr (requires { store->resume_snapshot(kept); }) store->resume_snapshot(kept);
+      return kept;
     }
     static constexpr bool can_replace = requires(Store& one, detail::wide_snapshot_info info) {
       one.keep_snapshot(info, std::span<std::byte const>{}, 0, detail::replaces_same_index{});

@@ -112,6 +112,7 @@ class any_typed_machine {
   bool can_freeze() const noexcept { return held_->can_freeze(); }
   auto freeze() const { return frozen_copy<any_typed_machine>{any_typed_machine{held_->frozen()}}; }
 
+  base& held() const noexcept { return *held_; }
   /// Null unless the machine is a `disk_machine`.
   disk_state* disk() const noexcept { return held_->disk(); }
   std::optional<std::uint64_t> state_bytes() const noexcept { return held_->state_bytes(); }
@@ -126,7 +127,14 @@ class any_typed_machine {
   program_types types() const noexcept { return held_->types(); }
   void report(status_report& to) const { held_->report(to); }
   result<any_typed_machine> restored(std::span<std::byte const> bytes) const {
-    return held_->restored(bytes);
+    // See `disk_trailer`. The bytes may be released as they are read.
+    std::size_t const end = bytes.size();
+    bool const is_from_disk = end >= 4 && bytes[end - 4] == std::byte{'D'} &&
+                              bytes[end - 3] == std::byte{'S'} && bytes[end - 2] == std::byte{'K'};
+    auto made = held_->restored(bytes);
+    if (made || !is_from_disk || state_bytes()) return made;
+    return error{errc::bad_input,
+                 "the snapshot is of a state machine on disk, not of one in memory"};
   }
 
   /// `Machine` is the one that it was made of.

@@ -22,7 +22,7 @@ namespace synod::inline SYNOD_ABI {
 /// Runs three whole nodes for each seed, in virtual time, with real databases: under kills, power
 /// failures that undo unsynced commits, partitions and pauses, and with frequent snapshots.
 ///
-/// `open(directory)` returns the machine in that directory; `commands` and `invariants` are those
+/// `open(directory)` is as for `check_disk_machine`; `commands` and `invariants` are those
 /// of the other `simulate`. A fourth database executes the log once, without faults. Every response
 /// and the final records must equal its own.
 template <detail::is_disk_machine Machine, std::invocable<std::string const&> Open, class Commands,
@@ -31,6 +31,9 @@ disk_report simulate(std::uint64_t seeds, Open open, Commands commands, Invarian
                      std::uint64_t first_seed = 0) {
   auto const subject = detail::machine_subject::of<Machine>(std::move(open), std::move(commands));
   auto const broken = [&](detail::any_typed_machine const& state) -> std::string {
+    // The first migrations may create the tables.
+    if (!state.has_agreed() && detail::disk_host::of(state).database.hooks.migrate != nullptr)
+      return "";
     auto const holds =
         invariants(static_cast<Machine const&>(detail::disk_host::of(state).database.machine()));
     if constexpr (std::same_as<decltype(holds), bool const>) {

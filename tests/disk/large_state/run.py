@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSL-1.0
-"""A large RocksDB state survives kills, is copied to a new node, and is backed up and restored.
+"""A large state survives kills, is copied to a new node, and is backed up and restored. Then an existing
+database of that size is adopted, copied to two nodes and migrated, under load.
 
-    run.py PROGRAM [MEGABYTES]      4000 by default; needs eight times as much free disk
+    run.py PROGRAM [MEGABYTES [DATABASE...]]      1000 and all three by default; needs eight times as much free disk
 """
 
 import collections
@@ -33,6 +34,7 @@ class Node:
         self.directory = root / str(number)
         self.address = f"{number}=127.0.0.1:{free_port()}"
         self.process = None
+        self.version = 0
 
     def start(self, peers, *more):
         """Returns the seconds until it has opened its log and its database."""
@@ -40,7 +42,7 @@ class Node:
         listed = ",".join(each.address for each in peers)
         with self.directory.with_suffix(".txt").open("a") as log:
             self.process = subprocess.Popen(
-                [self.program, str(self.number), listed, self.directory, *more],
+                [*self.program, str(self.version), str(self.number), listed, self.directory, *more],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True, bufsize=1,
             )
         assert self.receive() == "started"
@@ -59,23 +61,29 @@ class Node:
         return self.receive()
 
     def status(self):
-        applied, installs, _ = map(int, self.ask("status").split())
-        return applied, installs
+        applied, installs, verified = map(int, self.ask("status").split())
+        return applied, installs, verified
+
+    def size_of(self, pattern):
+        with contextlib.suppress(FileNotFoundError):
+            return sum(each.stat().st_size for each in self.directory.glob(pattern))
+        return 0
 
     def kill(self):
         if self.process is None or self.process.poll() is not None:
             return
         status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
-        Node.peak_mib = max(Node.peak_mib, int(status.split("VmHWM:")[1].split()[0]) >> 10)
+        field = "RssAnon:" if "lmdb" in self.program else "VmHWM:"  # LMDB maps its file
+        Node.peak_mib = max(Node.peak_mib, int(status.split(field)[1].split()[0]) >> 10)
         self.process.kill()
         self.process.wait()
 
 
-def until(condition, seconds=900):
+def until(condition, seconds=900, pause=0.2):
     end = time.monotonic() + seconds
     while not condition():
         assert time.monotonic() < end, "timed out"
-        time.sleep(0.2)
+        time.sleep(pause)
 
 
 class Scenario:
@@ -95,6 +103,9 @@ class Scenario:
         meanwhile()
         if node.receive() == "done":
             self.acknowledged.add(token)
+
+    def under_load(self, node, condition):
+        until(lambda: self.append(node) or condition(), pause=0.01)
 
     def fill_under_kills(self, group):
         for each in group:
@@ -126,18 +137,57 @@ class Scenario:
         peers = [*group, newcomer]
         newcomer.start(peers, "join")
 
-        def has_loaded_some():
-            self.append(group[0])
-            with contextlib.suppress(FileNotFoundError):
-                tables = newcomer.directory.glob("database/*.sst")
-                return sum(each.stat().st_size for each in tables) > self.megabytes * 100_000
-            return False
-
-        until(has_loaded_some)
+        self.under_load(group[0], lambda: newcomer.size_of("log/snapshot-*") > self.megabytes * 400_000)
+        newcomer.kill()
+        kept = newcomer.size_of("log/snapshot-*")
+        newcomer.start(peers, "join")
+        assert newcomer.size_of("log/snapshot-*") >= kept, "the transfer began again"
+        self.under_load(group[0], lambda: newcomer.size_of("database/*") > self.megabytes * 100_000)
         newcomer.kill()
         print(f"killed while loading; the next start took {newcomer.start(peers, 'join'):.0f} s")
         goal = group[0].status()[0]
         until(lambda: newcomer.status()[0] >= goal)
+
+    def grow(self, group):
+        for size in (2, 3):
+            group[size - 1].start(group[:size], "join")
+            self.under_load(group[0], lambda: group[size - 1].status()[1] == 1)  # noqa: B023
+
+    def migrate(self, group):
+        writer, victim, _ = group
+        for each in group:
+            self.append(writer)
+            each.kill()
+            each.version = 1
+            each.start(group)
+
+        def interrupt():
+            until(lambda: "migrating" in victim.directory.with_suffix(".txt").read_text(), pause=0.01)
+            victim.kill()
+            victim.start(group)
+
+        self.append(writer, interrupt)
+        migrated = victim.status()[0]
+        self.under_load(writer, lambda: all(each.status()[0] > migrated + 100 for each in group))
+
+    def compare(self, group):
+        """A restart ends the pause between state checks."""
+        for each in group:
+            each.kill()
+        for each in group:
+            each.start(group)
+        applied = group[0].status()[0]
+        until(lambda: all(each.status()[2] > applied for each in group))
+
+    def adopt(self):
+        group = self.nodes[:3]
+        create = [*group[0].program, "create", str(self.megabytes), group[0].directory]
+        yield "create", lambda: subprocess.run(create, check=True)
+        yield "adopt", lambda: group[0].start(group[:1])
+        yield "copy twice", lambda: self.grow(group)
+        yield "migrate", lambda: self.migrate(group)
+        yield "verify", lambda: [self.verify(each) for each in group]
+        yield "compare", lambda: self.compare(group)
 
     def run(self, backup):
         *group, newcomer, restored = self.nodes
@@ -153,12 +203,12 @@ class Scenario:
         yield "verify", lambda: self.verify(restored)
 
 
-def main(program, megabytes="4000"):
+def run_scenario(program, megabytes, adopts):
     with tempfile.TemporaryDirectory() as folder:
         nodes = [Node(program, pathlib.Path(folder), number) for number in range(1, 6)]
         scenario = Scenario(nodes, int(megabytes))
         try:
-            for name, step in scenario.run(f"{folder}/backup"):
+            for name, step in scenario.adopt() if adopts else scenario.run(f"{folder}/backup"):
                 began = time.monotonic()
                 step()
                 print(f"{name}: {time.monotonic() - began:.0f} s", flush=True)
@@ -166,6 +216,13 @@ def main(program, megabytes="4000"):
             for each in nodes:
                 each.kill()
     print(f"{len(scenario.acknowledged)} acknowledged calls applied once; at most {Node.peak_mib} MiB resident")
+
+
+def main(program, megabytes="1000", *databases):
+    for database in databases or ("rocksdb", "sqlite", "lmdb"):
+        print(f"== {database}", flush=True)
+        for adopts in (False, True):
+            run_scenario([program, database], megabytes, adopts)
     return Node.peak_mib > MAX_RESIDENT_MIB
 
 

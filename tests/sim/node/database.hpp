@@ -19,10 +19,14 @@ struct chain_database {
 
   struct commit {
     std::string checkpoint;
-    std::string record;  ///< the only one; empty: none
+    std::string record;        ///< the chain; empty: none
+    std::string adopted = {};  ///< a record that no command writes
+    std::string schema = {};   ///< a character for each step of the migration
   };
 
   std::vector<commit> commits{1};  ///< the last one that was synced, and all later ones
+
+  bool is_nearly_full = false;
 
   static chain_state state_in(std::string const& record) {
     return record.empty() ? chain_state{} : read_chain(std::as_bytes(std::span{record})).value();

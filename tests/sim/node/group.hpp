@@ -54,9 +54,10 @@ class simulated_group : public group_facts {
   bool switches_to_never = false;  ///< each node, after its first start
   bool varies_arguments = false;   ///< each node is installed with another initial state
   bool has_large_states = false;   ///< most of those take several log entries
+  std::string adopted_record;      ///< in the database of each founder
 
   /// Whether the log has the initial state and the limits.
-  bool logs_settings() const { return !had_older_programs && kind.machine != machine_kind::disk; }
+  bool logs_settings() const { return !had_older_programs; }
   simulated_process& host(std::size_t id) { return hosts_[id]; }
   call_oracle& calls() { return *calls_; }
   std::string address_of(std::size_t id) const { return "h:" + std::to_string(100 * number_ + id); }
@@ -99,6 +100,7 @@ class simulated_group : public group_facts {
     duration const sync_delay = sim.up_to(milliseconds(sim.one_in(4) ? 40 : 4));
     disk.store = std::make_shared<file_disk>(sim, id, sync_delay);
     disk.store->stores_commit = !features.forgets_commits;
+    if (!disk.joins) disk.database.commits.back().adopted = adopted_record;
     slots[id].disk = &disk;
     return disk;
   }
@@ -107,6 +109,7 @@ class simulated_group : public group_facts {
     disk_record copy = *slots[id].disk;
     copy.store = copy.store->copy();
     copy.database.lose_power(sim);
+    copy.database.is_nearly_full = false;
     copy.is_reverted = true;
     return copy;
   }

@@ -30,8 +30,13 @@ class group_operator {
     group_.switches_to_never = sim_.one_in(6);
     sim_.count(group_.waits_for_all ? "bootstrap: all" : "bootstrap: majority");
     if (group_.switches_to_never) sim_.count("bootstrap: never, after the first start");
-    group_.had_older_programs = group_.kind.machine != machine_kind::disk && sim_.one_in(6);
-    group_.has_older_machine = group_.kind.machine == machine_kind::coordination && sim_.one_in(4);
+    group_.had_older_programs = !is_on_disk() && sim_.one_in(6);
+    group_.has_older_machine =
+        (is_on_disk() || group_.kind.machine == machine_kind::coordination) && sim_.one_in(4);
+    if (is_on_disk() && sim_.one_in(3)) {
+      group_.adopted_record.assign(sim_.one_in(30) ? 600'000 : 1, 'a');  // three chunks, or one
+      sim_.count("bootstrap: adopted databases");
+    }
     if (group_.had_older_programs || group_.has_older_machine) schedule_upgrade();
     group_.varies_arguments = group_.logs_settings() && sim_.one_in(2);
     group_.has_large_states = group_.varies_arguments && sim_.one_in(40);
@@ -152,6 +157,7 @@ class group_operator {
   void fill_disk() {
     std::size_t const id = any_node();
     if (group_.slots[id].disk == nullptr) return;
+    if (is_on_disk() && sim_.one_in(3)) return fill_database(id);
     auto const store = group_.slots[id].disk->store;
     store->is_nearly_full = true;
     store->is_full = store->is_full || sim_.one_in(2);
@@ -163,6 +169,14 @@ class group_operator {
   }
 
  private:
+  bool is_on_disk() const { return group_.kind.machine == machine_kind::disk; }
+  void fill_database(std::size_t id) {
+    chain_database* const files = &group_.slots[id].disk->database;
+    files->is_nearly_full = true;
+    record(id, "seen: a nearly full database volume");
+    sim_.at(std::min(sim_.now() + sim_.up_to(seconds(2)), healed_),
+            [files] { files->is_nearly_full = false; });
+  }
   std::vector<std::size_t> all_nodes() const {
     std::vector<std::size_t> ids(last_id_ + 1 - first_id_);
     std::iota(ids.begin(), ids.end(), first_id_);

@@ -15,6 +15,7 @@
 
 #include "synod/base/contract.hpp"
 #include "synod/base/mutant.hpp"
+#include "tests/sim/node/database_scripts.hpp"
 #include "tests/sim/node/first_snapshot_scripts.hpp"
 #include "tests/sim/node/lagging_scripts.hpp"
 #include "tests/sim/node/poison_scripts.hpp"
@@ -92,6 +93,15 @@ constexpr char const* script_mutants[] = {"reused_ids_lead_early",
                                           "quota_restarts_transfers",
                                           "checks_hide_a_hung_scan",
                                           "hung_snapshot_keeps_the_leader",
+                                          "hung_database_keeps_the_leader",
+                                          "backlog_has_no_limit",
+                                          "database_volume_is_ignored",
+                                          "founders_may_differ",
+                                          "snapshot_replaces_other_records",
+                                          "joiners_replay_an_adopted_log",
+                                          "restart_forgets_the_migration",
+                                          "restart_ends_the_transfer",
+                                          "outage_ends_the_transfer",
                                           "rejections_stay_in_the_log",
                                           "recovery_serves_unsaved_state",
                                           "backup_outruns_the_snapshot",
@@ -151,6 +161,9 @@ constexpr std::string_view must_be_exercised[] = {"bootstrap: all",
                                                   "seen: stopped by a full disk",
                                                   "seen: stopped by its removal",
                                                   "seen: two histories",
+                                                  "seen: a stalled database",
+                                                  "seen: a nearly full database volume",
+                                                  "bootstrap: adopted databases",
                                                   "seen: unsynced writes lost"};
 
 std::uint64_t current_seed = 0;  // for the contract handler
@@ -173,10 +186,9 @@ test::seeds::coverage_goals goals() {
       {"change: upgrade", "change: upgrade of the machine",
        "fault: restart with another initial state", "fault: restore", "fault: interrupted backup",
        "fault: interrupted restore", "fault: interrupted recovery"});
-  // A database begins empty, and needs protocol 9.
-  all.impossible = {{"feature: disk machine", "change: upgrade"},
-                    {"feature: disk machine", "fault: restart with another initial state"}};
-  for (char const* machine : {"machine on bytes", "typed machine", "disk machine"})
+  // A database needs protocol 9.
+  all.impossible = {{"feature: disk machine", "change: upgrade"}};
+  for (char const* machine : {"machine on bytes", "typed machine"})
     all.impossible.emplace(std::string{"feature: "} + machine, "change: upgrade of the machine");
   return all;
 }
@@ -219,7 +231,8 @@ std::uint64_t run_each(std::span<test::node_scenario const> scripts, std::uint64
 std::uint64_t run_scripts() {
   return run_each(test::node_scenarios, 24) + run_each(test::lagging_scenarios, 6) +
          run_each(test::first_snapshot_scenarios, 3, 1) +
-         run_each(test::lagging_disk_scenarios, 3, 4) + run_each(test::poison_scenarios, 12, 4);
+         run_each(test::lagging_disk_scenarios, 3, 4) + run_each(test::poison_scenarios, 12, 4) +
+         run_each(test::database_scenarios, 3, 4);
 }
 bool fails_a_script(char const* name) {
   std::cout << name << ": ";

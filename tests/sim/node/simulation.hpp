@@ -29,6 +29,8 @@ class node_simulation final : private fault_target {
     for (std::size_t i = 0; i < max_hosts; ++i) {
       simulated_process& host = hosts_.emplace_back(sim_, net_);
       host.background.longest_job = sim_.up_to(milliseconds(sim_.one_in(3) ? 1000 : 50));
+      if (kind.machine == machine_kind::disk && sim_.one_in(3))
+        host.background.longest_database_step = sim_.up_to(milliseconds(20));
       if (sim_.one_in(4)) host.background.fork_bytes = sim_.below(2000);
       if (features_.has_background_snapshots) host.snapshot_in_place_bytes = 0;
     }
@@ -63,7 +65,18 @@ class node_simulation final : private fault_target {
   /// What only a plain service goes through.
   void schedule_operations() {
     if (sim_.one_in(8)) schedule_id_reuse();
+    if (services_.front().group().kind.machine == machine_kind::disk) schedule_database_stalls();
     if (sim_.one_in(3)) schedule_setting_changes(any_service());
+  }
+  void schedule_database_stalls() {
+    while (sim_.one_in(2)) {
+      sim_.after(sim_.up_to(fault_phase), [this] {
+        std::size_t const id = any_node();
+        faults_.record(id, "seen: a stalled database");
+        hosts_[id].background.database_stalls_until =
+            std::min(sim_.now() + sim_.up_to(seconds(4)), healed_);
+      });
+    }
   }
   deployment& any_service() { return services_[sim_.below(services_.size())]; }
   void schedule_setting_changes(deployment& service) {

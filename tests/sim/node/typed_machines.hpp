@@ -81,16 +81,20 @@ struct coordinated_chain {
   part<coordination::registry_machine> services{};
 };
 
-class disk_chain final : public disk_machine {
+class disk_chain : public disk_machine {
  public:
   using calls = typed_chain::calls;
 
-  disk_chain(chain_database& files, chain_machine::observer const& on_apply)
-      : files_(&files), on_apply_(&on_apply), open_{files.commits.back().record} {}
+  disk_chain(chain_database* files, chain_machine::observer const* on_apply, std::uint64_t limit)
+      : schema_(files->commits.back().schema),
+        files_(files),
+        on_apply_(on_apply),
+        open_{files->commits.back().record, limit},
+        adopted_(files->commits.back().adopted) {}
 
   chain_state state() const { return open_.state(); }
-
   std::string apply(context const& in, append_token const& call) {
+    if (schema_.size() != in.version * migration_steps) throw std::runtime_error("another schema");
     std::string response = open_.apply(in, call);
     if (call.token == chain_database::poison) throw std::runtime_error("poison");
     (*on_apply_)(state());
@@ -101,31 +105,61 @@ class disk_chain final : public disk_machine {
   }
   std::string query(read_state const& call) const { return open_.query(call); }
   void era_began(context const& in, era const& begun) { open_.era_began(in, begun); }
+  void visit_limits(limit_visitor const& visit) { open_.visit_limits(visit); }
+  bool allowed_when_full(append_token const&) const { return state().length % 4 == 0; }
+  std::uint64_t available_bytes() const {
+    return std::uint64_t{1} << (files_->is_nearly_full ? 12 : 40);
+  }
 
   std::string checkpoint() override { return files_->commits.back().checkpoint; }
   void commit(std::string_view checkpoint) override {
-    files_->commits.push_back({std::string{checkpoint}, open_.record});
+    files_->commits.push_back({std::string{checkpoint}, open_.record, adopted_, schema_});
   }
   void sync() override { files_->sync(); }
   std::unique_ptr<disk_view> freeze() override {
-    return std::make_unique<view>(files_->commits.back().record);
+    return std::make_unique<view>(files_->commits.back());
   }
-  void clear() override { open_.record.clear(); }
-  void load(std::string_view, std::string_view value) override { open_.record = value; }
+  void clear() override { open_.record = adopted_ = schema_ = ""; }
+  void load(std::string_view key, std::string_view value) override {
+    (key == "chain" ? open_.record : key == "schema" ? schema_ : adopted_) = value;
+  }
   std::uint64_t size_bytes() override { return open_.record.size() + 4 * state().length; }
+
+ protected:
+  static constexpr std::size_t migration_steps = 20;
+
+  std::string schema_;
 
  private:
   struct view final : disk_view {
-    explicit view(std::string frozen) : record(std::move(frozen)) {}
+    explicit view(chain_database::commit last) : frozen(std::move(last)) {}
     void scan(visitor const& visit) override {
-      if (!record.empty()) visit("chain", record);
+      auto const pass = [&](char const* key, std::string const& value) {
+        return value.empty() || visit(key, value);
+      };
+      if (pass("schema", frozen.schema) && pass("adopted", frozen.adopted))
+        pass("chain", frozen.record);
     }
-    std::string record;
+    chain_database::commit frozen;
   };
 
   chain_database* files_;
   chain_machine::observer const* on_apply_;
   typed_chain open_;  // the transaction
+  std::string adopted_;
+};
+
+/// The version after `disk_chain`. A step that is lost or repeated stops the node.
+class migrated_chain final : public disk_chain {
+ public:
+  using disk_chain::disk_chain;
+  static constexpr std::uint32_t version = 1;
+
+  std::optional<std::string> migrate(migration_step const& step) {
+    if (step.cursor != schema_) throw std::runtime_error("another step");
+    schema_ += 's';
+    return schema_.size() < migration_steps ? std::optional{schema_} : std::nullopt;
+  }
 };
 
 template <class Machine, class Call>

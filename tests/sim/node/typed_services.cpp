@@ -87,7 +87,10 @@ typed_setup make_coordinated(service_setup const& setup) {
   return in_memory(setup, coordinated_chain{{chain}});
 }
 typed_setup make_on_disk(service_setup const& setup) {
-  return {detail::erase_type<disk_chain>(disk_chain{*setup.database, *setup.on_apply}),
+  std::uint64_t const limit = setup.arguments.limit;
+  return {setup.has_older_machine
+              ? adopt_database<disk_chain>(setup.database, setup.on_apply, limit).erase()
+              : adopt_database<migrated_chain>(setup.database, setup.on_apply, limit).erase(),
           [](any_typed_machine const& machine) {
             auto& database = detail::disk_host::of(machine).database;
             return database.is_loading ? chain_state{}

@@ -52,6 +52,13 @@ class replica_host : private detail::runner_owner,
       limit = std::min(limit, in_place_bytes);
       like_.emplace(initial);
     }
+    if (auto* const disk = synod::detail::disk_of(initial)) {
+      {
+        detail::blocked_signals const inherited;
+        disk->open([this] { wake(); }, {});
+      }
+      if (error const why = disk->drain(); why.code != errc::ok) return why;
+    }
     return member::start(std::move(initial));
   }
 

@@ -26,6 +26,7 @@
 #include "synod/adapters/asio/detail/backup_runner.hpp"
 #include "synod/adapters/asio/detail/node_shell.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
+#include "synod/adapters/asio/detail/startup_pages.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/replica_host.hpp"
 #include "synod/adapters/asio/service_node.hpp"
@@ -79,9 +80,13 @@ class service_host final : public service_node<Machine>,
     auto machine = group_.make_machine(std::move(initial));
     if (SYNOD_MUTANT(founds_before_listening, true, false))
       shell_.probe(node_.listen_address(), group_.listen_option());
+    std::optional<detail::startup_pages> early_pages;
+    if (synod::detail::disk_of(machine) != nullptr && !options_.status.empty())
+      early_pages.emplace(detail::read_address("status", options_.status));
     open_log();
     group_.start(std::move(machine));
     if (!options_.clients.empty()) listen_for_clients();
+    early_pages.reset();
     shell_.listen(*this);
     shell_.start();
     this->wake();

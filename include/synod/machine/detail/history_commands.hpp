@@ -67,6 +67,11 @@ class history_commands {
     return {SYNOD_MUTANT(upgrade_keeps_first_entries, is_safe, true) ? 0U : 2U};
   }
 
+  /// The log lacks a part of the initial state, so a new member needs a snapshot.
+  static void forbid_replay(Sessions& state) noexcept {
+    if (state.progress_.needs_snapshot.value < 2) state.progress_.needs_snapshot = {2};
+  }
+
   /// What the `initial_state` entries carry together.
   static void save_initial_state(Sessions const& state, std::vector<std::byte>& out) {
     detail::save_settings(out, detail::hash_initial_state(state.inner_), state.limits_,

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -28,44 +29,67 @@ inline std::string_view text_in(std::span<std::byte const> bytes) noexcept {
   return {reinterpret_cast<char const*>(bytes.data()), bytes.size()};
 }
 
+/// What is left of the migrations that one log entry has begun.
+struct pending_migration {
+  std::uint32_t version = 0;
+  std::uint32_t last_version = 0;
+  std::string cursor;
+};
+
 struct disk_checkpoint {
   static constexpr std::uint32_t version = 1;
+  static constexpr std::uint32_t version_with_migration = 2;
 
   std::uint64_t incarnation = 0;     ///< of the node's log
   log_position at;                   ///< index 0: a snapshot is being loaded
   std::span<std::byte const> state;  ///< the payload of a stub
+  std::optional<pending_migration> migration = {};
 
   std::vector<std::byte> encode() const {
     std::vector<std::byte> bytes(frame_overhead);
     machine::detail::append(bytes, incarnation, at.index.value, at.ballot.value, state);
-    seal_frame(version, bytes.size() - frame_overhead, bytes).value();
+    if (migration) {
+      machine::detail::append(bytes, migration->version, migration->last_version,
+                              bytes_in(migration->cursor));
+    }
+    seal_frame(migration ? version_with_migration : version, bytes.size() - frame_overhead, bytes)
+        .value();
     return bytes;
   }
 
   /// The result refers to `bytes`.
   static result<disk_checkpoint> decode(std::span<std::byte const> bytes) noexcept {
-    auto const whole = read_frame(version, bytes, bytes.size());
+    bool const migrates =
+        bytes.size() >= frame_overhead && number_at(bytes.data() + 4, 4) == version_with_migration;
+    auto const whole = read_frame(migrates ? version_with_migration : version, bytes, bytes.size());
     if (!whole) return whole.error();
     disk_checkpoint read;
     byte_reader from{whole->payload};
+    auto const get_migration = [&](pending_migration& to) {
+      return from.get(to.version) && from.get(to.last_version) && from.get(to.cursor);
+    };
     if (from.get(read.incarnation) && from.get(read.at.index.value) &&
-        from.get(read.at.ballot.value) && from.get(read.state) && from.at_end())
+        from.get(read.at.ballot.value) && from.get(read.state) &&
+        (!migrates || get_migration(read.migration.emplace())) && from.at_end())
       return read;
     return from.error();
   }
 };
 
-/// A snapshot's payload is the sessions, the machine's versions, its records and this.
+/// A snapshot's payload is the sessions, the machine's versions, its origin if any, its records and
+/// this.
 struct disk_trailer {
   static constexpr std::size_t size = 8 + 1 + 4;
-  static constexpr std::uint32_t magic = 0x314b5344;  // "DSK1"
+  static constexpr std::uint32_t magic = 0x314b5344;              // "DSK1"
+  static constexpr std::uint32_t magic_with_origin = 0x324b5344;  // "DSK2"
 
   std::uint64_t record_bytes = 0;  ///< each key and each value has a length of 4 bytes in front
   bool is_full = false;
+  bool has_origin = false;
 
   std::vector<std::byte> encode() const {
     std::vector<std::byte> bytes;
-    machine::detail::append(bytes, record_bytes, is_full, magic);
+    machine::detail::append(bytes, record_bytes, is_full, has_origin ? magic_with_origin : magic);
     return bytes;
   }
 
@@ -77,8 +101,9 @@ struct disk_trailer {
     disk_trailer read;
     std::uint32_t found = 0;
     byte_reader from{bytes.last(size)};
-    if (from.get(read.record_bytes) && from.get(read.is_full) && from.get(found) && found == magic)
-      return read;
+    if (!(from.get(read.record_bytes) && from.get(read.is_full) && from.get(found))) return other;
+    read.has_origin = found == magic_with_origin;
+    if (read.has_origin || found == magic) return read;
     return other;
   }
 };

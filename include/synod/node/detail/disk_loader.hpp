@@ -53,7 +53,7 @@ inline result<disk_trailer> read_trailer(any_log const& log, wide_snapshot_info 
   return trailer;
 }
 
-/// Call `read` on the log's thread and `write` on any, in turns, until it `is_done`.
+/// Call `read` on the log's thread and `write` on the database's, in turns, until it `is_done`.
 class disk_loader {
  public:
   /// Changes nothing yet.
@@ -68,7 +68,7 @@ class disk_loader {
     made.offset_ = made.end_ - trailer->record_bytes;
     if (!read_snapshot_into(made.state_, log, whole, frame_overhead, made.offset_ - frame_overhead))
       return unreadable_snapshot;
-    std::vector<std::byte> const of_stub = disk_trailer{}.encode();
+    std::vector<std::byte> const of_stub = disk_trailer{.has_origin = trailer->has_origin}.encode();
     made.state_.insert(made.state_.end(), of_stub.begin(), of_stub.end());
     return made;
   }

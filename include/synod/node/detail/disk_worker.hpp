@@ -36,21 +36,25 @@ class disk_host::disk_worker final : public worker, private target {
 
   /// Begins a stub, for the compactor. The driver's worker calls it too, for a full snapshot.
   bool begin_snapshot() override {
-    if (!host_.database.is_starting_full && is_busy()) return false;
+    if (!host_.replay_.is_starting_full && is_busy()) return false;
     if (!replacing_ && !replica_.begin_snapshot()) return false;
-    host_.checkpoint(host_.applied_, machine());
-    if (host_.database.is_starting_full) {
+    if (host_.replay_.is_starting_full) {
       host_.writes_full_at_ = host_.applied_;
       host_.database.scanned_bytes = 0;
       return true;
     }
     stub_ = snapshot_of(machine());
-    run([this] {
-      if (SYNOD_MUTANT(stub_precedes_the_sync, false, true)) return;
-      host_.database.attempt("sync", [this] { host_.database.machine().sync(); });
-      if (host_.on_sync) host_.on_sync();
+    is_synced_ = false;
+    *awaits_database_ = true;
+    // Also while the node stops.
+    host_.thread.post([&host = host_, waits = awaits_database_] {
+      host.executor->commit();
+      return host.thread.reply([waits] { *waits = false; }), true;
     });
-    if (!inner_) add_stub();
+    if (inner_) return true;
+    host_.thread.drain();
+    sync();
+    add_stub();
     return true;
   }
 
@@ -58,9 +62,9 @@ class disk_host::disk_worker final : public worker, private target {
     if (inner_ && inner_->is_busy()) inner_->serve();
     if (inner_ && (inner_->is_busy() || inner_->has_job())) return;
     host_.writes_full_at_.reset();
-    if (host_.database.failure().code != errc::ok) return;
-    if (!stub_.empty()) return add_stub();
-    if (loader_) return continue_load();
+    if (host_.database.has_failed() || *awaits_database_) return;
+    if (!stub_.empty()) return is_synced_ ? add_stub() : sync();
+    if (load_) return continue_load();
     if (auto const whole = replica_.snapshot_to_restore()) return begin_load(*whole);
     if (replacing_) host_.inspected_ = {};
     if (host_.has_full_snapshot()) {
@@ -69,14 +73,14 @@ class disk_host::disk_worker final : public worker, private target {
       return;  // the log shows it once it is durable
     }
     replacing_.reset();
-    if (host_.wants_full_) return begin_full();
+    if (host_.wants_full_) return await_view();
     if (replica_.snapshot_due() || replica_.snapshot_needs_retry() || host_.is_full_unneeded())
       begin_snapshot();
   }
 
   /// A backup's pin would otherwise make the compactor ask in every turn.
   bool is_busy() override {
-    return !stub_.empty() || loader_ || replacing_ || host_.wants_full_ || host_.is_pinned_ ||
+    return !stub_.empty() || load_ || replacing_ || host_.wants_full_ || host_.keeps_snapshot() ||
            (inner_ && inner_->is_busy());
   }
 
@@ -90,17 +94,41 @@ class disk_host::disk_worker final : public worker, private target {
     bool is_written() const noexcept { return offset == total; }
   };
 
+  /// The database's thread has it while `awaits_database_`.
+  struct load {
+    disk_loader loader;
+    disk_outcome state;
+  };
+
   bool holds(wide_snapshot_info const& snapshot) const {
     auto const held = host_.log_->wide().snapshot();
     return held && held->at == snapshot.at;
   }
-  void run(std::function<void()> const& job) { inner_ ? inner_->start_job(job) : job(); }
 
+  void sync() {
+    is_synced_ = true;
+    auto const job = [this] {
+      if (SYNOD_MUTANT(stub_precedes_the_sync, false, true)) return;
+      host_.database.attempt("sync", [this] { host_.database.machine().sync(); });
+      if (host_.on_sync) host_.on_sync();
+    };
+    inner_ ? inner_->start_job(job) : job();
+  }
   void add_stub() {
     std::vector<std::byte> const bytes = std::exchange(stub_, {});
     if (host_.database.failure().code == errc::ok) replica_.add_to_snapshot(bytes, bytes.size());
   }
 
+  void await_view() {
+    if (!host_.barrier_) return host_.now_ >= next_view_at_ ? host_.request_barrier() : void();
+    if (host_.barrier_->index > host_.applied_) return;
+    if (host_.barrier_->index == host_.applied_) {
+      host_.replay_.view.swap(host_.barrier_->view);
+      begin_full();
+    }
+    next_view_at_ = host_.now_ + commit_interval;  // in case this attempt fails
+    host_.lift_barrier();
+  }
   void begin_full() {
     auto const held = host_.log_->wide().snapshot();
     if (held && held->at.index == host_.applied_) {
@@ -112,7 +140,7 @@ class disk_host::disk_worker final : public worker, private target {
       }
       replacing_ = replacement{*held};
     }
-    host_.database.is_starting_full = true;
+    host_.replay_.is_starting_full = true;
     if (inner_) {
       inner_->begin_snapshot();
     } else if (begin_snapshot()) {
@@ -123,7 +151,7 @@ class disk_host::disk_worker final : public worker, private target {
         });
       });
     }
-    host_.database.is_starting_full = false;
+    host_.replay_.is_starting_full = false;
     if (!inner_ || !inner_->is_busy()) host_.writes_full_at_.reset();
   }
 
@@ -135,21 +163,24 @@ class disk_host::disk_worker final : public worker, private target {
     if (host_.log_->failure()) return;
     loaded_ = opened ? machine().restored(opened->state()) : opened.error();
     if (!*loaded_) return install(whole);
-    loader_ = std::move(opened).value();
-    host_.database.is_loading = true;
+    load_ = std::make_shared<load>(load{std::move(opened).value(), {}});
     continue_load();
   }
 
   void continue_load() {
-    if (loader_->is_done()) {
-      wide_snapshot_info const whole = std::exchange(loader_, {})->snapshot();
-      host_.database.is_loading = false;
-      if (host_.reached(whole.at.index)) install(whole);
-    } else if (loader_->read(*host_.log_)) {
-      run([this] { loader_->write(host_.database); });
-    } else {
-      loader_.reset();  // a newer snapshot has arrived
+    if (load_->loader.is_done()) {
+      auto const done = std::exchange(load_, nullptr);
+      host_.continue_from(done->state, **loaded_);
+      return install(done->loader.snapshot());
     }
+    if (!load_->loader.read(*host_.log_)) return load_.reset();  // a newer snapshot has arrived
+    *awaits_database_ = true;
+    auto const write = [&host = host_, next = load_, waits = awaits_database_] {
+      host.executor->load(next->loader);
+      if (next->loader.is_done()) next->state = host.executor->describe();
+      return host.thread.reply([waits] { *waits = false; }), true;
+    };
+    host_.post(write, true);
   }
 
   void install(wide_snapshot_info const& whole) {
@@ -184,8 +215,11 @@ class disk_host::disk_worker final : public worker, private target {
 
   disk_host& host_;
   target& replica_;
-  std::vector<std::byte> stub_;  // waits for the sync
-  std::optional<disk_loader> loader_;
+  std::vector<std::byte> stub_;  // waits for the commit and the sync
+  bool is_synced_ = false;
+  std::shared_ptr<bool> awaits_database_ = std::make_shared<bool>(false);
+  std::shared_ptr<load> load_;
+  instant next_view_at_;
   std::optional<result<sessions>> loaded_;
   std::optional<replacement> replacing_;
   log_index asked_at_;

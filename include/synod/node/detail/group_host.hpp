@@ -113,9 +113,9 @@ class group_host {
     budget.set_busy_replicas(is_busy ? ++busy_groups_ : --busy_groups_);
   }
   /// The budget has measured the entry.
-  void on_applied(group_id group, log_index index) {
+  void on_applied(group_id group, log_index index, duration in_database) {
     duration const took = budget.last_step();
-    budget.metrics.apply_time.add(took);
+    budget.metrics.apply_time.add(duration{took.ns + in_database.ns});
     auto const name_of_call = std::exchange(synod::detail::current_call_name, nullptr);
     if (took <= settings.election_timeout) return;
     std::string line = environment_.prefix_of(group);

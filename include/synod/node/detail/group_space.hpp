@@ -102,11 +102,14 @@ class group_space {
     log_rejections_ += status == call_status::log_full ? 1 : 0;
     return status;
   }
+  bool may_grow(Group const& group, std::uint64_t bytes) const {
+    return verdict(group, bytes) == call_status::done;
+  }
   /// `filter_proposal`. `others`: bytes in flight that did not pass through here.
   payload admit(Group& group, ticket request, payload entries, auto const& is_allowed,
                 auto const& respond, std::uint64_t others = 0, bool is_legacy = false) {
     if (SYNOD_MUTANT(proposals_ignore_space, !is_tight(group), true)) return entries;
-    if (verdict(group, others + entries.bytes.size()) != call_status::done) {
+    if (!may_grow(group, others + entries.bytes.size())) {
       entries = filter_proposal(
           entries, group.replica().machine(), is_allowed,
           [&](std::uint64_t bytes) { return decide(group, others + bytes); }, respond, is_legacy);
@@ -178,6 +181,9 @@ class group_space {
 
   /// At the end of each turn in which the replica was used.
   void update(Group& group, instant now) {
+    if (SYNOD_MUTANT(database_volume_is_ignored, group.disk && settings_.disk_reserve_bytes != 0,
+                     false))
+      database_available_ = group.disk->available_bytes();
     space_usage& used = group.space;
     log_index const applied = group.replica().applied();
     auto const held = group.log().snapshot();
@@ -250,8 +256,9 @@ class group_space {
           [&](Group& group) { review(memory.is_at_cap() ? groups_.touch(group) : group, now); });
     }
     measure_at_ = now + space_rules::update_interval;
+    std::uint64_t const slack = std::min(slack_, database_slack());
     space_report const own{
-        own_quota, slack_ == 0 ? 0 : memory.signal().value_or(space_rules::headroom_of(slack_))};
+        own_quota, slack == 0 ? 0 : memory.signal().value_or(space_rules::headroom_of(slack))};
     if (std::exchange(published_, own) != own) environment_.publish(own);
     report_changes(now);
   }
@@ -264,8 +271,9 @@ class group_space {
     limit_metrics all;
     all.state_bytes = state_bytes_;
     all.quota_bytes = quota_;
-    all.disk_available_bytes = available_.value_or(0);
-    all.disk_required_bytes = required_;
+    bool const is_by_database = database_slack() < slack_;
+    all.disk_available_bytes = (is_by_database ? database_available_ : available_).value_or(0);
+    all.disk_required_bytes = is_by_database ? settings_.disk_reserve_bytes : required_;
     all.is_over_quota = !over_quota_.empty();
     all.is_disk_full = published_.headroom == 0 || full_peer() != node_id{};
     all.quota_rejections = quota_rejections_;
@@ -292,6 +300,11 @@ class group_space {
     state_bytes_ += factor * used.bytes();
     unsaved_bytes_ += factor * used.saved.unsaved;
     growth_ += factor * (used.next_snapshot() - used.saved.bytes);
+  }
+  std::uint64_t database_slack() const noexcept {
+    return database_available_
+               ? space_rules::minus(*database_available_, settings_.disk_reserve_bytes)
+               : space_rules::unlimited;
   }
   std::uint64_t quota_room(Group const& group) const noexcept {
     space_usage const& used = group.space;
@@ -427,6 +440,8 @@ class group_space {
     auto const reason = [&] {
       if (all.is_log_full)
         return space_rules::log_reason(memory.cap(), peer_with(space_report::log_is_full).value);
+      if (!all.is_over_quota && database_slack() == 0)
+        return std::string{"the database's volume has less free space than `disk_reserve_bytes`"};
       return (all.is_over_quota ? environment_.prefix_of(*over_quota_.begin()) : "") +
              space_rules::reason(all, full_peer().value,
                                  memory.has_limit() && quota_ != settings_.quota_bytes);
@@ -454,6 +469,7 @@ class group_space {
   std::uint64_t unsaved_at_measure_ = 0;
   std::uint64_t quota_ = 0;  // the lowest
   std::optional<std::uint64_t> available_;
+  std::optional<std::uint64_t> database_available_;
   std::uint64_t required_ = 0;
   std::uint64_t slack_ = space_rules::unlimited;
   bool keeps_stubs_ = false;  // so that no full snapshot succeeds another

@@ -82,8 +82,9 @@ class hosted_group {
     void stepped(Core const& core) noexcept { group.on_stepped(core); }
     void applied(log_index index, std::span<std::byte const> command,
                  Machine const& state) noexcept {
+      duration in_database;
       if constexpr (may_be_on_disk) {
-        if (group.disk) group.disk->applied(index, command.size(), state);
+        if (group.disk) in_database = group.disk->applied(index, command.size(), state);
       }
       if (!command.empty() && command.front() != marker_verb) {
         group.check.applied(command, state);
@@ -92,7 +93,7 @@ class hosted_group {
       }
       if (group.host != nullptr && !command.empty()) {
         group.served_at = group.host->budget.last_step_end();
-        group.host->on_applied(group.id(), index);
+        group.host->on_applied(group.id(), index, in_database);
       }
       group.on_applied(index, command, state);
     }
@@ -105,10 +106,13 @@ class hosted_group {
       return group.host != nullptr ? &group.host->budget : nullptr;
     }
     instant lease_clock() const noexcept { return group.lease_clock(); }
-    bool is_on_disk() const noexcept
+    synod::detail::disk_state* synod_database() const noexcept
       requires may_be_on_disk
     {
-      return group.disk != nullptr;
+      return group.disk.get();
+    }
+    synod::detail::received_prefix partial_snapshot() const noexcept {
+      return group.partial_snapshot_;
     }
     bool holds_proposals() const noexcept {
       if (group.disk != nullptr) return group.disk->holds_proposals();
@@ -118,7 +122,7 @@ class hosted_group {
       requires may_be_on_disk
     {
       if (!group.disk) return log_index{};
-      return group.disk->resume(state, group.log(), group.max_held_bytes_);
+      return group.disk->resume(state, group.log(), group.max_held_bytes_, group.response_bytes_);
     }
     bool has_older_peers() const { return group.has_older_peers(); }
     bool may_campaign(Core const& core) const noexcept {
@@ -215,11 +219,20 @@ class hosted_group {
     return background->is_busy();
   }
 
-  /// So that a view of the machine shows the entry that was just applied.
-  void checkpoint([[maybe_unused]] log_index index) noexcept {
-    if constexpr (may_be_on_disk) {
-      if (disk) disk->checkpoint(index, replica_->machine());
+  /// A follower whose database is far behind drops appends, as one with a hung disk does. During a
+  /// load it takes them: the leader might not keep them for so long. `weight`: see `node_driver`.
+  bool lacks_room_for([[maybe_unused]] auto const& message,
+                      [[maybe_unused]] std::uint64_t weight) const noexcept {
+    if constexpr (takes_chunks) {
+      if (!disk || !replica_ || message.type != raft::message_type::append) return false;
+      log_index const applied = replica_->applied();
+      log_index const commit = replica_->core().commit();
+      return SYNOD_MUTANT(backlog_has_no_limit, applied < commit, false) &&
+             store_.run_at(next(applied)) && store_.run_at(commit) &&
+             weight * store_.bytes_of(next(applied), commit) >
+                 std::max(max_held_bytes_, 16 * space_rules::mib);
     }
+    return false;
   }
 
   // --- defaults ---
@@ -253,9 +266,12 @@ class hosted_group {
     commits_.turn(*replica_, now, core_time);
     if constexpr (may_be_on_disk) {
       if (!disk) return;
-      error const failure = disk->settle(replica_->applied(), replica_->machine(), now);
+      error const failure = disk->settle(now);
       if (failure.code != errc::ok) return replica_->stop(failure, now);
-      if constexpr (takes_chunks) send_full_snapshots();
+      if constexpr (takes_chunks) {
+        send_full_snapshots();
+        disk->set_open_transfer(spare_disk != 0 && has_open_transfer());
+      }
       if (disk->take_need_for_entry()) propose_unanswered(framed_marker(0), now);
     }
   }
@@ -280,6 +296,15 @@ class hosted_group {
       // The log is in memory, and the state may be far larger than that.
       if (options.catch_up_bytes == 0) options.catch_up_bytes = std::uint64_t{256} << 20;
       max_held_bytes_ = options.catch_up_bytes;
+      response_bytes_ = options.max_response_bytes;
+      disk->needs_view = [this](std::span<std::byte const> entry) {
+        auto const token = marker_token(entry);
+        return token && host != nullptr && host->check.expects(id_, *token);
+      };
+    }
+    if constexpr (takes_chunks && requires { store_.wide().resume_snapshot(); }) {
+      if (SYNOD_MUTANT(restart_ends_the_transfer, true, false))
+        partial_snapshot_ = store_.wide().resume_snapshot();
     }
     events_.emplace(events{self()});
     auto started =
@@ -290,7 +315,7 @@ class hosted_group {
   }
   /// Ends threads and child processes, and waits for them.
   void end_background_work() noexcept {
-    if (disk) disk->cancel_scans();
+    if (disk) disk->cancel_work();
     worker_.reset();
     check.hasher.reset();
   }
@@ -366,6 +391,14 @@ class hosted_group {
     return disk && awaits_full_snapshot_.contains(follower) && leads() &&
            SYNOD_MUTANT(hung_snapshot_keeps_the_leader, disk->is_full_overdue(), false);
   }
+  bool has_open_transfer() const noexcept {
+    auto const& state = replica_->core().observe();
+    for (std::size_t place = 0; leads() && place < state.member_count(); ++place) {
+      auto const& peer = state.peers[place];
+      if (peer.state == replication_state::snapshot && peer.snapshot_offset() != 0) return true;
+    }
+    return false;
+  }
   /// As soon as there is one. By the core's next attempt, a stub may have replaced it.
   void send_full_snapshots() noexcept {
     if (SYNOD_MUTANT(full_snapshot_waits_for_the_core, !leads(), true))
@@ -388,6 +421,8 @@ class hosted_group {
 
   group_id id_;
   std::uint64_t max_held_bytes_ = 0;
+  std::size_t response_bytes_ = 0;
+  synod::detail::received_prefix partial_snapshot_;  // at startup
   log_type& store_;
   std::optional<events> events_;
   snapshot_streams streams_;

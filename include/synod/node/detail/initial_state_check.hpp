@@ -36,6 +36,9 @@ class initial_state_check {
                       " in the cluster; this node's initial value " + std::to_string(own->second) +
                       " is ignored. Change it with synod::set_limit");
     });
+    if constexpr (requires { current.inner().disk(); }) {
+      if (current.inner().disk() != nullptr) return found;  // another database stops the node
+    }
     std::uint64_t const logged = Sessions::history_access::of(current).initial_hash;
     if (logged != 0 && machine::detail::initial_states_differ(logged, hash_)) {
       found.push_back("this node's initial state (hash " + std::to_string(hash_) +

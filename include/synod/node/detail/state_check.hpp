@@ -132,6 +132,11 @@ class state_check {
     entry_of(group.id()).guard.add(from, {message->number}, message->digest);
     undecided_.insert(group.id());
   }
+  bool expects(group_id id, std::uint64_t token) const {
+    auto const found = entries_.find(id);
+    return is_enabled() && found != entries_.end() &&
+           std::count(found->second.tokens.begin(), found->second.tokens.end(), token) != 0;
+  }
   /// The replica has just applied a marker.
   void reached(Group& group, log_index index, std::uint64_t token, auto const& sessions) {
     if (awaited_ && awaited_->first == token) awaited_.reset();
@@ -144,14 +149,14 @@ class state_check {
     if (auto const queued = std::exchange(own.queued_at, {})) queue_.remove({*queued, group.id()});
     auto const members = group.log().configuration_before(next(index));
     group.check.is_unchecked = !is_enabled() || !members || now < own.retry_at ||
-                               jobs_.size() >= max_jobs || jobs_.contains(group.id());
+                               jobs_.size() >= max_jobs || jobs_.contains(group.id()) ||
+                               (group.disk && !group.disk->has_view());
     if (group.check.is_unchecked) return;
     schedule(group, std::nullopt);
     group.check.expiry = group.check.expiry_of(sessions);
     jobs_[group.id()] = {index, members->who, now};
     poll_at_ = now;
     if (!group.check.hasher) group.check.hasher = group.make_hasher();
-    group.checkpoint(index);
     group.check.hasher->begin(sessions.inner());
   }
 
@@ -189,6 +194,7 @@ class state_check {
   static constexpr duration min_patience = seconds(5);
   static constexpr duration retry_pause = seconds(10);
   static constexpr duration max_pause = seconds(86'400);
+  static constexpr std::uint64_t scan_ns_per_byte = 4;
   /// Several leaders may begin at the same moment.
   static constexpr std::size_t max_jobs = 4;
 
@@ -251,6 +257,10 @@ class state_check {
   }
   void conclude(Group& group, hash_job job, hashed_state hashed, instant now) {
     entry& own = entry_of(group.id());
+    // A scan mostly waits for the disk, and displaces the database's cache.
+    if (SYNOD_MUTANT(scans_cost_only_cpu, group.disk != nullptr, false))
+      hashed.cost =
+          std::max({hashed.cost, hashed.elapsed, duration{scan_ns_per_byte * hashed.bytes}});
     budget_at_ =
         std::max(budget_at_, job.began) +
         std::min(duration{hashed.cost.ns * 100 / settings_.state_check_percent}, max_pause);

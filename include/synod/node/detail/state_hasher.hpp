@@ -39,6 +39,7 @@ struct hashed_state {
   std::optional<state_digest> digest;  ///< empty: hashing failed
   std::uint64_t bytes = 0;             ///< the saved size
   duration cost;                       ///< CPU time, or how long the event loop was blocked
+  duration elapsed = {};               ///< in another thread
 };
 
 /// `save(sink)` passes the saved bytes to `sink`, in chunks of any size.

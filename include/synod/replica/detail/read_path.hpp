@@ -69,7 +69,7 @@ class read_path {
     queries_.release_if_stale([&](requester const& who) { node.refuse(who, refusal::not_leader); });
     if (!queries_.wants_round() || (node.leads_ && node.has_unrecorded_state())) return false;
     // Another round would raise the index that the confirmed queries wait for, again and again.
-    if (SYNOD_MUTANT(reads_chase_the_backlog, node.leads_ && node.backlog_ != 0, false) &&
+    if (SYNOD_MUTANT(reads_chase_the_backlog, node.leads_ && has_entries_to_apply(node), false) &&
         queries_.has_confirmed())
       return false;
     begin_round(node, now);
@@ -81,8 +81,27 @@ class read_path {
     goes_first_ = !goes_first_;
     if (SYNOD_MUTANT(commands_starve_queries, goes_first_, false)) run_queries(node, now);
   }
+  /// Ends the queries that a database has run. Returns whether there were any.
+  bool take_answers(Replica& node) noexcept {
+    auto& database = *node.handler_->synod_database();
+    bool has_any = false;
+    for (; database.take_answer(); has_any = true) {
+      queries_.finish(
+          [&](requester const& who, auto query) { return answer_query(node, who, query); },
+          [&](requester const& who) { node.tell(who, no_answer()); });
+    }
+    queries_.limit_running(database.max_queries());
+    return has_any;
+  }
 
  private:
+  static bool has_entries_to_apply(Replica const& node) noexcept {
+    if constexpr (Replica::may_have_database) {
+      if (auto const* const database = node.handler_->synod_database())
+        return database->has_entries();
+    }
+    return node.backlog_ != 0;
+  }
   /// The read index comes from the leader, from this leader's lease, or from a quorum.
   void begin_round(Replica& node, instant now) noexcept {
     ++node.counters_.read_rounds;
@@ -119,6 +138,15 @@ class read_path {
       node.tell(who, {outcome::response, 0, {}, refusal::stopped, {}});
       return true;
     }
+    if constexpr (Replica::may_have_database) {
+      auto* const database = node.handler_->synod_database();
+      if (database != nullptr && database->start_query(query))
+        return queries_.start(who, query), true;
+    }
+    return answer_query(node, who, query);
+  }
+  bool answer_query(Replica& node, requester const& who,
+                    std::span<std::byte const> query) noexcept {
     answer said = node.applier_.ask(query);
     if (node.reports_index(said)) said.index = node.context_index(node.applied());
     bool const is_blocked = said.what == outcome::pending;

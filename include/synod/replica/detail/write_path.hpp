@@ -94,7 +94,7 @@ class write_path {
 
   bool refill(Replica& node, instant now) noexcept {
     // The next batch is replicated while the machine works off its backlog.
-    batcher_.applied(Replica::paces && node.backlog_ != 0 ? node.core().commit() : node.applied(),
+    batcher_.applied(Replica::paces && node.is_behind() ? node.core().commit() : node.applied(),
                      now);
     bool more = false;
     if constexpr (Replica::paces) more |= release_proposals(node, now);
@@ -228,7 +228,7 @@ class write_path {
   bool log_history(Replica& node, instant now) noexcept {
     history_.free_if_adopted(node.machine());
     if (!node.leads_ || !node.settings_.logs_initial_state ||
-        !history_.is_due(node.machine(), batcher_.under_way() || node.backlog_ != 0))
+        !history_.is_due(node.machine(), batcher_.under_way() || node.is_behind()))
       return false;
     bool has_older_peers = false;
     if constexpr (requires { node.handler_->has_older_peers(); })

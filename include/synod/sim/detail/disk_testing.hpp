@@ -101,6 +101,40 @@ sim_call encoded_call(std::variant<Calls...> const& one) {
   return std::visit([](auto const& call) { return encoded_call<Machine>(call); }, one);
 }
 
+/// Of what a service takes: a machine, or the result of `open_database`.
+template <class Argument>
+struct machine_in_argument {
+  using type = Argument;
+};
+template <class Machine>
+struct machine_in_argument<database_opener<Machine>> {
+  using type = Machine;
+};
+template <class Machine>
+any_typed_machine erase_type(database_opener<Machine> const& database) {
+  return database.erase();
+}
+
+/// For a machine that this thread uses, without a node.
+inline any_typed_machine opened_here(any_typed_machine machine) {
+  if (machine.disk() == nullptr) return machine;
+  guarded_database& database = disk_host::of(machine).database;
+  database.open();
+  if (database.has_failed()) throw std::runtime_error(database.failure().what);
+  return machine;
+}
+/// What a node does for such a machine after each entry.
+inline void finish_entry(any_typed_machine const& machine) {
+  if (machine.disk() == nullptr) return;
+  guarded_database& database = disk_host::of(machine).database;
+  while (database.migration && !database.has_failed()) {
+    database.migrate();
+    database.attempt("commit", [&] { database.machine().commit("migration"); });
+  }
+  disk_outcome unused;
+  disk_holder::of(machine).record_state(unused);
+}
+
 /// A machine under test, without its type.
 struct machine_subject {
   using response = std::optional<std::vector<std::byte>>;  ///< empty: the query blocks

@@ -34,7 +34,8 @@ class service_cluster {
                   service_oracle::invariant broken, trace_sink trace = {})
       : sim_(seed, std::move(trace)),
         subject_(subject),
-        oracle_(sim_, subject, subject.open(directory_.subdirectory("model")), std::move(broken)),
+        oracle_(sim_, subject, opened_here(subject.open(directory_.subdirectory("model"))),
+                std::move(broken)),
         draws_(sim_.bits()) {}
 
   run_result run() {
@@ -109,8 +110,13 @@ class service_cluster {
     auto& member = one.process->group.member();
     any_typed_machine const& state = member->machine().inner();
     if (state.disk() == nullptr || disk_host::of(state).database.is_loading) return nullptr;
-    member.group().checkpoint(member->applied());
+    disk_host::of(state).executor->commit();
     return &disk_host::of(state).database.machine();
+  }
+
+  static bool executes_entries(node const& one) {
+    auto const& disk = one.process->group.member().group().disk;
+    return disk && disk->has_entries();
   }
 
   static void note_sync(node& one) {
@@ -135,7 +141,7 @@ class service_cluster {
     std::filesystem::remove_all(path);
     if (one.synced_checkpoint.empty()) return;
     any_typed_machine const reverted =
-        subject_.open(directory_.subdirectory(std::to_string(one.options.id)));
+        opened_here(subject_.open(directory_.subdirectory(std::to_string(one.options.id))));
     disk_machine& database = disk_host::of(reverted).database.machine();
     for (auto const& [key, value] : one.synced_records) database.load(key, value);
     database.commit(one.synced_checkpoint);
@@ -170,7 +176,7 @@ class service_cluster {
   void inject_fault() {
     node& one = victim();
     duration const span = sim_.up_to(milliseconds(2000));
-    std::size_t const kind = sim_.below(5);
+    std::size_t const kind = sim_.below(oracle_.model().disk() != nullptr ? 6 : 5);
     if (!one.process || sim_.is_over() || sim_.now() < one.computer.busy_until()) return;
     sim_.trace("fault " + std::to_string(kind) + " at node " + std::to_string(one.options.id));
     if (kind < 2) {
@@ -190,6 +196,9 @@ class service_cluster {
       sim_.at(one.computer.busy_until(), [this, &one] {
         for (int i = 0; i < 4; ++i) call(one);
       });
+    } else if (kind == 5) {
+      one.computer.background.database_stalls_until = sim_.now() + span;
+      sim_.count("database stalls");
     } else {
       one.process->group.member().hand_over();
       one.process->turn();
@@ -224,7 +233,7 @@ class service_cluster {
     log_index const goal = oracle_.applied();
     auto const has_converged = [&] {
       return std::ranges::all_of(nodes_, [&](node const& one) {
-        return one.process && one.process->group.unready().empty() &&
+        return one.process && one.process->group.unready().empty() && !executes_entries(one) &&
                one.process->group.member()->applied() == std::max(goal, oracle_.applied());
       });
     };
@@ -241,8 +250,9 @@ class service_cluster {
           .saved;
     };
     for (node& one : nodes_) {
-      committed_database(one);
-      if (digest(one.process->group.state().inner()) != digest(oracle_.model()))
+      any_typed_machine state = one.process->group.state().inner();
+      if (committed_database(one) != nullptr) disk_holder::of(state).replay = nullptr;
+      if (digest(state) != digest(oracle_.model()))
         sim_.fail("node " + std::to_string(one.options.id) + " has another state than the model");
       crash(one, false);
     }

@@ -76,6 +76,7 @@ class service_oracle final : public reply_handler {
 
   void apply(std::span<std::byte const> entry) {
     std::size_t const size = model_.apply(applied_, entry, buffer_);
+    finish_entry(model());
     if (model_.halted().code != errc::ok) return sim_.fail(model_.halted().what);
     if (entry.front() == static_cast<std::byte>(machine::session_verb::request)) {
       auto const command = decode<machine::session_request>(entry.subspan(1))->command;

@@ -27,25 +27,27 @@ class host_events {
   host_events(host_events const&) = delete;
   host_events& operator=(host_events const&) = delete;
 
-  void soon(std::function<void()> action) { schedule({}, false, std::move(action)); }
+  void soon(std::function<void()> action) { schedule({}, nullptr, std::move(action)); }
   void after_job(std::function<void()> action) {
-    schedule(host_.sim().up_to(host_.background.longest_job), true, std::move(action));
+    schedule(host_.sim().up_to(host_.background.longest_job), &host_.background.stalls_until,
+             std::move(action));
+  }
+  void after_database_step(std::function<void()> action) {
+    schedule(host_.sim().up_to(host_.background.longest_database_step),
+             &host_.background.database_stalls_until, std::move(action));
   }
   void cancel_all() { alive_ = std::make_shared<bool>(); }
   bool is_failing() const noexcept { return host_.sim().now() < host_.background.fails_until; }
 
  private:
-  void schedule(duration delay, bool is_job, std::function<void()> action) {
-    host_.sim().after(delay,
-                      [this, is_job, alive = std::weak_ptr{alive_}, act = std::move(action)] {
-                        if (alive.expired()) return;
-                        instant const now = host_.sim().now();
-                        if (now < host_.busy_until())
-                          return schedule(host_.busy_until() - now, is_job, act);
-                        if (is_job && now < host_.background.stalls_until)
-                          return schedule(milliseconds(100), is_job, act);
-                        act();
-                      });
+  void schedule(duration delay, instant const* stall, std::function<void()> action) {
+    host_.sim().after(delay, [this, stall, alive = std::weak_ptr{alive_}, act = std::move(action)] {
+      if (alive.expired()) return;
+      instant const now = host_.sim().now();
+      if (now < host_.busy_until()) return schedule(host_.busy_until() - now, stall, act);
+      if (stall != nullptr && now < *stall) return schedule(milliseconds(100), stall, act);
+      act();
+    });
   }
 
   simulated_driver& host_;

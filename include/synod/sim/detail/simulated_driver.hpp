@@ -22,6 +22,8 @@ struct background_conditions {
   duration longest_job = milliseconds(20);
   instant stalls_until = {};  ///< no job ends before
   instant fails_until = {};   ///< until then none starts, and a saver dies
+  duration longest_database_step = microseconds(300);
+  instant database_stalls_until = {};
   std::uint64_t fork_bytes = 0;
   std::uint64_t log_weight = 1;  ///< see `node_driver`
 };

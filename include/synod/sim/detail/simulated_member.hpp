@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -25,6 +26,14 @@ class simulated_member : public adapters::detail::cluster_member<Machine, Owner,
   error start(Machine initial) {
     this->options_.replica.snapshot_in_place_bytes = driver_.snapshot_in_place_bytes;
     like_.emplace(initial);
+    if (auto* const disk = disk_of(initial)) {
+      disk->open([this] { this->wake(); },
+                 [this](std::function<void()> step, bool is_bulk) {
+                   is_bulk ? database_.after_job(std::move(step))
+                           : database_.after_database_step(std::move(step));
+                 });
+      if (error const why = disk->drain(); why.code != errc::ok) return why;
+    }
     return member::start(std::move(initial));
   }
 
@@ -37,6 +46,7 @@ class simulated_member : public adapters::detail::cluster_member<Machine, Owner,
   }
 
   simulated_driver& driver_;
+  host_events database_{driver_};
   std::optional<Machine> like_;
 };
 

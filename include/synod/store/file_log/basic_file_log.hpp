@@ -25,6 +25,7 @@
 #include "synod/consensus/durability.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/payload.hpp"
+#include "synod/store/detail/partial_snapshot.hpp"
 #include "synod/store/file_log/log_summary.hpp"
 #include "synod/store/file_log/records.hpp"
 #include "synod/store/file_log/recovery.hpp"
@@ -63,7 +64,19 @@ class basic_file_log : public completes_writes {
         commit_(held.state.commit),
         incarnation_(held.header.incarnation),
         notes_(std::move(held.state.notes)),
-        writer_(std::move(writer)) {}
+        writer_(std::move(writer)) {
+    partial_ = synod::detail::partial_snapshot::in(notes_);
+    if (!snapshots_.take_over(partial_.id)) partial_.prefix = {};
+  }
+
+  /// For synod's nodes, before `recover`: keeps what has arrived of a snapshot, now and at the next
+  /// start. Reads all of that.
+  void resume_snapshot(synod::detail::received_prefix& kept) {
+    notes_partial_ = true;
+    is_resumed_ = partial_.prefix.bytes != 0 && sync().code == errc::ok &&
+                  snapshots_.restage(partial_, writer_.files());
+    if (is_resumed_) kept = partial_.prefix;
+  }
 
   /// As of `log_store`. Waits for the disk. Errors: also `write_failed`.
   result<log_position> bootstrap(membership const& who) {
@@ -88,7 +101,10 @@ class basic_file_log : public completes_writes {
     snapshots_.settle(issued_);
     life_ = next(life_);
     issue(0, [&](wal::write_queue& to) {
-      snapshots_.drop_staged(to);
+      if (!std::exchange(is_resumed_, false)) {
+        snapshots_.drop_staged(to);
+        note_partial({}, to);
+      }
       to.records().add(wal::life_record{life_});
     });
     if (auto const bad = sync(); bad.code != errc::ok) return bad;
@@ -119,6 +135,11 @@ class basic_file_log : public completes_writes {
         to.records().add(wal::truncate_record{*batch.truncate_from});
       }
       if (batch.entries) append(*batch.entries, batch.who, batch.skip, entries, to);
+      if (notes_partial_ && batch.chunk && !batch.chunk->is_last()) {
+        note_partial(snapshots_.staged(*batch.chunk), to);
+      } else if (partial_.id != 0 && (batch.chunk || batch.hard != hard_)) {
+        note_partial({}, to);
+      }
       hard_ = batch.hard;
       to.records().add(wal::hard_record{hard_});
     });
@@ -256,6 +277,11 @@ class basic_file_log : public completes_writes {
     failure_ = which;
     why_ = std::move(why);
   }
+  void note_partial(synod::detail::partial_snapshot const& now, wal::write_queue& to) {
+    if (std::exchange(partial_, now).id == 0 && now.id == 0) return;
+    std::string const text = now.id != 0 ? now.text() : "";
+    to.records().add(wal::note_record{synod::detail::partial_snapshot::note, text});
+  }
   bool is_founded() const noexcept { return last() != log_index{}; }
 
   void append(entry_run const& added, std::optional<membership> const& who, std::uint32_t skip,
@@ -308,6 +334,9 @@ class basic_file_log : public completes_writes {
   std::map<std::string, std::string, std::less<>> notes_;
   mutable std::optional<failed_write> failure_;  // of a wrong snapshot
   mutable std::string why_;
+  synod::detail::partial_snapshot partial_;  // as noted
+  bool notes_partial_ = false;
+  bool is_resumed_ = false;
   // Writes of this life: handed_out_ <= durable <= issued_.
   std::uint64_t issued_ = 0;
   std::uint64_t handed_out_ = 0;

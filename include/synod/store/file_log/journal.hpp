@@ -17,6 +17,7 @@
 #include "synod/base/contract.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
+#include "synod/store/detail/partial_snapshot.hpp"
 #include "synod/store/file_log/files.hpp"
 #include "synod/store/file_log/format.hpp"
 #include "synod/store/file_log/log_summary.hpp"
@@ -157,8 +158,11 @@ class journal {
   void remove_other_snapshots() {
     auto const names = files_.list();
     if (!names) return;
+    std::string const resumable =
+        snapshot_name(synod::detail::partial_snapshot::in(state_.notes).id);
     for (std::string const& name : *names) {
-      if (name.starts_with("snapshot-") && name != snapshot_name(state_.snapshot.id)) {
+      if (name.starts_with("snapshot-") && name != resumable &&
+          name != snapshot_name(state_.snapshot.id)) {
         (void)files_.remove(name);
       }
     }

@@ -19,6 +19,7 @@
 #include "synod/base/contract.hpp"
 #include "synod/base/result.hpp"
 #include "synod/consensus/log.hpp"
+#include "synod/store/detail/partial_snapshot.hpp"
 #include "synod/store/file_log/files.hpp"
 #include "synod/store/file_log/recovery.hpp"
 #include "synod/store/file_log/slice_checksums.hpp"
@@ -57,12 +58,41 @@ class snapshot_files {
     if (part.offset == 0) {
       drop_staged(to);
       staged_id_ = ++last_id_;
+      staged_hash_.reset();
     }
     staged_bytes_ = part.offset + bytes.size();
     staged_slices_.add(bytes);
+    staged_hash_.add(bytes.data(), bytes.size());
     if (bytes.empty()) return;
     to.add({staged_id_, part.offset, {bytes.begin(), bytes.end()}});
     arriving_.push_back({sequence, {staged_id_, part.offset, {bytes.begin(), bytes.end()}}});
+  }
+  /// After `stage`.
+  synod::detail::partial_snapshot staged(snapshot_chunk const& part) const noexcept {
+    return {staged_id_, {part.at, part.total, staged_bytes_}, staged_hash_.digest()};
+  }
+  /// Takes over the file of an earlier process. False if it is gone, or is the snapshot by now.
+  bool take_over(std::uint64_t id) noexcept {
+    if (id == 0 || id > last_id_ || id == shown_.record.id) return false;
+    staged_id_ = id;
+    return true;
+  }
+  /// Reads that file again. False if it does not have these bytes: then call `drop_staged`.
+  template <file_directory Files>
+  bool restage(synod::detail::partial_snapshot const& kept, Files const& files) {
+    auto const file = files.open(snapshot_name(kept.id));
+    stream_ = {};
+    staged_slices_ = {};
+    staged_hash_.reset();
+    for (staged_bytes_ = 0; staged_bytes_ < kept.prefix.bytes; staged_bytes_ += read_.size()) {
+      read_.resize(static_cast<std::size_t>(
+          std::min<std::uint64_t>(slice_bytes, kept.prefix.bytes - staged_bytes_)));
+      if (!file || file->read(staged_bytes_, read_).code != errc::ok) return false;
+      stream_.add(read_);
+      staged_slices_.add(read_);
+      staged_hash_.add(read_.data(), read_.size());
+    }
+    return staged_hash_.digest() == kept.checksum;
   }
   /// What is staged becomes the snapshot.
   void install(synod::detail::wide_snapshot_info const& info, write_queue& to) {
@@ -209,7 +239,8 @@ class snapshot_files {
   std::uint64_t staged_bytes_ = 0;
   snapshot_stream stream_;         // over what is staged
   slice_checksums staged_slices_;  // too
-  std::uint64_t own_bytes_ = 0;    // of a snapshot of the node's own, as far as it is on its way
+  synod::detail::xxhash::xxh3_stream staged_hash_;
+  std::uint64_t own_bytes_ = 0;  // of a snapshot of the node's own, as far as it is on its way
   slice_checksums own_slices_;
   array_queue<arriving_part> arriving_;
   std::vector<std::byte> read_;  // what was read last

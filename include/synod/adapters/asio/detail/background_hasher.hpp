@@ -109,12 +109,15 @@ class background_hasher final : public state_hasher<State> {
   template <class View>
   void begin_thread(View view) {
     worker_.start_thread([this, frozen = std::move(view)]() mutable {
+      auto const began = std::chrono::steady_clock::now();
       instant const start = thread_cpu_clock();
       hashed_state done = hash_saved_bytes<State>([&](auto const& sink) {
         View last = std::move(frozen);  // destroying it may be slow too
         last.save([&](std::span<std::byte const> chunk) { return sink(chunk), !is_cancelled_; });
       });
       done.cost = thread_cpu_clock() - start;
+      std::chrono::nanoseconds const elapsed = std::chrono::steady_clock::now() - began;
+      done.elapsed = {static_cast<std::uint64_t>(elapsed.count())};
       result_ = is_cancelled_ ? hashed_state{} : done;
     });
   }

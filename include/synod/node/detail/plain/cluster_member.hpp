@@ -309,8 +309,8 @@ class cluster_member {
   }
   /// Classifies the error that stopped the replica.
   failure_kind stop_kind() const noexcept {
-    if (has_diverged()) return failure_kind::data;
     errc const why = replica_->stopped().code;
+    if (has_diverged() || why == errc::not_empty) return failure_kind::data;
     if (why == errc::write_failed || why == errc::corrupt) return failure_kind::disk;
     return why == errc::removed ? failure_kind::removed : failure_kind::internal;
   }

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
@@ -43,6 +44,10 @@ class command_admission final : synod::detail::command_gate {
     return {};
   }
   payload pace(ticket id, payload entries, flow_id flow, auto const& respond) {
+    if constexpr (requires { sessions().inner().disk(); }) {
+      if (group_.disk && !space_.may_grow(group_, entries.bytes.size()))
+        return ask_database(id, entries, flow, respond);
+    }
     return space_.pace(group_, id, entries, flow, allowed_command{*this}, respond);
   }
 
@@ -76,6 +81,25 @@ class command_admission final : synod::detail::command_gate {
                             false);
       return false;
     }
+  }
+  /// Commands with a hook have passed so far, because only the database's thread can run it.
+  payload ask_database(ticket id, payload entries, flow_id flow, auto const& respond) {
+    auto const lacks_hook = [&](std::span<std::byte const> command) {
+      return synod::detail::is_allowed_when_full(types_, command) || !is_allowed(command);
+    };
+    std::vector<std::span<std::byte const>> commands;
+    for (payload_reader each{entries}; !each.done();) {
+      if (auto const request = growing_request(each.next(), sessions(), lacks_hook))
+        commands.push_back(request->command);
+    }
+    if (commands.empty()) return entries;
+    if (!group_.disk->judge(commands))
+      return respond(refused(flow.is_paced() ? refusal::overloaded : refusal::full)), payload{};
+    auto const may_pass = [&](std::span<std::byte const> command) {
+      return lacks_hook(command) || group_.disk->take_verdict(command);
+    };
+    space_.on_answer(id);  // or its bytes would count twice
+    return space_.admit(group_, id, entries, may_pass, respond, 0, flow == flow_id{});
   }
   /// A client without a session has nothing to send with its `session_open`.
   bool exceeds_sessions(payload entries) const noexcept {

@@ -33,6 +33,7 @@ struct member_peers {
   bool has_entries() const { return !is_unused(member.log_); }
 
   void on_message(node_id from, auto const& message, payload entries) noexcept {
+    if (member.group_.lacks_room_for(message, member.host_.driver().log_weight())) return;
     member.received(from, message, entries);
   }
   void on_forwarded(node_id from, forwarded_request const& what,

@@ -187,7 +187,8 @@ class replica_group {
   }
   /// Why `/readyz` fails; empty if it succeeds.
   std::string unready() const {
-    std::string const why = node_.unready();
+    std::string why = node_.group().disk ? node_.group().disk->unready() : "";
+    if (why.empty()) why = node_.unready();
     return why.empty() && is_versioned && !turn_.is_announced() ? "announcing its version" : why;
   }
   client_calls known_calls() const {

@@ -99,6 +99,10 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
   }
   void settle(instant at, std::uint64_t slack) noexcept {
     base::settle(at, std::min(slack, spare_disk));
+    if (!this->disk) return;
+    std::string const why = this->disk->unready();
+    if (!std::exchange(has_hung_database_, !why.empty()) && has_hung_database_)
+      report(report_level::warning, why);
   }
   /// Each sync starts a new disk block, and segments are reused but never deleted.
   std::uint64_t log_bytes() noexcept {
@@ -143,6 +147,7 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
  private:
   Member& member_;
   std::optional<std::uint64_t> available_;
+  bool has_hung_database_ = false;
   log_index measured_at_;
   log_index base_;
   log_index saved_at_;
