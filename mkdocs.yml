@@ -24,6 +24,7 @@ nav:
       - calls.md
       - reads.md
       - disk-machines.md
+      - disk-adoption.md
       - leases.md
       - recipes.md
       - simulation.md
@@ -157,6 +158,7 @@ nav:
           - decisions/0037-calls-are-whole-and-types-exact.md
           - decisions/0038-including-synod-changes-nothing.md
           - decisions/0039-memory-is-divided-up-front.md
+          - decisions/0040-the-loop-replays-the-database.md
 
 theme:
   name: material
@@ -198,7 +200,8 @@ extra:
     service.md: [service, basic_service, service_options, service_tuning]
     calls.md: [replicated, reply, ordered, client, client_options]
     state-machines.md: [calls, context, part, cow_map, local_cluster]
-    disk-machines.md: [disk_machine, disk_view, check_disk_machine]
+    disk-machines.md: [disk_machine, disk_view, open_database, check_disk_machine]
+    disk-adoption.md: [adopt_database, migration_step]
     leases.md: [lease, leased, lease_table, with_leases, fallible]
     coordination.md: [coordination::machine, coordination::machine_with, coordination::atomic, call_options, cancellation]
     locks.md: [coordination::mutex, coordination::shared_mutex, coordination::semaphore, coordination::lock_guard, coordination::fence, coordination::election, coordination::counter, coordination::registry]

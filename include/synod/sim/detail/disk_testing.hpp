@@ -110,7 +110,7 @@ template <class Machine>
 struct machine_in_argument<database_opener<Machine>> {
   using type = Machine;
 };
-template <class Machine>
+template <is_disk_machine Machine>
 any_typed_machine erase_type(database_opener<Machine> const& database) {
   return database.erase();
 }
