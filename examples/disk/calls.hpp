@@ -16,6 +16,7 @@ struct append {
   std::string text;
 };
 struct erase {
+  static constexpr bool allowed_when_full = true;
   std::string key;
 };
 struct get {

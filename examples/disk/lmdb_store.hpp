@@ -5,6 +5,7 @@
 
 #include <lmdb.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -29,7 +30,7 @@ class lmdb_store : public synod::disk_machine {
     check(mdb_env_create(&created));
     env_.reset(created);
     check(mdb_env_set_maxdbs(created, 2));
-    check(mdb_env_set_mapsize(created, std::size_t{1} << (sizeof(std::size_t) == 8 ? 36 : 28)));
+    check(mdb_env_set_mapsize(created, map_bytes));
     check(mdb_env_open(created, directory.c_str(), MDB_NOTLS, 0600));  // views change threads
     open_ = begin(created, 0);
     check(mdb_dbi_open(open_.get(), "records", MDB_CREATE, &records_));
@@ -74,9 +75,16 @@ class lmdb_store : public synod::disk_machine {
     check(mdb_stat(open_.get(), records_, &pages));
     return (pages.ms_branch_pages + pages.ms_leaf_pages + pages.ms_overflow_pages) * pages.ms_psize;
   }
-  std::uint64_t available_bytes() const { return std::filesystem::space(directory_).available; }
+  /// The file never shrinks. Its free pages count half, since a view may still read some.
+  std::uint64_t available_bytes() {
+    std::uint64_t const file = std::filesystem::file_size(directory_ + "/data.mdb");
+    std::uint64_t const reusable = file - std::min(file, size_bytes());
+    return std::min<std::uint64_t>(std::filesystem::space(directory_).available, map_bytes - file) +
+           reusable / 2;
+  }
 
  private:
+  static constexpr std::size_t map_bytes = std::size_t{1} << (sizeof(std::size_t) == 8 ? 36 : 28);
   using transaction = std::unique_ptr<MDB_txn, void (*)(MDB_txn*)>;
 
   class view final : public synod::disk_view {

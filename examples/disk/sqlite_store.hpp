@@ -73,6 +73,7 @@ class sqlite_store : public synod::disk_machine {
   explicit sqlite_store(std::string const& directory) : file_(file_in(directory)), db_(file_) {
     db_.run("PRAGMA journal_mode = WAL");  // so that views and commits do not block each other
     db_.run("PRAGMA synchronous = FULL");
+    db_.run("PRAGMA journal_size_limit = 8000000");
     db_.run("BEGIN");
     db_.run("CREATE TABLE IF NOT EXISTS records (key BLOB PRIMARY KEY, value BLOB)");
     db_.run("CREATE TABLE IF NOT EXISTS checkpoint (id INTEGER PRIMARY KEY, value BLOB)");
@@ -106,13 +107,14 @@ class sqlite_store : public synod::disk_machine {
     db_.run("REPLACE INTO records VALUES (?, ?)", {key, value});
   }
   std::uint64_t size_bytes() override {
-    auto const pragma = [this](char const* sql) {
-      return std::stoull(db_.first(sql).value_or("0"));
-    };
     return (pragma("PRAGMA page_count") - pragma("PRAGMA freelist_count")) *
            pragma("PRAGMA page_size");
   }
-  std::uint64_t available_bytes() const { return std::filesystem::space(file_).available; }
+  /// The file never shrinks, but its free pages are used again.
+  std::uint64_t available_bytes() const {
+    return std::filesystem::space(file_).available +
+           pragma("PRAGMA freelist_count") * pragma("PRAGMA page_size");
+  }
 
  private:
   class view final : public synod::disk_view {
@@ -129,6 +131,7 @@ class sqlite_store : public synod::disk_machine {
     sqlite_connection reader_;
   };
 
+  std::uint64_t pragma(char const* sql) const { return std::stoull(db_.first(sql).value_or("0")); }
   static std::string file_in(std::string const& directory) {
     std::filesystem::create_directories(directory);
     return directory + "/store.db";

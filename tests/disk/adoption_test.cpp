@@ -69,6 +69,8 @@ TEST_CASE("a service in memory moves to disk through a backup") {
   service<memory_store> running{old.options(1)};
   for (std::size_t i = 0; i < calls; ++i) REQUIRE(running.call(append{"a", "x"}).done());
   running.backup(old.here / "backup");
+  running.stop();
+  CHECK(mentions(old.error_at_start<importing_store>(), "restore a backup"));
 
   site const at;
   restore_backup(old.here / "backup", at.options(1));
@@ -96,6 +98,16 @@ TEST_CASE("a migration waits for all nodes, and continues after a failure") {
   CHECK(has_value(*fixed, "c", "12"));
   CHECK(has_value(*second, "c", "12"));
   CHECK(second->metrics().state_diverged == log_index{});
+}
+
+TEST_CASE("a program without the finished migrations gets their result when it joins") {
+  struct tidied_store : migrating_store {
+    using migrating_store::migrating_store;
+    void migrate() = delete;
+  };
+  site const at;
+  auto const first = at.start<migrating_store>(1);
+  CHECK(has_value(*at.start<tidied_store>(2, 2, true), "a", "12"));
 }
 
 TEST_CASE("an adopted database of format 2 continues its migration") {

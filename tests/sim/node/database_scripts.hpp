@@ -60,6 +60,7 @@ class database_scripts : public script_base {
   }
 
   void adopt_and_grow() {
+    group_.has_older_machine = true;  // one with migrations never replays
     group_.adopted_record = "existing";
     bootstrap({1});
     install(2, {1, 2}, true);
@@ -70,6 +71,7 @@ class database_scripts : public script_base {
   /// It finds the initial state in the log, or gets a snapshot.
   template <bool OthersAdopt>
   void found_on_other_records() {
+    group_.has_older_machine = true;
     group_.adopted_record = OthersAdopt ? "existing" : "";
     bootstrap({1, 2, 3}, 2);
     group_.has_poison = true;

@@ -67,7 +67,7 @@ class history_commands {
     return {SYNOD_MUTANT(upgrade_keeps_first_entries, is_safe, true) ? 0U : 2U};
   }
 
-  /// The log lacks a part of the initial state, so a new member needs a snapshot.
+  /// The log alone does not lead to this state, so a new member needs a snapshot.
   static void forbid_replay(Sessions& state) noexcept {
     if (state.progress_.needs_snapshot.value < 2) state.progress_.needs_snapshot = {2};
   }

@@ -87,6 +87,7 @@ class disk_executor {
   bool finish(disk_outcome& into) {
     if (!database_.migration || database_.has_failed()) return holder().record_state(into), true;
     database_.migrate();
+    holder().record_state(into);  // the step may have changed a limit
     write_checkpoint();
     return false;
   }

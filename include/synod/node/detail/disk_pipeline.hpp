@@ -98,6 +98,7 @@ class disk_pipeline : public disk_state {
     return static_cast<std::size_t>(
         std::clamp<std::uint64_t>(query_share.ns / (query_cost_.ns + 1), 1, 64));
   }
+  duration query_cost() const noexcept override { return query_cost_; }
   bool start_query(bytes question) override {
     replay_.query.reset();
     if (is_replaced()) return false;
@@ -122,6 +123,7 @@ class disk_pipeline : public disk_state {
   // --- the quota's hook ---
 
   bool judge(std::span<bytes const> commands) override {
+    if (is_replaced()) return false;
     bool const was_idle = !thread.is_busy();
     for (bytes const each : commands) ask_verdict(each);
     // An idle database usually answers much sooner than a client retries.
@@ -154,7 +156,9 @@ class disk_pipeline : public disk_state {
     disk_holder& holder = disk_holder::of(state.inner());
     holder.host = std::move(self);
     holder.replay = &replay_;
-    if (SYNOD_MUTANT(joiners_replay_an_adopted_log, holder.origin != 0, false))
+    // A later program may have other migrations than those that ran.
+    if (database.hooks.migrate != nullptr ||
+        SYNOD_MUTANT(joiners_replay_an_adopted_log, holder.origin != 0, false))
       sessions::history_access::forbid_replay(state);
     continue_from(found, state);
     return found.index;

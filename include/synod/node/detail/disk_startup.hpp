@@ -170,11 +170,23 @@ class disk_startup {
     });
     return verdict.value_or(false);
   }
+  /// Any other log may be the only copy of the state, and the import replaces its snapshot.
+  bool is_just_restored() const {
+    bool is_restored = false;
+    for_each_logged_command(log_, log_.base().index, {max_index}, [&](bytes command) {
+      if (command.empty()) return;
+      auto const verb = static_cast<machine::session_verb>(command.front());
+      if (verb == machine::session_verb::era) is_restored = true;
+      if (verb == machine::session_verb::request || verb == machine::session_verb::direct)
+        is_restored = false;
+    });
+    return is_restored;
+  }
   /// All entries of a sole member count as committed. One transaction takes the whole state.
   void import_state() {
     auto const members = log_.wide().configuration_before({max_index});
     if (database_.hooks.import_state == nullptr || executor_.holder().origin != 0 || !members ||
-        members->who.members.size() != 1) {
+        members->who.members.size() != 1 || !is_just_restored()) {
       return fail(
           errc::bad_input,
           "the log is of a state machine in memory, not of one on disk. To move it, restore "
@@ -190,13 +202,16 @@ class disk_startup {
                                                  old->apply(at.index, command, buffer);
                                                  database_.check(old->halted());
                                                });
-    database_.attempt("import_state",
-                      [&] { database_.hooks.import_state(database_.machine(), old->inner()); });
     std::vector<std::byte> stub;
     sessions::history_access::save_own(*old, stub);
     executor_.holder().origin = imported_origin;
     executor_.holder().save(stub);
-    if (executor_.resume(stub, last)) executor_.write_checkpoint();
+    if (!executor_.resume(stub, last)) return;
+    executor_.describe();
+    database_.attempt("import_state",
+                      [&] { database_.hooks.import_state(database_.machine(), old->inner()); });
+    finish_entry();
+    executor_.write_checkpoint();
     // A repeated import would execute the entries that follow on the wrong machine.
     database_.attempt("sync", [this] { database_.machine().sync(); });
   }

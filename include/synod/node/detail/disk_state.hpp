@@ -76,6 +76,8 @@ class disk_state : public std::enable_shared_from_this<disk_state> {
 
   /// How many may run at a time.
   virtual std::size_t max_queries() const noexcept = 0;
+  /// A recent average.
+  virtual duration query_cost() const noexcept = 0;
   /// False while a snapshot is being loaded.
   virtual bool start_query(std::span<std::byte const> question) = 0;
   /// If true, the machine's next `query` gives the answer to the oldest that was started.

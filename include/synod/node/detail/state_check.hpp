@@ -257,10 +257,14 @@ class state_check {
   }
   void conclude(Group& group, hash_job job, hashed_state hashed, instant now) {
     entry& own = entry_of(group.id());
-    // A scan mostly waits for the disk, and displaces the database's cache.
-    if (SYNOD_MUTANT(scans_cost_only_cpu, group.disk != nullptr, false))
+    // A scan mostly waits for the disk, and displaces the database's cache. One that is far slower
+    // than a disk was paused, and must not suspend all checks for hours.
+    if (SYNOD_MUTANT(scans_cost_only_cpu, group.disk != nullptr, false)) {
+      std::uint64_t const least = scan_ns_per_byte * hashed.bytes;
       hashed.cost =
-          std::max({hashed.cost, hashed.elapsed, duration{scan_ns_per_byte * hashed.bytes}});
+          std::max(hashed.cost,
+                   duration{std::clamp(hashed.elapsed.ns, least, 100 * least + seconds(10).ns)});
+    }
     budget_at_ =
         std::max(budget_at_, job.began) +
         std::min(duration{hashed.cost.ns * 100 / settings_.state_check_percent}, max_pause);

@@ -128,7 +128,12 @@ class read_path {
     };
     queries_.serve(node.applied(), now, run, node.budget());
     if (SYNOD_MUTANT(deferred_queries_never_expire, node.budget() != nullptr, false)) {
-      queries_.expire(node.budget()->last_step(), now,
+      duration cost = node.budget()->last_step();
+      if constexpr (Replica::may_have_database) {
+        if (auto const* const database = node.handler_->synod_database())
+          cost = database->query_cost();
+      }
+      queries_.expire(cost, now,
                       [&](requester const& who) { node.refuse(who, refusal::overloaded); });
     }
   }

@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <concepts>
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
@@ -110,8 +111,8 @@ template <class Machine>
 struct machine_in_argument<database_opener<Machine>> {
   using type = Machine;
 };
-template <is_disk_machine Machine>
-any_typed_machine erase_type(database_opener<Machine> const& database) {
+template <class Machine, std::same_as<Machine> Opened>
+any_typed_machine erase_type(database_opener<Opened> const& database) {
   return database.erase();
 }
 

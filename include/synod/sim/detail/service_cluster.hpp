@@ -162,6 +162,13 @@ class service_cluster {
     return sim_.up_to(milliseconds(350));
   }
 
+  /// Up to a moment at which the node has just applied some.
+  void await_entries(node& one) {
+    auto const& member = one.process->group.member();
+    log_index const goal{member->applied().value + sim_.below(10)};
+    for (int i = 0; i < 400 && member->applied() < goal; ++i) sim_.run_for(milliseconds(1));
+  }
+
   /// Sometimes it is killed again while it catches up.
   void restart(node& one) {
     start(one);
@@ -181,7 +188,7 @@ class service_cluster {
     sim_.trace("fault " + std::to_string(kind) + " at node " + std::to_string(one.options.id));
     if (kind < 2) {
       for (int i = 0; i < 8; ++i) call(one);  // so that the database has an open transaction
-      sim_.run_for(sim_.one_in(3) ? stall_log(one) : sim_.up_to(milliseconds(60)));
+      sim_.one_in(3) ? sim_.run_for(stall_log(one)) : await_entries(one);
       crash(one, kind == 0);
       sim_.after(span, [this, &one] { restart(one); });
     } else if (kind == 2) {
