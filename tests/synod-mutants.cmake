@@ -146,7 +146,8 @@ if(TEST shard)
   synod_mutants(NAME shard MUTANTS
     follower_deletes_unknown_replica lost_request_counts_as_refused reverted_disk_votes
     wiped_disk_is_admitted move_promotes_before_catch_up move_reuses_generation move_trusts_stale_map
-    move_undone_without_commit sharded_compares_lock_nothing sharded_ranges_lock_nothing
+    move_undone_without_commit move_waits_for_a_lost_voter
+    sharded_compares_lock_nothing sharded_ranges_lock_nothing
     sharded_store_ignores_cut sharded_store_never_locks sharded_store_skips_recheck shared_log_completes_early
     shared_log_completes_old_life shared_log_discards_before_copy_ends shared_log_discards_needed_batch
     shared_log_forgets_tombstones shared_log_keeps_stale_copy shared_log_pins_segments

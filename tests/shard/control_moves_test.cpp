@@ -124,6 +124,24 @@ TEST_CASE("control: the dead target of a move can be drained or replaced") {
   }
 }
 
+TEST_CASE("control: a cancelled move keeps its source if the target votes but is lost",
+          "[move_waits_for_a_lost_voter]") {
+  fake_cluster c{map_of(3, 8)};
+  c.copy_time = seconds(60);
+  group_id const g = start_move(c).first;
+  auto const moving = *c.published.move_of(g);
+  c.calls.pass(milliseconds(500));
+  c.elect(g, moving.from);
+  c.transfers_fail = true;
+  c.calls.pass(seconds(61));
+  REQUIRE(c.groups[g].members.voters().size() == 4);
+  c.kill({4});
+  REQUIRE(c.admin.drain_node(4).done());
+  c.calls.pass(seconds(5));
+  CHECK(c.published.move_of(g) == nullptr);
+  CHECK(c.groups[g].members.find(moving.from) != nullptr);
+}
+
 TEST_CASE("control: leaders return once, and only to a stable node") {
   fake_cluster c{map_of(3, 12)};
   c.settle();

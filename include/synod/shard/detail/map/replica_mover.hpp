@@ -100,6 +100,10 @@ class replica_mover final : public control_task {
                                     : bring_in(group, mine.move, *members);
     }
     if (members->find(mine.move.from) == nullptr) return finish(group, false);
+    // With a lost target, the group may have no majority without the source.
+    if (SYNOD_MUTANT(move_waits_for_a_lost_voter, mine.move.is_cancelled, false) &&
+        !node_.reaches(mine.move.to))
+      return undo(group, mine, target);
     if (node_of(mine.move.from) == node_.self) return hand_over(map, group, mine);
     change(group, {{mine.move.from, role_change::removed}});
   }

@@ -47,7 +47,7 @@ struct map_node {
 struct replica_move {
   node_id from;
   node_id to;
-  bool is_cancelled = false;  ///< to be undone, unless `to` already votes
+  bool is_cancelled = false;  ///< to be undone, unless `to` already votes and is up
 
   friend bool operator==(replica_move const&, replica_move const&) = default;
 };
