@@ -97,6 +97,6 @@ def memory(program: str, kind: type[Writer], value_bytes: int, options: Namespac
         yield measure("peak at restart", 1.5, 64, *IDS)
 
         empty(nodes, writer)
-        time.sleep(3)
+        time.sleep(12)  # the heap is trimmed at least every ten seconds
         expect(nodes.memory_mib("VmHWM", *IDS) <= size_mib, f"deleting took more than --memory-mib {size_mib}")
         yield {"memory_in_MiB": "after deleting", "limit": size_mib, **verdict(nodes.memory_mib("VmRSS", *IDS), "<=", 64)}
