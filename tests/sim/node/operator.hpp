@@ -34,7 +34,9 @@ class group_operator {
     group_.has_older_machine =
         (is_on_disk() || group_.kind.machine == machine_kind::coordination) && sim_.one_in(4);
     if (is_on_disk() && sim_.one_in(3)) {
-      group_.adopted_record.assign(sim_.one_in(30) ? 600'000 : 1, 'a');  // three chunks, or one
+      // No slow transfer ends within a tiny `catch_up_bytes`.
+      bool const is_large = sim_.one_in(30) && !group_.features.has_tiny_limits;
+      group_.adopted_record.assign(is_large ? 600'000 : 1, 'a');  // three chunks, or one
       sim_.count("bootstrap: adopted databases");
     }
     if (group_.had_older_programs || group_.has_older_machine) schedule_upgrade();
@@ -173,6 +175,7 @@ class group_operator {
   void fill_database(std::size_t id) {
     chain_database* const files = &group_.slots[id].disk->database;
     files->is_nearly_full = true;
+    sim_.count("fault: nearly full disk");
     record(id, "seen: a nearly full database volume");
     sim_.at(std::min(sim_.now() + sim_.up_to(seconds(2)), healed_),
             [files] { files->is_nearly_full = false; });

@@ -164,7 +164,8 @@ class simulated_service final : public running_service,
     auto const& member = group_.member();
     if (barrier_.obstacle(member.metrics(0), group_.state(), member.log()) != nullptr) return false;
     auto* const disk = disk_of(group_.state());
-    if (disk == nullptr || disk->request_full_snapshot()) return true;
+    // The oracle reads the backup's state from the database, which must not be ahead of it.
+    if (disk == nullptr || (disk->request_full_snapshot() && !disk->has_entries())) return true;
     turn();
     return false;
   }

@@ -67,9 +67,12 @@ class disk_host final : public disk_pipeline {
     if (is_replaced()) discard_entries();
     if (is_replaced() || !wants_full_) lift_barrier();
     schedule_commit();
-    if (database.hooks.available_bytes != nullptr && now >= measures_at_ && !thread.is_busy()) {
-      measures_at_ = now + measure_interval;
-      post([this] { return database.measure_volume(), true; });
+    if (database.hooks.available_bytes != nullptr && now >= measures_at_) {
+      measures_at_ = {UINT64_MAX};
+      post([this] {
+        database.measure_volume();
+        return thread.reply([this] { measures_at_ = now_ + measure_interval; }), true;
+      });
     }
     return database.failure();
   }
@@ -135,7 +138,7 @@ class disk_host final : public disk_pipeline {
   static constexpr duration commit_interval = milliseconds(100);
   static constexpr duration scan_patience = seconds(5);
   static constexpr duration call_patience = seconds(10);
-  static constexpr duration measure_interval = milliseconds(250);
+  static constexpr duration measure_interval = milliseconds(50);
   static constexpr duration transfer_patience = seconds(600);
   /// Longer than a core waits before it repeats a chunk, with the default heartbeat.
   static constexpr duration keep_full_for = seconds(20);
