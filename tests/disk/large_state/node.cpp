@@ -49,8 +49,8 @@ struct large_store : Base {
   }
   /// Version 1 ends each of those records with a mark.
   std::optional<std::string> migrate(synod::migration_step const& step) {
+    if (step.version != 1) return std::nullopt;
     std::uint64_t const first = step.cursor.empty() ? 0 : std::stoull(std::string{step.cursor});
-    if (first == 200) std::cerr << "migrating\n";
     for (std::uint64_t n = first; n < first + 100; ++n) {
       auto const old = this->query(example::get{key_of(n)});
       if (!old) return std::nullopt;

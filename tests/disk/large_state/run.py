@@ -162,7 +162,7 @@ class Scenario:
             each.start(group)
 
         def interrupt():
-            until(lambda: "migrating" in victim.directory.with_suffix(".txt").read_text(), pause=0.01)
+            until(lambda: "migrat" in victim.directory.with_suffix(".txt").read_text(), pause=0.01)
             victim.kill()
             victim.start(group)
 

@@ -59,6 +59,22 @@ class database_scripts : public script_base {
     write(leader);
   }
 
+  void reach_quota_through_stalled_follower() {
+    group_.initial_members = 3;
+    for (std::size_t const id : all) {
+      install(id, {1, 2, 3}, false).options.quota_bytes = node_sim::chain_record({}).size() + 40;
+      group_.start(id);
+    }
+    write(1);
+    std::size_t const follower = leads(1) ? 2 : 1;
+    stall(follower, hours(1));
+    for (int i = 0; i < 60; ++i) {
+      group_.call(follower, delivery::exactly_once, false);
+      sim_.run_for(milliseconds(300));
+    }
+    expect(running(3).view().state.length < 40, "a stalled follower bypasses the quota");
+  }
+
   void adopt_and_grow() {
     group_.has_older_machine = true;  // one with migrations never replays
     group_.adopted_record = "existing";
@@ -153,6 +169,8 @@ inline constexpr node_scenario database_scenarios[] = {
     {"hung database of a leader", run_on_disk<&database_scripts::hang_database_of_leader>},
     {"hung database of a follower", run_on_disk<&database_scripts::hang_database_of_follower>},
     {"full volume of a database", run_on_disk<&database_scripts::fill_volume>},
+    {"quota beside a stalled database",
+     run_on_disk<&database_scripts::reach_quota_through_stalled_follower>},
     {"adoption and a join", run_on_disk<&database_scripts::adopt_and_grow>},
     {"founder with records", run_on_disk<&database_scripts::found_on_other_records<false>>},
     {"founder with other records", run_on_disk<&database_scripts::found_on_other_records<true>>},

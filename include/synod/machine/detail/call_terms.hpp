@@ -56,6 +56,9 @@ inline error check_version(machine_version const& own, machine_version const& in
   bool const agrees = own.agrees_with(in_force);
   if (agrees && own.covers(in_force)) return {};
   std::string const where = version_mismatch(own, in_force, types, list);
+  if (agrees && where.empty() && own.rules < in_force.rules)
+    return {errc::unknown,
+            "machine: the cluster uses a `version` that this program lacks; upgrade it"};
   return {errc::unknown,
           kept_text(agrees ? "machine: the cluster uses calls or members that this program lacks" +
                                  where +

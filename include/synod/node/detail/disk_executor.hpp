@@ -81,7 +81,9 @@ class disk_executor {
     if (database_.check(state_.halted())) expect_origin(origin, holder().origin);
     into.index = position.index;
     at_ = position;
-    uncommitted_bytes_ += entry.size() + entry_cost;
+    std::uint64_t const before =
+        std::exchange(uncommitted_bytes_, uncommitted_bytes_ + entry.size() + entry_cost);
+    if (before / measured_bytes != uncommitted_bytes_ / measured_bytes) database_.measure();
   }
   /// Runs and commits one step of the migration that the entry has begun, if any.
   bool finish(disk_outcome& into) {
@@ -143,6 +145,7 @@ class disk_executor {
 
  private:
   static constexpr std::uint64_t max_uncommitted_bytes = std::uint64_t{2} << 20;
+  static constexpr std::uint64_t measured_bytes = std::uint64_t{128} << 10;  // for the quota
   static constexpr std::uint64_t entry_cost = 256;
 
   /// The log may raise the limit of responses.
@@ -155,11 +158,12 @@ class disk_executor {
     auto const text = [](std::uint64_t origin) {
       return origin == 0 ? "no records" : "records with the hash " + std::to_string(origin);
     };
-    (void)database_.fail(errc::not_empty,
-                         "the databases differ: this one has " + text(own) +
-                             ", but the cluster was founded on " + text(logged) +
-                             ". This one is unchanged. Give all founding nodes the same copy, or "
-                             "found the cluster on one node (docs/disk-adoption.md)");
+    (void)database_.fail(
+        errc::not_empty,
+        "the databases differ: this one has " + text(own) + ", but the cluster was founded on " +
+            text(logged) +
+            ". This one is unchanged. Founding nodes need the same copy; a node that joins or is "
+            "restored needs an empty database (docs/disk-adoption.md)");
   }
 
   guarded_database& database_;

@@ -82,6 +82,14 @@ class disk_host final : public disk_pipeline {
     return "a call of the database has not returned for " +
            std::to_string((now_ - returned_at_).ns / seconds(1).ns) + " s";
   }
+  std::string take_news() override {
+    std::uint32_t const done = database.migrated_to;
+    std::uint32_t const begun = database.migrates_to;
+    if (std::exchange(reported_end_, done) != done)
+      return "migrated the database to version " + std::to_string(done);
+    if (std::exchange(reported_begin_, begun) == begun || begun == done) return {};
+    return "migrating the database to version " + std::to_string(begun) + "; calls wait";
+  }
   std::optional<std::uint64_t> available_bytes() const noexcept override {
     std::uint64_t const free = database.available_bytes;
     return free != guarded_database::unknown_space ? std::optional{free} : std::nullopt;
@@ -184,6 +192,8 @@ class disk_host final : public disk_pipeline {
   }
 
   std::uint64_t max_log_bytes_ = 0;
+  std::uint32_t reported_begin_ = 0;  // of a migration
+  std::uint32_t reported_end_ = 0;
   std::uint64_t last_steps_ = 0;
   log_index last_settled_;
   log_index committed_;

@@ -93,6 +93,8 @@ class disk_state : public std::enable_shared_from_this<disk_state> {
   virtual error settle(instant now) noexcept = 0;
   /// Empty unless a call of the database hangs.
   virtual std::string unready() const = 0;
+  /// A line for the node's log; usually empty.
+  virtual std::string take_news() = 0;
   /// On the database's volume.
   virtual std::optional<std::uint64_t> available_bytes() const noexcept = 0;
   virtual std::optional<instant> next_deadline() const noexcept = 0;

@@ -222,6 +222,7 @@ class group_space {
       used.reported = group.replica().machine().inner().state_bytes();
     count(used, 1);
     keeps_stubs_ = group.disk != nullptr;
+    led_database_bytes_ = keeps_stubs_ && group.leads() ? used.bytes() : 0;
     if (quota_ != 0 || slack_ == 0) review(group, now);
     if (quota_ != 0 && has_outgrown_its_log(group, now)) save_or_measure(group, now);
     if (has_shrunk(group)) save_or_measure(group, now);
@@ -257,8 +258,11 @@ class group_space {
     }
     measure_at_ = now + space_rules::update_interval;
     std::uint64_t const slack = std::min(slack_, database_slack());
-    space_report const own{
-        own_quota, slack == 0 ? 0 : memory.signal().value_or(space_rules::headroom_of(slack))};
+    auto signal = memory.signal();
+    if (quota_ != 0 && led_database_bytes_ >= quota_)
+      signal = signal.value_or(0) | space_report::at_quota;
+    space_report const own{own_quota,
+                           slack == 0 ? 0 : signal.value_or(space_rules::headroom_of(slack))};
     if (std::exchange(published_, own) != own) environment_.publish(own);
     report_changes(now);
   }
@@ -309,6 +313,9 @@ class group_space {
   std::uint64_t quota_room(Group const& group) const noexcept {
     space_usage const& used = group.space;
     if (quota_ == 0 || !group.has_quota()) return space_rules::unlimited;
+    if (SYNOD_MUTANT(lagging_database_admits, group.disk && !group.leads(), false) &&
+        has_signal(group, space_report::at_quota))
+      return 0;
     return used.reported ? space_rules::minus(quota_, *used.reported)
                          : space_rules::quota_room(quota_, used.saved.bytes, used.saved.unsaved);
   }
@@ -470,6 +477,7 @@ class group_space {
   std::uint64_t quota_ = 0;  // the lowest
   std::optional<std::uint64_t> available_;
   std::optional<std::uint64_t> database_available_;
+  std::uint64_t led_database_bytes_ = 0;
   std::uint64_t required_ = 0;
   std::uint64_t slack_ = space_rules::unlimited;
   bool keeps_stubs_ = false;  // so that no full snapshot succeeds another

@@ -58,6 +58,8 @@ class guarded_database {
   std::vector<listed_limit> initial_limits;  ///< constant after `open`
   std::atomic<bool> is_stopping{false};
   std::atomic<std::uint64_t> scanned_bytes{0};  ///< of the view for a full snapshot
+  std::atomic<std::uint32_t> migrates_to{0};    ///< of the latest migration
+  std::atomic<std::uint32_t> migrated_to{0};
   std::atomic<std::uint64_t> size_bytes{0};
   std::atomic<std::uint64_t> available_bytes{unknown_space};
 
@@ -150,10 +152,12 @@ class guarded_database {
   void migrate() noexcept {
     if (!migration) return;
     pending_migration& left = *migration;
+    migrates_to = left.version;
     attempt("the migration to version " + std::to_string(left.version), [&] {
       if (hooks.migrate == nullptr) throw std::runtime_error("this program has no `migrate`");
       auto const cursor = hooks.migrate(*machine_, {left.version, left.cursor});
       left.cursor = cursor.value_or("");
+      if (!cursor) migrated_to = left.version;
       if (!cursor && left.version++ == left.last_version) migration.reset();
     });
   }

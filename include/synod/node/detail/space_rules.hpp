@@ -26,16 +26,18 @@ struct space_report {
   // Bits of a `headroom` that no disk gives. Nodes before 0.3.0 admit one command at a time.
   static constexpr std::uint64_t log_is_full = 1;  ///< reject commands that add data
   static constexpr std::uint64_t log_is_long = 2;  ///< hold all but renewals
+  static constexpr std::uint64_t at_quota =
+      4;  ///< by a leader, since a follower's database may lag
 
   std::uint64_t quota = 0;  ///< 0: none
   std::uint64_t headroom = ample;
 
   constexpr std::uint64_t disk_room() const noexcept {
-    return signals(log_is_full | log_is_long) ? ample : headroom;
+    return signals(log_is_full | log_is_long | at_quota) ? ample : headroom;
   }
   /// 0 stands for a full disk.
   constexpr bool signals(std::uint64_t bits) const noexcept {
-    return bits == 0 ? headroom == 0 : headroom < 4 && (headroom & bits) != 0;
+    return bits == 0 ? headroom == 0 : headroom < 8 && (headroom & bits) != 0;
   }
   friend bool operator==(space_report const&, space_report const&) = default;
 };

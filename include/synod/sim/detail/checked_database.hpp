@@ -86,6 +86,7 @@ class checked_database {
       size_ = call.is_question ? machine_.query(call.bytes, buffer_)
                                : machine_.apply(in, call.bytes, buffer_);
       finish_entry(machine_);
+      if (in.index.value % 4 == 0) host().database.measure();
     });
     if (size_ > buffer_.size()) return std::nullopt;
     return std::vector<std::byte>(buffer_.data(), buffer_.data() + size_);

@@ -100,6 +100,8 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
   void settle(instant at, std::uint64_t slack) noexcept {
     base::settle(at, std::min(slack, spare_disk));
     if (!this->disk) return;
+    if (std::string const news = this->disk->take_news(); !news.empty())
+      report(report_level::info, news);
     std::string const why = this->disk->unready();
     if (!std::exchange(has_hung_database_, !why.empty()) && has_hung_database_)
       report(report_level::warning, why);
