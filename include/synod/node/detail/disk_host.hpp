@@ -126,6 +126,7 @@ class disk_host final : public disk_pipeline {
 
   bool is_stalled() const noexcept override {
     if (SYNOD_MUTANT(hung_database_keeps_the_leader, hangs(), false)) return true;
+    if (wants_full_ && syncs_since_ && now_ - *syncs_since_ > scan_patience) return true;
     return writes_full_at_ && now_ - scanned_at_ > scan_patience && holds_proposals();
   }
 
@@ -205,6 +206,7 @@ class disk_host final : public disk_pipeline {
   instant advanced_at_;
   instant keeps_full_until_;
   std::optional<instant> commits_at_;
+  std::optional<instant> syncs_since_;  // for a stub, which a full snapshot must wait for
   std::optional<log_index> writes_full_at_;
   snapshot_throttle throttle_;
   bool is_full_ = false;

@@ -44,7 +44,6 @@ class disk_host::disk_worker final : public worker, private target {
       return true;
     }
     stub_ = snapshot_of(machine());
-    is_synced_ = false;
     *awaits_database_ = true;
     // Also while the node stops.
     host_.thread.post([&host = host_, waits = awaits_database_] {
@@ -63,7 +62,7 @@ class disk_host::disk_worker final : public worker, private target {
     if (inner_ && (inner_->is_busy() || inner_->has_job())) return;
     host_.writes_full_at_.reset();
     if (host_.database.has_failed() || *awaits_database_) return;
-    if (!stub_.empty()) return is_synced_ ? add_stub() : sync();
+    if (!stub_.empty()) return host_.syncs_since_ ? add_stub() : sync();
     if (load_) return continue_load();
     if (auto const whole = replica_.snapshot_to_restore()) return begin_load(*whole);
     if (replacing_) host_.inspected_ = {};
@@ -106,7 +105,7 @@ class disk_host::disk_worker final : public worker, private target {
   }
 
   void sync() {
-    is_synced_ = true;
+    host_.syncs_since_ = host_.now_;
     auto const job = [this] {
       if (SYNOD_MUTANT(stub_precedes_the_sync, false, true)) return;
       host_.database.attempt("sync", [this] { host_.database.machine().sync(); });
@@ -115,6 +114,7 @@ class disk_host::disk_worker final : public worker, private target {
     inner_ ? inner_->start_job(job) : job();
   }
   void add_stub() {
+    host_.syncs_since_.reset();
     std::vector<std::byte> const bytes = std::exchange(stub_, {});
     if (host_.database.failure().code == errc::ok) replica_.add_to_snapshot(bytes, bytes.size());
   }
@@ -216,7 +216,6 @@ class disk_host::disk_worker final : public worker, private target {
   disk_host& host_;
   target& replica_;
   std::vector<std::byte> stub_;  // waits for the commit and the sync
-  bool is_synced_ = false;
   std::shared_ptr<bool> awaits_database_ = std::make_shared<bool>(false);
   std::shared_ptr<load> load_;
   instant next_view_at_;
