@@ -119,8 +119,10 @@ TEMPLATE_TEST_CASE("hooks work alike in memory and on disk", "", in_memory, on_d
     CHECK(node->call(store_text{"longest", "x"}).status() == call_status::name_too_long);
   }
   SECTION("allowed_when_full") {
-    REQUIRE(node->call(store_text{"large", std::string(60'000, 'x')}).done());
+    store_text const large{"large", std::string(60'000, 'x')};
+    REQUIRE(node->call(large).done());
     REQUIRE(eventually([&] { return node->metrics().limits.is_over_quota; }));
+    CHECK(node->call(large).done());  // now an overwrite
     client<TestType> remote{
         {.servers = options.clients, .call_timeout = hang_guard(), .events = {}}};
     CHECK(node->call(store_text{"a", "longer"}).status() == call_status::over_quota);

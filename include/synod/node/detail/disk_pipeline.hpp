@@ -139,6 +139,7 @@ class disk_pipeline : public disk_state {
     found.expires_at = {};
     return found.is_allowed.value_or(false);
   }
+  void forget_verdicts() noexcept override { verdicts_.clear(); }
 
  protected:
   /// Replaces `state` by a copy of the executor's, which replays its outcomes.
@@ -321,7 +322,7 @@ class disk_pipeline : public disk_state {
       thread.reply(
           [this, key, cost, is_allowed = executor->state().inner().allows_when_full(call)] {
             judged_bytes_ -= cost;
-            verdicts_[key] = {is_allowed, now_ + verdict_lifetime};
+            if (verdicts_.contains(key)) verdicts_[key] = {is_allowed, now_ + verdict_lifetime};
           });
       return true;
     });

@@ -85,7 +85,10 @@ class disk_state : public std::enable_shared_from_this<disk_state> {
 
   /// Asks `allowed_when_full`. True if all verdicts can be taken; otherwise repeat it later.
   virtual bool judge(std::span<std::span<std::byte const> const> commands) = 0;
+  /// The next `judge` asks again.
   virtual bool take_verdict(std::span<std::byte const> command) = 0;
+  /// There is room again, so retries will not take theirs.
+  virtual void forget_verdicts() noexcept = 0;
 
   // --- turns ---
 

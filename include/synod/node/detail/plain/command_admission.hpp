@@ -47,6 +47,7 @@ class command_admission final : synod::detail::command_gate {
     if constexpr (requires { sessions().inner().disk(); }) {
       if (group_.disk && !space_.may_grow(group_, entries.bytes.size()))
         return ask_database(id, entries, flow, respond);
+      if (group_.disk) group_.disk->forget_verdicts();
     }
     return space_.pace(group_, id, entries, flow, allowed_command{*this}, respond);
   }
@@ -99,6 +100,8 @@ class command_admission final : synod::detail::command_gate {
       return lacks_hook(command) || group_.disk->take_verdict(command);
     };
     space_.on_answer(id);  // or its bytes would count twice
+    // A verdict that is not needed must not serve a later call.
+    for (auto const each : commands) group_.disk->take_verdict(each);
     return space_.admit(group_, id, entries, may_pass, respond, 0, flow == flow_id{});
   }
   /// A client without a session has nothing to send with its `session_open`.
