@@ -46,6 +46,7 @@ struct scripted_member : synod::test::scripted_environment {
   static synod::log_index applied() { return {}; }
   static synod::instant now() { return {}; }
   static bool has_quota() { return true; }
+  static bool leads() { return true; }
   static bool has_replica_on(synod::node_id) { return true; }
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The schedule and the verdicts of the state check, in virtual time and on an ideal log.
 #include "synod/node/detail/state_check.hpp"
+#include "synod/node/detail/disk_state.hpp"
 #include "tests/service/scripted_group.hpp"
 
 #include <map>
@@ -75,7 +76,7 @@ struct cluster final : node_driver {
     static std::unique_ptr<state_hasher<number>> make_hasher() {
       return std::make_unique<scripted_hasher>();
     }
-    static void checkpoint(log_index) {}
+    synod::detail::disk_state* disk = nullptr;
     static node_id node_of(node_id member) { return member; }
     static std::optional<node_id> leader() { return node_id{1}; }
     bool leads() const { return settings.self == node_id{1}; }

@@ -57,6 +57,12 @@ class database_scripts : public script_base {
     expect(running(leader).view().state.length == before, "a full volume takes writes");
     files(after(leader)).is_nearly_full = false;
     write(leader);
+
+    // A database that hangs cannot report that there is room again.
+    files(after(leader)).is_nearly_full = true;
+    sim_.run_for(seconds(2));
+    stall(after(leader), hours(1));
+    for (int i = 0; i < 2; ++i) write(leader);
   }
 
   void reach_quota_through_stalled_follower() {

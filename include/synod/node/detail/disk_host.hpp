@@ -91,6 +91,7 @@ class disk_host final : public disk_pipeline {
     return "migrating the database to version " + std::to_string(begun) + "; calls wait";
   }
   std::optional<std::uint64_t> available_bytes() const noexcept override {
+    if (hangs()) return std::nullopt;  // or its last figure might block all writes for ever
     std::uint64_t const free = database.available_bytes;
     return free != guarded_database::unknown_space ? std::optional{free} : std::nullopt;
   }
