@@ -68,17 +68,17 @@ class database_scripts : public script_base {
   void reach_quota_through_stalled_follower() {
     group_.initial_members = 3;
     for (std::size_t const id : all) {
-      install(id, {1, 2, 3}, false).options.quota_bytes = node_sim::chain_record({}).size() + 40;
+      install(id, {1, 2, 3}, false).options.quota_bytes = node_sim::chain_record({}).size() + 400;
       group_.start(id);
     }
     write(1);
     std::size_t const follower = leads(1) ? 2 : 1;
     stall(follower, hours(1));
-    for (int i = 0; i < 60; ++i) {
+    for (int i = 0; i < 200; ++i) {
       group_.call(follower, delivery::exactly_once, false);
       sim_.run_for(milliseconds(300));
     }
-    expect(running(3).view().state.length < 40, "a stalled follower bypasses the quota");
+    expect(running(3).view().state.length < 130, "a stalled follower bypasses the quota");
   }
 
   void adopt_and_grow() {

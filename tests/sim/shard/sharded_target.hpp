@@ -204,7 +204,7 @@ class sharded_target final : private detail::node_sim::fault_target {
     if (is_gone(id) || is_recovered_ || !may_lose_a_disk()) return;
     sharded_options& options = hosts_.at(id).options;
     replace_disk(id, hosts_.empty_disk());
-    if (world_.one_in(8)) options.joins = true;  // but under its old ID
+    if (world_.one_in(2)) options.joins = true;  // but under its old ID
     if (switches_to_never_) options.bootstrap = bootstrap_policy::never;
     faults_.record(id, options.joins ? "fault: wiped disk, with --join" : "fault: wiped disk");
     identity_.on_wipe(id);
