@@ -18,6 +18,7 @@ class poison_scripts : public script_base {
   /// The first run of the tool loses power. Nobody tells node 4 of the rejection.
   void reject_and_join() {
     group_.protocol = protocol_version;
+    group_.has_older_machine = true;  // one with migrations never replays
     bootstrap({1, 2, 3});
     group_.has_poison = true;
     running(1).add(
