@@ -164,9 +164,9 @@ class service_cluster {
 
   /// Up to a moment at which the node has just applied some.
   void await_entries(node& one) {
-    auto const& member = one.process->group.member();
-    log_index const goal{member->applied().value + sim_.below(10)};
-    for (int i = 0; i < 400 && member->applied() < goal; ++i) sim_.run_for(milliseconds(1));
+    auto const applied = [&] { return one.process->group.member()->applied(); };  // it may restart
+    log_index const goal{applied().value + sim_.below(10)};
+    for (int i = 0; i < 400 && one.process && applied() < goal; ++i) sim_.run_for(milliseconds(1));
   }
 
   /// Sometimes it is killed again while it catches up.
