@@ -80,7 +80,8 @@ if(TARGET synod-daemon)
   target_link_libraries(synod-coordinator PRIVATE synod-daemon synod-library-node synod-library-coordination)
   file(GLOB control CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/synodctl/*.cpp")
   add_executable(synodctl ${control})
-  target_link_libraries(synodctl PRIVATE synod-tool-parts synod::tls synod-library-sharded synod-library-coordination)
+  target_link_libraries(synodctl PRIVATE synod-tool-parts synod::tls synod-library-sharded synod-library-coordination
+    $<$<PLATFORM_ID:Linux>:rt>) # timer_create, before glibc 2.34
 endif()
 
 # The server: apps/server/, where its parts are there.
