@@ -124,19 +124,6 @@ class Locks(LockTest):
         self.assertNotIn(b"run3", enter(b"echo end$((1+3))\n", b"end4"))
         self.assertEqual(self.json("locks"), [])
 
-    def test_the_command_does_not_outlive_its_supervision(self):
-        for name, disturb in (("killed", lambda holder: holder.kill()),
-                              ("suspended", lambda holder: holder.send_signal(signal.SIGSTOP)),
-                              ("cut off", lambda _: self.node.kill())):
-            with self.subTest(name):
-                holder = self.hold(name, "sh", "-c", "trap '' TERM; setsid sleep 600 & echo $!; wait", ttl="2s")
-                child = holder.stdout.readline().strip()
-                disturb(holder)
-                eventually(lambda pid=child: process_state(pid) in ("", "Z"))
-                holder.kill()
-                if name != "cut off":
-                    eventually(lambda: self.json("locks") == [])
-
 
 class Options(LockTest):
     def test_the_conflict_exit_code_is_only_for_a_lock_that_is_held_elsewhere(self):
@@ -168,15 +155,15 @@ class Options(LockTest):
 
     def test_the_grace_period_ends_before_the_lock(self):
         self.assertIn("half of --ttl", self.ctl("lock", "m", "--grace", "6s", "--", "true", code=2).stderr)
-        script = "trap 'sleep 0.4; echo tidy' TERM; echo $$; while :; do sleep 600 & wait; done"
-        for name, disturb in (("killed", lambda holder: holder.kill()), ("cut off", lambda _: self.node.kill())):
-            with self.subTest(name):
-                holder = self.lock("--ttl", "5s", "--grace", "1500ms", "--", "sh", "-c", script, name=name)
-                command, = self.pids(holder)
-                disturb(holder)
-                self.assertEqual(self.line(holder.stdout), "tidy")
-                eventually(lambda pid=command: has_ended(pid))
-        self.finish(holder, 76)
+        script = "trap 'sleep 0.3; echo tidy' TERM; echo $$; while :; do sleep 600 & wait; done"
+        holders = [self.lock("--ttl", "4s", "--grace", "1500ms", "--", "sh", "-c", script, name=name) for name in ("killed", "cut off")]
+        commands = [self.pids(each)[0] for each in holders]
+        holders[0].kill()
+        self.node.kill()
+        for holder, command in zip(holders, commands, strict=True):
+            self.assertEqual(self.line(holder.stdout), "tidy")
+            eventually(lambda pid=command: has_ended(pid))
+        self.finish(holders[1], 76)
 
 
 class Remainder(LockTest):
@@ -185,7 +172,7 @@ class Remainder(LockTest):
             holder = self.lock("--", "sh", "-c", f"exec 3<&0; {launcher} head -n 1 <&3 & echo $$; exit 4")
             command, = self.pids(holder)
             eventually(lambda pid=command: has_ended(pid))
-            if launcher:
+            if launcher:  # by now it would have been stopped if it counted as a daemon
                 self.assertIn("keeping the lock for process", self.line(holder.stderr))
             self.assert_held()
             print("last words", file=holder.stdin, flush=True)
@@ -278,7 +265,8 @@ class Failures(LockTest):
 
     def test_the_job_ends_before_the_next_holder_starts(self):
         # W: synodctl, N: the sentinel, S: the supervisor, G: the process group
-        cases = (("", "WS"), ("", "WN"), ("", "NS"), ("", "S"), ("", "G"), ("S", "W"), ("N", "WS"), ("WNS", ""), ("G", ""))
+        cases = (("", "W"), ("", "S"), ("", "G"), ("", "WS"), ("", "WN"), ("", "NS"),  # (stopped, killed)
+                 ("S", "W"), ("N", "WS"), ("W", ""), ("WNS", ""), ("G", ""))
         holders = [self.lock("--ttl", "4s", "--", "sh", "-c", self.TREE, name=name) for name in range(len(cases))]
         successors = []
         for name, (holder, (stopped, killed)) in enumerate(zip(holders, cases, strict=True)):
