@@ -8,7 +8,7 @@
 
 namespace text {
 
-/// Whether a code point is a control character, a line separator or a bidirectional override.
+/// Whether a code point is a control character, a line separator or a direction control.
 bool is_control(char32_t code);
 
 /// Writes control characters and invalid UTF-8 as `\n`, `\r`, `\t` or `\xNN`. Backslashes are kept,
