@@ -36,7 +36,10 @@ std::shared_ptr<synod::adapters::encryption> open_tls(node_options const& option
   if (options.certificate.empty()) return nullptr;
   std::string wrong;
   synod::tls const files{options.certificate, options.key, options.authorities};
-  auto opened = files({true, [&out](std::string_view event) { out.warn(event); }}, wrong);
+  auto const log = [&out](std::string_view event) {
+    event == synod::adapters::detail::certificates_reloaded ? out.info(event) : out.warn(event);
+  };
+  auto opened = files({true, log}, wrong);
   if (!opened) throw failure{exit_command_line, "--tls-" + wrong};
   return opened;
 }

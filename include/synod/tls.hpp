@@ -127,7 +127,7 @@ class tls_encryption final : public encryption {
     sessions_.clear();
     expiry_ = detail::earliest_expiry(context_.get());
     next_warning_ = 0;
-    say("tls: new certificates are in use");
+    say(std::string{detail::certificates_reloaded});
     return true;
   }
   void warn_of_expiry(std::time_t now) {

@@ -82,6 +82,11 @@ class encryption {
   }
 };
 
+namespace detail {
+/// The only event of TLS that is not a warning.
+inline constexpr std::string_view certificates_reloaded = "tls: new certificates are in use";
+}  // namespace detail
+
 /// A stream for a new connection; none where there is no encryption.
 inline std::unique_ptr<encrypted_stream> begin_stream(encryption* by, link_side side) {
   return by == nullptr ? nullptr : by->begin(side);
