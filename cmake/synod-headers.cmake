@@ -550,6 +550,7 @@ set(SYNOD_HEADERS
   synod/machine/lease_table.hpp
   synod/service/cancellation.hpp
   synod/service/detail/channel.hpp
+  synod/service/detail/degradation.hpp
   synod/service/detail/enrollment.hpp
   synod/service/detail/erased_machine.hpp
   synod/service/detail/fill_from_backup.hpp

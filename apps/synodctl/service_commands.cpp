@@ -74,10 +74,14 @@ void show_status(session& in) {
                                  {"state_bytes", now.state_bytes},
                                  {"quota_bytes", now.quota_bytes}});
   }
+  bool const serves =
+      now.sharded ? lost == 0 && now.sharded->metadata.has_majority : now.problem.empty();
+  char const* const health = now.degraded.empty() ? "ok" : "degraded";
+  fields.emplace(fields.begin() + 1, "health", serves ? health : "unavailable");
+  fields.emplace_back("degraded", now.degraded);
   fields.emplace_back("problem", problem_of(now));
   in.record(fields);
-  if (now.sharded ? lost != 0 || !now.sharded->metadata.has_majority : !now.problem.empty())
-    in.exit_code = 1;
+  if (!serves) in.exit_code = 1;
 }
 
 void show_members(session const& in) {
@@ -85,6 +89,7 @@ void show_members(session const& in) {
   if (now.sharded && !now.sharded->metadata.has_majority) session::note(now.problem);
   std::vector<table::column> columns{{"id"}, {"address"}, {"role"}, {"state"}};
   if (now.sharded) columns.insert(columns.end(), {{"zone"}, {"replicas"}, {"weight"}});
+  columns.push_back({"protocol"});
   table::writer out = in.rows(columns);
   for (std::size_t i = 0; i < now.members.size(); ++i) {
     synod::member_status const& one = now.members[i];
@@ -97,6 +102,8 @@ void show_members(session const& in) {
       row.emplace_back(std::uint64_t{now.sharded->nodes[i].replicas});
       row.emplace_back(std::uint64_t{now.sharded->nodes[i].weight});
     }
+    auto const protocol = now.protocols.find(one.id);
+    row.emplace_back(std::uint64_t{protocol != now.protocols.end() ? protocol->second : 0});
     out.row(row);
   }
   out.end();

@@ -84,6 +84,26 @@ TEST_CASE("a claim shows its owner, and since when it has held the lock") {
   CHECK(locks.notes.empty());
 }
 
+TEST_CASE("the status page tells semaphores from exclusive and shared locks") {
+  co::lock_machine locks;
+  std::uint64_t request = 0;
+  auto const claim = [&](char const* name, std::uint32_t permits, std::uint32_t capacity) {
+    co::lock_calls::acquire call{{1}, ++request, name};
+    call.permits = permits;
+    call.capacity = capacity;
+    REQUIRE(locks.apply({}, call).done());
+  };
+  claim("a", co::lock_calls::all_permits, co::lock_calls::all_permits);
+  claim("b", 1, co::lock_calls::all_permits);
+  claim("c", 1, 3);
+  claim("c", 2, 3);
+  synod::detail::status_report report;
+  locks.synod_report(report);
+  std::vector<std::string> permits;
+  for (auto const& row : report.tables.front().cells) permits.push_back(row.at(2));
+  CHECK(permits == std::vector<std::string>{"exclusive", "shared", "1 of 3", "2 of 3"});
+}
+
 TEST_CASE("one lease cannot take all claims or registrations", "[greedy_client_blocks_others]") {
   synod::context const in{{}, {}, {}, 1};
   co::lock_machine locks{.max_waiters = 100};

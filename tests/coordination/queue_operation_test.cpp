@@ -177,6 +177,32 @@ TEST_CASE("queue: peek, lag and purge") {
   q.finish(held);
 }
 
+TEST_CASE("queue: the lag counts from the oldest unfinished message, and shards do not add up") {
+  rig q;
+  auto const has_lag = [&](char const* group, int seconds) {
+    synod::detail::status_report report;
+    report.now = q.in.now;
+    for (int shard = 0; shard < 2; ++shard) q.machine.synod_report(report);
+    std::string const line = std::string{"lag_seconds{topic=\"t\",group=\""} + group + "\"} " +
+                             std::to_string(seconds) + "\n";
+    return synod::adapters::detail::metrics_of(report).find(line) != std::string::npos;
+  };
+  REQUIRE(q.run(calls::settle{{}, {{"t", "late"}}, synod::seconds(100)}));
+  q.pass(1s);
+  CHECK(has_lag("", 0));
+  q.produce({""});
+  q.pass(2s);
+  CHECK(has_lag("", 2));
+  auto const held = q.take();
+  q.produce({""});
+  q.pass(3s);
+  CHECK(has_lag("g", 5));
+  q.finish(held);
+  CHECK(has_lag("g", 3));
+  q.finish(q.take());
+  CHECK(has_lag("g", 0));
+}
+
 TEST_CASE("queue: metrics have bounded labels, and names remain text") {
   rig q;
   std::string const odd = "<b>\"\\\n\xff\xc3\xa9";
@@ -185,7 +211,7 @@ TEST_CASE("queue: metrics have bounded labels, and names remain text") {
   synod::detail::status_report report;
   q.machine.synod_report(report);
   std::string const metrics = synod::adapters::detail::metrics_of(report);
-  CHECK(std::count(metrics.begin(), metrics.end(), '{') == 5 * 200);
+  CHECK(std::count(metrics.begin(), metrics.end(), '{') == 6 * 200);
   CHECK(metrics.find("\nsynod_queue_backlog 1002\n") != std::string::npos);
   CHECK(metrics.find(R"({topic="<b>\"\\\\x0a\\xff)"
                      "\xc3\xa9\",group=\"\"} 2\n") != std::string::npos);

@@ -93,15 +93,19 @@ struct lock_machine {
   SYNOD_LAZY page<claim_info, fencing_token> query(lock_calls::list_claims const& call) const;
 
   void synod_report(auto& to) const {
-    auto& table =
-        to.table("Locks", {"name", "state", "token", "host", "process", "since"}, claims.size());
+    auto& table = to.table(
+        "Locks", {"name", "state", "permits", "token", "host", "process", "since"}, claims.size());
     std::uint64_t waiting = 0, holding = 0;
     for (auto const& [key, claim] : claims) {
       waiting += claim.phase == phase::waiting ? 1U : 0U;
       holding += claim.phase == phase::holding ? 1U : 0U;
       if (table.is_full()) continue;
       lock_owner const owner = owner_of(key.second);
-      table.add(key.first, name_of(claim.phase), key.second, owner.host, owner.process,
+      std::uint32_t const capacity = locks.find(key.first)->second.capacity;
+      std::string permits = claim.permits == capacity ? "exclusive" : "shared";
+      if (capacity != lock_calls::all_permits)
+        permits = std::to_string(claim.permits).append(" of ").append(std::to_string(capacity));
+      table.add(key.first, name_of(claim.phase), permits, key.second, owner.host, owner.process,
                 to.time_text(owner.since_unix_ms));
     }
     to.add("locks", "Locks and elections that are in use.", locks.size());

@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,7 +21,7 @@ struct service_status {
   bool is_settled = false;  ///< no node is joining or leaving, and no replica has to move
   /// Why the node that responded cannot serve, or what holds up a move. Empty if nothing does.
   std::string problem{};
-  std::optional<cluster_status> sharded{};  ///< if set, the remaining members are 0
+  std::optional<cluster_status> sharded{};  ///< if set, `node` to `quota_bytes` are 0
 
   std::uint64_t node = 0;    ///< that responded
   std::uint64_t leader = 0;  ///< 0: it knows none
@@ -28,6 +29,12 @@ struct service_status {
   std::uint64_t applied_index = 0;
   std::uint64_t state_bytes = 0;
   std::uint64_t quota_bytes = 0;  ///< 0: none
+
+  /// What needs an operator, even if the service serves: members that are down, shards that are
+  /// short of replicas, and a full quota, disk or log. Empty if the node knows of nothing.
+  std::string degraded{};
+  /// The newest `protocol_version` of each connected member, by ID. Empty from a node of 0.2.0.
+  std::map<std::uint64_t, std::uint32_t> protocols{};
 };
 
 }  // namespace synod::inline SYNOD_ABI

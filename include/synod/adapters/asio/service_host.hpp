@@ -42,6 +42,7 @@
 #include "synod/node/detail/plain/replica_group.hpp"
 #include "synod/node/detail/status_text.hpp"
 #include "synod/service/any_typed_machine.hpp"
+#include "synod/service/detail/degradation.hpp"
 #include "synod/service/memory_disk.hpp"
 #include "synod/service/metrics.hpp"
 #include "synod/service/service_options.hpp"
@@ -70,7 +71,10 @@ class service_host final : public service_node<Machine>,
         types_(types),
         options_(detail::fitted_to_memory(options)),
         tuning_(tuning),
-        shell_(loop, options, [this](std::string_view event) { warn(event); }),
+        shell_(loop, options,
+               [this](std::string_view event) {
+                 event == detail::certificates_reloaded ? inform(event) : warn(event);
+               }),
         group_(loop, options, tuning, calls_, *this, shell_.tls()) {
     group_.set_call_types(types);
   }
@@ -201,6 +205,7 @@ class service_host final : public service_node<Machine>,
   // --- operators ---
 
   detail::status_report machine_report(detail::status_report all) const {
+    all.now = node_.group().estimated_time(node_.now());
     if constexpr (std::same_as<Machine, synod::detail::any_typed_machine>)
       state().inner().report(all);
     return all;
@@ -212,23 +217,32 @@ class service_host final : public service_node<Machine>,
     };
     auto const logged = state().nodes();
     auto members = detail::members_of(nodes(), now, reaches);
+    std::vector<std::uint64_t> protocols, full_disks;
     for (member_status& each : members) {
       if (each.address.empty()) each.address = node_.address_of({each.id});
+      std::uint32_t const theirs = is_connected({each.id}) ? node_.protocol_of({each.id}) : 0;
+      protocols.push_back(each.id == options_.id ? protocol_version : theirs);
+      if (node_.space().is_disk_full({each.id})) full_disks.push_back(each.id);
     }
-    return {options_.id,
-            now.who_leads.leader.value_or(node_id{}).value,
-            now.who_leads.ballot.value,
-            now.applied.value,
-            now.limits.state_bytes,
-            now.limits.quota_bytes,
-            group_.unready(),
-            std::move(members),
-            text_of_peers(nodes()),
-            {reinterpret_cast<char const*>(logged.data()), logged.size()}};
+    return {
+        options_.id,
+        now.who_leads.leader.value_or(node_id{}).value,
+        now.who_leads.ballot.value,
+        now.applied.value,
+        now.limits.state_bytes,
+        now.limits.quota_bytes,
+        group_.unready(),
+        std::move(members),
+        text_of_peers(nodes()),
+        {reinterpret_cast<char const*>(logged.data()), logged.size()},
+        synod::detail::shortage_text(full_disks, now.limits.is_over_quota, now.limits.is_log_full),
+        std::move(protocols)};
   }
   std::string prometheus_text() const override {
     synod::detail::metrics_writer own;
     own.add("backups", "Backups that this node keeps for a download.", download_.is_held() ? 1 : 0);
+    auto const members = status().members;
+    synod::detail::write_nodes(own, members.size(), detail::down_among(members));
     return to_text(current_metrics()) + own.take() + detail::metrics_of(machine_report({})) +
            (tuning_.more_metrics ? tuning_.more_metrics() : "");
   }
@@ -236,8 +250,10 @@ class service_host final : public service_node<Machine>,
   detail::status_report tables() const override {
     detail::node_status const now = status();
     detail::status_report all;
+    all.degraded = synod::detail::degradation_text(detail::down_among(now.members), now.shortage);
     auto& members = all.table("Members", {"ID", "address", "role", "state"}, now.members.size());
     for (member_status const& each : now.members) {
+      if (!each.is_connected) members.mark_next();
       members.add(each.id, each.address, each.id == now.leader ? "leader" : name_of(each.role),
                   each.is_connected ? "up" : "down");
     }

@@ -11,9 +11,25 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/time.hpp"
+#include "synod/coordination/detail/queue_topic.hpp"
 #include "synod/coordination/queue_calls.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
+
+/// The age of the group's oldest message that is ready, in flight or waiting for a retry. For a
+/// null group, that of the topic's oldest due message. Zero if there is none. `Topic` is
+/// `queue_topic`.
+template <class Topic>
+duration queue_lag(Topic const& topic, queue_group const* group, instant now) {
+  auto const& ready = (group != nullptr ? group->backlog : topic.unread).ready;
+  std::uint64_t oldest = ready.empty() ? Topic::none : ready.begin()->first;
+  if (group != nullptr && !group->holds.empty())
+    oldest = std::min(oldest, group->holds.begin()->first);
+  if (oldest == Topic::none) return {};
+  instant const produced_at = topic.record(oldest).produced_at;
+  return std::max(now, produced_at) - produced_at;
+}
 
 /// `to` is a `status_report`. Only the groups with the most unfinished messages get labels and
 /// rows. A topic without groups counts as one with an unnamed group.
@@ -22,6 +38,7 @@ void report_queues(auto const& machine, auto& to) {
     std::string const* topic;
     std::string group;
     coordination::group_statistics counts;
+    std::uint64_t lag_seconds;
 
     std::uint64_t size() const noexcept { return counts.backlog() + counts.dead_letters; }
   };
@@ -41,7 +58,10 @@ void report_queues(auto const& machine, auto& to) {
     for (auto const& [group, counts] : all.groups) {
       backlog += counts.backlog();
       dead_letters += counts.dead_letters;
-      rows.push_back({&name, group, counts});
+      auto const found = topic.groups.find(group);
+      duration const lag =
+          queue_lag(topic, found != topic.groups.end() ? &found->second : nullptr, to.now);
+      rows.push_back({&name, group, counts, lag.ns / 1'000'000'000});
     }
     if (rows.size() > 4 * to.max_rows) keep_largest();
   }
@@ -53,18 +73,22 @@ void report_queues(auto const& machine, auto& to) {
   to.add("queue_in_flight", "Messages that consumers hold.", machine.receives.held);
   to.add("queue_dead_letters", "Dead letters of all groups.", dead_letters);
   auto& table = to.table(
-      "Queues", {"topic", "group", "backlog", "in flight", "delayed", "dead letters", "waiters"},
+      "Queues",
+      {"topic", "group", "backlog", "lag (s)", "in flight", "delayed", "dead letters", "waiters"},
       groups);
-  for (auto const& [topic, group, counts] : rows) {
+  for (auto const& [topic, group, counts, lag_seconds] : rows) {
     to.label({{"topic", *topic}, {"group", group}});
     to.add("queue_group_backlog", "Unfinished messages of a group.", counts.backlog());
+    to.add("queue_group_lag_seconds",
+           "Age of a group's oldest message that is ready, in flight or waiting for a retry.",
+           lag_seconds);
     to.add("queue_group_in_flight", "Messages that a group's consumers hold.", counts.in_flight);
     to.add("queue_group_dead_letters", "Dead letters of a group.", counts.dead_letters);
     to.add("queue_group_acknowledged_total", "Messages that a group has acknowledged.",
            counts.acknowledged);
     to.add("queue_group_dropped_total", "Messages that a group has lost to retention or a purge.",
            counts.dropped);
-    table.add(*topic, group, counts.backlog(), counts.in_flight, counts.delayed,
+    table.add(*topic, group, counts.backlog(), lag_seconds, counts.in_flight, counts.delayed,
               counts.dead_letters, counts.waiters);
   }
   to.label({});

@@ -42,6 +42,9 @@ struct node_status {
   std::vector<member_status> members{};
   std::string nodes{};        ///< the list in force, as `peers`
   std::string logged_list{};  ///< empty until the list is first changed
+  // From 0.3.0 on:
+  std::string shortage{};                  ///< see `shortage_text`
+  std::vector<std::uint64_t> protocols{};  ///< for each member; 0 if it is not connected
 };
 /// Responds with `node_status` at once. 0: any node.
 struct move_leader {
@@ -102,6 +105,14 @@ std::vector<member_status> members_of(node_list const& listed, service_metrics c
       all.push_back({each.node.value, {}, member_role::leaving, reaches(each.node)});
   }
   return all;
+}
+
+inline std::vector<std::uint64_t> down_among(std::vector<member_status> const& members) {
+  std::vector<std::uint64_t> down;
+  for (member_status const& each : members) {
+    if (!each.is_connected) down.push_back(each.id);
+  }
+  return down;
 }
 
 /// The voters of `next` that are out of reach, if they are too many for a quorum. Newcomers count

@@ -159,6 +159,12 @@ class hosted_group {
   log_type const& log() const noexcept { return store_; }
   bool leads() const noexcept { return replica_->core().leadership().leads; }
   std::optional<node_id> leader() const noexcept { return replica_->core().leadership().leader; }
+  /// For reports. The log does not record idle time, so this adds the local time that has passed
+  /// since the replicated time last moved.
+  instant estimated_time(instant now) const noexcept {
+    return time_moved_at_ ? last_time_ + (std::max(now, *time_moved_at_) - *time_moved_at_)
+                          : replica_->machine().now();
+  }
   /// Such a replica is not promoted, and leads only until another can.
   bool is_lagging() const noexcept {
     if (SYNOD_MUTANT(loading_node_leads, !replica_, true)) return false;
@@ -256,6 +262,10 @@ class hosted_group {
   /// At the end of each turn in which the replica was used.
   void settle(instant now, std::uint64_t spare_disk) noexcept { settle(now, now, spare_disk); }
   void settle(instant now, instant core_time, std::uint64_t spare_disk) noexcept {
+    if (instant const time = replica_->machine().now(); time != last_time_ || !time_moved_at_) {
+      last_time_ = time;
+      time_moved_at_ = now;
+    }
     catch_up_.set_spare_disk(spare_disk);
     catch_up_.turn(*replica_, SYNOD_MUTANT(sleep_hides_lag, now, core_time), core_time);
     if (is_lagging()) {
@@ -420,6 +430,8 @@ class hosted_group {
   }
 
   group_id id_;
+  instant last_time_;                     // replicated
+  std::optional<instant> time_moved_at_;  // local
   std::uint64_t max_held_bytes_ = 0;
   std::size_t response_bytes_ = 0;
   synod::detail::received_prefix partial_snapshot_;  // at startup

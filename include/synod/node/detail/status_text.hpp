@@ -46,8 +46,9 @@ inline std::string metrics_of(status_report const& report) {
       labels += (labels.empty() ? "" : ",") + metrics_writer::label(name, value);
     family& to = families[one.name];
     to.help = one.help;
-    if (to.values.size() < status_report::max_rows || to.values.contains(labels))
-      to.values[labels] += one.value;
+    if (to.values.size() >= status_report::max_rows && !to.values.contains(labels)) continue;
+    std::uint64_t& value = to.values[labels];
+    value = one.name.ends_with("_seconds") ? std::max(value, one.value) : value + one.value;
   }
   metrics_writer out;
   for (auto const& [name, one] : families) {
@@ -66,15 +67,27 @@ inline std::string page_of(status_report const& report, std::string_view cluster
       "<meta http-equiv=Content-Security-Policy content=\"default-src 'none'; style-src "
       "'unsafe-inline'\"><meta name=viewport content='width=device-width'>"
       "<meta http-equiv=refresh content=10><title>" +
-      title +
+      title;
+  bool const is_degraded = !report.degraded.empty();
+  if (is_degraded || !unready.empty()) out += unready.empty() ? ": degraded" : ": not ready";
+  out +=
       "</title>\n<style>"
       ":root{color-scheme:light dark}body{font:15px system-ui,sans-serif;margin:2em}"
-      "table{border-collapse:collapse}th,td{text-align:left;padding:.25em 1.5em .25em 0;"
+      "table{border-collapse:collapse}th,td{text-align:left;padding:.25em 1.5em .25em .5em;"
       "border-bottom:1px solid #8884;unicode-bidi:isolate}"
-      "td{white-space:pre-wrap;overflow-wrap:anywhere;max-width:40em}</style>\n<h1>" +
-      title + "</h1>\n<p>" +
-      (unready.empty() ? "Ready." : "<b>Not ready:</b> " + html_text(unready) + ".") +
-      " This is the state that this node has applied. <a href=metrics>Metrics</a>\n";
+      "td{white-space:pre-wrap;overflow-wrap:anywhere;max-width:40em}"
+      ".trouble{background:#f434}p.trouble{padding:.75em;border-left:.4em solid #e33}"
+      "</style>\n<h1>";
+  out.append(title).append("</h1>\n");
+  if (!unready.empty())
+    out.append("<p class=trouble><b>Not ready:</b> ").append(html_text(unready)).append(".\n");
+  if (is_degraded)
+    out.append("<p class=trouble><b>Degraded:</b> ")
+        .append(html_text(report.degraded))
+        .append(".\n");
+  out += "<p>";
+  if (unready.empty()) out += is_degraded ? "This node still serves. " : "Ready. ";
+  out += "This is the state that this node has applied. <a href=metrics>Metrics</a>\n";
   for (status_report::rows const& table : report.tables) {
     out.append("<h2>").append(table.title).append("</h2>\n");
     if (table.cells.empty()) {
@@ -83,9 +96,11 @@ inline std::string page_of(status_report const& report, std::string_view cluster
     }
     out += "<table><tr>";
     for (char const* const column : table.columns) out.append("<th>").append(column);
-    for (auto const& row : table.cells) {
-      out += "</tr>\n<tr>";
-      for (std::string const& cell : row) out += "<td>" + html_text(cell) + "</td>";
+    for (std::size_t row = 0, mark = 0; row < table.cells.size(); ++row) {
+      bool const is_marked = mark < table.marked.size() && table.marked[mark] == row;
+      mark += is_marked ? 1 : 0;
+      out += is_marked ? "</tr>\n<tr class=trouble>" : "</tr>\n<tr>";
+      for (std::string const& cell : table.cells[row]) out += "<td>" + html_text(cell) + "</td>";
     }
     out += "</tr></table>\n";
     if (table.total > table.cells.size())

@@ -15,11 +15,13 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/time.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
 /// Given to the hook `synod_report` of a state machine or part. Numbers of the same name and labels
-/// add up, and tables of the same title are joined, so that several shards can report into one.
+/// add up, and tables of the same title are joined, so that several shards can report into one. Of
+/// ages, whose names end in "_seconds", the greatest counts.
 class status_report {
  public:
   /// Of a table, and of the label sets of one metric.
@@ -37,11 +39,14 @@ class status_report {
     std::vector<char const*> columns;
     std::uint64_t total = 0;  ///< including the rows that did not fit
     std::vector<std::vector<std::string>> cells{};
+    std::vector<std::size_t> marked{};  ///< the rows that show trouble, in ascending order
 
     bool is_full() const noexcept { return cells.size() >= max_rows; }
     void add(auto const&... values) {
       if (!is_full()) cells.push_back({text_of(values)...});
     }
+    /// Highlights the row that is added next.
+    void mark_next() { marked.push_back(cells.size()); }
   };
 
   /// The texts are literals.
@@ -69,6 +74,8 @@ class status_report {
            ":" + two(second % 60) + "Z";
   }
 
+  instant now{};           ///< the replicated time of the machine that reports
+  std::string degraded{};  ///< the causes; empty if the service is not degraded
   std::vector<sample> samples;
   std::list<rows> tables;
 

@@ -28,6 +28,7 @@
 #include "synod/node/detail/node_edit.hpp"
 #include "synod/service/byte_calls.hpp"
 #include "synod/service/detail/channel.hpp"
+#include "synod/service/detail/degradation.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -55,9 +56,20 @@ class plain_admin final : public admin_backend,
     bool const is_settled = std::ranges::none_of(now->members, [](member_status const& each) {
       return each.role == member_role::joining || each.role == member_role::leaving;
     });
-    return service_status{now->members,     is_settled,      now->unready, {},
-                          now->id,          now->leader,     now->term,    now->applied,
-                          now->state_bytes, now->quota_bytes};
+    service_status all{now->members,     is_settled,      now->unready, {},
+                       now->id,          now->leader,     now->term,    now->applied,
+                       now->state_bytes, now->quota_bytes};
+    // A node of 0.2.0 reports neither protocols nor shortages.
+    bool const seems_full =
+        now->protocols.empty() && now->quota_bytes != 0 && now->state_bytes >= now->quota_bytes;
+    all.degraded = synod::detail::degradation_text(
+        down_among(now->members),
+        seems_full ? synod::detail::shortage_text({}, true, false) : now->shortage);
+    for (std::size_t i = 0; i < std::min(now->members.size(), now->protocols.size()); ++i) {
+      if (now->protocols[i] != 0)
+        all.protocols[now->members[i].id] = static_cast<std::uint32_t>(now->protocols[i]);
+    }
+    return all;
   }
 
   reply<void> change_nodes(std::string_view entry, std::uint64_t leaving) override {
@@ -127,6 +139,11 @@ class plain_admin final : public admin_backend,
         byte_question{with_admin_prefix(request)}, {.cancel = is_sharded_}, use_blocking{});
     if (!bytes) return bytes.status();
     if (auto response = read_admin_message<Response>(*bytes)) return *std::move(response);
+    if (has_admin_prefix(*bytes)) {  // zeros stand for the members that an older node lacks
+      std::vector<std::byte> padded(bytes->begin(), bytes->end());
+      padded.resize(padded.size() + encoded_size(Response{}));
+      if (auto response = read_admin_message<Response>(padded)) return *std::move(response);
+    }
     call_status const why = synod::detail::status_in(*bytes);
     return why >= call_status::lease_expired ? why : call_status::not_understood;
   }

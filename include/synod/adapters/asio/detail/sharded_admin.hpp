@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <source_location>
@@ -18,6 +19,8 @@
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/adapters/files/sharded_backup.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/admin_calls.hpp"
+#include "synod/service/detail/degradation.hpp"
 #include "synod/sharded_client.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -37,7 +40,8 @@ class sharded_admin final : public admin_backend, private host_runner, private s
   ~sharded_admin() override { stop(); }
 
   reply<service_status> status() override {
-    auto const now = placement();
+    auto const seen = review().view();
+    auto const now = placement(seen);
     if (!now) return now.status();
     service_status all{{}, now->is_balanced, now->obstacle, *now};
     for (shard_node_status const& each : now->nodes) {
@@ -46,6 +50,17 @@ class sharded_admin final : public admin_backend, private host_runner, private s
       if (each.is_draining) role = member_role::leaving;
       all.members.push_back({each.id, each.address, role, each.is_connected});
     }
+    auto const down = down_among(all.members);  // sorted
+    auto const is_down = [&](std::uint64_t id) { return std::ranges::binary_search(down, id); };
+    std::size_t short_shards = 0, unavailable = 0;
+    for (shard_placement const& each : now->shards) {
+      unavailable += each.has_majority ? 0U : 1U;
+      short_shards += !each.has_majority || std::ranges::any_of(each.nodes, is_down) ? 1U : 0U;
+    }
+    all.degraded = synod::detail::degradation_text(down, seen ? seen->shortage : std::string{},
+                                                   short_shards, unavailable);
+    if (!seen) return all;
+    for (auto const& [node, protocol] : seen->protocols) all.protocols[node.value] = protocol;
     return all;
   }
   reply<void> change_nodes(std::string_view entry, std::uint64_t leaving) override {
@@ -112,8 +127,7 @@ class sharded_admin final : public admin_backend, private host_runner, private s
     });
   }
   /// From the metadata group, or else from one node.
-  reply<cluster_status> placement() const {
-    auto const seen = review().view();
+  reply<cluster_status> placement(reply<sharding::node_view> const& seen) const {
     if (seen.status() == call_status::not_understood) return shard_admin::status();
     if (!seen) return seen.status();
     auto const agreed = shard_admin::status();

@@ -8,6 +8,8 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -33,6 +35,9 @@ struct node_view {
   std::uint64_t era_floor = 0;
   std::vector<group_id> lost_shards{};
   std::vector<node_id> lost_nodes{};  ///< that are still in the map
+
+  std::string shortage{};                                      ///< see `shortage_text`
+  std::vector<std::pair<node_id, std::uint32_t>> protocols{};  ///< of the connected nodes
 
   /// For the header of a backup.
   std::uint64_t best_id() const noexcept { return cluster_id != 0 ? cluster_id : origin; }

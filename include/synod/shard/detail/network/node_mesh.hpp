@@ -82,6 +82,11 @@ class node_mesh final : private adapters::detail::link_protocol {
 
   /// Null while the node is down.
   mesh_link* link_to(node_id id) const { return mesh_link::of(links_.link_to(id)); }
+  /// As in its hello; 0 while the node is down.
+  std::uint32_t protocol_of(node_id id) const {
+    peer_link const* const link = links_.link_to(id);
+    return link != nullptr ? state_of(*link).hello.peer.protocol : 0;
+  }
   /// Does nothing unless the node is up and knows `history_version`.
   void send_if_supported(node_id id, mesh_notice const& notice) const {
     peer_link const* const link = links_.link_to(id);

@@ -111,6 +111,10 @@ class node_network final : private mesh_events, private router_links, private se
   }
 
   bool is_up(node_id node) const { return node == identity_.self() || peers_.contains(node); }
+  /// The newest that the node knows; 0 while it is down.
+  std::uint32_t protocol_of(node_id node) const {
+    return node == identity_.self() ? protocol_version : mesh_.protocol_of(node);
+  }
 
   /// False: the peer is down, or its queue is full.
   bool send(node_id to, adapters::detail::lane which, byte_view frame) {

@@ -8,12 +8,14 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/service/detail/degradation.hpp"
 #include "synod/service/detail/status_report.hpp"
 #include "synod/shard/detail/network/node_network.hpp"
 #include "synod/shard/detail/node/cluster_health.hpp"
@@ -68,12 +70,14 @@ class node_health {
     return {};
   }
 
+  /// Why growth is rejected. This node knows the quotas only of the shards that it holds.
+  std::string shortage() const {
+    limit_metrics const limits = host_.limits();
+    return shortage_text(numbers_of(seen_.full), limits.is_over_quota, limits.is_log_full);
+  }
+
   void add_metrics(metrics_writer& out) const {
-    out.add("nodes", "Nodes in the shard map.", map_.nodes.size());
-    out.add("nodes_down", "Nodes that this node is not connected to.", seen_.down.size());
-    out.family("node_down", "Each node that this node is not connected to.");
-    for (node_id const each : seen_.down)
-      out.sample(1, metrics_writer::label("node", std::to_string(each.value)));
+    write_nodes(out, map_.nodes.size(), numbers_of(seen_.down));
     out.add("shards_without_majority",
             "Shards of the whole service for which this node is not connected to a majority.",
             seen_.unavailable.size());
@@ -88,30 +92,61 @@ class node_health {
   void add_tables(status_report& to) const {
     auto& nodes = to.table("Members", {"ID", "address", "zone", "state"}, map_.nodes.size());
     for (map_node const& each : map_.nodes) {
+      if (seen_.is_down(each.id)) nodes.mark_next();
       nodes.add(each.id.value, each.address, each.zone,
                 std::string{seen_.is_down(each.id) ? "down" : "up"} +
                     (each.is_draining ? ", draining" : ""));
     }
+    std::vector<shard_condition> kinds;
+    for (group_id shard = 0; shard < map_.shards(); ++shard) kinds.push_back(kind_of(shard));
     auto& shards = to.table("Shards", {"shard", "nodes", "state"}, map_.shards());
-    for (bool const shows_trouble : {true, false}) {  // in case not all fit
+    for (auto const kind : {unavailable, short_of_replicas, moving, usual}) {  // not all may fit
       for (group_id shard = 0; shard < map_.shards() && !shards.is_full(); ++shard) {
-        std::string const trouble = trouble_of(shard);
-        if (trouble.empty() == shows_trouble) continue;
+        if (kinds[shard] != kind) continue;
         std::string replicas;
         for (node_id const each : map_.nodes_of(shard))
           replicas += (replicas.empty() ? "" : ", ") + std::to_string(each.value);
-        char const* const usual = host_.leads(shard) ? "led by this node" : "available";
-        shards.add(shard, replicas, shows_trouble ? trouble : usual);
+        if (kind < moving) shards.mark_next();
+        shards.add(shard, replicas, state_of(shard, kind));
       }
     }
+    auto const short_shards =
+        std::count_if(kinds.begin(), kinds.end(), [](auto kind) { return kind < moving; });
+    to.degraded =
+        degradation_text(numbers_of(seen_.down), shortage(), static_cast<std::size_t>(short_shards),
+                         seen_.unavailable.size());
   }
 
  private:
-  std::string trouble_of(group_id shard) const {
-    if (network_.recovery().is_lost(shard)) return "lost";
-    if (!seen_.is_available(shard)) return "no majority";
-    replica_move const* const moving = map_.move_of(shard);
-    return moving != nullptr ? "moving to node " + std::to_string(node_of(moving->to).value) : "";
+  enum shard_condition : std::uint8_t { unavailable, short_of_replicas, moving, usual };
+
+  static std::vector<std::uint64_t> numbers_of(std::vector<node_id> const& nodes) {
+    std::vector<std::uint64_t> numbers;
+    numbers.reserve(nodes.size());
+    for (node_id const each : nodes) numbers.push_back(each.value);
+    return numbers;
+  }
+  std::size_t replicas_up(group_id shard) const {
+    std::size_t up = 0;
+    for (node_id const each : map_.row(shard)) up += seen_.is_down(node_of(each)) ? 0U : 1U;
+    return up;
+  }
+  shard_condition kind_of(group_id shard) const {
+    if (!seen_.is_available(shard)) return unavailable;
+    if (replicas_up(shard) < map_.row(shard).size()) return short_of_replicas;
+    return map_.move_of(shard) != nullptr ? moving : usual;
+  }
+  std::string state_of(group_id shard, shard_condition kind) const {
+    if (kind == unavailable) return network_.recovery().is_lost(shard) ? "lost" : "no majority";
+    if (kind == usual) return host_.leads(shard) ? "led by this node" : "available";
+    std::string state;
+    if (kind == short_of_replicas) {
+      state = std::to_string(replicas_up(shard)) + " of " + std::to_string(map_.row(shard).size()) +
+              " replicas up";
+    }
+    if (replica_move const* const move = map_.move_of(shard))
+      add_cause(state, "moving to node " + std::to_string(node_of(move->to).value));
+    return state;
   }
 
   node_network const& network_;

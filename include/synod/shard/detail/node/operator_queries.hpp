@@ -85,7 +85,10 @@ class operator_queries {
     }
     for (map_node const& each : network_.map()->nodes) {
       if (network_.is_lost(each.id)) all.lost_nodes.push_back(each.id);
+      if (network_.is_up(each.id))
+        all.protocols.emplace_back(each.id, network_.protocol_of(each.id));
     }
+    all.shortage = health.shortage();
     return all;
   }
   std::vector<prepared_part> prepared(group_id shard, list_prepared const& wanted) const {

@@ -76,7 +76,9 @@ class running_node final : public shard_node, network_host, host_port {
     status_report all;
     if (network_.map() != nullptr) node_health{network_, host_}.add_tables(all);
     for (group_id const group : host_.groups()) {
-      if (group != metadata_group && host_.leads(group)) host_.state(group).user()->report(all);
+      if (group == metadata_group || !host_.leads(group)) continue;
+      all.now = host_.replica(group)->estimated_time(env_.node.now());
+      host_.state(group).user()->report(all);
     }
     return all;
   }

@@ -204,6 +204,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   /// The causes that concern the whole node; empty if there is none.
   std::string unready() const { return host_.unready(node_.now()); }
 
+  limit_metrics limits() const { return host_.space.metrics(); }
   load_metrics load() const noexcept { return host_.load(); }
   void add_metrics(metrics_writer& out) const {
     std::vector<shard_replica const*> all;
@@ -222,7 +223,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
             overflows_);
     out.add("follower_reads_total",
             "Queries that this node accepted for shards that it does not lead.", follower_reads_);
-    write_space(out, host_.space.metrics());
+    write_space(out, limits());
     write_replicas(out, all, host_.check);
   }
 
