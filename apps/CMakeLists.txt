@@ -144,6 +144,6 @@ foreach(program synod-server synod-etcd synod-coordinator synodctl synod-proxy s
 endforeach()
 if(SYNOD_INSTALL)
   install(FILES ../examples/server/deploy/synod-server.service coordinator/synod-coordinator.service
-    ../examples/synod-quorum/nine.txt
+    coordinator/synod-alerts.yml ../examples/synod-quorum/nine.txt
     DESTINATION "${CMAKE_INSTALL_DATADIR}/synod" COMPONENT programs)
 endif()

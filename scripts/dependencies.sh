@@ -45,6 +45,7 @@ git           | git                   | git
 redis         | redis-tools           | redis-cli
 redis-server  | redis-server          | redis-server
 chromium      | chromium              | chromium
+promtool      | promtool              | promtool
 procps        | procps                | ps
 curl          | curl                  | curl
 systemd       | systemd               | systemd-analyze
@@ -138,6 +139,17 @@ apt_get() { # argument...: waits for the locks of other package managers; apt's 
   return $status
 }
 
+unpack_promtool() { # where it is part of the package prometheus, whose installation would start a server
+  local folder copy=(install)
+  if [[ $(id -u) -ne 0 ]]; then copy=(sudo install); fi
+  echo "dev: not installed yet; copying promtool from the package prometheus to /usr/local/bin"
+  folder=$(mktemp -d)
+  (cd "$folder" && apt-get download -qq prometheus && dpkg-deb -x prometheus_*.deb . &&
+    "${copy[@]}" usr/bin/promtool /usr/local/bin/) </dev/null ||
+    { rm -rf "$folder"; echo "dev: that installation failed" >&2; exit 1; }
+  rm -rf "$folder"
+}
+
 apt_install() { # package...
   local packages=() package version=19
   apt_get update -qq || echo "dev: apt-get update failed; trying anyway" >&2
@@ -145,10 +157,13 @@ apt_install() { # package...
     if [[ $package == clang ]]; then # the oldest supported one, where the distribution has it
       if apt-get install --simulate clang-16 >/dev/null 2>&1; then version=16; fi
       packages+=("clang-$version" "libclang-rt-$version-dev")
+    elif [[ $package == promtool ]] && ! apt-get install --simulate promtool >/dev/null 2>&1; then
+      unpack_promtool
     else
       packages+=("$package")
     fi
   done
+  if [[ ${#packages[@]} -eq 0 ]]; then return 0; fi
   echo "dev: not installed yet; running: apt-get install ${packages[*]}"
   apt_get install -qq -y --no-install-recommends "${packages[@]}" ||
     { echo "dev: that installation failed" >&2; exit 1; }

@@ -53,7 +53,7 @@ test_files() { # file... [Catch2 option...]: compiles each test file alone, and 
 need_for_tests() { # preset
   local parts=(tests)
   if [[ $1 != dev ]]; then
-    parts+=(python chromium procps openssl-tool redis redis-server backends synod-etcd etcd etcdctl)
+    parts+=(python chromium promtool procps openssl-tool redis redis-server backends synod-etcd etcd etcdctl)
   fi
   if [[ $1 == release ]]; then parts+=(benchmark); fi
   need "${parts[@]}"

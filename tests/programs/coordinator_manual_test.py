@@ -40,6 +40,7 @@ class Manual(CoordinatorTest):
         for line in ending.splitlines():
             self.assertIn(line + "\n", output)
 
+        self.assertTrue((self.folder / ".local/share/synod/synod-alerts.yml").exists())
         unit = self.folder / ".local/share/synod/synod-coordinator.service"
         unit.write_text(unit.read_text().replace("/usr/local", str(self.folder / ".local")))
         if shutil.which("systemd-analyze"):

@@ -1,0 +1,113 @@
+# Prometheus alert rules for synod-coordinator, the other servers, and plain or sharded services.
+# Scrape the status address of every node, with one job for each cluster, and list this file under
+# `rule_files`. A rule whose metric a cluster lacks never fires. See docs/monitoring.md.
+groups:
+  - name: synod-cluster
+    rules:
+      - alert: SynodMemberDown
+        expr: max by (job, node) (synod_node_down) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A member of {{ $labels.job }} cannot reach node {{ $labels.node }}'
+          action: Start the node, or use `synodctl members replace`.
+      - alert: SynodScrapeFails
+        expr: up == 0 and on (job, instance) last_over_time(synod_nodes[1d])
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} serves no metrics'
+          action: Start the node, or stop scraping it if it has left the cluster.
+      - alert: SynodNoLeader
+        expr: synod_leader == 0 or synod_groups_leaderless > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} knows no leader of the service or of a shard'
+          action: Check with `synodctl members` that a majority is up.
+      - alert: SynodShardsWithoutMajority
+        expr: max by (job) (synod_shards_without_majority) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} shards of {{ $labels.job }} have no majority'
+          action: Start their nodes, which `synodctl shards` lists.
+      - alert: SynodMovesBlocked
+        expr: max by (job) (synod_moves_blocked) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Rebalancing of {{ $labels.job }} is stuck'
+          action: See the problem in `synodctl status`.
+      - alert: SynodWritesStalled
+        expr: changes(synod_committed_index[2m]) == 0 and delta(synod_waiting_calls[2m]) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Calls pile up on {{ $labels.instance }}, and nothing commits'
+          action: Check the disks and the network of the voters.
+      - alert: SynodReplicasDiverged
+        expr: synod_state_diverged_index > 0 or synod_groups_diverged > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'The state of {{ $labels.instance }} differs from that of another replica'
+          action: Stop any upgrade, and see docs/divergence.md.
+
+  - name: synod-resources
+    rules:
+      - alert: SynodDiskFull
+        expr: max by (job) (synod_disk_full) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} rejects growth, because a node is short of disk space'
+          action: Add space to the node that `synodctl status` names.
+      - alert: SynodOverQuota
+        expr: max by (job) (synod_over_quota) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} rejects growth, because its state is at the quota'
+          action: Delete data, or raise the quota on every node.
+      - alert: SynodLogFull
+        expr: max by (job) (synod_log_full) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} rejects writes, because a log is at its cap'
+          action: Look for failing or slow snapshots in the logs of the nodes.
+      - alert: SynodSnapshotsFail
+        expr: increase(synod_snapshots_failed_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot compact its log'
+          action: See the log of the node.
+      - alert: SynodCertificateExpires
+        expr: synod_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: 'A certificate of {{ $labels.instance }} has less than 14 days left'
+          action: Renew it; see docs/tls.md.
+      - alert: SynodUsersFileInvalid
+        expr: synod_users_last_reload_successful == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} uses an outdated password file'
+          action: Correct the file; the log of the node has the cause.
+
+  - name: synod-queues
+    rules:
+      - alert: SynodQueueLag
+        expr: max by (job, topic, group) (synod_queue_group_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Group "{{ $labels.group }}" of topic "{{ $labels.topic }}" is more than 5 minutes behind'
+          action: Check its consumers; `synodctl queues` shows the backlog.
+      - alert: SynodDeadLetters
+        expr: max by (job, topic, group) (synod_queue_group_dead_letters) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'Group "{{ $labels.group }}" of topic "{{ $labels.topic }}" has {{ $value }} dead letters'
+          action: Read them with `synodctl queues dead-letters`, then replay or discard them.
