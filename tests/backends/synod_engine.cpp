@@ -35,7 +35,7 @@ engine start_synod() {
   restart();
   return {port, restart, [](std::string const& endpoint) {
             return engine_client::with_all_handles(
-                std::make_shared<client<conformance_machine>>(endpoint));
+                std::make_shared<synod::client<conformance_machine>>(endpoint));
           }};
 }
 

@@ -123,7 +123,7 @@ TEMPLATE_TEST_CASE("hooks work alike in memory and on disk", "", in_memory, on_d
     REQUIRE(node->call(large).done());
     REQUIRE(eventually([&] { return node->metrics().limits.is_over_quota; }));
     CHECK(node->call(large).done());  // now an overwrite
-    client<TestType> remote{
+    synod::client<TestType> remote{
         {.servers = options.clients, .call_timeout = hang_guard(), .events = {}}};
     CHECK(node->call(store_text{"a", "longer"}).status() == call_status::over_quota);
     CHECK(remote.call(store_text{"a", "longer"}).status() == call_status::over_quota);

@@ -38,7 +38,7 @@ TEST_CASE("a program whose thread runs out of memory exits with 1, and other fau
   pid_t const child = fork();
   if (child == 0) {
     signal(SIGABRT, SIG_DFL);
-    close(STDERR_FILENO);
+    ::close(STDERR_FILENO);
     std::set_terminate(std::abort);
     tool::exit_when_out_of_memory();
     std::thread{[is_out_of_memory] {

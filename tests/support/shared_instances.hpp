@@ -17,7 +17,7 @@ namespace synod::test {
 inline void instantiate_coordination() {
   local_cluster<coordination::machine> const in_memory{3};
   service<coordination::machine> const node{service_options{}};
-  client<coordination::machine> remote{client_options{}};
+  synod::client<coordination::machine> remote{client_options{}};
   coordination::mutex const lock{remote, ""};
   coordination::queue const queue{remote};
   coordination::store const store{remote};

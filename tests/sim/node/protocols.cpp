@@ -14,11 +14,11 @@ namespace {
 
 using namespace detail::node_sim;
 
-struct paxos_on_any_log : paxos::with<option::storage<any_log>> {};
+struct paxos_on_any_log : synod::paxos::with<option::storage<any_log>> {};
 struct zab_on_any_log : zab::with<option::storage<any_log>> {};
 
 using raft_core = raft::core<raft_on_any_log>;
-using paxos_core = paxos::core<paxos_on_any_log>;
+using paxos_core = synod::paxos::core<paxos_on_any_log>;
 using zab_core = zab::core<zab_on_any_log>;
 
 std::unique_ptr<running_service> start_on_bytes(simulated_driver& host,
