@@ -12,14 +12,23 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from collections import defaultdict
+import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
 BASELINE = "4904d4de0d9a7f30f86d7fab33fa0a9b6e510f0d"
 WORK = Path("build/lint")
-FILES_PER_UNIT = 100
+# The translation units, and the path prefixes of their files; the longest prefix decides. They are few, because nearly all
+# the time goes into headers and templates that the files have in common: a unit that starts a node costs 30 seconds or more.
+UNITS = {
+    "library": ("include/",),
+    "tests": ("tests/",),
+    # The helpers of the last two folders have the same names as some in "tests".
+    "sharding and simulation": ("tests/shard", "tests/sim/", "tests/adapters_rocksdb/", "tests/raft/"),
+    "programs": ("",),
+    "consumers": ("tests/consumers/",),
+}
 # clang-tidy 22 does not visit system headers. Outside the library, that is what ours are declared to be, and their
 # definitions are left out: otherwise each translation unit would check the whole library again.
 WITHOUT_LIBRARY = ("--extra-arg=--system-header-prefix=synod/", "--extra-arg=-DSYNOD_SEPARATE_COMPILATION")
@@ -61,52 +70,49 @@ def run(command: Sequence[str], files: Sequence[Path]) -> str:
     return f"{done.stdout}{done.stderr}lint: {command[0]} failed\n" if done.returncode else ""
 
 
-def is_only_source(file: Path) -> bool:
-    return list(file.parent.glob("*.cpp")) == [file]
-
-
 def self_contained(file: Path) -> bool:
-    """A test or a one-file program: no other file refers to its names."""
-    if re.search(r"^namespace synod\b", file.read_text(), re.MULTILINE):
+    """A source file that defines nothing for other files, so that it can be put into a namespace of its own."""
+    text = file.read_text()
+    if file.suffix != ".cpp" or re.search(r"^(namespace synod\b|#if __has_include\(<)", text, re.MULTILINE):
         return False
-    has_main = re.search(r'^(int main|extern "C" int LLVMFuzzerTestOneInput)\(', file.read_text(), re.MULTILINE) is not None
-    return file.name.endswith("_test.cpp") or (has_main and (file.name != "main.cpp" or is_only_source(file)))
+    if file.name.endswith("_test.cpp") or not re.search(r"^namespace [\w:]+ \{", text, re.MULTILINE):
+        return True
+    has_main = re.search(r'^(int main|extern "C" int LLVMFuzzerTestOneInput)\(', text, re.MULTILINE) is not None
+    return has_main and (file.name != "main.cpp" or list(file.parent.glob("*.?pp")) == [file])
 
 
-def batches(files: Sequence[Path]) -> list[list[Path]]:
-    """Files share translation units, since most of the time goes into the headers they all include."""
-    groups: dict[Path | None, list[Path]] = defaultdict(list)
-    library = []
+def batches(files: Sequence[Path]) -> dict[str, list[Path]]:
+    """The files of each translation unit."""
+    units: dict[str, list[Path]] = {name: [] for name in UNITS}
     for file in files:
         if file.parent.name == "library" and file.suffix == ".ipp":
             continue  # only explicit instantiations of templates that are checked elsewhere
-        if file.parts[0] == "include":
-            library.append(file)
-        elif file.parent.name in ("adapters_rocksdb", "raft"):  # their names clash with others
-            groups[file.parent].append(file)
-        elif file.suffix == ".hpp" and "#define SYNOD_MUTANTS" not in file.read_text():
-            groups[None].append(file)
-        elif re.search(r"^(#define|#if __has_include)", file.read_text(), re.MULTILINE):
-            groups[file].append(file)
-        elif file.name == "main.cpp" and self_contained(file):
-            groups[Path(file.parts[0], file.name)].append(file)
-        else:
-            groups[None if self_contained(file) and file.parent.name != "fuzz" else file.parent].append(file)
-    rest = [group[at:at + FILES_PER_UNIT] for group in groups.values() for at in range(0, len(group), FILES_PER_UNIT)]
-    return [library, *rest] if library else rest
+        _, name = max((len(prefix), name) for name in UNITS for prefix in UNITS[name] if str(file).startswith(prefix))
+        units[name].append(file)
+    return units
 
 
 def unit_text(files: Sequence[Path]) -> str:
-    includes, bodies = [], []
+    """Headers, then the self-contained files, then the other sources, whose names the earlier files must not see."""
+    first, headers, enclosed, sources = [], [], [], []
+    if all(file.parts[0] == "tests" for file in files):
+        first.append("#define SYNOD_MUTANTS 1")  # the searches need it, and ./dev test builds the others with it
+    if len(files) > 1 and files[0].parts[0] != "include":
+        first.append('#include "synod/raft/description.hpp"')  # before any header asks whether a message is described
     for number, file in enumerate(files):
-        if len(files) > 1 and self_contained(file):
+        if len(files) == 1 or file.suffix != ".cpp":
+            headers.append(f'#include "{file}"')
+        elif self_contained(file):
             for name in re.findall(r'^#include [<"](.+?)[>"]', file.read_text(), re.MULTILINE):
-                includes.append(f'#include "{file.parent / name if (file.parent / name).is_file() else name}"')
-            bodies.append(f"#undef LLVMFuzzerTestOneInput\n#define LLVMFuzzerTestOneInput fuzz_target{number}")
-            bodies.append(f'namespace file{number} {{\n#include "{file}"\n}}')
+                headers.append(f'#include "{file.parent / name if (file.parent / name).is_file() else name}"')
+            enclosed.append(f"#define LLVMFuzzerTestOneInput fuzz_target{number}\n"
+                            f'namespace file{number} {{\n#include "{file}"\n}}\n#undef LLVMFuzzerTestOneInput')
+        elif file.name == "main.cpp":
+            sources.append(f'#define main main{number}\n#include "{file}"\n#undef main')
         else:
-            includes.append(f'#include "{file}"')
-    return "\n".join(["// NOLINTBEGIN: in this generated file only", *dict.fromkeys(includes), *bodies, "// NOLINTEND", ""])
+            sources.append(f'#include "{file}"')
+    return "\n".join(["// NOLINTBEGIN: in this generated file only", *first, *dict.fromkeys(headers), *enclosed, *sources,
+                      "// NOLINTEND", ""])
 
 
 def tidy_together(files: Sequence[Path], *options: str) -> str:
@@ -122,15 +128,16 @@ def included_by(files: Sequence[Path]) -> list[Path]:
     return [Path(os.path.relpath(name)) for name in rule.replace("\\\n", " ").split()[1:]]
 
 
-def tidy(files: Sequence[Path], also: Sequence[Path] = ()) -> str:
-    """Reports only on these files and on `also`. A batch that does not compile as one unit is split."""
+def tidy(name: str, files: Sequence[Path], also: Sequence[Path] = ()) -> str:
+    """Reports only on these files and on `also`. They must compile as one unit."""
     only = json.dumps([{"name": str(file)} for file in dict.fromkeys([*files, *also])])
-    mode = () if str(files[0]).startswith(("include/", "tests/consumers/")) else WITHOUT_LIBRARY  # those check the mode
+    mode = () if name in ("library", "consumers") else WITHOUT_LIBRARY  # the consumers check the mode
+    start = time.monotonic()
     findings = tidy_together(files, "--header-filter=.*", f"--line-filter={only}", "--extra-arg=-DSYNOD_VALID", *mode)
+    print(f"lint: unit '{name}': {len(files)} files in {time.monotonic() - start:.0f} s", flush=True)
     if "clang-diagnostic-error" in findings and len(files) > 1:
-        cause = next(line for line in findings.splitlines() if "clang-diagnostic-error" in line)
-        print(f"lint: splitting a batch of {len(files)} files: {cause}", flush=True)
-        return tidy(files[:len(files) // 2], also) + tidy(files[len(files) // 2:], also)
+        findings += (f"lint: the unit '{name}' does not compile. If `./dev lint FILE` passes, FILE clashes with another "
+                     "file of the unit: qualify or rename the name, or move FILE in UNITS of scripts/lint_sources.py\n")
     return findings
 
 
@@ -195,9 +202,11 @@ def main(named: list[str]) -> int:
             f"--cache-dir={WORK}/mypy"]
     with ThreadPoolExecutor(int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or 2)) as pool:
         units = batches(cpp)
-        entries = entry_points(old)  # in the library's unit, since they include nearly the same headers
-        jobs = [] if named else [pool.submit(tidy, [*units.pop(0), *entries], included_by(entries))]
-        jobs += [pool.submit(tidy, batch) for batch in units]
+        jobs = []
+        if not named:
+            entries = entry_points(old)  # in the library's unit, since they include nearly the same headers
+            jobs.append(pool.submit(tidy, "library", [*units.pop("library"), *entries], included_by(entries)))
+        jobs += [pool.submit(tidy, name, files) for name, files in units.items() if files]
         jobs.append(pool.submit(run, ["build/venv/bin/ruff", "check", "--output-format=concise"], python))
         jobs.append(pool.submit(run, ["shellcheck", "--external-sources", "--format=gcc"], shell))
         for folder in {file.parent for file in typed}:  # scripts in different folders may share a name
