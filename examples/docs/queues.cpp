@@ -49,5 +49,8 @@ int main() {
   // begin configure
   jobs.configure("metrics", {.max_messages = 10'000, .drop_oldest = true}).value();
   // end configure
+  // begin backoff
+  jobs.set_backoff("mail", {.initial = 10s, .max = 1h}).value();
+  // end backoff
   return job.body == "welcome" && jobs.statistics("mail")->groups.at("senders").ready == 2 ? 0 : 1;
 }

@@ -58,6 +58,7 @@ TEST_CASE("queue: one poison message is the only dead letter", "[queue_retries_w
       CAPTURE(limit, poison);
       rig q;
       q.machine.defaults.max_deliveries = limit;
+      q.run(calls::set_backoff{"t", {0ms}}).value();
       q.produce(std::vector<std::string>(50));
       for (auto batch = q.take(50); !batch.empty(); batch = q.take(50)) {
         bool const crashes = batch.front().offset <= poison && poison <= batch.back().offset;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -76,7 +77,7 @@ struct random_call {
   }
   std::uint64_t administer() {
     using std::chrono::milliseconds;
-    switch (random.below(10)) {
+    switch (random.below(11)) {
       case 0: return run(calls::delete_topic{topic});
       case 1: return run(calls::delete_group{topic, group});
       case 2: return run(synod::revoke_lease{lease});
@@ -84,6 +85,8 @@ struct random_call {
       case 4: return run(calls::open_producer{"p"});
       case 5: return run(calls::purge{topic, coin ? group : ""});
       case 6: return run(calls::measure_lag{topic});
+      case 7:
+        return run(calls::set_backoff{topic, {milliseconds(100 * request), milliseconds(300)}});
       default:
         return run(calls::configure_topic{
             topic,
@@ -101,14 +104,15 @@ struct random_call {
                                               messages()});
       case 3:
       case 4: return run(calls::acknowledge{receipts()});
-      case 5: return run(calls::nack{receipts(), time, request == 0});
+      case 5: return run(calls::nack{receipts(), time, request == 0, "why"});
       case 6: return run(calls::extend{receipts(), time});
       case 7: return run(calls::withdraw{lease, request});
       case 8: return resolve();
       case 9: return administer();
       case 10: return run(calls::release{receipts(), time});
       default:
-        return run(calls::receive{lease, request, topic, group, 1 + random.below(3), time, coin});
+        return run(calls::receive{lease, request, topic, group, 1 + random.below(3), time, coin,
+                                  true, coin ? in.now.ns : 0});
     }
   }
 };
@@ -146,7 +150,9 @@ std::string group_fault(synod::detail::queue_topic const& topic,
 }
 
 std::string retention_fault(synod::detail::queue_topic const& topic,
-                            synod::detail::queue_extras const& extras) {
+                            synod::detail::queue_extras const& extras,
+                            synod::detail::queue_details const& details) {
+  std::uint64_t pending = 0;
   std::uint64_t bytes = 0;
   std::uint64_t indexed = 0;
   for (auto const& each : extras.returned) {
@@ -159,14 +165,29 @@ std::string retention_fault(synod::detail::queue_topic const& topic,
   for (auto const& [offset, record] : topic.records) {
     bytes += 80 + record.key.size();
     indexed += record.key.empty() ? 32 : 96 + record.key.size();
-    bool is_watched = offset >= extras.drop_from || extras.returned.contains(offset);
+    auto const late = details.starts.find(offset);
+    bool is_watched = late != details.starts.end()
+                          ? details.by_start.contains({late->second.ns, offset})
+                          : offset >= extras.drop_from;
+    is_watched |= extras.returned.contains(offset);
+    if (late != details.starts.end() && extras.due_at.contains(offset))
+      pending += 80 + record.key.size();
     for (auto const& each : topic.groups) is_watched |= each.second.is_in_flight(offset);
     if (!is_watched) return "retention has lost sight of a message";
     bool is_needed = topic.groups.empty();
     for (auto const& each : topic.groups) is_needed |= !each.second.done.contains(offset);
     if (!is_needed && offset < topic.sweep_from) return "a message will never be removed";
   }
-  return bytes == topic.bytes && indexed == extras.index_bytes && topic.records.size() <= 12
+  for (auto const& each : details.starts) {
+    if (!topic.records.contains(each.first)) return "a removed message keeps its start";
+  }
+  for (auto const& each : details.failures) {
+    if (!topic.records.contains(each.first.first)) return "a removed message keeps its failure";
+  }
+  // Retention spares both those in flight and those that are not due, which together may be more.
+  std::uint64_t const limit = topic.settings.drop_oldest && !details.starts.empty() ? 24 : 12;
+  return bytes == topic.bytes && indexed == extras.index_bytes &&
+                 pending == details.pending_bytes && topic.records.size() <= limit
              ? ""
              : "the topic's size is wrong";
 }
@@ -178,7 +199,9 @@ std::string fault(driver const& state) {
     auto const* const more = machine.extras_of(name);
     synod::detail::queue_extras const extras =
         more != nullptr ? *more : synod::detail::queue_extras{};
-    if (auto wrong = retention_fault(topic, extras); !wrong.empty()) return wrong;
+    auto const* const newer = machine.details_of(name);
+    auto const details = newer != nullptr ? *newer : synod::detail::queue_details{};
+    if (auto wrong = retention_fault(topic, extras, details); !wrong.empty()) return wrong;
     for (auto const& [group_name, group] : topic.groups) {
       if (auto wrong = group_fault(topic, extras, group); !wrong.empty()) return wrong;
       for (auto const& each : group.waiters) expected[each.second] = 0;
@@ -200,7 +223,18 @@ void search(std::uint64_t seeds) {
   driver alone;  // far more steps than a simulated run has
   for (std::uint64_t n = 0; n < 2000 * seeds; ++n) {
     synod::context const in{{n}, {synod::milliseconds(10 * n).ns}, {}};
+    std::set<std::uint64_t> pending;
+    if (auto const* const more = alone.inner.machine->extras_of("t");
+        more != nullptr && alone.inner.machine->details_of("t") != nullptr) {
+      for (auto const& [offset, due] : more->due_at) {
+        if (in.now < due) pending.insert(offset);
+      }
+    }
     alone.expire(in);
+    for (std::uint64_t const offset : pending) {
+      if (!alone.inner.machine->topics.find("t")->second.records.contains(offset))
+        FAIL("step " << n << ": a message is dropped before it is due");
+    }
     alone.apply(in, {n});
     if (std::string const wrong = fault(alone); !wrong.empty()) FAIL("step " << n << ": " << wrong);
   }

@@ -43,6 +43,13 @@ class admin {
     return synod::pages(cluster_, queue_calls::peek{std::move(topic), std::move(group), from},
                         options_);
   }
+  /// A group's dead letters from an offset on, each with the time and the cause of its failure.
+  paged_view<dead_letter_info> dead_letters(std::string topic, std::string group,
+                                            std::uint64_t from = 0) const {
+    return synod::pages(
+        cluster_, queue_calls::describe_dead_letters{std::move(topic), std::move(group), from},
+        options_);
+  }
   /// By group, the age of its oldest unfinished message.
   reply<std::map<std::string, duration>> lag(std::string topic) const {
     return call(queue_calls::measure_lag{std::move(topic)});
@@ -60,19 +67,11 @@ class admin {
   }
   /// Returns each of a group's dead letters to it, once. Yields their number.
   reply<std::uint64_t> redrive_all(std::string const& topic, std::string const& group) const {
-    std::uint64_t count = 0;
-    for (std::uint64_t after = 0;;) {
-      auto const letters = call(queue_calls::list_dead_letters{topic, group, after});
-      if (!letters) return letters.status();
-      if (letters->empty()) return count;
-      queue_calls::resolve_dead_letters redrive{topic, group};
-      for (message const& one : *letters) redrive.offsets.push_back(one.offset);
-      auto const done = call(redrive);
-      if (done.status() == call_status::not_found) continue;  // one was dropped meanwhile
-      if (!done) return done.status();
-      count += letters->size();
-      after = letters->back().offset;
-    }
+    return resolve_all({topic, group});
+  }
+  /// Deletes a group's dead letters. Yields their number.
+  reply<std::uint64_t> discard_all(std::string const& topic, std::string const& group) const {
+    return resolve_all({topic, group, {}, true});
   }
 
   /// The names in the registry that have instances.
@@ -81,6 +80,21 @@ class admin {
   }
 
  private:
+  reply<std::uint64_t> resolve_all(queue_calls::resolve_dead_letters step) const {
+    std::uint64_t count = 0;
+    for (std::uint64_t after = 0;;) {
+      auto const letters = call(queue_calls::list_dead_letters{step.topic, step.group, after});
+      if (!letters) return letters.status();
+      if (letters->empty()) return count;
+      step.offsets.clear();
+      for (message const& one : *letters) step.offsets.push_back(one.offset);
+      auto const done = call(step);
+      if (done.status() == call_status::not_found) continue;  // one was dropped meanwhile
+      if (!done) return done.status();
+      count += letters->size();
+      after = letters->back().offset;
+    }
+  }
   template <class Call>
   reply<answer_of<Machine, Call>> call(Call request) const {
     return synod::detail::channel<Machine>{cluster_}.run(std::move(request), options_,

@@ -86,6 +86,14 @@ struct lock_machine {
   SYNOD_LAZY fallible<> apply(context const& in, lock_calls::proclaim const& call);
   SYNOD_LAZY fallible<duration> apply(context const& in, lock_calls::force_release const& call);
 
+  /// With another client's lease, these two are a `force_release`.
+  bool synod_is_administrative(lock_calls::withdraw const& call, auto const& is_foreign) const {
+    return is_foreign(call.lease);
+  }
+  bool synod_is_administrative(lock_calls::release const& call, auto const& is_foreign) const {
+    return is_foreign(call.lease);
+  }
+
   SYNOD_LAZY blocking<fallible<std::uint64_t>> query(lock_calls::await_grant const& call) const;
   SYNOD_LAZY blocking<fallible<std::optional<leader_info>>> query(
       lock_calls::get_holder const& call) const;

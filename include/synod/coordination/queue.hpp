@@ -7,9 +7,11 @@
 #include <atomic>
 #include <concepts>
 #include <cstdint>
+#include <exception>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -77,12 +79,14 @@ class consumer {
     return client_->run<void>(queue_calls::acknowledge{std::move(done.all)}, options,
                               std::forward<Token>(token));
   }
-  /// Has the messages delivered again after `delay`, ahead of later ones with their keys.
+  /// Has the messages delivered again after `delay`, ahead of later ones with their keys. Without
+  /// a delay, the topic's `retry_backoff` applies.
   template <class Token = use_blocking>
-  auto nack(receipt_list failed, clamped_duration delay = {}, call_options const& options = {},
-            Token&& token = {}) const {
-    return client_->run<void>(queue_calls::nack{std::move(failed.all), delay}, options,
-                              std::forward<Token>(token));
+  auto nack(receipt_list failed, std::optional<clamped_duration> delay = {},
+            call_options const& options = {}, Token&& token = {}) const {
+    queue_calls::nack call{std::move(failed.all)};
+    if (delay) call.delay = delay->ns != 0 ? duration{*delay} : queue_calls::nack::no_delay;
+    return client_->run<void>(std::move(call), options, std::forward<Token>(token));
   }
   /// Returns the messages like `nack`, but this delivery does not count.
   template <class Token = use_blocking>
@@ -97,6 +101,14 @@ class consumer {
                    Token&& token = {}) const {
     return client_->run<void>(queue_calls::nack{std::move(failed.all), {}, true}, options,
                               std::forward<Token>(token));
+  }
+  /// The same with a reason, which operators see beside the dead letters.
+  template <std::convertible_to<std::string_view> Text, class Token = use_blocking>
+  auto dead_letter(receipt_list failed, Text const& reason, call_options const& options = {},
+                   Token&& token = {}) const {
+    return client_->run<void>(
+        queue_calls::nack{std::move(failed.all), {}, true, synod::detail::short_reason(reason)},
+        options, std::forward<Token>(token));
   }
   /// Keeps the messages for `timeout` from now.
   template <class Token = use_blocking>
@@ -136,12 +148,13 @@ class consumer {
     open_delivery delivery{*client_, receipt_list{*batch}.all};
     using outcome = decltype(handler(*batch));
     if constexpr (std::is_void_v<outcome>) {
-      handler(*batch);
+      delivery.run(handler, *batch);
     } else if constexpr (std::same_as<outcome, bool>) {
-      if (!handler(*batch)) return client_->finish(queue_calls::nack{delivery.take()}, token);
+      if (!delivery.run(handler, *batch))
+        return client_->finish(queue_calls::nack{delivery.take()}, token);
     } else {
-      call_status const status =
-          client_->finish(queue_calls::settle{delivery.receipts, handler(*batch)}, token);
+      call_status const status = client_->finish(
+          queue_calls::settle{delivery.receipts, delivery.run(handler, *batch)}, token);
       bool const lacks_room = status == call_status::queue_full ||
                               status == call_status::over_quota ||
                               status == call_status::disk_full || status == call_status::log_full;
@@ -159,10 +172,23 @@ class consumer {
   struct open_delivery {
     synod::detail::queue_client& client;
     std::vector<receipt> receipts;
+    std::string reason{};
 
+    decltype(auto) run(auto& handler, std::vector<message> const& batch) {
+#if defined(__cpp_exceptions)
+      try {
+        return handler(batch);
+      } catch (std::exception const& wrong) {
+        reason = synod::detail::short_reason(wrong.what());
+        throw;
+      }
+#else
+      return handler(batch);
+#endif
+    }
     std::vector<receipt> take() { return std::exchange(receipts, {}); }
     ~open_delivery() {
-      if (!receipts.empty()) client.abandon(take());
+      if (!receipts.empty()) client.abandon({take(), {}, false, std::move(reason)});
     }
   };
 
@@ -313,6 +339,19 @@ class queue {
                  call_options const& options = {}, Token&& token = {}) const {
     return client_->run<void>(queue_calls::configure_topic{topic, settings}, options,
                               std::forward<Token>(token));
+  }
+  /// Creates the topic if it is missing. `configure` leaves the backoff alone.
+  template <class Token = use_blocking>
+  auto set_backoff(std::string const& topic, retry_backoff const& wanted,
+                   call_options const& options = {}, Token&& token = {}) const {
+    return client_->run<void>(queue_calls::set_backoff{topic, wanted}, options,
+                              std::forward<Token>(token));
+  }
+  template <class Token = use_blocking>
+  auto backoff(std::string const& topic, call_options const& options = {},
+               Token&& token = {}) const {
+    return client_->run<retry_backoff>(queue_calls::get_backoff{topic}, options,
+                                       std::forward<Token>(token));
   }
   /// From now on, the topic keeps each message until this group too has acknowledged it.
   template <class Token = use_blocking>

@@ -53,12 +53,50 @@ struct topic_settings {
   std::chrono::milliseconds visibility_timeout{30'000};
   /// A message becomes a dead letter after this many failed deliveries. 0: never.
   std::uint64_t max_deliveries = 10;
-  /// A full topic drops its oldest messages that are not in flight, instead of rejecting new ones.
+  /// A full topic drops its oldest messages that are due and not in flight, instead of rejecting
+  /// new ones.
   bool drop_oldest = false;
   /// Acknowledged messages are kept until they are this old, for groups that are created later.
   std::chrono::milliseconds min_age{0};
-  /// Messages are dropped at this age, or when their delivery then fails. 0: never.
+  /// Messages are dropped at this age, or when their delivery then fails. 0: never. The age of a
+  /// delayed message counts from when it is due.
   std::chrono::milliseconds max_age{0};
+};
+
+/// Spaces the deliveries of a message that keeps failing. The first retry is immediate, the second
+/// waits for `initial`, and each further one twice as long, up to `max`.
+struct retry_backoff {
+  std::chrono::milliseconds initial{1000};  ///< 0: no retry waits
+  std::chrono::milliseconds max{300'000};
+
+  friend bool operator==(retry_backoff const&, retry_backoff const&) = default;
+};
+
+/// How a delivery failed. `unknown`: a release before 0.3.0 made the dead letter, or
+/// `max_deliveries` was lowered while the message waited.
+enum class failure_cause : std::uint8_t { unknown, given_up, nacked, timed_out, consumer_lost };
+constexpr failure_cause last_value(failure_cause) { return failure_cause::consumer_lost; }
+constexpr char const* name_of(failure_cause cause) noexcept {
+  switch (cause) {
+    case failure_cause::given_up: return "given_up";
+    case failure_cause::nacked: return "nacked";
+    case failure_cause::timed_out: return "timed_out";
+    case failure_cause::consumer_lost: return "consumer_lost";
+    default: return "unknown";
+  }
+}
+
+/// The last delivery of a dead letter.
+struct delivery_failure {
+  failure_cause cause = failure_cause::unknown;
+  std::string reason{};  ///< from the consumer, cut to 256 bytes
+  instant at{};          ///< in replicated time
+  /// By the clock of the topic's latest consumer; 0 on a `local_cluster` or with older consumers.
+  std::uint64_t unix_ms = 0;
+};
+struct dead_letter_info {
+  coordination::message message{};
+  delivery_failure failure{};
 };
 
 /// Every message ever produced to the topic is in exactly one of the first eight counts.
@@ -106,9 +144,12 @@ struct acknowledge {
 /// Ends deliveries as failed. Their keys stay blocked during the delay.
 struct nack {
   static constexpr bool allowed_when_full = true;
+  static constexpr std::size_t synod_released_members = 3;
+  static constexpr duration no_delay{1};
   std::vector<receipt> receipts{};
-  duration delay{};
+  duration delay{};          ///< 0: the topic's `retry_backoff`; or `no_delay`
   bool dead_letter = false;  ///< regardless of `max_deliveries`
+  std::string reason{};      ///< kept if the messages become dead letters
 };
 /// Sets the visibility deadline to `timeout` from now.
 struct extend {
@@ -143,6 +184,7 @@ struct receive {
   using wait_query = assigned;
   using withdraw_command = withdraw;
   static constexpr bool allowed_when_full = true;
+  static constexpr std::size_t synod_released_members = 8;
   lease_id lease{};
   std::uint64_t request = 0;
   std::string topic{};
@@ -150,7 +192,8 @@ struct receive {
   std::uint64_t limit = 1;
   duration visibility_timeout{};  ///< 0: the topic's
   bool wait = true;
-  bool create = true;  ///< the topic and the group, if they are missing
+  bool create = true;         ///< the topic and the group, if they are missing
+  std::uint64_t unix_ms = 0;  ///< the consumer's clock, which dates the topic's dead letters
 };
 
 struct producer_position {
@@ -178,6 +221,12 @@ struct list_dead_letters {
   std::string group{};
   std::uint64_t after = 0;  ///< the last offset of the previous page
 };
+/// Pages of dead letters with their failures.
+struct describe_dead_letters {
+  std::string topic{};
+  std::string group{};
+  std::optional<std::uint64_t> cursor{};  ///< the first offset
+};
 /// Returns dead letters to their group with a delivery count of 0, or discards them.
 struct resolve_dead_letters {
   static constexpr bool is_administrative = true;
@@ -188,10 +237,19 @@ struct resolve_dead_letters {
   bool discard = false;
 };
 
-/// Creates the topic or replaces its settings.
+/// Creates the topic or replaces its settings. Administrative if it shortens the retention of
+/// stored messages.
 struct configure_topic {
   std::string topic{};
   topic_settings settings{};
+};
+/// Creates a missing topic. Retries that already wait keep their time.
+struct set_backoff {
+  std::string topic{};
+  retry_backoff backoff{};
+};
+struct get_backoff {
+  std::string topic{};
 };
 /// Does nothing if the group exists.
 struct create_group {
@@ -223,7 +281,8 @@ struct peek {
   std::optional<std::uint64_t> cursor{};  ///< the first offset
 };
 /// Returns, by group, the age of its oldest message that is ready, in flight or waiting for a
-/// retry. A command, because queries do not know the time.
+/// retry. A topic without groups has an unnamed one. A command, because queries do not know the
+/// time.
 struct measure_lag {
   static constexpr bool allowed_when_full = true;
   std::string topic{};

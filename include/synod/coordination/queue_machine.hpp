@@ -42,9 +42,11 @@ struct queue_machine {
       queue_calls::configure_topic, queue_calls::create_group, queue_calls::delete_group,
       queue_calls::delete_topic, queue_calls::describe_topic, queue_calls::list_topics,
       queue_calls::release, queue_calls::is_receiving, queue_calls::peek, queue_calls::measure_lag,
-      queue_calls::purge>;
+      queue_calls::purge, queue_calls::set_backoff, queue_calls::get_backoff,
+      queue_calls::describe_dead_letters>;
   static constexpr bool snapshot_by_copy = true;
-  static constexpr std::uint32_t version = 1;
+  static constexpr std::uint32_t version = 2;
+  static constexpr std::size_t synod_members = 17;
   static constexpr std::size_t synod_released_members = 14;
   static constexpr std::size_t synod_released_calls = 18;
 
@@ -65,7 +67,8 @@ struct queue_machine {
   synod::detail::queue_receives receives{};
   synod::detail::queue_producers producers{};
   synod::detail::queue_offset_gaps<> offset_gaps{};
-  cow_map<std::string, synod::detail::queue_extras> extras{};  ///< by topic
+  cow_map<std::string, synod::detail::queue_extras> extras{};    ///< by topic
+  cow_map<std::string, synod::detail::queue_details> details{};  ///< by topic
 
   // --- producing ---
 
@@ -97,6 +100,8 @@ struct queue_machine {
   // --- dead letters ---
 
   SYNOD_LAZY fallible<std::vector<message>> query(queue_calls::list_dead_letters const& call) const;
+  SYNOD_LAZY fallible<page<dead_letter_info, std::uint64_t>> query(
+      queue_calls::describe_dead_letters const& call) const;
   SYNOD_LAZY fallible<> apply(context const& in, queue_calls::resolve_dead_letters const& call);
 
   // --- topics and groups ---
@@ -108,6 +113,9 @@ struct queue_machine {
   SYNOD_LAZY fallible<topic_statistics> query(queue_calls::describe_topic const& call) const;
   SYNOD_LAZY std::vector<std::string> query(queue_calls::list_topics const& call) const;
   SYNOD_LAZY bool allowed_when_full(queue_calls::configure_topic const& call) const;
+  SYNOD_LAZY fallible<> apply(context const& in, queue_calls::set_backoff const& call);
+  SYNOD_LAZY fallible<retry_backoff> query(queue_calls::get_backoff const& call) const;
+  SYNOD_LAZY bool allowed_when_full(queue_calls::set_backoff const& call) const;
 
   // --- administration ---
 
@@ -117,8 +125,14 @@ struct queue_machine {
   SYNOD_LAZY fallible<queue_calls::purge_result> apply(context const& in,
                                                        queue_calls::purge const& call);
   void synod_report(auto& to) const { synod::detail::report_queues(*this, to); }
+  /// See `needs_administrator` in machine/detail/execution.hpp.
+  bool synod_is_administrative(queue_calls::configure_topic const& call, auto const&) const {
+    return shortens_retention(call);
+  }
   /// Null until a command has changed the topic under version 1.
   SYNOD_LAZY synod::detail::queue_extras const* extras_of(std::string const& topic) const;
+  /// Likewise for version 2.
+  SYNOD_LAZY synod::detail::queue_details const* details_of(std::string const& topic) const;
 
   // --- time ---
 
@@ -154,6 +168,7 @@ struct queue_machine {
                                            std::string const& name) const;
   SYNOD_LAZY synod::detail::queue_receive const* receive_of(receipt const& one) const;
 
+  SYNOD_LAZY bool shortens_retention(queue_calls::configure_topic const& call) const;
   SYNOD_LAZY fallible<> check_name(std::string const& name) const;
   SYNOD_LAZY fallible<> check_topic(std::string const& name, topic_settings const& with) const;
   SYNOD_LAZY fallible<> check_receive(context const& in, queue_calls::receive const& call) const;
@@ -170,9 +185,10 @@ struct queue_machine {
   }
 
   SYNOD_LAZY topic_state& open_topic(std::string const& name);
-  /// Of an existing topic. Valid until the next call for another topic.
+  /// Of an existing topic, with the state of at least `min_version`. Valid until the next call for
+  /// another topic.
   SYNOD_LAZY synod::detail::queue_scope scope_of(context const& in, std::string const& topic,
-                                                 bool needs_extras = false);
+                                                 std::uint32_t min_version = 0);
   SYNOD_LAZY std::vector<std::uint64_t> append(context const& in, std::span<outgoing const> all,
                                                duration delay = {});
   template <class Action>

@@ -20,6 +20,9 @@ struct any_member {
 };
 
 inline constexpr std::size_t max_plain_members = 16;
+// For a state machine of synod's own, whose stored members cannot be regrouped.
+template <class T>
+concept has_one_more_member = T::synod_members == max_plain_members + 1;
 
 template <class T>
 concept tuple_like = !std::is_aggregate_v<T> && requires { std::tuple_size<T>::value; };
@@ -60,7 +63,7 @@ consteval std::size_t count_members() {
 template <class T, class Take>
 constexpr decltype(auto) with_members(T& value, Take&& take) {
   constexpr std::size_t count = count_members<std::remove_const_t<T>>();
-  static_assert(count <= max_plain_members, "reflect: a plain struct has at most 16 members");
+  static_assert(count <= max_plain_members || has_one_more_member<T>, "reflect: a plain struct has at most 16 members");
   if constexpr (count == 0) {
     return take();
   } else if constexpr (count == 1) {
@@ -111,6 +114,9 @@ constexpr decltype(auto) with_members(T& value, Take&& take) {
   } else if constexpr (count == 16) {
     auto& [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p] = value;
     return take(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p);
+  } else if constexpr (has_one_more_member<T>) {
+    auto& [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q] = value;
+    return take(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q);
   }
 }
 

@@ -140,7 +140,7 @@ consteval shape shape_of();
 template <class T>
 consteval bool is_plain_struct() {
   if constexpr (has_plain_members<T>) {
-    if constexpr (count_members<T>() <= max_plain_members) {
+    if constexpr (count_members<T>() <= max_plain_members || has_one_more_member<T>) {
       return decltype(with_members(std::declval<T&>(), [](auto&... member) {
         return std::bool_constant<(
             (shape_of<std::remove_cvref_t<decltype(member)>>() != shape::unknown) && ...)>{};

@@ -23,6 +23,32 @@ SYNOD_LAZY_INLINE fallible<std::vector<message>> queue_machine::query(
   return letters;
 }
 
+SYNOD_LAZY_INLINE fallible<page<dead_letter_info, std::uint64_t>> queue_machine::query(
+    queue_calls::describe_dead_letters const& call) const {
+  group_state const* const group = find_group(call.topic, call.group);
+  if (group == nullptr) return call_status::not_found;
+  topic_state const& topic = *find_topic(call.topic);
+  auto const* const more = details_of(call.topic);
+  page<dead_letter_info, std::uint64_t> found;
+  synod::detail::queue_page room{max_operations, result_bytes()};
+  for (auto at = group->dead.lower_bound(call.cursor.value_or(0));
+       at != group->dead.end() && !found.next; ++at) {
+    auto const& record = topic.record(at->first);
+    delivery_failure failure;
+    if (more != nullptr) {
+      auto const noted = more->failures.find({at->first, call.group});
+      if (noted != more->failures.end()) failure = noted->second;
+    }
+    if (room.admit(synod::detail::queued_bytes(record) + 32 + failure.reason.size())) {
+      found.items.push_back(
+          {{at->first, record.key, record.body, at->second, group->dropped}, std::move(failure)});
+    } else {
+      found.next = at->first;
+    }
+  }
+  return found;
+}
+
 SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
                                                   queue_calls::resolve_dead_letters const& call) {
   if (call.offsets.size() > max_operations) return call_status::too_many_operations;
@@ -33,8 +59,10 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
     if (!group.dead.contains(offset)) return call_status::not_found;
   }
   for (auto const offset : std::set<std::uint64_t>(call.offsets.begin(), call.offsets.end())) {
+    auto const with = scope_of(in, call.topic);
+    if (with.details != nullptr) with.details->failures.erase({offset, call.group});
     if (call.discard) {
-      topic.acknowledge(scope_of(in, call.topic), group, offset);
+      topic.acknowledge(with, group, offset);
     } else {
       group.dead.erase(offset);
       group.backlog.add(topic.record(offset).key, offset);
@@ -55,6 +83,42 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
   topic.settings = call.settings;
   dispatch(in, call.topic);
   return {};
+}
+
+SYNOD_LAZY_INLINE bool queue_machine::allowed_when_full(
+    queue_calls::configure_topic const& call) const {
+  return topics.contains(call.topic);
+}
+
+SYNOD_LAZY_INLINE bool queue_machine::shortens_retention(
+    queue_calls::configure_topic const& call) const {
+  topic_state const* const topic = find_topic(call.topic);
+  return topic != nullptr && !topic->records.empty() &&
+         synod::detail::shortens(topic->settings, call.settings);
+}
+
+SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
+                                                  queue_calls::set_backoff const& call) {
+  if (call.backoff.initial.count() < 0 || call.backoff.max < call.backoff.initial)
+    return call_status::invalid_argument;
+  if (auto const valid = check_topic(call.topic, settings_of(find_topic(call.topic))); !valid)
+    return valid;
+  open_topic(call.topic);
+  scope_of(in, call.topic, 2).details->backoff = call.backoff;
+  dispatch(in, call.topic);
+  return {};
+}
+
+SYNOD_LAZY_INLINE fallible<retry_backoff> queue_machine::query(
+    queue_calls::get_backoff const& call) const {
+  if (!topics.contains(call.topic)) return call_status::not_found;
+  auto const* const more = details_of(call.topic);
+  return more != nullptr ? more->backoff : retry_backoff{};
+}
+
+SYNOD_LAZY_INLINE bool queue_machine::allowed_when_full(
+    queue_calls::set_backoff const& call) const {
+  return topics.contains(call.topic);
 }
 
 SYNOD_LAZY_INLINE fallible<> queue_machine::apply(queue_calls::create_group const& call) {
@@ -95,6 +159,7 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
     offset_gaps.erase(call.topic, topic.produced);
   topics.erase(call.topic);
   extras.erase(call.topic);
+  details.erase(call.topic);
   return {};
 }
 
@@ -140,13 +205,11 @@ SYNOD_LAZY_INLINE fallible<std::map<std::string, duration>> queue_machine::apply
   topic_state const* const topic = find_topic(call.topic);
   if (topic == nullptr) return call_status::not_found;
   std::map<std::string, duration> ages;
-  for (auto const& [name, group] : topic->groups) {
-    std::uint64_t oldest = topic_state::none;
-    if (!group.backlog.ready.empty()) oldest = group.backlog.ready.begin()->first;
-    if (!group.holds.empty()) oldest = std::min(oldest, group.holds.begin()->first);
-    ages[name] =
-        oldest != topic_state::none ? in.now - topic->record(oldest).produced_at : duration{};
-  }
+  auto const* const more = details_of(call.topic);
+  for (auto const& [name, group] : topic->groups)
+    ages[name] = synod::detail::queue_lag(*topic, more, &group, in.now);
+  if (ages.empty() && in.version >= 2)
+    ages[""] = synod::detail::queue_lag(*topic, more, nullptr, in.now);
   return ages;
 }
 

@@ -32,7 +32,7 @@ class queue_client : public std::enable_shared_from_this<queue_client> {
   SYNOD_LAZY reply<batch> receive(coordination::queue_calls::receive const& call,
                                   call_options const& options, use_blocking token);
   /// Nacks in the background.
-  SYNOD_LAZY void abandon(std::vector<coordination::receipt> receipts);
+  SYNOD_LAZY void abandon(coordination::queue_calls::nack const& call);
   /// Blocks until the command has an outcome, even through an outage.
   template <class Call>
   call_status finish(Call const& call, use_blocking const& token) {
@@ -44,7 +44,7 @@ class queue_client : public std::enable_shared_from_this<queue_client> {
   /// Sends the command until it has an outcome. Keeps the lease alive meanwhile.
   template <class Call>
   void persist(Call const& call, completion<void> const& then) {
-    to_.send(call, {no_timeout}, [self = shared_from_this(), call, then](auto const& response) {
+    send(call, {no_timeout}, [self = shared_from_this(), call, then](auto const& response) {
       if (!is_transient(response.status())) return then(response.status());
       scheduler& clock = self->to_.clock();
       clock.start_timer(clock.now() + milliseconds(50), [self, call, then](bool is_due) {
@@ -73,6 +73,7 @@ class queue_client : public std::enable_shared_from_this<queue_client> {
     instant deadline;
     std::optional<cancellation> cancel;
     completion<batch> then;
+    bool is_dated = true;  // false once the cluster has not understood `unix_ms`
   };
   using receiving_ptr = std::shared_ptr<receiving>;
 
@@ -93,10 +94,16 @@ class queue_client : public std::enable_shared_from_this<queue_client> {
                                    : to_.timeout().value_or(call.wait ? no_timeout : seconds(10));
       attempt(std::make_shared<receiving>(
           receiving{call, to_.clock().now() + timeout, options.cancel, std::move(then)}));
+    } else if constexpr (std::is_same_v<Call, coordination::queue_calls::nack>) {
+      send_nack(call, options, std::move(then));
     } else {
       to_.send(call, options, std::move(then));
     }
   }
+
+  /// Leaves out the reason if the cluster does not know it yet.
+  SYNOD_LAZY void send_nack(coordination::queue_calls::nack const& call,
+                            call_options const& options, completion<void> then);
 
   using lease_source = coordination::detail::lease_source;
 

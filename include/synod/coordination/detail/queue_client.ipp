@@ -25,8 +25,20 @@ SYNOD_LAZY_INLINE auto queue_client::receive(coordination::queue_calls::receive 
   return run<batch>(call, options, token);
 }
 
-SYNOD_LAZY_INLINE void queue_client::abandon(std::vector<coordination::receipt> receipts) {
-  persist(coordination::queue_calls::nack{std::move(receipts)}, [](reply<void>) {});
+SYNOD_LAZY_INLINE void queue_client::abandon(coordination::queue_calls::nack const& call) {
+  persist(call, [](reply<void>) {});
+}
+
+SYNOD_LAZY_INLINE void queue_client::send_nack(coordination::queue_calls::nack const& call,
+                                               call_options const& options, completion<void> then) {
+  if (call.reason.empty()) return to_.send(call, options, std::move(then));
+  to_.send(call, options,
+           [to = to_,
+            plain = coordination::queue_calls::nack{call.receipts, call.delay, call.dead_letter},
+            options, done = std::move(then)](reply<void> const& outcome) {
+             outcome.status() == call_status::not_understood ? to.send(plain, options, done)
+                                                             : done(outcome);
+           });
 }
 
 SYNOD_LAZY_INLINE void queue_client::attempt(receiving_ptr const& op) {
@@ -36,6 +48,7 @@ SYNOD_LAZY_INLINE void queue_client::attempt(receiving_ptr const& op) {
   call_options const rest{op->deadline - now, op->cancel};
   auto const self = shared_from_this();
   if (auto const owner = leases_->usable()) {
+    op->call.unix_ms = op->is_dated ? to_.clock().identity().unix_ms : 0;
     return detail::enroll(to_, *owner, op->call, rest,
                           [self, op](reply<batch> got) { self->on_received(op, std::move(got)); });
   }
@@ -60,6 +73,10 @@ SYNOD_LAZY_INLINE void queue_client::attempt_later(receiving_ptr const& op) {
 }
 
 SYNOD_LAZY_INLINE void queue_client::on_received(receiving_ptr const& op, reply<batch> got) {
+  if (got.status() == call_status::not_understood && op->call.unix_ms != 0) {
+    op->is_dated = false;
+    return attempt(op);
+  }
   if (!got) return on_failure(op, got.status());
   if (!got->empty() || !op->call.wait) return op->then(std::move(got));
   // The messages expired before they were fetched, or the group was deleted.

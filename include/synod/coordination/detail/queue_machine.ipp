@@ -67,6 +67,11 @@ SYNOD_LAZY_INLINE fallible<std::optional<std::vector<message>>> queue_machine::a
   topic_state& topic = topics[call.topic];
   group_state& group = topic.groups[call.group];
   if (group.backlog.ready.empty() && !call.wait) return std::vector<message>{};
+  if (call.unix_ms != 0) {
+    synod::detail::queue_details& more = *scope_of(in, call.topic, 2).details;
+    more.unix_ms = call.unix_ms;
+    more.dated_at = in.now;
+  }
   receive_id const id{call.lease.value, call.request};
   receives.open[id] = {call.topic, call.group, std::min(call.limit, max_operations),
                        call.visibility_timeout, ++receives.last_ticket};
@@ -104,9 +109,11 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
 
 SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
                                                   queue_calls::nack const& call) {
+  synod::detail::queue_failure const failure{
+      call.dead_letter ? failure_cause::given_up : failure_cause::nacked, call.delay, call.reason};
   return for_each_receipt(in, call.receipts,
                           [&](auto const& with, auto& topic, auto& group, auto offset) {
-                            topic.retry(with, group, offset, call.delay, call.dead_letter);
+                            topic.retry(with, group, offset, failure);
                           });
 }
 
@@ -132,11 +139,6 @@ SYNOD_LAZY_INLINE bool queue_machine::query(queue_calls::is_receiving const& cal
 }
 
 // An unknown receipt passes: the command is then rejected, or this node has yet to see the receive.
-SYNOD_LAZY_INLINE bool queue_machine::allowed_when_full(
-    queue_calls::configure_topic const& call) const {
-  return topics.contains(call.topic);
-}
-
 SYNOD_LAZY_INLINE bool queue_machine::allowed_when_full(queue_calls::settle const& call,
                                                         std::uint64_t more_bytes) const {
   usage added{.bytes = more_bytes};
@@ -209,16 +211,35 @@ SYNOD_LAZY_INLINE synod::detail::queue_extras const* queue_machine::extras_of(
   return found != extras.end() ? &found->second : nullptr;
 }
 
+SYNOD_LAZY_INLINE synod::detail::queue_details const* queue_machine::details_of(
+    std::string const& topic) const {
+  auto const found = details.find(topic);
+  return found != details.end() ? &found->second : nullptr;
+}
+
 SYNOD_LAZY_INLINE synod::detail::queue_scope queue_machine::scope_of(context const& in,
                                                                      std::string const& topic,
-                                                                     bool needs_extras) {
-  if (auto const found = extras.find(topic); found != extras.end())
-    return {receives, &extras.value_at(found), in.now};
-  if (in.version == 0 && !needs_extras) return {receives, nullptr, in.now};
-  synod::detail::queue_extras& added = extras[topic];
-  for (auto const& each : find_topic(topic)->records)
-    added.index_bytes += synod::detail::index_bytes(each.second);
-  return {receives, &added, in.now};
+                                                                     std::uint32_t min_version) {
+  std::uint32_t const rules = std::max(in.version, min_version);
+  synod::detail::queue_scope with{receives, nullptr, nullptr, in.now};
+  if (auto const found = extras.find(topic); found != extras.end()) {
+    with.extras = &extras.value_at(found);
+  } else if (rules >= 1) {
+    with.extras = &extras[topic];
+    for (auto const& each : find_topic(topic)->records)
+      with.extras->index_bytes += synod::detail::index_bytes(each.second);
+  }
+  if (auto const found = details.find(topic); found != details.end()) {
+    with.details = &details.value_at(found);
+  } else if (rules >= 2) {
+    with.details = &details[topic];
+    for (auto const& [offset, due] : with.extras->due_at) {
+      auto const& record = find_topic(topic)->record(offset);
+      with.details->add_delayed(offset, due, synod::detail::queued_bytes(record),
+                                synod::detail::index_bytes(record));
+    }
+  }
+  return with;
 }
 
 SYNOD_LAZY_INLINE auto queue_machine::find_topic(std::string const& name) const
@@ -315,6 +336,9 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::check_messages(
       needed.messages += topic->records.size() - gone.messages;
       needed.bytes +=
           topic->charged_bytes(extras_of(name)) - gone.bytes - groups * gone.index_bytes;
+    } else if (auto const* const more = details_of(name)) {  // what is not due cannot make room
+      needed.messages += extras_of(name)->due_at.size();
+      needed.bytes += more->pending_bytes + groups * more->pending_index_bytes;
     }
     if (needed.messages > limits.max_messages || needed.bytes > limits.max_bytes)
       return call_status::queue_full;
@@ -343,7 +367,8 @@ SYNOD_LAZY_INLINE std::vector<std::uint64_t> queue_machine::append(context const
   std::set<std::string> changed;
   for (outgoing const& one : all) {
     topic_state& topic = open_topic(one.topic);
-    offsets.push_back(topic.append(scope_of(in, one.topic, delay != duration{}), one, delay));
+    offsets.push_back(
+        topic.append(scope_of(in, one.topic, delay != duration{} ? 1 : 0), one, delay));
     changed.insert(one.topic);
   }
   for (std::string const& name : changed) dispatch(in, name);
@@ -375,7 +400,8 @@ SYNOD_LAZY_INLINE std::string queue_machine::end_receive(context const& in, rece
   if (ended.offsets.empty()) receives.open.erase(group.wake(in, ended.ticket));
   for (std::uint64_t const offset : ended.offsets) {
     if (group.held_by(id, offset) == nullptr) continue;
-    has_failed ? topic.retry(with, group, offset) : topic_state::release(with, group, offset);
+    has_failed ? topic.retry(with, group, offset, {failure_cause::consumer_lost})
+               : topic_state::release(with, group, offset);
   }
   return ended.topic;
 }
@@ -394,7 +420,7 @@ SYNOD_LAZY_INLINE void queue_machine::dispatch(context const& in, std::string co
       }
     }
   }
-  std::uint64_t const due = topic.next_deadline(with.extras);
+  std::uint64_t const due = topic.next_deadline(with);
   if (due == topic.scheduled) return;
   deadlines.erase({std::exchange(topic.scheduled, due), name});
   if (due != topic_state::none) deadlines.insert({{due, name}, true});

@@ -21,14 +21,15 @@ namespace synod::inline SYNOD_ABI::detail {
 /// null group, that of the topic's oldest due message. Zero if there is none. `Topic` is
 /// `queue_topic`.
 template <class Topic>
-duration queue_lag(Topic const& topic, queue_group const* group, instant now) {
+duration queue_lag(Topic const& topic, queue_details const* details, queue_group const* group,
+                   instant now) {
   auto const& ready = (group != nullptr ? group->backlog : topic.unread).ready;
   std::uint64_t oldest = ready.empty() ? Topic::none : ready.begin()->first;
   if (group != nullptr && !group->holds.empty())
     oldest = std::min(oldest, group->holds.begin()->first);
   if (oldest == Topic::none) return {};
-  instant const produced_at = topic.record(oldest).produced_at;
-  return std::max(now, produced_at) - produced_at;
+  instant const start = topic.start_of(details, oldest);
+  return std::max(now, start) - start;
 }
 
 /// `to` is a `status_report`. Only the groups with the most unfinished messages get labels and
@@ -60,7 +61,8 @@ void report_queues(auto const& machine, auto& to) {
       dead_letters += counts.dead_letters;
       auto const found = topic.groups.find(group);
       duration const lag =
-          queue_lag(topic, found != topic.groups.end() ? &found->second : nullptr, to.now);
+          queue_lag(topic, machine.details_of(name),
+                    found != topic.groups.end() ? &found->second : nullptr, to.now);
       rows.push_back({&name, group, counts, lag.ns / 1'000'000'000});
     }
     if (rows.size() > 4 * to.max_rows) keep_largest();

@@ -8,12 +8,14 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/coordination/detail/queue_details.hpp"
 #include "synod/coordination/detail/queue_group.hpp"
 #include "synod/coordination/queue_calls.hpp"
 
@@ -60,8 +62,16 @@ struct queue_extras {
 /// What a change to a topic needs from its machine.
 struct queue_scope {
   queue_receives& receives;
-  queue_extras* extras;  // null: the rules of version 0 apply
+  queue_extras* extras;    // null: the rules of version 0 apply
+  queue_details* details;  // null: those of version 0 or 1
   instant now;
+};
+
+/// How a delivery has failed.
+struct queue_failure {
+  coordination::failure_cause cause = coordination::failure_cause::unknown;  // unknown: no failure
+  duration delay{};                                                          // as in a `nack`
+  std::string_view reason{};
 };
 
 struct queue_topic {
@@ -78,6 +88,8 @@ struct queue_topic {
   std::uint64_t scheduled = none;   // the machine's entry for `next_deadline`
 
   SYNOD_LAZY queue_record const& record(std::uint64_t offset) const;
+  /// When the message was produced or, with a delay, is due.
+  SYNOD_LAZY instant start_of(queue_details const* details, std::uint64_t offset) const;
   /// The groups whose indexes count against `max_bytes`.
   SYNOD_LAZY std::uint64_t charged_groups(queue_extras const* extras) const;
   SYNOD_LAZY std::uint64_t charged_bytes(queue_extras const* extras) const;
@@ -94,14 +106,14 @@ struct queue_topic {
   SYNOD_LAZY void acknowledge(queue_scope const& with, queue_group& group, std::uint64_t offset);
   /// Ends a delivery that failed, or a delay.
   SYNOD_LAZY void retry(queue_scope const& with, queue_group& group, std::uint64_t offset,
-                        duration delay = {}, bool dead_letter = false) const;
+                        queue_failure const& failure) const;
   /// Ends a delivery without counting it.
   SYNOD_LAZY static void release(queue_scope const& with, queue_group& group, std::uint64_t offset,
                                  duration delay = {});
   /// For one group, or for all if it is null. Returns false if the record is spared.
   SYNOD_LAZY bool purge(queue_scope const& with, queue_group* group, std::uint64_t offset);
 
-  SYNOD_LAZY std::uint64_t next_deadline(queue_extras const* extras) const;
+  SYNOD_LAZY std::uint64_t next_deadline(queue_scope const& with) const;
   /// Handles at most `budget` messages, and subtracts them from it.
   SYNOD_LAZY void expire(queue_scope const& with, std::uint64_t& budget);
   /// Drops the messages that passed `max_age` during a delivery which has now ended.
@@ -114,6 +126,10 @@ struct queue_topic {
   SYNOD_LAZY std::uint64_t batch_limit(std::uint64_t wanted, std::uint64_t failures) const;
   SYNOD_LAZY bool is_done(std::uint64_t offset, queue_group const* except = nullptr) const;
   SYNOD_LAZY bool is_in_flight(std::uint64_t offset) const;
+  SYNOD_LAZY void bury(queue_scope const& with, queue_group& group, std::uint64_t offset,
+                       std::uint64_t deliveries, queue_failure const& failure) const;
+  /// Returns whether the record was not due yet.
+  SYNOD_LAZY bool unschedule(queue_scope const& with, std::uint64_t offset) const;
   SYNOD_LAZY static void note_return(queue_scope const& with, std::uint64_t offset);
   SYNOD_LAZY void publish(std::string const& key, std::uint64_t offset);
   SYNOD_LAZY void finish(queue_scope const& with, queue_group& group, std::uint64_t offset);
@@ -123,9 +139,14 @@ struct queue_topic {
   SYNOD_LAZY void drop_oldest(queue_scope const& with);
   SYNOD_LAZY void make_room(queue_scope const& with, std::uint64_t bytes_before);
 
-  /// The next record for retention to look at, or `none`.
-  SYNOD_LAZY std::uint64_t oldest(queue_extras const* extras) const;
-  SYNOD_LAZY std::uint64_t next_drop(queue_extras const* extras) const;
+  /// The next record for retention to look at.
+  struct candidate {
+    std::uint64_t offset = none;
+    instant since{};
+    bool is_next_offset = false;  // found through `drop_from`
+  };
+  SYNOD_LAZY candidate oldest(queue_scope const& with) const;
+  SYNOD_LAZY std::uint64_t next_drop(queue_scope const& with) const;
   SYNOD_LAZY std::uint64_t next_sweep() const;
   SYNOD_LAZY static std::uint64_t next_publication(queue_extras const* extras);
   SYNOD_LAZY static std::uint64_t next_retry(queue_group const& group);

@@ -26,6 +26,15 @@ SYNOD_LAZY_INLINE queue_record const& queue_topic::record(std::uint64_t offset) 
   return records.find(offset)->second;
 }
 
+SYNOD_LAZY_INLINE instant queue_topic::start_of(queue_details const* details,
+                                                std::uint64_t offset) const {
+  if (details != nullptr) {
+    if (auto const found = details->starts.find(offset); found != details->starts.end())
+      return found->second;
+  }
+  return record(offset).produced_at;
+}
+
 SYNOD_LAZY_INLINE std::uint64_t queue_topic::charged_groups(queue_extras const* extras) const {
   bool const is_charged = extras != nullptr && !groups.empty();
   return SYNOD_MUTANT(queue_groups_are_free, is_charged, false) ? groups.size() - 1 : 0;
@@ -48,6 +57,9 @@ SYNOD_LAZY_INLINE void queue_topic::add_group(std::string const& name, std::uint
 SYNOD_LAZY_INLINE void queue_topic::erase_group(context const& in, queue_scope const& with,
                                                 std::string const& name) {
   for (auto const& each : groups[name].holds) note_return(with, each.first);
+  if (with.details != nullptr) {
+    for (auto const& each : groups[name].dead) with.details->failures.erase({each.first, name});
+  }
   groups[name].end_receives(in, with.receives);
   groups.erase(name);
   sweep_from = 0;
@@ -63,6 +75,8 @@ SYNOD_LAZY_INLINE std::uint64_t queue_topic::append(queue_scope const& with,
   if (with.extras != nullptr && SYNOD_MUTANT(queue_ignores_delay, delay != duration{}, false)) {
     with.extras->due_at.insert({produced, with.now + delay});
     with.extras->schedule.insert({{(with.now + delay).ns, produced}, true});
+    if (with.details != nullptr && SYNOD_MUTANT(queue_drops_before_due, true, false))
+      with.details->add_delayed(produced, with.now + delay, queued_bytes(one), index_bytes(one));
   } else {
     publish(one.key, produced);
   }
@@ -96,17 +110,35 @@ SYNOD_LAZY_INLINE void queue_topic::acknowledge(queue_scope const& with, queue_g
 }
 
 SYNOD_LAZY_INLINE void queue_topic::retry(queue_scope const& with, queue_group& group,
-                                          std::uint64_t offset, duration delay,
-                                          bool dead_letter) const {
+                                          std::uint64_t offset,
+                                          queue_failure const& failure) const {
+  using coordination::failure_cause;
   note_return(with, offset);
   std::uint64_t const deliveries = group.end_hold(with.receives, offset).deliveries;
   std::uint64_t const limit = settings.max_deliveries;
-  if (dead_letter || (limit != 0 && SYNOD_MUTANT(queue_delivers_once_too_often, deliveries >= limit,
-                                                 deliveries > limit))) {
-    group.backlog.remove(record(offset).key, offset);
-    group.dead.insert({offset, deliveries});
-  } else {
-    group.requeue(offset, deliveries, with.now, delay);
+  if (failure.cause == failure_cause::given_up ||
+      (limit != 0 &&
+       SYNOD_MUTANT(queue_delivers_once_too_often, deliveries >= limit, deliveries > limit)))
+    return bury(with, group, offset, deliveries, failure);
+  duration delay = failure.delay;
+  if (with.details != nullptr && delay == coordination::queue_calls::nack::no_delay) {
+    delay = {};
+  } else if (with.details != nullptr && delay == duration{} &&
+             SYNOD_MUTANT(queue_retries_at_once, failure.cause != failure_cause::unknown, false)) {
+    delay = backoff_after(with.details->backoff, deliveries);
+  }
+  group.requeue(offset, deliveries, with.now, delay);
+}
+
+SYNOD_LAZY_INLINE void queue_topic::bury(queue_scope const& with, queue_group& group,
+                                         std::uint64_t offset, std::uint64_t deliveries,
+                                         queue_failure const& failure) const {
+  group.backlog.remove(record(offset).key, offset);
+  group.dead.insert({offset, deliveries});
+  for (auto const& [name, each] : groups) {
+    if (with.details == nullptr || &each != &group) continue;
+    with.details->failures[{offset, name}] = {failure.cause, short_reason(failure.reason), with.now,
+                                              with.details->unix_ms_at(with.now)};
   }
 }
 
@@ -131,8 +163,8 @@ SYNOD_LAZY_INLINE bool queue_topic::purge(queue_scope const& with, queue_group* 
   return true;
 }
 
-SYNOD_LAZY_INLINE std::uint64_t queue_topic::next_deadline(queue_extras const* extras) const {
-  std::uint64_t first = std::min({next_drop(extras), next_sweep(), next_publication(extras)});
+SYNOD_LAZY_INLINE std::uint64_t queue_topic::next_deadline(queue_scope const& with) const {
+  std::uint64_t first = std::min({next_drop(with), next_sweep(), next_publication(with.extras)});
   for (auto const& each : groups) first = std::min(first, next_retry(each.second));
   return first;
 }
@@ -141,15 +173,19 @@ SYNOD_LAZY_INLINE void queue_topic::expire(queue_scope const& with, std::uint64_
   auto const is_due = [&](std::uint64_t at) {
     return budget != 0 && at != none && at <= with.now.ns;
   };
-  for (; is_due(next_drop(with.extras)); --budget) drop_oldest(with);
+  for (; is_due(next_drop(with)); --budget) drop_oldest(with);
   for (; is_due(next_publication(with.extras)); --budget) {
     std::uint64_t const offset = with.extras->schedule.begin()->first.second;
-    with.extras->unschedule(offset);
+    unschedule(with, offset);
     publish(record(offset).key, offset);
   }
   for (auto& [name, group] : groups) {
-    for (; is_due(next_retry(group)); --budget)
-      retry(with, group, group.deadlines.begin()->first.second);
+    for (; is_due(next_retry(group)); --budget) {
+      using coordination::failure_cause;
+      std::uint64_t const offset = group.deadlines.begin()->first.second;
+      retry(with, group, offset,
+            {group.is_in_flight(offset) ? failure_cause::timed_out : failure_cause::unknown});
+    }
   }
   for (; is_due(next_sweep()); --budget) {
     std::uint64_t const offset = records.lower_bound(sweep_from)->first;
@@ -159,8 +195,7 @@ SYNOD_LAZY_INLINE void queue_topic::expire(queue_scope const& with, std::uint64_
 }
 
 SYNOD_LAZY_INLINE void queue_topic::drop_overdue(queue_scope const& with) {
-  while (with.extras != nullptr && !with.extras->returned.empty() &&
-         next_drop(with.extras) <= with.now.ns)
+  while (with.extras != nullptr && !with.extras->returned.empty() && next_drop(with) <= with.now.ns)
     drop_oldest(with);
 }
 
@@ -205,9 +240,24 @@ SYNOD_LAZY_INLINE bool queue_topic::is_in_flight(std::uint64_t offset) const {
                      [&](auto const& each) { return each.second.is_in_flight(offset); });
 }
 
+SYNOD_LAZY_INLINE bool queue_topic::unschedule(queue_scope const& with,
+                                               std::uint64_t offset) const {
+  if (with.extras == nullptr || !with.extras->unschedule(offset)) return false;
+  if (with.details != nullptr && with.details->starts.contains(offset)) {
+    with.details->pending_bytes -= queued_bytes(record(offset));
+    with.details->pending_index_bytes -= index_bytes(record(offset));
+  }
+  return true;
+}
+
 SYNOD_LAZY_INLINE void queue_topic::note_return(queue_scope const& with, std::uint64_t offset) {
-  if (with.extras != nullptr && offset < with.extras->drop_from)
-    with.extras->returned.insert({offset, true});
+  if (with.extras == nullptr) return;
+  bool was_spared = offset < with.extras->drop_from;
+  if (with.details != nullptr) {
+    if (auto const late = with.details->starts.find(offset); late != with.details->starts.end())
+      was_spared = !with.details->by_start.contains({late->second.ns, offset});
+  }
+  if (was_spared) with.extras->returned.insert({offset, true});
 }
 
 SYNOD_LAZY_INLINE void queue_topic::publish(std::string const& key, std::uint64_t offset) {
@@ -227,8 +277,8 @@ SYNOD_LAZY_INLINE void queue_topic::finish(queue_scope const& with, queue_group&
 SYNOD_LAZY_INLINE void queue_topic::erase(queue_scope const& with, std::uint64_t offset) {
   auto const found = records.find(offset);
   for (auto& each : groups) each.second.done.erase(offset);
-  if (with.extras == nullptr || !with.extras->unschedule(offset))
-    unread.remove(found->second.key, offset);
+  if (!unschedule(with, offset)) unread.remove(found->second.key, offset);
+  if (with.details != nullptr) with.details->erase(offset);
   if (with.extras != nullptr) {
     with.extras->returned.erase(offset);
     with.extras->index_bytes -= index_bytes(found->second);
@@ -249,10 +299,14 @@ SYNOD_LAZY_INLINE void queue_topic::drop(queue_scope const& with, std::uint64_t 
 }
 
 SYNOD_LAZY_INLINE void queue_topic::drop_oldest(queue_scope const& with) {
-  std::uint64_t const offset = oldest(with.extras);
+  auto const [offset, since, is_next_offset] = oldest(with);
   if (with.extras != nullptr) {
     with.extras->returned.erase(offset);
-    with.extras->drop_from = std::max(with.extras->drop_from, offset + 1);
+    if (is_next_offset) with.extras->drop_from = offset + 1;
+    if (with.details != nullptr && with.details->starts.contains(offset)) {
+      if (is_next_offset) return;
+      with.details->by_start.erase({since.ns, offset});
+    }
     if (SYNOD_MUTANT(queue_drops_in_flight, is_in_flight(offset), false)) return;
   }
   drop(with, offset);
@@ -260,22 +314,31 @@ SYNOD_LAZY_INLINE void queue_topic::drop_oldest(queue_scope const& with) {
 
 // A new group can put a topic far above `max_bytes`. It then shrinks by a few records per append.
 SYNOD_LAZY_INLINE void queue_topic::make_room(queue_scope const& with, std::uint64_t bytes_before) {
-  for (int further = 16; oldest(with.extras) != none; drop_oldest(with)) {
+  for (int further = 16;; drop_oldest(with)) {
+    candidate const next = oldest(with);
+    if (next.offset == none || (with.details != nullptr && with.now < next.since)) return;
     std::uint64_t const charged = charged_bytes(with.extras);
     if (records.size() > settings.max_messages) continue;
     if (charged <= settings.max_bytes || (charged <= bytes_before && further-- == 0)) return;
   }
 }
 
-SYNOD_LAZY_INLINE std::uint64_t queue_topic::oldest(queue_extras const* extras) const {
-  if (extras != nullptr && !extras->returned.empty()) return extras->returned.begin()->first;
-  auto const next = records.lower_bound(extras != nullptr ? extras->drop_from : 0);
-  return next != records.end() ? next->first : none;
+SYNOD_LAZY_INLINE auto queue_topic::oldest(queue_scope const& with) const -> candidate {
+  if (with.extras != nullptr && !with.extras->returned.empty()) {
+    std::uint64_t const offset = with.extras->returned.begin()->first;
+    return {offset, start_of(with.details, offset)};
+  }
+  candidate first;
+  auto const next = records.lower_bound(with.extras != nullptr ? with.extras->drop_from : 0);
+  if (next != records.end()) first = {next->first, next->second.produced_at, true};
+  if (with.details == nullptr || with.details->by_start.empty()) return first;
+  auto const [start, offset] = with.details->by_start.begin()->first;
+  return first.offset == none || start < first.since.ns ? candidate{offset, {start}} : first;
 }
 
-SYNOD_LAZY_INLINE std::uint64_t queue_topic::next_drop(queue_extras const* extras) const {
-  std::uint64_t const offset = settings.max_age.count() != 0 ? oldest(extras) : none;
-  return offset == none ? none : (record(offset).produced_at + settings.max_age).ns;
+SYNOD_LAZY_INLINE std::uint64_t queue_topic::next_drop(queue_scope const& with) const {
+  candidate const next = settings.max_age.count() != 0 ? oldest(with) : candidate{};
+  return next.offset == none ? none : (next.since + settings.max_age).ns;
 }
 
 SYNOD_LAZY_INLINE std::uint64_t queue_topic::next_publication(queue_extras const* extras) {
