@@ -340,6 +340,7 @@ set(SYNOD_HEADERS
   synod/machine/detail/call_name.hpp
   synod/machine/detail/call_responses.hpp
   synod/machine/detail/call_terms.hpp
+  synod/machine/detail/caller_stamp.hpp
   synod/machine/detail/command_scope.hpp
   synod/machine/detail/cow_array.hpp
   synod/machine/detail/deadline_heap.hpp
@@ -421,6 +422,7 @@ set(SYNOD_HEADERS
   synod/node/detail/memory_plan.hpp
   synod/node/detail/memory_watch.hpp
   synod/node/detail/plain/cluster_member.hpp
+  synod/node/detail/access_rules.hpp
   synod/node/detail/admin_calls.hpp
   synod/node/detail/admission.hpp
   synod/node/detail/alarm_queue.hpp
@@ -470,6 +472,7 @@ set(SYNOD_HEADERS
   synod/node/detail/plain/history_claim.hpp
   synod/node/detail/plain/history_guard.hpp
   synod/node/detail/catch_up_watch.hpp
+  synod/node/detail/client_guard.hpp
   synod/node/detail/client_port.hpp
   synod/adapters/detail/backup_file.hpp
   synod/adapters/detail/directory_watch.hpp
@@ -603,6 +606,7 @@ set(SYNOD_HEADERS
   synod/coordination/detail/queue_administration.ipp
   synod/coordination/detail/queue_client.hpp
   synod/coordination/detail/queue_client.ipp
+  synod/coordination/detail/queue_details.hpp
   synod/coordination/detail/queue_group.hpp
   synod/coordination/detail/queue_group.ipp
   synod/coordination/detail/queue_producers.hpp
@@ -691,6 +695,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/calls/call_observer.hpp
   synod/shard/detail/node/checked_options.hpp
   synod/shard/detail/machine/request_adapter.hpp
+  synod/shard/detail/network/shard_access.hpp
   synod/shard/detail/network/shard_clients.hpp
   synod/shard/detail/node/cluster_health.hpp
   synod/shard/detail/transactions/commit_protocol.hpp

@@ -98,7 +98,8 @@ if(TEST disk)
     stale_reads_ignore_the_index stub_precedes_the_sync successor_ignores_lease)
 endif()
 if(TEST admin)
-  synod_mutants(NAME admin MUTANTS every_client_administers exit_keeps_leases quota_blocks_draining)
+  synod_mutants(NAME admin MUTANTS every_client_administers exit_keeps_leases leases_have_no_owner
+    quota_blocks_draining)
 endif()
 if(TEST tls)
   synod_mutants(NAME tls MUTANTS tls_clients_are_nodes tls_reads_files_once)
@@ -112,7 +113,7 @@ synod_mutants(NAME coordination MUTANTS
   queue_reuses_offsets leases_outlive_their_era
   forced_holder_keeps_its_lease greedy_client_blocks_others idle_handle_keeps_renewing outage_ends_the_wait
   outage_unlists_instances queue_drops_in_flight queue_groups_are_free queue_ignores_delay
-  queue_retries_whole_batches
+  queue_drops_before_due queue_retries_at_once queue_retries_whole_batches
   anyone_may_unlock atomic_ignores_compares atomic_ignores_tokens counter_forgets_previous
   counter_ignores_version dead_waiter_gets_lock ended_lease_is_accepted failed_unlock_is_forgotten
   fence_admits_old_tokens guard_exits_before_release guard_ignores_loss instance_outlives_lease
@@ -187,6 +188,7 @@ synod_mutants(NAME check MUTANTS
   lin_writes_only_look)
 synod_mutants(NAME machine MUTANTS
   invalid_keys_reach_the_log layouts_lack_the_schema skips_undecodable_commands
+  older_nodes_get_stamps sessions_have_no_owner
   initial_state_is_ignored era_keeps_sessions era_repeats_indexes upgrade_keeps_first_entries
   client_forgets_attempts client_leaves_late_copies
   frozen_deadlines_change frozen_tables_change frozen_values_change kv_refuses_ended_keys

@@ -2,12 +2,18 @@
 // Nodes of a plain or a sharded coordination service on loopback.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
+#include <string_view>
 #include <type_traits>
+#include <vector>
 
 #include "synod/admin.hpp"
 #include "synod/client.hpp"
@@ -34,6 +40,27 @@ using sharded = synod::sharded_service<shard_state>;
 inline std::string free_address() {
   return "127.0.0.1:" + std::to_string(synod::test::free_port());
 }
+
+/// For `events`, by reference.
+class audit_lines {
+ public:
+  void operator()(std::string_view event) {
+    std::lock_guard const lock{mutex_};
+    if (event.starts_with("audit: ")) lines_.emplace_back(event);
+  }
+  /// Those that have all the parts.
+  std::ptrdiff_t count(std::initializer_list<std::string> parts) const {
+    std::lock_guard const lock{mutex_};
+    return std::ranges::count_if(lines_, [&](std::string const& line) {
+      return std::ranges::all_of(parts,
+                                 [&](auto const& one) { return line.find(one) != line.npos; });
+    });
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::vector<std::string> lines_;
+};
 
 template <class Node>
 class rig {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -140,6 +141,50 @@ TEMPLATE_TEST_CASE("admin: only the named certificates administer", "[every_clie
   if (expected != call_status::done)
     CHECK_THROWS_AS(cluster.backup(nodes.files / "b"), synod::service_error);
   CHECK(cluster.add_node(nodes.entry(2)).status() == expected);
+}
+
+TEMPLATE_TEST_CASE("admin: only its creator or an administrator ends a lease or its claims",
+                   "[leases_have_no_owner]", plain, sharded) {
+  using client = std::conditional_t<rig<TestType>::is_sharded, synod::sharded_client<shard_state>,
+                                    synod::client<co::machine>>;
+  synod::test::scratch const files;
+  synod::test::authority const authority{files, "ca"};
+  audit_lines audit;
+  rig<TestType> nodes{3};
+  for (std::uint64_t id = 1; id <= 3; ++id) {
+    nodes.options(id).administrators = {"operator"};
+    nodes.options(id).tls = authority.sign("node");
+    nodes.options(id).events = std::ref(audit);
+  }
+  nodes.start_all();
+  auto const as = [&](std::string const& name, std::uint64_t node) {
+    synod::client_options options = nodes.client_of(node);
+    options.tls = authority.sign(name, {.use = synod::test::client_use});
+    return options;
+  };
+  client app{as("app", 1)}, twin{as("app", 2)}, other{as("other", 3)}, root{as("operator", 2)};
+  bool const is_embedded = GENERATE(false, true);
+  auto& holder = is_embedded ? locks_of<TestType>(*nodes.nodes[1]) : locks_of<TestType>(app);
+  synod::lease_id const lease = holder.call(synod::grant_lease{synod::seconds(600)}).value();
+  co::fencing_token const token{"m", *holder.call(co::lock_calls::acquire{lease, 1, "m"}).value()};
+
+  auto& stranger = locks_of<TestType>(other);
+  constexpr call_status denied = call_status::permission_denied;
+  CHECK(stranger.call(synod::revoke_lease{lease}).status() == denied);
+  CHECK(stranger.call(co::lock_calls::release{lease, token}).status() == denied);
+  CHECK(stranger.call(co::lock_calls::withdraw{lease, 1}).status() == denied);
+  CHECK(stranger.call(co::lock_calls::force_release{token}).status() == denied);
+  CHECK(stranger.call(synod::renew_lease{lease}));
+  REQUIRE(stranger.call(co::lock_calls::check_token{token}));
+  for (std::string const action : {"revoke_lease", "release", "withdraw", "force_release"})
+    CHECK(audit.count({"client=\"other\"", "access=denied action=" + action}) == 1);
+
+  CHECK(locks_of<TestType>(twin).call(co::lock_calls::release{lease, token}).done() != is_embedded);
+  CHECK(locks_of<TestType>(root).call(synod::revoke_lease{lease}));
+  synod::admin cluster{as("operator", 1)};
+  CHECK(eventually([&] { return cluster.set_limit("locks.max_waiters", 5).done(); }));
+  CHECK(audit.count({"audit: time=2", "Z client=\"operator\" address=127.0.0.1:",
+                     " access=allowed action=set_limit name=\"locks.max_waiters\" value=5"}) != 0);
 }
 
 }  // namespace admin_test

@@ -30,6 +30,9 @@ Features draw_features(world& sim) {
   }
   return drawn;
 }
+/// Satisfies `administrators`. Simulated links need no encryption to have the name "client".
+inline constexpr auto simulated_tls = [](auto const&, std::string&) { return nullptr; };
+
 template <class Features>
 std::vector<std::string> feature_names() {
   std::vector<std::string> names;

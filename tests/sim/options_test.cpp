@@ -35,6 +35,8 @@ class drawn_values {
         seen.insert(std::to_string(static_cast<std::uint64_t>(value)));
       } else if constexpr (std::is_convertible_v<T, duration>) {
         seen.insert(std::to_string(duration{value}.ns));
+      } else if constexpr (std::is_same_v<T, std::vector<std::string>>) {
+        seen.insert(value.empty() ? "" : value.front());
       }
     };
     (note_one(values), ...);
@@ -68,7 +70,6 @@ reasons common_reasons() {
           {"call_timeout", "each call draws its own"},
           {"status", by_driver},
           {"tls", by_driver},
-          {"administrators", by_driver},
           {"max_client_bytes", "responses are far below its minimum; tests/service_tcp"},
           {"peer_listen", by_driver},
           {"cluster", only_text},

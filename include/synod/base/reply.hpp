@@ -176,7 +176,7 @@ constexpr char const* name_of(call_status status) noexcept {
       return "not done: this backend or state machine does not support the operation, or an "
              "operator has rejected the command";
     case call_status::permission_denied:
-      return "not done: wrong user or password, or the user or certificate lacks a permission";
+      return "not done: permission denied; the credentials are rejected, or do not allow this";
     case call_status::unknown_limit: return "not done: no such limit; list_limits has the names";
     case call_status::limit_out_of_range:
       return "not done: the value is outside the limit's range; list_limits has the ranges";

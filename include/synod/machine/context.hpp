@@ -49,6 +49,7 @@ struct lease_lookup {
   void const* table;
   bool (*contains)(void const* table, lease_id);
   instant (*stop_renewals)(void const* table, lease_id) = nullptr;  // only for commands
+  std::uint64_t (*owner_of)(void const* table, lease_id) = nullptr;
 };
 
 // Set only while a machine executes. They are not members of `context`, because machines may store

@@ -70,15 +70,22 @@ struct lease_table {
   using calls = synod::calls<grant_lease, renew_lease, revoke_lease, describe_lease, list_leases,
                              remaining_ttl>;
   static constexpr bool snapshot_by_copy = true;
+  static constexpr std::size_t synod_released_members = 5;
 
   std::uint64_t max_leases = 1'000'000;
   duration max_ttl = seconds(9'000'000'000);
   cow_map<lease_id, lease_info> live{};
   /// By nanoseconds, then ID: whether the lease can be renewed.
   cow_map<std::pair<std::uint64_t, std::uint64_t>, bool> by_deadline{};
-  std::vector<lease_id> ended{};  ///< waiting for their hooks; empty between entries
+  std::vector<lease_id> ended{};              ///< waiting for their hooks; empty between entries
+  cow_map<lease_id, std::uint64_t> owners{};  ///< their creators, where a node has identified those
 
   SYNOD_LAZY bool contains(lease_id id) const;
+  /// 0 if the lease has none, or has ended.
+  SYNOD_LAZY std::uint64_t owner_of(lease_id id) const;
+  bool synod_is_administrative(revoke_lease const& request, auto const& is_foreign) const {
+    return is_foreign(request.id);
+  }
   /// Of a lease in the table. Returns its deadline, which is then final.
   SYNOD_LAZY instant stop_renewals(lease_id id);
   void synod_report(auto& to) const { to.add("leases", "Live leases.", live.size()); }

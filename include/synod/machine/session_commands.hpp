@@ -121,6 +121,12 @@ namespace detail {
 /// A node's response to a change of nodes or limits by a client that is no administrator. The
 /// machine never gives it to those, and clients of every version read it as a failure.
 inline constexpr session_status denied_entry = session_status::no_session;
+/// `permission_denied` as a typed machine's response.
+inline constexpr std::byte denied_response[] = {std::byte{0}, std::byte{2}, std::byte{96}};
+constexpr bool is_denial(std::span<std::byte const> response) noexcept {
+  return response.size() == 3 && response[0] == denied_response[0] &&
+         response[1] == denied_response[1] && response[2] == denied_response[2];
+}
 }  // namespace detail
 
 /// What is answered to every command. Of the same request always the same bytes, but for a

@@ -64,6 +64,8 @@ class session {
   session(log_index id, duration timeout, std::uint32_t max_outstanding)
       : id_(id), timeout_(timeout), replies_(max_outstanding) {}
 
+  std::uint64_t owner = 0;  ///< the caller that opened it, if a node has identified that
+
   log_index id() const noexcept { return id_; }
   duration timeout() const noexcept { return timeout_; }
   instant deadline() const noexcept { return deadline_; }
@@ -111,6 +113,7 @@ class session {
     fold.add(timeout_);
     fold.add(deadline_);
     fold.number(first_outstanding_);
+    if (owner != 0) fold.number(owner);
     for_each_reply([&](stored_reply const& reply) {
       fold.number(reply.sequence);
       fold.add(reply.status);
@@ -129,7 +132,7 @@ class session {
 };
 
 /// All open sessions, by their ids, which is the order in which they were opened, and by their
-/// deadlines. Ended ones keep 64 bytes until they are half of all. Finding is logarithmic, and so
+/// deadlines. Ended ones keep 72 bytes until they are half of all. Finding is logarithmic, and so
 /// is every change, amortised; only `add` and copying allocate, and the memory of the table stays.
 class session_table {
  public:

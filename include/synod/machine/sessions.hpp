@@ -79,11 +79,12 @@ class sessions {
 
   std::size_t apply(log_index index, std::span<std::byte const> command,
                     std::span<std::byte> out) noexcept {
+    if (detail::without_stamp(command).size() != command.size())
+      return history_access::apply_stamped(*this, index, command, out);
     if (progress_.has_new_limits) progress_.require_snapshot(index);
     index.value += history_.index_offset;
-    if (!command.empty() && command.front() == static_cast<std::byte>(session_verb::direct)) {
+    if (!command.empty() && command.front() == static_cast<std::byte>(session_verb::direct))
       return direct(index, command.subspan(1), out);
-    }
     if (command.size() == 1 && command.front() == static_cast<std::byte>(session_verb::list_limits))
       return history_access::list_limits(*this, out);
     session_response const said = answer(index, command, out);

@@ -110,16 +110,17 @@ inline std::vector<peer_location> check(service_options const& o) {
 }
 inline std::vector<peer_address> check(client_options const& o) {
   std::vector<peer_address> servers;
-  auto const wrong =
-      read_entries(o.servers, [&](std::string_view entry) -> std::optional<std::string> {
-        if (entry.find('=') != entry.npos) {
-          return "expected a node's `clients` address, without ID=";
-        }
-        auto const read = parse_peer_address(entry);
-        if (!read) return read.error().what;
-        servers.push_back(*read);
-        return std::nullopt;
-      });
+  std::string list = o.servers;
+  for (std::size_t at = 0; (at = list.find(", ", at)) != list.npos;) list.erase(at + 1, 1);
+  auto const wrong = read_entries(list, [&](std::string_view entry) -> std::optional<std::string> {
+    if (entry.find('=') != entry.npos) {
+      return "expected a node's `clients` address, without ID=";
+    }
+    auto const read = parse_peer_address(entry);
+    if (!read) return read.error().what;
+    servers.push_back(*read);
+    return std::nullopt;
+  });
   if (wrong) refuse("servers", *wrong);
   check_calls(o.cluster, o.call_timeout, o.max_calls);
   return servers;

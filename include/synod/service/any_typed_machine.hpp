@@ -25,16 +25,6 @@ namespace synod::inline SYNOD_ABI::detail {
 
 class disk_state;
 
-/// The machine or part that executes `Call`.
-template <class Call>
-auto const& state_for(auto const& machine) noexcept {
-  auto const& receiver = detail::receiver_of<Call>(machine);
-  if constexpr (is_part<std::remove_cvref_t<decltype(receiver)>>) {
-    return receiver.state;
-  } else {
-    return receiver;
-  }
-}
 /// Asks the optional hook `bool allowed_when_full(Call const&) const`. False for any other call.
 template <class Call, class Machine>
 bool is_allowed_by_state([[maybe_unused]] Machine const& machine,

@@ -38,6 +38,7 @@ namespace detail {
 template <class Limit>
 reply<std::vector<Limit>> read_limit_list(std::span<std::byte const> bytes) {
   auto const said = machine::read_response(bytes);
+  if (said && said->status == machine::detail::denied_entry) return call_status::permission_denied;
   if (!said || said->status != machine::session_status::ok) return call_status::not_understood;
   std::vector<Limit> all;
   for (byte_reader from{said->response}; from.at() < said->response.size();) {

@@ -120,7 +120,7 @@ struct service_options {
   /// the true rate (docs/reads.md). 0: off; otherwise 10 ms to 10 s.
   clamped_duration read_lease = duration{};
   /// With `tls`: the common names or DNS names of the client certificates that may make
-  /// administrative calls (docs/synodctl.md). Empty: every client may.
+  /// administrative calls (docs/permissions.md). Empty: every client may.
   std::vector<std::string> administrators = {};
   /// The memory that this node may use, at least 128 MiB. It sets a quota, caps the log, and lowers
   /// the limits that have their default values (docs/memory.md). 0: no limit.

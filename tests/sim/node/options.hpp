@@ -79,6 +79,10 @@ inline node_options draw_options(world& sim, plain_features const& features) {
     tuning.heartbeat = sim.one_in(2) ? duration{} : milliseconds(20 + sim.below(60));
     tuning.answer_timeout = milliseconds(100 + sim.below(2000));
   }
+  if (features.has_remote_clients && !sim.one_in(3)) {
+    options.administrators = {sim.one_in(2) ? "client" : "operator"};
+    options.tls = simulated_tls;
+  }
   if (features.has_tiny_limits) {
     options.snapshot_entries = 1 + sim.below(4);
     options.max_clients = static_cast<std::uint32_t>(1 + sim.below(2));

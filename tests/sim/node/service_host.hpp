@@ -47,6 +47,7 @@ class simulated_service final : public running_service,
         group_.known_calls(), setup_.options.max_clients,
         [](std::string const&, std::string const&) {}, static_cast<query_holder*>(this));
     (void)clients_->network().listen(adapters::detail::read_address("clients", setup_.clients));
+    clients_->set_administrators(setup_.options.administrators);
     clients_->port().set_max_bytes(setup_.options.max_client_bytes);
     clients_->network().start_accepting();
     alarm_.set({});
@@ -179,6 +180,9 @@ class simulated_service final : public running_service,
     clients_->on_answer(id, what);
   }
   void cancel_query(ticket id) noexcept override { group_.member().cancel_query(id); }
+  std::size_t max_proposal_bytes() const noexcept override {
+    return group_.member()->settings().max_batch_bytes;
+  }
   call_catalog const* catalog() const noexcept override { return &group_.member().calls; }
   void read_barrier(ticket id) noexcept override { group_.member().read_barrier(id); }
   void on_activity() noexcept override { turn(); }

@@ -62,6 +62,10 @@ inline sharded_options draw_options(detail::node_sim::world& sim, shard_features
   if (features.has_paced_snapshots) options.snapshot_bytes_per_second = 2000 + sim.below(50'000);
   if (features.has_quota) options.quota_bytes = 100 + sim.below(3000);
   if (features.checks_state_often) options.state_check_percent = sim.one_in(4) ? 0 : 100;
+  if (options.snapshot_entries % 3 == 0) {  // their entries are then stamped
+    options.administrators = {"client"};
+    options.tls = detail::node_sim::simulated_tls;
+  }
   if (features.has_tiny_limits) {
     options.max_log_bytes = 500 + sim.below(2000);
     options.snapshot_entries = from_one_to(4);

@@ -131,10 +131,17 @@ class service_host final : public service_node<Machine>,
     return !shell_.tls() || shell_.tls()->reload_certificates();
   }
 
+  detail::client_port* synod_client_port() override {
+    return clients_ ? &clients_->table().port() : nullptr;
+  }
+
   void propose(ticket id, payload entries) noexcept override {
-    client_connections::owns(id)
-        ? group_.propose_for_client(id, entries, detail::is_legacy_ticket(id))
-        : node_.propose(id, entries);
+    if (client_connections::owns(id))
+      return group_.propose_for_client(id, entries, detail::is_legacy_ticket(id));
+    if (options_.administrators.empty() || !takes_stamps()) return node_.propose(id, entries);
+    auto const own = detail::client_guard::admit_own(
+        entries, max_proposal_bytes(), [this, id](answer const& what) { on_answer(id, what); });
+    node_.propose(id, own.entries);
   }
   void query(ticket id, std::span<std::byte const> question) noexcept override {
     bool const can_cancel = client_connections::owns(id) && !detail::is_legacy_ticket(id);
@@ -198,6 +205,7 @@ class service_host final : public service_node<Machine>,
     if (auto const wrong = clients_->listen(at))
       detail::refuse("clients", *wrong, failure_kind::address);
     clients_->set_administrators(options_.administrators);
+    clients_->table().port().guard().on_audit = [this](std::string const& line) { inform(line); };
     clients_->table().port().set_max_bytes(options_.max_client_bytes);
     clients_->begin();
   }
@@ -263,6 +271,13 @@ class service_host final : public service_node<Machine>,
     if (auto const own = detail::read_admin_message<detail::admin_request>(call))
       return !std::holds_alternative<detail::read_node_status>(*own);
     return synod::detail::has_flag(types_, call, &synod::detail::call_type::is_administrative);
+  }
+  std::string describe(std::span<std::byte const> call) const override {
+    auto const own = detail::read_admin_message<detail::admin_request>(call);
+    return own ? detail::action_of(*own) : node_.calls.name_of(call);
+  }
+  std::size_t max_proposal_bytes() const noexcept override {
+    return node_->settings().max_batch_bytes;
   }
   std::optional<std::vector<std::byte>> administer(std::span<std::byte const> query) override {
     if (!detail::has_admin_prefix(query)) return std::nullopt;

@@ -74,6 +74,9 @@ class service_node : public call_host {
   /// See `encryption::reload_certificates`. Does nothing without TLS.
   virtual bool reload_certificates() { return true; }
 
+  /// For synod's own programs. Null without `service_options::clients`.
+  virtual detail::client_port* synod_client_port() { return nullptr; }
+
   /// See `basic_service::backup`. Not on the loop's thread.
   backup_info backup(std::string const& path, duration timeout, std::source_location by) {
     SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),

@@ -4,7 +4,9 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <cstddef>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -23,6 +25,13 @@ struct command_id {
   friend bool operator==(command_id const&, command_id const&) = default;
 };
 
+/// From the entry's stamp (caller_stamp.hpp).
+struct command_caller {
+  std::uint64_t id = 0;                    ///< 0: unknown
+  bool is_restricted = false;              ///< it is no administrator
+  std::span<std::byte const> leases = {};  ///< 8 bytes each; none may belong to another caller
+};
+
 /// Not replicated.
 struct command_scope {
   bool is_checked = false;  ///< all commands have passed the `call_adapter` of some node
@@ -32,6 +41,7 @@ struct command_scope {
   std::uint64_t index = 0;
   std::uint32_t executions = 0;  ///< in this entry, which may run many hooks of transactions
   bool needs_snapshot = false;   ///< so that no node replays the log up to this entry
+  command_caller caller{};
 };
 
 /// Null unless `sessions` is applying a command.

@@ -18,6 +18,7 @@
 #include "synod/machine/era.hpp"
 #include "synod/machine/fallible.hpp"
 #include "synod/machine/part.hpp"
+#include "synod/reflect/decode.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -80,6 +81,9 @@ class lease_scope {
           [](void const* all, lease_id id) { return static_cast<Table const*>(all)->contains(id); },
           [](void const* all, lease_id id) {
             return const_cast<Table*>(static_cast<Table const*>(all))->stop_renewals(id);
+          },
+          [](void const* all, lease_id id) {
+            return static_cast<Table const*>(all)->owner_of(id);
           }};
       current_leases = &lookup_;
     });
@@ -107,11 +111,56 @@ void run_lease_hooks(Machine& machine, context const& in) {
   });
 }
 
+/// The machine or part that executes `Call`.
+template <class Call>
+auto const& state_for(auto const& machine) noexcept {
+  auto const& receiver = detail::receiver_of<Call>(machine);
+  if constexpr (is_part<std::remove_cvref_t<decltype(receiver)>>) {
+    return receiver.state;
+  } else {
+    return receiver;
+  }
+}
+
+/// Tells whether a lease belongs to someone other than the caller of the current command.
+struct foreign_lease_test {
+  lease_lookup const& leases;
+  command_caller const& caller;
+
+  bool operator()(lease_id id) const {
+    std::uint64_t const owner = leases.owner_of(leases.table, id);
+    return owner != 0 && SYNOD_MUTANT(leases_have_no_owner, owner != caller.id, false);
+  }
+  /// Whether that holds for any lease in the entry's stamp.
+  bool finds_in_stamp() const {
+    byte_reader from{caller.leases};
+    for (lease_id id; from.get(id.value);) {
+      if ((*this)(id)) return true;
+    }
+    return false;
+  }
+};
+
+/// Whether the state makes this command one for administrators, and its caller is none. The hook
+/// `synod_is_administrative(call, is_foreign)` tells that, besides the stamp.
+template <class Call>
+bool needs_administrator([[maybe_unused]] auto const& machine, [[maybe_unused]] Call const& call) {
+  if (current_command == nullptr || !current_command->caller.is_restricted) return false;
+  foreign_lease_test const is_foreign{*current_leases, current_command->caller};
+  if constexpr (requires {
+                  detail::state_for<Call>(machine).synod_is_administrative(call, is_foreign);
+                }) {
+    if (detail::state_for<Call>(machine).synod_is_administrative(call, is_foreign)) return true;
+  }
+  return is_foreign.finds_in_stamp();
+}
+
 template <class Machine, class Call>
 decltype(auto) run_command(Machine& machine, context const& in, Call const& call) {
   if constexpr (has_leases<Machine>) {
     using response = fallible<answer_of<Machine, Call>>;
     lease_scope const scope{machine};
+    if (detail::needs_administrator(machine, call)) return response{call_status::permission_denied};
     if constexpr (names_lease<Call>) {
       if (SYNOD_MUTANT(ended_lease_is_accepted, !in.has_lease(call.lease), false))
         return response{call_status::lease_expired};

@@ -13,6 +13,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/protocol_version.hpp"
+#include "synod/machine/detail/caller_stamp.hpp"
 #include "synod/machine/detail/session_history.hpp"
 #include "synod/machine/era.hpp"
 #include "synod/machine/respond.hpp"
@@ -119,6 +120,24 @@ class history_commands {
     synod::detail::has_history_rules = false;
     return size;
   }
+  /// A session that was opened with a stamp does not exist for other callers.
+  SYNOD_NOINLINE static std::size_t apply_stamped(Sessions& state, log_index index, bytes stamped,
+                                                  std::span<std::byte> out) noexcept {
+    bytes const entry = without_stamp(stamped);
+    synod::detail::command_caller const caller = read_stamp(stamped.subspan(entry.size()));
+    bool const opens = entry[0] == static_cast<std::byte>(session_verb::open);
+    log_index id{index.value + state.history_.index_offset};
+    if (!opens) reader{entry, 1}.get(id.value);
+    if (session const* const own = state.open_.find(id);
+        own != nullptr && own->owner != 0 &&
+        SYNOD_MUTANT(sessions_have_no_owner, own->owner != caller.id, false))
+      return synod::detail::respond(Sessions::answered(session_status::no_session, id), out);
+    state.progress_.commands.caller = caller;
+    std::size_t const size = state.apply(index, entry, out);
+    state.progress_.commands.caller = {};
+    if (session* const opened = opens ? state.open_.find(id) : nullptr) opened->owner = caller.id;
+    return size;
+  }
   /// Snapshots that have the limits also have the members that hold a default value. Returns
   /// whether those have become more.
   static bool store_members(Sessions& state) {
@@ -175,6 +194,7 @@ class history_commands {
     if (wanted.max_outstanding != state.limits_.max_outstanding) {
       state.open_.for_each([&](auto const& each) {
         session wider{each.id(), each.timeout(), wanted.max_outstanding};
+        wider.owner = each.owner;
         wider.end_at(each.deadline());
         wider.acknowledge(each.first_outstanding());
         each.for_each_reply([&](auto const& reply) { wider.reply_to(reply.sequence) = reply; });

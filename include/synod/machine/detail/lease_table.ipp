@@ -10,6 +10,11 @@ namespace synod::inline SYNOD_ABI {
 
 SYNOD_LAZY_INLINE bool lease_table::contains(lease_id id) const { return live.contains(id); }
 
+SYNOD_LAZY_INLINE std::uint64_t lease_table::owner_of(lease_id id) const {
+  auto const found = owners.find(id);
+  return found != owners.end() ? found->second : 0;
+}
+
 SYNOD_LAZY_INLINE instant lease_table::stop_renewals(lease_id id) {
   instant const deadline = live.find(id)->second.deadline;
   by_deadline[{deadline.ns, id.value}] = false;
@@ -26,6 +31,8 @@ SYNOD_LAZY_INLINE fallible<lease_id> lease_table::apply(context const& in,
   lease_id id = request.id;
   while (id == lease_id{} || contains(id)) id = {ids() >> 1};
   start(id, request.ttl, in.now);
+  if (auto const* const entry = detail::current_command; entry != nullptr && entry->caller.id != 0)
+    owners[id] = entry->caller.id;
   return id;
 }
 
@@ -84,6 +91,7 @@ SYNOD_LAZY_INLINE void lease_table::start(lease_id id, duration ttl, instant now
 SYNOD_LAZY_INLINE void lease_table::end(context const& in, lease_id id) {
   by_deadline.erase({live[id].deadline.ns, id.value});
   live.erase(id);
+  owners.erase(id);
   ended.push_back(id);
   in.wake(detail::ended_leases, id);
 }

@@ -32,6 +32,7 @@ struct session_snapshot_head {
   static constexpr std::uint8_t with_protocol = 3;    // and nodes, perhaps none
   static constexpr std::uint8_t with_history = 4;     // and the protocol, perhaps 0
   static constexpr std::uint8_t with_read_lease = 5;  // its duration follows the history
+  static constexpr std::uint8_t with_owners = 0x80;   // added to those: one precedes each session
   std::uint8_t format = plain;
   instant now;
   std::uint32_t sessions = 0;
@@ -84,13 +85,19 @@ void save(instant now, std::span<std::byte const> nodes, std::uint32_t protocol,
                               : protocol != 0          ? head::with_protocol
                               : !nodes.empty()         ? head::with_nodes
                                                        : head::plain;
-  append_members(out, head{format, now, static_cast<std::uint32_t>(open.size())});
+  bool has_owners = false;
+  open.for_each([&](session const& each) { has_owners = has_owners || each.owner != 0; });
+  append_members(out, head{static_cast<std::uint8_t>(format | (has_owners ? head::with_owners : 0)),
+                           now, static_cast<std::uint32_t>(open.size())});
   if (format != head::plain) append(out, nodes);
   if (format >= head::with_protocol) append(out, protocol);
   if (protocol >= cluster_id_version) append(out, cluster_id);
   out.insert(out.end(), history.begin(), history.end());
   if (format == head::with_read_lease) append(out, read_lease.ns);
-  open.for_each([&](session const& each) { save(each, out); });
+  open.for_each([&](session const& each) {
+    if (has_owners) append(out, each.owner);
+    save(each, out);
+  });
 }
 
 /// The frozen view of `sessions`: what `save` wrote, and the view of the machine inside.
@@ -131,6 +138,8 @@ class session_snapshot_reader {
   result<table> read() {
     session_snapshot_head head;
     if (!get(head)) return error_;
+    has_owners_ = (head.format & ~7) == session_snapshot_head::with_owners;
+    if (has_owners_) head.format &= 7;
     bool const has_lease = head.format == session_snapshot_head::with_read_lease;
     bool const has_history = has_lease || head.format == session_snapshot_head::with_history;
     bool const has_protocol = has_history || head.format == session_snapshot_head::with_protocol;
@@ -171,6 +180,8 @@ class session_snapshot_reader {
     for (std::uint32_t i = 0; i < head.sessions; ++i) {
       if (!read_session(read)) return error_;
     }
+    if (has_owners_ && !has_seen_owner_)
+      return error{errc::bad_input, "sessions: no session has an owner", 0};
     read.size = in_.at();
     return read;
   }
@@ -211,7 +222,9 @@ class session_snapshot_reader {
   bool read_session(table& to) {
     std::size_t const place = in_.at();
     session_snapshot_entry entry;
-    if (!get(entry)) return false;
+    std::uint64_t owner = 0;
+    if ((has_owners_ && !took(in_.get(owner))) || !get(entry)) return false;
+    has_seen_owner_ = has_seen_owner_ || owner != 0;
     session const* const last = to.open.last();
     if (entry.id == log_index{} || (last != nullptr && entry.id <= last->id())) {
       return refuse(errc::bad_input, "sessions: ids out of order", place);
@@ -231,6 +244,7 @@ class session_snapshot_reader {
       return refuse(errc::too_large, "sessions: more replies than are kept", place);
     }
     session next{entry.id, entry.timeout, limits_.max_outstanding};
+    next.owner = owner;
     next.end_at(entry.deadline);
     next.acknowledge(entry.first_outstanding);
     std::uint64_t least = entry.first_outstanding;
@@ -264,6 +278,8 @@ class session_snapshot_reader {
   Reader in_;
   session_limits limits_;
   error error_;
+  bool has_owners_ = false;
+  bool has_seen_owner_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail

@@ -83,6 +83,12 @@ std::optional<T> read_admin_message(std::span<std::byte const> bytes) {
   if (!read) return std::nullopt;
   return std::move(read).value().first;
 }
+/// For an audit line.
+inline std::string action_of(admin_request const& request) {
+  if (auto const* const move = std::get_if<move_leader>(&request))
+    return "transfer_leadership to=" + std::to_string(move->to);
+  return std::holds_alternative<read_backup_part>(request) ? "backup" : "status";
+}
 /// As a typed machine rejects a call.
 inline std::vector<std::byte> admin_rejection(call_status why) {
   if (why == call_status::not_understood) return {std::byte{0}};

@@ -120,27 +120,32 @@ class field_editor {
   std::vector<std::byte> edited_;
 };
 
-/// Passes the command of each entry to `adapt`.
-std::vector<std::byte> adapted_entries(payload entries, auto const& adapt) {
+/// Passes the command of each entry to `adapt`. Releases before 0.3.0 cannot read a stamp.
+std::vector<std::byte> adapted_entries(payload entries, auto const& adapt,
+                                       bool keeps_stamps = false) {
   constexpr std::size_t request_head = 1 + encoded_size(machine::session_request{});
   constexpr std::size_t direct_head = 1 + encoded_size(machine::session_direct{});
   static_assert(entry_header_bytes == sizeof(length_field));
   field_editor all{entries.bytes};
   for (payload_reader each{entries}; !each.done();) {
-    auto const entry = each.next();
-    if (entry.empty()) continue;
+    auto const stamped = each.next();
+    if (stamped.empty()) continue;
+    auto const entry = machine::detail::without_stamp(stamped);
+    auto const kept = SYNOD_MUTANT(older_nodes_get_stamps, keeps_stamps, true) ? stamped : entry;
     auto const verb = static_cast<machine::session_verb>(entry.front());
     std::size_t const head = verb == machine::session_verb::request  ? request_head
                              : verb == machine::session_verb::direct ? direct_head
                                                                      : entry.size();
-    if (head >= entry.size()) continue;
-    std::vector<std::byte> const command = adapt(entry.subspan(head));
-    if (command.empty() ||
-        !decode<std::span<std::byte const>>(entry.subspan(head - sizeof(length_field))))
-      continue;
-    field_editor one{entry};
-    one.replace(entry.subspan(head), command);
-    all.replace(entry, one.finish());
+    std::vector<std::byte> command;
+    if (head < entry.size()) command = adapt(entry.subspan(head));
+    if (!command.empty() &&
+        decode<std::span<std::byte const>>(entry.subspan(head - sizeof(length_field)))) {
+      field_editor one{kept};
+      one.replace(entry.subspan(head), command);
+      all.replace(stamped, one.finish());
+    } else if (kept.size() != stamped.size()) {
+      all.replace(stamped, {kept.begin(), kept.end()});
+    }
   }
   return all.finish();
 }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -63,6 +64,17 @@ class call_catalog {
     if (list >= entries_.size() || place >= entries_[list].size()) return nullptr;
     entry const& found = entries_[list][place];
     return found.type.kind() != type_kind::any ? &found : nullptr;
+  }
+
+  /// The name of the call's type, without namespaces.
+  std::string name_of(std::span<std::byte const> call) const {
+    std::size_t const number = number_of_call(call);
+    if (find(call) == nullptr) return "call_" + std::to_string(number);
+    return unqualified(types_[number / numbers_per_list].calls[number % numbers_per_list].name());
+  }
+  static std::string unqualified(std::string_view type) {
+    type = type.substr(0, type.find('<'));
+    return std::string{type.substr(type.find_last_of(": ") + 1)};
   }
 
   /// Empty unless the same bytes mean something else to the two.

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -16,6 +17,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/node/detail/client_guard.hpp"
 #include "synod/node/detail/peer_links.hpp"
 #include "synod/node/report_once.hpp"
 
@@ -73,8 +75,16 @@ class client_port final : private link_protocol {
     links_.fail(link, why);
   }
 
-  /// Empty: every client is one.
-  void set_administrators(std::vector<std::string> names) { administrators_ = std::move(names); }
+  /// Set it up before any client connects.
+  client_guard& guard() noexcept { return guard_; }
+  /// Ends the waiting queries of these clients, which connect and ask again.
+  void disconnect_if(std::function<bool(client_identity const&)> const& is_affected) {
+    std::vector<std::shared_ptr<peer_link>> chosen;
+    links_.for_each([&](node_id, peer_link& link) {
+      if (is_affected(*link.client)) chosen.push_back(link.shared());
+    });
+    for (auto const& each : chosen) links_.fail(*each, "its permissions have changed");
+  }
 
   peer_links& links() noexcept { return links_; }
   peer_link* link_to(client_id client) const noexcept { return links_.link_to({client}); }
@@ -119,7 +129,7 @@ class client_port final : private link_protocol {
       report("new clients", why);
       peer_links::reject(link, codec_.refusal_at_limit(why));
     } else {
-      link.is_restricted = SYNOD_MUTANT(every_client_administers, !is_administrator(link), false);
+      link.client = guard_.identify(link);
       links_.establish({next_id_++}, link);
       link.charge_to(&buffers_);
       link.open();
@@ -147,11 +157,6 @@ class client_port final : private link_protocol {
       evict(*largest, "its buffers are the largest, and `max_client_bytes` is used up");
     }
   }
-  bool is_administrator(peer_link const& link) const {
-    if (administrators_.empty()) return true;
-    std::vector<std::string> const names = link.names();
-    return std::ranges::find_first_of(names, administrators_) != names.end();
-  }
   void report(std::string const& who, std::string const& why) {
     if (reports_.is_due(who, why, host_.now())) warn_(who, why);
   }
@@ -162,7 +167,7 @@ class client_port final : private link_protocol {
   std::size_t max_clients_;
   client_codec& codec_;
   warning_sink warn_;
-  std::vector<std::string> administrators_;
+  client_guard guard_{host_.driver()};
   report_once reports_;
   client_id next_id_ = first_client_id;
   std::uint64_t rejections_ = 0;

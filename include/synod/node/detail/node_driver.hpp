@@ -69,6 +69,8 @@ class node_driver {
   virtual instant time_after(std::span<std::byte const>) noexcept { return now(); }
   /// Also counts the time during which the computer is suspended.
   virtual instant lease_clock() const noexcept { return now(); }
+  /// Only for people. 0 in a simulation.
+  virtual std::uint64_t unix_ms() const noexcept { return 0; }
   /// A simulation counts each byte of a log this often, so that short runs reach the cap.
   virtual std::uint64_t log_weight() const noexcept { return 1; }
   virtual std::uint64_t random_bits() = 0;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Keeps commands out of a proposal, and responds to them: those that add data at a limit, and those
-// that a client may not send.
+// Keeps commands out of a proposal, and responds to them, as for those that add data at a limit.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -15,6 +14,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/consensus/payload.hpp"
+#include "synod/machine/detail/caller_stamp.hpp"
 #include "synod/machine/session_commands.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/reflect/encode.hpp"
@@ -30,10 +30,9 @@ inline bool has_verb(std::span<std::byte const> entry, machine::session_verb ver
 std::optional<machine::session_request> growing_request(std::span<std::byte const> entry,
                                                         auto const& sessions,
                                                         auto const& is_allowed) {
-  if (!has_verb(entry, machine::session_verb::request)) return std::nullopt;
-  auto const request = decode<machine::session_request>(entry.subspan(1));
+  auto const request = machine::detail::request_in(entry);
   if (!request || is_allowed(request->command) || sessions.has_reply(*request)) return std::nullopt;
-  return *request;
+  return request;
 }
 
 void reject_entry(std::uint32_t offset, machine::session_request const& request,
@@ -88,32 +87,6 @@ payload filter_proposal(payload entries, auto const& sessions, auto const& is_al
   };
   payload const admitted = detail::admitted_prefix(entries, rejects, respond);
   return is_refused ? payload{} : admitted;
-}
-
-/// `permission_denied` as a typed machine's response.
-inline constexpr std::array denied_response{std::byte{0}, std::byte{2},
-                                            static_cast<std::byte>(call_status::permission_denied)};
-inline answer denied_query() noexcept {
-  return {outcome::response, 0, denied_response, refusal::stopped, {}};
-}
-
-/// Like `filter_proposal`, for a client that is no administrator. It may not change nodes or
-/// limits, nor send a command that `is_administrative`.
-payload filter_restricted(payload entries, auto const& is_administrative, auto const& respond) {
-  using machine::session_verb;
-  auto const rejects = [&](std::uint32_t offset, std::span<std::byte const> entry, std::size_t) {
-    if (has_verb(entry, session_verb::nodes) || has_verb(entry, session_verb::amend_nodes) ||
-        has_verb(entry, session_verb::set_limit)) {
-      detail::reject_entry(offset, {}, machine::detail::denied_entry, respond);
-      return true;
-    }
-    if (!has_verb(entry, session_verb::request)) return false;
-    auto const request = decode<machine::session_request>(entry.subspan(1));
-    if (!request || !is_administrative(request->command)) return false;
-    detail::reject_entry(offset, *request, machine::session_status::ok, respond, denied_response);
-    return true;
-  };
-  return detail::admitted_prefix(entries, rejects, respond);
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

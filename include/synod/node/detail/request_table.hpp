@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <tuple>
@@ -25,6 +26,8 @@ constexpr bool ends_request(outcome what) noexcept {
   return what == outcome::refused || what == outcome::unknown;
 }
 
+struct guarded_proposal;  // client_guard.hpp
+
 struct remote_request {
   std::uint64_t from = 0;
   std::uint64_t number = 0;     ///< chosen by the caller
@@ -35,6 +38,7 @@ struct remote_request {
   flow_id flow = {};
   std::uint32_t calls = remaining;
   instant since = {};
+  std::shared_ptr<guarded_proposal const> guarded = {};  ///< see `client_guard::on_answer`
 };
 
 class request_table {
@@ -49,6 +53,10 @@ class request_table {
   void add(ticket id, remote_request const& request) {
     requests_.emplace_hint(requests_.end(), id, request)->second.since = clock_->now();
     if (request.is_query) queries_.insert(key_of(id, request));
+  }
+  void keep(ticket id, std::shared_ptr<guarded_proposal const> const& guarded) {
+    if (auto const found = requests_.find(id); found != requests_.end())
+      found->second.guarded = guarded;
   }
   /// Returns the request that this answers, if any, and forgets it after its last answer.
   std::optional<remote_request> on_answer(ticket id, outcome what) {

@@ -107,6 +107,7 @@ class network {
       transmit();
     }
     std::shared_ptr<peer_link> shared() override { return {std::shared_ptr<void>{}, this}; }
+    std::vector<std::string> names() const override { return {"client"}; }
 
    private:
     friend endpoint;

@@ -78,8 +78,8 @@ class service_oracle final : public reply_handler {
     std::size_t const size = model_.apply(applied_, entry, buffer_);
     finish_entry(model());
     if (model_.halted().code != errc::ok) return sim_.fail(model_.halted().what);
-    if (entry.front() == static_cast<std::byte>(machine::session_verb::request)) {
-      auto const command = decode<machine::session_request>(entry.subspan(1))->command;
+    if (auto const request = machine::detail::request_in(entry)) {
+      auto const command = request->command;
       auto const said = machine::read_response(std::span{buffer_}.first(size))->response;
       for (auto& [id, one] : open_) {
         if (std::ranges::equal(one.call.bytes, command))

@@ -41,6 +41,8 @@ enum class link_stage : std::uint8_t {
   closed
 };
 
+struct client_identity;  // node/detail/access_rules.hpp
+
 /// The frames of a lane arrive in order. No member function calls back into the link's user before
 /// it returns.
 class peer_link {
@@ -57,8 +59,8 @@ class peer_link {
   node_id established;               ///< under which `peer_links` keeps it; 0 during the handshake
   std::shared_ptr<void> attachment;  ///< the protocol's own state; released when the link ends
   bool is_to_blame = false;          ///< at `on_end`: it ended by what the other side said
-  bool has_reserved_descriptor = false;  ///< one that is kept for the log and the peers
-  bool is_restricted = false;            ///< a client that is not among the administrators
+  bool has_reserved_descriptor = false;     ///< one that is kept for the log and the peers
+  std::shared_ptr<client_identity> client;  ///< of an admitted client
 
   /// Queues a control frame, whose values and tail are copied. False where it finds no room:
   /// `share` is the part of the queue that it may fill, in halves.

@@ -30,6 +30,10 @@ class node_runner final : public node_driver, public std::enable_shared_from_thi
   alarm_queue& node() noexcept { return node_; }
 
   instant now() const noexcept override { return from_chrono(std::chrono::steady_clock::now()); }
+  std::uint64_t unix_ms() const noexcept override {
+    auto const since = std::chrono::system_clock::now().time_since_epoch();
+    return static_cast<std::uint64_t>(since / std::chrono::milliseconds{1});
+  }
   instant lease_clock() const noexcept override {
 #if defined(CLOCK_BOOTTIME)
     constexpr clockid_t counts_suspension = CLOCK_BOOTTIME;

@@ -72,7 +72,7 @@ inline bool is_client_limit(peer_refusal const& refusal) noexcept {
 }
 
 /// A node that holds queries until they are cancelled; see the same functions of `replica`.
-class query_holder {
+class query_holder : public access_rules {
  public:
   /// For clients that name a flow. Others go through the `Node`.
   virtual void propose_in(flow_id flow, ticket id, payload entries) noexcept = 0;
@@ -84,8 +84,9 @@ class query_holder {
   virtual void cancel_query(ticket id) noexcept = 0;
   virtual void read_barrier(ticket id) noexcept = 0;
   virtual synod::detail::call_catalog const* catalog() const noexcept { return nullptr; }
-  /// Whether only administrators may send this command or query.
-  virtual bool is_administrative(std::span<std::byte const>) const { return false; }
+  bool takes_stamps() const override { return catalog() != nullptr && !catalog()->empty(); }
+  /// Of a proposal with several entries.
+  virtual std::size_t max_proposal_bytes() const noexcept { return SIZE_MAX; }
   /// Returns the response if the query is for the node and not for its state machine.
   virtual std::optional<std::vector<std::byte>> administer(std::span<std::byte const>) {
     return std::nullopt;
@@ -113,7 +114,7 @@ class client_table final : private client_codec {
   peer_network& network() noexcept { return port_.links().network(); }
   /// Needs a `holder`.
   void set_administrators(std::vector<std::string> names) {
-    port_.set_administrators(std::move(names));
+    port_.guard().administrators = std::move(names);
   }
   client_port& port() noexcept { return port_; }
   client_port const& port() const noexcept { return port_; }
@@ -123,6 +124,7 @@ class client_table final : private client_codec {
 
   void on_answer(ticket id, answer const& what) {
     auto const request = requests_.on_answer(id, what.what);
+    if (request && request->guarded) port_.guard().on_answer(*holder_, *request->guarded, what);
     peer_link* const to = request ? port_.link_to(request->from) : nullptr;
     if (to == nullptr) return;
     auto const reply = request->is_query
@@ -196,7 +198,7 @@ class client_table final : private client_codec {
     if (flow.is_paced()) flow = flow_id::of(mix64(from));
     if (in->what.type == forwarded_type::query) {
       requests_.add(id, {from, in->what.number, 1, holder_ != nullptr, 0, 0, flow});
-      if (link.is_restricted && holder_->is_administrative(in->bytes)) {
+      if (holder_ != nullptr && !port_.guard().permits_query(*holder_, *link.client, in->bytes)) {
         on_answer(id, denied_query());
       } else if (auto const own =
                      holder_ != nullptr ? holder_->administer(in->bytes) : std::nullopt) {
@@ -221,15 +223,18 @@ class client_table final : private client_codec {
         return error{errc::bad_input, "request: not permitted for clients", 0};
       }
       requests_.add(id, {from, in->what.number, entries->entries, false, 0, 0, flow});
-      propose(flow, id, link.is_restricted ? permitted(id, *entries) : *entries);
+      holder_ != nullptr ? propose_permitted(link, flow, id, *entries)
+                         : propose(flow, id, *entries);
     }
     node_.turn();
     return std::nullopt;
   }
-  payload permitted(ticket id, payload entries) {
-    return filter_restricted(
-        entries, [this](auto command) { return holder_->is_administrative(command); },
-        [this, id](answer const& what) { on_answer(id, what); });
+  void propose_permitted(peer_link const& link, flow_id flow, ticket id, payload all) {
+    auto const [entries, storage] =
+        port_.guard().admit(*holder_, link.client, all, holder_->max_proposal_bytes(),
+                            [this, id](answer const& what) { on_answer(id, what); });
+    if (storage && storage->from) requests_.keep(id, storage);
+    propose(flow, id, entries);
   }
   void propose(flow_id flow, ticket id, payload entries) {
     if (entries.entries == 0) return;

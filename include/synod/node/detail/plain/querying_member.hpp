@@ -42,7 +42,7 @@ class querying_member final : public Member {
       // The first announcement in a log comes into force, and would stop an older peer.
       adapted = !knows_version && has_peer_without_schemas()
                     ? synod::detail::adapted_entries(entries, synod::detail::without_schemas)
-                    : synod::detail::adapted_entries(entries, adapt);
+                    : synod::detail::adapted_entries(entries, adapt, adapt.all_read_whole_calls);
     });
     if (must_wait) return this->Base::owner_.on_answer(id, refused(refusal::full));
     if (!adapted.empty()) {

@@ -109,8 +109,9 @@ class call_receiver {
     }
     bool const is_over_quota = decoded.status == machine::session_status::over_quota;
     bool const is_rejected = is_over_quota || decoded.status == machine::session_status::disk_full;
-    // The rejection covers only this attempt.
-    if (is_rejected && SYNOD_MUTANT(rejections_forget_attempts, one.may_be_in_log, false)) {
+    // The rejection covers only this attempt. So does a denial: permissions can change.
+    if ((is_rejected || machine::detail::is_denial(decoded.response)) &&
+        SYNOD_MUTANT(rejections_forget_attempts, one.may_be_in_log, false)) {
       return all.give_up(which, call_status::unknown);
     }
     if (!all.sessions.on_response(one.session, decoded))

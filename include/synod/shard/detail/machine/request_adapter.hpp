@@ -69,8 +69,9 @@ struct proposal_adapter {
     if (known.empty()) known = call_catalog{user->types()};
     call_adapter<any_typed_machine> const each{
         known, *user, shard_versions::reads_whole_calls(*user, goal), max_call_bytes, all_members};
-    return adapted_entries(entries,
-                           [&](byte_view request) { return adapted_request(request, each); });
+    return adapted_entries(
+        entries, [&](byte_view request) { return adapted_request(request, each); },
+        each.all_read_whole_calls);
   }
 };
 

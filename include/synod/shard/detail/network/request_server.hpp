@@ -7,14 +7,16 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/node/detail/proposal_filter.hpp"
+#include "synod/node/detail/client_guard.hpp"
 #include "synod/shard/detail/calls/node_view.hpp"
 #include "synod/shard/detail/network/mesh_frames.hpp"
 #include "synod/shard/detail/network/network_ports.hpp"
+#include "synod/shard/detail/network/shard_access.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
@@ -58,6 +60,8 @@ inline bool is_valid_request(call_record const& request) {
 
 class request_server {
  public:
+  using client_ptr = std::shared_ptr<adapters::detail::client_identity>;
+
   /// Holds ten times `max_calls` requests, and twice that if the excess are proposals. Further
   /// ones are refused, and their senders retry.
   request_server(node_id self, std::size_t max_calls, network_host& host, server_links& links,
@@ -68,8 +72,15 @@ class request_server {
   std::uint64_t relayed() const noexcept { return relayed_; }
   duration_histogram const& latency() const noexcept { return requests_.latency(); }
 
-  /// False if the request is malformed.
-  bool on_request(origin_id from, call_record const& in, bool is_restricted = false) {
+  bool stamps_own_calls = false;
+  /// Both outlive the requests.
+  void guard_by(adapters::detail::client_guard const& guard, call_catalog const& calls) noexcept {
+    guard_ = &guard;
+    calls_ = &calls;
+  }
+
+  /// False if the request is malformed. A `client` needs a guard.
+  bool on_request(origin_id from, call_record const& in, client_ptr const& client = {}) {
     if (!is_valid_request(in) || (in.node != self_.value && from <= last_node_origin)) return false;
     bool const is_query = in.verb == call_verb::query;
     if (in.verb == call_verb::cancel) {
@@ -83,7 +94,9 @@ class request_server {
       if (is_query && !requests_.queries(from, in.group, in.number).empty()) return false;
       requests_.add(id,
                     {from, in.number, in.count, is_query, in.group, in.node, flow_of(in, from)});
-      is_restricted ? dispatch_permitted(from, id, in) : dispatch(from, id, in);
+      bool const is_stamped =
+          stamps_own_calls && from == self_.value && !is_query && in.group != metadata_group;
+      client || is_stamped ? dispatch_permitted(from, id, in, client) : dispatch(from, id, in);
     }
     return true;
   }
@@ -92,6 +105,8 @@ class request_server {
     auto const found = requests_.on_answer(id, what.what);
     if (!found) return;
     auto const& asked = *found;
+    if (asked.guarded)
+      guard_->on_answer(shard_access{host_, *calls_, asked.group, false}, *asked.guarded, what);
     answer sent = what;
     if (asked.is_query && asked.flow.is_paced()) {
       if (links_.is_backed_up_for(asked.from, what.response.size()))
@@ -117,20 +132,23 @@ class request_server {
   }
 
  private:
-  void dispatch_permitted(origin_id from, ticket id, call_record in) {
+  void dispatch_permitted(origin_id from, ticket id, call_record in, client_ptr const& client) {
+    using adapters::detail::client_guard;
+    auto const rules = [&] {
+      return shard_access{host_, *calls_, in.group, in.verb == call_verb::query};
+    };
+    client_guard::responder const respond = [this, id](answer const& what) { on_answer(id, what); };
     if (in.verb == call_verb::query) {
-      if (in.group != metadata_group && host_.is_administrative(in.bytes))
-        return on_answer(id, adapters::detail::denied_query());
-      return dispatch(from, id, in);
+      if (guard_->permits_query(rules(), *client, in.bytes)) return dispatch(from, id, in);
+      return respond(adapters::detail::denied_query());
     }
-    payload const permitted = adapters::detail::filter_restricted(
-        {in.bytes, in.count},
-        [&](byte_view command) {
-          return in.group == metadata_group || host_.is_administrative(command);
-        },
-        [&](answer const& what) { on_answer(id, what); });
-    in.bytes = permitted.bytes;
-    in.count = permitted.entries;
+    constexpr std::size_t max_bytes = max_peer_frame_bytes / 2;
+    auto const [entries, storage] =
+        client ? guard_->admit(rules(), client, {in.bytes, in.count}, max_bytes, respond)
+               : client_guard::admit_own({in.bytes, in.count}, max_bytes, respond);
+    if (storage && storage->from) requests_.keep(id, storage);
+    in.bytes = entries.bytes;
+    in.count = entries.entries;
     if (in.count != 0) dispatch(from, id, in);
   }
   void dispatch(origin_id from, ticket id, call_record in) {
@@ -164,6 +182,8 @@ class request_server {
   adapters::detail::request_table requests_;
   std::uint64_t last_ticket_ = 0;
   std::uint64_t relayed_ = 0;
+  adapters::detail::client_guard const* guard_ = nullptr;
+  call_catalog const* calls_ = nullptr;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

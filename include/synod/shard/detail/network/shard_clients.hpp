@@ -40,7 +40,9 @@ class shard_clients final : private adapters::detail::client_codec {
                   [this](std::string const& who, std::string const& why) {
                     log_.report("no connection with " + who + ": " + why);
                   });
-    port_->set_administrators(options.administrators);
+    port_->guard().administrators = options.administrators;
+    port_->guard().on_audit = [this](std::string const& line) { log_.report(line); };
+    server_.guard_by(port_->guard(), identity_.machines().calls());
     port_->set_max_bytes(options.max_client_bytes);
     auto failed = port_->links().network().listen(at);
     if (!failed) port_->links().network().start_accepting();
@@ -117,7 +119,7 @@ class shard_clients final : private adapters::detail::client_codec {
     if (kind == adapters::frame_kind::forwarded) {
       return read_calls(body, [&](call_record const& each) {
         return raw.stage != mesh_link::link_stage::open ||
-               server_.on_request(from, each, raw.is_restricted);
+               server_.on_request(from, each, raw.client);
       });
     }
     auto const notice = decode<mesh_notice>(body);

@@ -30,8 +30,7 @@ class transaction_tracer {
   explicit transaction_tracer(group_id shard) : shard_(shard) {}
 
   void add_entry(byte_view entry) {
-    if (entry.empty() || entry[0] != static_cast<std::byte>(machine::session_verb::request)) return;
-    auto const request = decode<machine::session_request>(entry.subspan(1));
+    auto const request = machine::detail::request_in(entry);
     if (!request) return;
     if (auto const command = decode<data_request>(request->command))
       std::visit([this](auto const& one) { this->add(one); }, *command);

@@ -117,6 +117,7 @@ class shard_state : public group_state {
     auto const is_marked = [this](byte_view call) {
       return has_flag(config().calls, call, &call_type::is_administrative);
     };
+    if (auto const plain = without_locks(bytes)) return is_marked(plain->call);
     auto const is_restricted = [&]<class Request>([[maybe_unused]] Request const& one) {
       if constexpr (requires { one.operations; }) {
         return std::ranges::any_of(one.operations, [&](shard_operation const& each) {
