@@ -75,6 +75,7 @@ nav:
       - backups.md
       - upgrading.md
       - tls.md
+      - permissions.md
       - monitoring.md
       - limits.md
       - memory.md
@@ -209,7 +210,7 @@ extra:
     locks.md: [coordination::mutex, coordination::shared_mutex, coordination::semaphore, coordination::lock_guard, coordination::fence, coordination::election, coordination::counter, coordination::registry]
     store.md: [coordination::store, coordination::transaction, coordination::watcher, coordination::store_machine, coordination::sharded_store]
     synodctl.md: [admin, service_status, coordination::admin, coordination::claim_info]
-    queues.md: [coordination::queue, coordination::producer, coordination::consumer, coordination::topic_settings, coordination::queue_machine]
+    queues.md: [coordination::queue, coordination::producer, coordination::consumer, coordination::topic_settings, coordination::retry_backoff, coordination::dead_letter_info, coordination::queue_machine]
     backend-etcd.md: [etcd_client, etcd_options]
     backend-redis.md: [redis_client, redis_options, redis_sentinel, backend_tls]
     backend-zookeeper.md: [zookeeper_client, zookeeper_options]

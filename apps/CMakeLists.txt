@@ -76,7 +76,7 @@ if(CLI11_FOUND AND TARGET synod::asio AND TARGET synod::tls)
 endif()
 
 if(TARGET synod-daemon)
-  add_executable(synod-coordinator coordinator/main.cpp)
+  add_executable(synod-coordinator coordinator/main.cpp coordinator/permissions_file.cpp)
   target_link_libraries(synod-coordinator PRIVATE synod-daemon synod-library-node synod-library-coordination)
   file(GLOB control CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/synodctl/*.cpp")
   add_executable(synodctl ${control})

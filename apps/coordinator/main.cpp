@@ -8,6 +8,9 @@
 #include <string>
 #include <utility>
 #include <vector>
+#include "apps/coordinator/access_policy.hpp"
+#include "apps/coordinator/permissions_file.hpp"
+#include "apps/daemon/failure.hpp"
 #include "apps/daemon/node_flags.hpp"
 #include "apps/daemon/node_process.hpp"
 #include "apps/daemon/process.hpp"
@@ -22,6 +25,7 @@ using synod_daemon::exit_code;
 
 struct coordinator_options : synod_daemon::node_options {
   std::vector<std::string> administrators;
+  std::string permissions_file;
 };
 
 std::optional<exit_code> parse_options(int count, char const* const* words,
@@ -38,18 +42,21 @@ std::optional<exit_code> parse_options(int count, char const* const* words,
       "A node of a replicated service for locks, elections, queues, a store and a registry.\n"
       "Without --peers it is one node for trying things out: clients on 127.0.0.1:8379, status on\n"
       "127.0.0.1:9379, data in ./synod-coordinator.data.",
-      "the TLS files", into};
+      "the permissions and the TLS files", into};
   flags.allow_single_node();
   flags.number("--quota-mib", into.quota_mib, 0, 1U << 20,
                "reject writes that add data once the state has this size; 0: no limit");
   flags.texts("--administrator", into.administrators, "NAME",
               "common name or DNS name of a client certificate that may administer; repeatable. "
-              "Default: every client may");
+              "Default: every client may, unless there are --permissions");
+  flags.security_file("--permissions", into.permissions_file,
+                      "lines of NAME LEVEL KIND PREFIX; all that they do not allow is denied");
   return flags.parse(count, words, [&]() -> std::string {
     if (!flags.is_given("--peers") && !flags.is_given("--listen") && !into.status)
       into.status = {"127.0.0.1", 9379};
-    bool const lacks_tls = !into.administrators.empty() && into.certificate.empty();
-    return lacks_tls ? "--administrator: needs the --tls options" : "";
+    if (!into.certificate.empty()) return "";
+    if (!into.permissions_file.empty()) return "--permissions: needs the --tls options";
+    return into.administrators.empty() ? "" : "--administrator: needs the --tls options";
   });
 }
 
@@ -63,7 +70,24 @@ class exit_on_end final : public synod::adapters::loop_caller {
   synod_daemon::node_process& process_;
 };
 
+std::optional<permissions> read_permissions(std::string const& file) try {
+  return file.empty() ? std::nullopt : std::optional{parse_permissions(text::from_file(file))};
+} catch (text::read_error const& wrong) {
+  throw synod_daemon::failure{synod_daemon::exit_command_line,
+                              std::string{"--permissions "} + wrong.what()};
+}
+
+void reload_permissions(std::string const& file, access_policy& policy,
+                        synod_daemon::event_log& out) try {
+  policy.replace(parse_permissions(text::from_file(file)));
+  out.info("new permissions are in use");
+} catch (text::read_error const& wrong) {
+  out.error(std::string{"--permissions "} + wrong.what() + "; the previous rules stay in use");
+}
+
 void serve(coordinator_options const& options, synod_daemon::node_process& process) {
+  std::optional<permissions> rules = read_permissions(options.permissions_file);
+  access_policy policy;
   synod::service_options chosen = process.service_options();
   chosen.clients = to_text(options.listen);
   chosen.max_clients = process.max_clients();
@@ -77,8 +101,15 @@ void serve(coordinator_options const& options, synod_daemon::node_process& proce
   synod::service<synod::coordination::machine> running{process.loop(), chosen, std::move(initial),
                                                        process.tuning()};
   running.node().attach(ending);
+  synod::adapters::detail::client_port& port = *running.node().synod_client_port();
+  policy.guard(port, std::move(rules), [&](synod::lease_id id) {
+    return running.node().state().inner().value<co::machine>().leases->owner_of(id);
+  });
+  port.guard().on_audit = [&](std::string const& line) { process.out().audit(line); };
   process.on_reload([&] {
     process.out().info(process.tls() ? "SIGHUP: reloading" : "SIGHUP: no TLS files to reload");
+    if (!options.permissions_file.empty())
+      reload_permissions(options.permissions_file, policy, process.out());
   });
   synod::adapters::peer_address const bound{options.listen.host, running.node().client_port()};
   process.run(to_text(bound), [&] { running.node().prepare_to_stop([&] { running.stop(); }); });

@@ -48,7 +48,10 @@ std::string log_line(std::chrono::system_clock::time_point at, log_level level, 
 }
 
 void event_log::write(log_level level, std::string_view text) {
-  if (!speaks(level)) return;
+  if (speaks(level)) write_always(level, text);
+}
+
+void event_log::write_always(log_level level, std::string_view text) {
   auto const at = std::chrono::system_clock::now();
   if (dropped_ != 0 &&
       put(log_line(at, log_level::warn, node_, text_of(dropped_, " log lines were dropped")))) {

@@ -30,11 +30,15 @@ class event_log {
   void info(std::string_view text) { write(log_level::info, text); }
   void warn(std::string_view text) { write(log_level::warn, text); }
   void error(std::string_view text) { write(log_level::error, text); }
+  /// As `info`, whatever the least level is.
+  void audit(std::string_view text) { write_always(log_level::info, text); }
 
   /// At most once in ten seconds.
   void write(log_level level, repeated_event& place, std::string_view text);
 
  private:
+  void write_always(log_level level, std::string_view text);
+
   log_level least_;
   std::uint64_t node_;
   std::uint64_t dropped_ = 0;

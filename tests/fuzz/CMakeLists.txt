@@ -32,6 +32,7 @@ endfunction()
 synod_fuzz_reader(text_lines)
 synod_fuzz_reader(key_list tool/keys.cpp)
 synod_fuzz_reader(node_list table/csv.cpp synod-ring/node_row.cpp synod-ring/nodes.cpp)
+synod_fuzz_reader(permissions_file coordinator/permissions_file.cpp)
 synod_fuzz_reader(quorum_file synod-quorum/systems.cpp)
 
 target_sources(synod-fuzz-resp_request PRIVATE
