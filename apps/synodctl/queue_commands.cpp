@@ -4,9 +4,12 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 #include "apps/synodctl/session.hpp"
+#include "synod/service/detail/status_report.hpp"
 
 namespace synodctl {
 
@@ -31,6 +34,7 @@ void show_topic(session& in, std::string const& topic, bool may_be_gone, table::
   auto const found = co::queue{in.cluster()}.statistics(topic);
   if (may_be_gone && found.status() == synod::call_status::not_found) return;
   co::topic_statistics all = need(found, named("topic", topic));
+  if (all.groups.empty()) all.groups[""].ready = all.messages;
   std::map<std::string, synod::duration> ages;
   if (std::ranges::any_of(all.groups,
                           [](auto const& each) { return each.second.backlog() != 0; })) {
@@ -38,7 +42,6 @@ void show_topic(session& in, std::string const& topic, bool may_be_gone, table::
     if (measured.status() != synod::call_status::not_found)
       ages = need(measured, named("topic", topic));
   }
-  if (all.groups.empty()) all.groups[""].ready = all.messages;
   for (auto const& [group, one] : all.groups) {
     out.row({topic, all.messages, all.bytes, group, one.backlog(),
              static_cast<double>(ages[group].ns) / 1e9, one.in_flight, one.delayed,
@@ -68,44 +71,95 @@ void list_topics(session& in, std::string const& only) {
   out.end();
 }
 
-void show_messages(session const& in, std::vector<co::message> const& all) {
-  table::writer out = in.rows({{"offset"}, {"deliveries"}, {"key"}, {"body"}});
-  for (co::message const& one : all) out.row({one.offset, one.deliveries, one.key, one.body});
-  out.end();
-}
+/// The first `limit` items, and the offset of the next one, if any.
+template <class Item>
+struct first_items {
+  std::vector<Item> items;
+  std::optional<std::uint64_t> next;
+
+  bool take(Item const& one, std::uint64_t offset, std::uint64_t limit) {
+    if (items.size() == limit) next = offset;
+    if (!next) items.push_back(one);
+    return !next;
+  }
+  void note_rest(std::string const& of_total = "") const {
+    if (!next) return;
+    session::note("showing " + std::to_string(items.size()) + of_total +
+                  "; for more, raise --limit or use --from " + std::to_string(*next));
+  }
+};
 
 void peek(session& in, queue_arguments const& given) {
-  std::vector<co::message> all;
+  first_items<co::message> first;
   for_all(co::admin{in.cluster()}.peek(given.topic, given.group, given.from), given.subject(),
-          [&](co::message const& one) {
-            all.push_back(one);
-            return all.size() < given.limit;
-          });
-  show_messages(in, all);
+          [&](co::message const& one) { return first.take(one, one.offset, given.limit); });
+  table::writer out = in.rows({{"offset"}, {"deliveries"}, {"key"}, {"body"}});
+  for (co::message const& one : first.items)
+    out.row({one.offset, one.deliveries, one.key, one.body});
+  out.end();
+  first.note_rest();
+}
+
+/// Nodes before 0.3.0 list dead letters without their failures.
+std::vector<co::dead_letter_info> dead_letters_from(session& in, queue_arguments const& given,
+                                                    std::uint64_t offset) {
+  auto const described =
+      in.cluster().call(co::queue_calls::describe_dead_letters{given.topic, given.group, offset});
+  if (described.status() != synod::call_status::not_understood)
+    return need(described, given.subject()).items;
+  std::vector<co::dead_letter_info> all;
+  for (co::message const& one :
+       need(co::queue{in.cluster()}.dead_letters(given.topic, given.group, offset - 1),
+            given.subject()))
+    all.push_back({one});
+  return all;
 }
 
 void list_dead_letters(session& in, queue_arguments const& given) {
-  std::vector<co::message> all;
-  for (std::uint64_t after = given.from == 0 ? 0 : given.from - 1; all.size() < given.limit;
-       after = all.back().offset) {
-    auto const page = need(co::queue{in.cluster()}.dead_letters(given.topic, given.group, after),
-                           given.subject());
+  first_items<co::dead_letter_info> first;
+  for (std::uint64_t from = std::max<std::uint64_t>(given.from, 1); !first.next;) {
+    auto const page = dead_letters_from(in, given, from);
     if (page.empty()) break;
-    for (co::message const& one : page) {
-      if (all.size() < given.limit) all.push_back(one);
+    for (co::dead_letter_info const& one : page) {
+      if (!first.take(one, one.message.offset, given.limit)) break;
     }
+    from = page.back().message.offset + 1;
   }
-  show_messages(in, all);
+  table::writer out =
+      in.rows({{"offset"}, {"deliveries"}, {"key"}, {"body"}, {"time"}, {"cause"}, {"reason"}});
+  for (auto const& [one, failed] : first.items) {
+    out.row({one.offset, one.deliveries, one.key, one.body,
+             synod::detail::status_report::time_text(failed.unix_ms), name_of(failed.cause),
+             failed.reason});
+  }
+  out.end();
+  if (!first.next) return;
+  auto all = need(co::queue{in.cluster()}.statistics(given.topic), given.subject());
+  first.note_rest(" of " + std::to_string(all.groups[given.group].dead_letters));
+}
+
+/// Returns how many dead letters it has discarded or replayed.
+std::uint64_t resolve(session& in, queue_arguments const& given, bool discards) {
+  co::admin const operating{in.cluster()};
+  if (given.offsets.empty()) {
+    return need(discards ? operating.discard_all(given.topic, given.group)
+                         : operating.redrive_all(given.topic, given.group),
+                given.subject());
+  }
+  need(in.cluster().call(co::queue_calls::resolve_dead_letters{given.topic, given.group,
+                                                               given.offsets, discards}),
+       given.subject());
+  return std::set(given.offsets.begin(), given.offsets.end()).size();
 }
 
 void replay(session& in, queue_arguments const& given) {
-  std::uint64_t count = given.offsets.size();
-  if (count == 0) {
-    count = need(co::admin{in.cluster()}.redrive_all(given.topic, given.group), given.subject());
-  } else {
-    need(co::queue{in.cluster()}.redrive(given.topic, given.group, given.offsets), given.subject());
-  }
-  in.record({{"replayed", count}});
+  in.record({{"replayed", resolve(in, given, false)}});
+}
+
+void discard(session& in, queue_arguments const& given) {
+  in.confirm(std::string{"Delete "} + (given.offsets.empty() ? "all" : "these") +
+             " dead letters of " + given.subject() + "?");
+  in.record({{"discarded", resolve(in, given, true)}});
 }
 
 void purge(session& in, queue_arguments const& given) {
@@ -119,9 +173,16 @@ void purge(session& in, queue_arguments const& given) {
 
 }  // namespace
 
+CLI::Option* add_group(CLI::App& command, std::string const& name, std::string& group,
+                       std::string const& help) {
+  return command.add_option(name, group, help)->check([](std::string const& given) -> std::string {
+    return given.empty() ? "it is empty" : "";
+  });
+}
+
 void add_queue_commands(CLI::App& line, session& in) {
   auto const given = std::make_shared<queue_arguments>();
-  CLI::App* const queues = line.add_subcommand("queues", "inspect and repair topics");
+  CLI::App* const queues = line.add_subcommand("queues", "inspect, configure and repair topics");
   in.on(queues, [&in] { list_topics(in, ""); });
   CLI::App* const list = queues->add_subcommand("list", "show depth and lag (the default)");
   list->add_option("TOPIC", given->topic, "only this topic");
@@ -134,13 +195,6 @@ void add_queue_commands(CLI::App& line, session& in) {
     in.on(command, [&in, given, action] { action(in, *given); });
     return command;
   };
-  // An unset shell variable must not widen a command from one group to all.
-  auto const add_group = [&](CLI::App* command, char const* name, char const* help) {
-    return command->add_option(name, given->group, help)
-        ->check([](std::string const& group) -> std::string {
-          return group.empty() ? "it is empty" : "";
-        });
-  };
   auto const add_range = [&](CLI::App* command) {
     command->add_option("--from", given->from, "the first offset");
     command->add_option("--limit", given->limit, "messages to show")
@@ -148,16 +202,19 @@ void add_queue_commands(CLI::App& line, session& in) {
         ->capture_default_str();
   };
   CLI::App* const peeking = add("peek", "show stored messages without receiving them", &peek);
-  add_group(peeking, "--group", "only those that this group has yet to finish");
+  add_group(*peeking, "--group", given->group, "only those that this group has yet to finish");
   add_range(peeking);
   CLI::App* const dead = add("dead-letters", "show a group's dead letters", &list_dead_letters);
-  add_group(dead, "GROUP", "")->required();
+  add_group(*dead, "GROUP", given->group)->required();
   add_range(dead);
-  CLI::App* const replaying = add("replay", "return dead letters to their group", &replay);
-  add_group(replaying, "GROUP", "")->required();
-  replaying->add_option("OFFSET", given->offsets, "only these");
-  add_group(add("purge", "drop all messages that are not in flight", &purge), "--group",
-            "only for this group");
+  for (CLI::App* const each : {add("replay", "return dead letters to their group", &replay),
+                               add("discard", "delete dead letters", &discard)}) {
+    add_group(*each, "GROUP", given->group)->required();
+    each->add_option("OFFSET", given->offsets, "only these");
+  }
+  add_group(*add("purge", "drop all messages that are not in flight", &purge), "--group",
+            given->group, "only for this group");
+  add_topic_commands(*queues, in);
 
   CLI::App* const producing =
       add("produce", "add a message", [](session& to, queue_arguments const& one) {

@@ -12,6 +12,18 @@
 
 namespace synodctl {
 
+namespace {
+
+constexpr std::pair<std::string_view, std::string_view> command_line_terms[] = {
+    {"set_limit", "`synodctl limits set`"},
+    {"max_messages or max_bytes with queue::configure",
+     "--max-messages or --max-bytes with `synodctl queues configure`"},
+    {"disk_reserve_bytes", "--disk-reserve-mib"},
+    {"memory_bytes", "--memory-mib"},
+    {"max_clients", "--max-clients"}};
+
+}  // namespace
+
 void fail(std::string const& what, synod::call_status why, int exit_code) {
   using enum synod::call_status;
   std::map<synod::call_status, char const*> const in_our_terms{
@@ -22,13 +34,16 @@ void fail(std::string const& what, synod::call_status why, int exit_code) {
       {limit_out_of_range, "the value is out of range; `synodctl limits` shows the ranges"},
       {over_quota,
        "the state has reached its quota; delete data, or raise the quota of every node"},
-      {permission_denied, "permission denied: this certificate is not among the administrators"}};
+      {permission_denied,
+       "permission denied to this certificate; the node's audit line says what it lacks"},
+      {not_understood, "some node runs an older release, or another state machine"}};
   auto const own = in_our_terms.find(why);
   if (why == invalid_argument || why == invalid_ttl || why == name_too_long) exit_code = 2;
   std::string reason = own != in_our_terms.end() ? own->second : name_of(why);
-  std::string_view const function = "set_limit";
-  if (std::size_t const at = reason.find(function); at != reason.npos)
-    reason.replace(at, function.size(), "`synodctl limits set`");
+  for (auto const& [of_library, ours] : command_line_terms) {
+    if (std::size_t const at = reason.find(of_library); at != reason.npos)
+      reason.replace(at, of_library.size(), ours);
+  }
   throw failure{what + ": " + reason, why == unknown ? exit_unknown : exit_code};
 }
 
@@ -43,18 +58,23 @@ std::string not_a_file_name(std::string const& name) {
 
 CLI::Option* add_duration(CLI::App& command, std::string const& name, synod::duration& value,
                           std::string const& help) {
-  auto const read = [&value, name](std::string const& given) {
+  return add_duration(command, name, help, [&value](synod::duration given) { value = given; });
+}
+
+CLI::Option* add_duration(CLI::App& command, std::string const& name, std::string const& help,
+                          std::function<void(synod::duration)> const& take) {
+  auto const read = [take, name](std::string const& given) {
     std::map<std::string_view, std::uint64_t> const units{
-        {"ms", 1}, {"", 1000}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}};
+        {"ms", 1}, {"", 1000}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};
     std::uint32_t count = 0;
     char const* const end = given.data() + given.size();
     auto const [rest, wrong] = std::from_chars(given.data(), end, count);
     auto const unit = units.find({rest, end});
     constexpr std::uint64_t year_ms = std::uint64_t{366} * 24 * 3'600'000;
     if (wrong != std::errc{} || unit == units.end() || count * unit->second > year_ms)
-      throw CLI::ValidationError(name,
-                                 "expected a whole number with ms, s, m or h, of at most a year");
-    value = synod::milliseconds(count * unit->second);
+      throw CLI::ValidationError(
+          name, "expected a whole number with ms, s, m, h or d, of at most a year");
+    take(synod::milliseconds(count * unit->second));
   };
   return command.add_option_function<std::string>(name, read, help)->type_name("TIME");
 }

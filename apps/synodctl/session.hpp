@@ -75,6 +75,7 @@ class session {
   void confirm(std::string const& question) const;
 
   std::vector<std::string> locked_command;  ///< what `lock` runs
+  bool has_input = true;  ///< the standard input was open when the program started
   int exit_code = 0;
 
  private:
@@ -93,9 +94,11 @@ class session {
   std::optional<synod::client<co::machine>> cluster_;
 };
 
-/// An option such as "500ms", "10s", "5m" or "2h". A bare number is seconds.
+/// An option such as "500ms", "10s", "5m", "2h" or "7d". A bare number is seconds.
 CLI::Option* add_duration(CLI::App& command, std::string const& name, synod::duration& value,
                           std::string const& help);
+CLI::Option* add_duration(CLI::App& command, std::string const& name, std::string const& help,
+                          std::function<void(synod::duration)> const& take);
 /// A name from the command line, for a message.
 std::string named(std::string const& kind, std::string const& name);
 
@@ -121,6 +124,11 @@ void add_run_command(CLI::App& line, session& in);
 /// Whether `lock` has caught SIGINT.
 bool was_interrupted();
 void add_queue_commands(CLI::App& line, session& in);
+/// The subcommands of `queues` that create, configure and delete topics and groups.
+void add_topic_commands(CLI::App& queues, session& in);
+/// Rejects an empty name: an unset shell variable must not widen a command from one group to all.
+CLI::Option* add_group(CLI::App& command, std::string const& name, std::string& group,
+                       std::string const& help = "");
 void add_store_commands(CLI::App& line, session& in);
 
 }  // namespace synodctl

@@ -8,7 +8,7 @@ import shutil
 import subprocess
 
 from coordinator_support import BIN, CoordinatorTest
-from server_support import PATIENCE, eventually
+from server_support import PATIENCE
 
 ODD = '<img src=x onerror="document.title=1">\x1b[2J\n\u00e9'
 
@@ -42,14 +42,68 @@ class Data(CoordinatorTest):
         self.ctl("queues", "replay", "mail", "nobody", code=1)
         self.assertEqual(self.json("queues", "purge", "mail"), {"dropped": 3})
 
+    def test_words_are_taken_as_given(self):
+        for word in ("++", "status", "get", "[a,b]"):
+            self.ctl("store", "put", word, word, input="from the input")
+            self.assertEqual(self.ctl("store", "get", "--raw", word).stdout, word)
+        self.ctl("queues", "produce", "peek", "++")
+        self.assertEqual([row["topic"] for row in self.json("queues", "list", "peek")], ["peek"])
+        self.ctl("--servers", f"{self.clients[2]},  {self.clients[1]}", "store", "get", "++")
+
+    def test_a_failed_read_changes_nothing(self):
+        self.ctl("store", "put", "k", "kept")
+        directory = os.open(self.folder, os.O_RDONLY)
+        self.addCleanup(os.close, directory)
+        self.assertIn("Is a directory", self.ctl("store", "put", "k", stdin=directory, code=1).stderr)
+        self.ctl("store", "put", "k", preexec_fn=lambda: os.close(0), code=1)
+        self.assertEqual(self.ctl("store", "get", "--raw", "k").stdout, "kept")
+        self.ctl("store", "get", "other", "--missing-exit-code", 4, code=4)
+        self.ctl("--servers", self.clients[2], "--timeout", "200ms", "store", "get", "other", "--missing-exit-code", 4, code=1)
+
+    def test_listing_and_deleting_every_key(self):
+        for key in "abcdefg":
+            self.ctl("store", "put", key, "secret")
+        self.assertEqual([set(row) for row in self.json("store", "list", "c")], [{"key", "revision"}])
+        self.ctl("limits", "set", "store.max_keys_per_command", 3)
+        self.assertIn("EVERY key", self.answer(b"n\n", "store", "delete", "--prefix", "", code=1).stderr)
+        self.assertEqual(len(self.json("store", "list")), 7)
+        self.assertEqual(self.answer(b"y\n", "store", "delete", "--prefix", "").stdout, "deleted: 7\n")
+        self.assertEqual(self.json("store", "list"), [])
+
+    def test_topics_and_groups(self):
+        self.ctl("queues", "configure", "mail", code=1)
+        self.ctl("limits", "set", "queues.defaults.max_deliveries", 4)
+        made = self.json("queues", "configure", "mail", "--max-age", "7d", "--backoff", "5s")
+        self.assertEqual((made["max_deliveries"], made["max_age_ms"], made["backoff_ms"]), (4, 604_800_000, 5000))
+        self.ctl("queues", "configure", "mail", "--max-messages", 3)
+        self.assertEqual(self.json("queues", "configure", "mail"), {**made, "max_messages": 3})
+        self.assertIn("--max-backoff", self.ctl("queues", "configure", "mail", "--max-messages", 9, "--backoff", "1h", code=2).stderr)
+        self.ctl("queues", "create-group", "mail", "senders")
+        for body in "abc":
+            self.ctl("queues", "produce", "mail", body)
+        self.assertIn("`synodctl queues configure`", self.ctl("queues", "produce", "mail", "d", code=1).stderr)
+        self.assertIn("--from 3", self.ctl("queues", "peek", "mail", "--limit", 2).stderr)
+        self.assertEqual(self.ctl("queues", "peek", "mail", "--limit", 3).stderr, "")
+        for words in (("configure", "mail", "--max-age", "1ms"), ("delete-group", "mail", "senders"), ("delete", "mail")):
+            self.assertIn("3 ", self.answer(b"\n", "queues", *words, code=1).stderr)
+        self.assertEqual([(row["group"], row["backlog"]) for row in self.json("queues")], [("senders", 3)])
+        self.ctl("queues", "delete-group", "mail", "senders")
+        self.assertEqual([row["group"] for row in self.json("queues")], [""])
+        self.assertGreater(self.json("queues")[0]["lag_seconds"], 0)
+        self.ctl("queues", "delete", "mail")
+        self.assertEqual(self.json("queues"), [])
+
+    def answer(self, keys, *words, code=0):
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, keys)
+        return self.ctl(*words, stdin=terminal, code=code)
+
     def test_a_terminal_is_asked_first(self):
         self.ctl("queues", "produce", "mail", "one")
         for answer, code, depth in ((b"\n", 1, 1), (b"y\n", 0, 0)):
-            keyboard, terminal = pty.openpty()
-            os.write(keyboard, answer)
-            self.assertIn("[y/N]", self.ctl("queues", "purge", "mail", stdin=terminal, code=code).stderr)
-            os.close(keyboard)
-            os.close(terminal)
+            self.assertIn("[y/N]", self.answer(answer, "queues", "purge", "mail", code=code).stderr)
             self.assertEqual(self.json("queues")[0]["depth"], depth)
 
     def test_backup_and_restore(self):

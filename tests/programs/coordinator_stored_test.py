@@ -59,6 +59,16 @@ class Stored(CoordinatorTest):
         limits = dict(self.rows("limits", "name value"))
         self.assertEqual((limits["locks.max_waiters"], limits["queues.max_names"]), (77, 77))
 
+    def test_dead_letters(self):
+        (self.folder / "node-1").rename(self.folder / "1")
+        self.start()
+        place = PLACES[0]
+        self.assertEqual(self.rows(f"queues dead-letters {place} workers", "time cause reason"), [("", "unknown", "")])
+        self.ctl("queues", "discard", place, "workers", 1, code=1)
+        self.assertEqual(self.json("queues", "discard", place, "workers"), {"discarded": 1})
+        self.assertEqual(self.json("queues", "dead-letters", place, "workers"), [])
+        self.assertEqual(self.json("queues", "replay", PLACES[1], "workers", 2, 2), {"replayed": 1})
+
     def test_directory(self):
         (self.folder / "node-1").rename(self.folder / "1")
         node = self.start()
