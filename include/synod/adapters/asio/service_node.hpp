@@ -36,6 +36,10 @@ namespace synod::inline SYNOD_ABI {
 
 namespace adapters {
 
+namespace detail {
+class client_port;
+}
+
 /// `Machine` works on bytes. But for `metrics`, all of this is for the thread of the loop, while
 /// the node runs; calls are made there by `attach`, `add` and `turn`.
 template <class Machine>
