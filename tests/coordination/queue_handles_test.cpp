@@ -115,6 +115,7 @@ class history {
 
   void run() {
     REQUIRE(jobs_.configure("in", {.visibility_timeout = 700ms, .max_deliveries = 0}));
+    REQUIRE(jobs_.set_backoff("in", {100ms, 400ms}));
     for (std::string const group : {"g", "h"}) {
       REQUIRE(jobs_.create_group("in", group));
       for (int i = 0; i < 3; ++i) start_worker(group);

@@ -122,8 +122,8 @@ TEST_CASE("queue: a dead letter is dated by its consumer's clock, and stored so"
   CHECK(failure.reason == std::string(255, 'x'));
   REQUIRE(q.run(calls::settle{{}, {{"t"}}, synod::seconds(60)}));
   // Of the encoding of version 2, which must not change.
-  CHECK(synod::encoded_size(q.machine.details) == 0);
-  CHECK(synod::fingerprint(q.machine.details) == 0);
+  CHECK(synod::encoded_size(q.machine.details) == 391);
+  CHECK(synod::fingerprint(q.machine.details) == 0x25b597fed4606e94);
 }
 
 TEST_CASE("queue: an outage buries nothing, and an exception is the reason of a dead letter") {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Random queue calls, with invariants that recompute the machine's indexes by brute force.
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -184,10 +185,11 @@ std::string retention_fault(synod::detail::queue_topic const& topic,
   for (auto const& each : details.failures) {
     if (!topic.records.contains(each.first.first)) return "a removed message keeps its failure";
   }
-  // Retention spares both those in flight and those that are not due, which together may be more.
-  std::uint64_t const limit = topic.settings.drop_oldest && !details.starts.empty() ? 24 : 12;
+  // Retention spares both those in flight and delayed ones, which together may exceed the limit.
+  std::uint64_t const most = std::max(topic.records.size() - details.starts.size(),  //
+                                      extras.due_at.size());
   return bytes == topic.bytes && indexed == extras.index_bytes &&
-                 pending == details.pending_bytes && topic.records.size() <= limit
+                 pending == details.pending_bytes && most <= 12
              ? ""
              : "the topic's size is wrong";
 }
