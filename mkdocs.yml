@@ -9,142 +9,102 @@ nav:
   - Start:
       - index.md
       - installation.md
-      - compile-time.md
       - getting-started.md
-      - platforms.md
-      - from-other-libraries.md
-  - Concepts:
       - architecture.md
       - guarantees.md
-      - protocols.md
-      - glossary.md
-  - Replication:
+      - comparisons.md
+      - platforms.md
+      - compile-time.md
+  - Build services:
       - state-machines.md
       - service.md
       - calls.md
-      - reads.md
-      - disk-machines.md
-      - disk-adoption.md
+      - simulation.md
       - leases.md
       - recipes.md
-      - simulation.md
-      - linearizability.md
-      - registers.md
-      - elections.md
+      - disk-machines.md
+      - disk-adoption.md
+      - protocols.md
+      - Shards:
+          - sharding.md
+          - sharded-transactions.md
       - Your own host:
           - replica.md
           - byte-machines.md
           - bare-core.md
           - custom-policies.md
-          - contract.md
-  - Coordination:
+  - Coordinate:
       - coordination.md
       - locks.md
       - store.md
       - queues.md
-      - synodctl.md
-  - Other systems:
-      - backends.md
-      - backend-etcd.md
-      - backend-redis.md
-      - backend-zookeeper.md
-      - backend-consul.md
-      - backend-kubernetes.md
-      - custom-backends.md
-  - Sharding:
-      - sharding.md
-      - sharded-transactions.md
-      - sharding-operations.md
-      - sharded-recovery.md
-      - sharded-network.md
+      - Servers for Redis and etcd clients:
+          - server.md
+          - server-transactions.md
+          - etcd-server.md
+      - On other systems:
+          - backends.md
+          - backend-etcd.md
+          - backend-redis.md
+          - backend-zookeeper.md
+          - backend-consul.md
+          - backend-kubernetes.md
+          - custom-backends.md
   - Algorithms:
       - rings.md
-      - typed-rings.md
       - placements.md
-      - even-rings.md
-      - bounded-loads.md
       - ring-layouts.md
       - quorums.md
-      - quorum-expressions.md
+      - without-a-log.md
       - load-balancing.md
       - resilience.md
-      - policies-compared.md
-  - Operations:
+      - proxy.md
+  - Operate:
       - deployment.md
+      - synodctl.md
       - operations.md
+      - sharding-operations.md
       - backups.md
       - upgrading.md
-      - tls.md
-      - permissions.md
       - monitoring.md
-      - limits.md
-      - memory.md
-      - group-size.md
-      - load.md
-      - data-safety.md
-      - divergence.md
-      - poison-commands.md
-  - Programs:
-      - server.md
-      - server-transactions.md
-      - redis-locks.md
-      - etcd-server.md
-      - etcd-migration.md
       - server-process.md
-      - compared-with-redis-and-etcd.md
-      - proxy.md
-      - tools.md
-      - tool-files.md
+      - Security:
+          - tls.md
+          - permissions.md
+      - Capacity:
+          - memory.md
+          - limits.md
+          - overload.md
+      - Failures:
+          - data-safety.md
+          - divergence.md
+          - poison-commands.md
+          - sharded-recovery.md
   - Reference:
-      - compatibility.md
+      - glossary.md
       - options.md
       - errors.md
-      - reflection.md
-      - stored-formats.md
-      - file-log.md
-      - adapters-rocksdb.md
-      - adapters-asio.md
+      - tools.md
+      - compatibility.md
       - API by module: reference:index.html
-  - Performance:
-      - benchmarks.md
-      - placement-benchmarks.md
-      - policy-benchmarks.md
-      - cluster-benchmark.md
-      - protocols-compared.md
+      - Interfaces and formats:
+          - contract.md
+          - reflection.md
+          - stored-formats.md
+          - log-stores.md
+          - adapters-asio.md
+      - Performance:
+          - benchmarks.md
+          - algorithm-benchmarks.md
+          - cluster-benchmark.md
   - Internals:
       - request-path.md
-      - raft-implementation.md
-      - paxos-and-zab-implementation.md
-      - paxos.md
-      - protocol-simulation.md
-      - node-simulation.md
-      - fault-tests.md
+      - consensus-implementation.md
+      - ring-implementation.md
+      - testing.md
       - contributing.md
       - Design decisions:
-          - decisions/0001-payloads-travel-outside-messages.md
-          - decisions/0002-committed-entries-are-not-compared.md
-          - decisions/0003-the-concept-is-named-state-machine.md
-          - decisions/0004-the-in-flight-window-is-derived.md
-          - decisions/0005-the-core-keeps-one-configuration.md
-          - decisions/0006-rings-use-their-own-shared-arrays.md
-          - decisions/0007-a-store-exposes-its-base.md
-          - decisions/0008-a-ring-lookup-reads-one-cache-line.md
-          - decisions/0009-anchors-default-to-jumpbackhash.md
-          - decisions/0010-the-replica-completes-forwarded-requests.md
-          - decisions/0011-a-core-fits-in-1-kib.md
-          - decisions/0012-runs-are-read-in-pieces.md
-          - decisions/0013-virtual-nodes-come-from-splitmix64.md
-          - decisions/0014-queries-wait-commands-do-not.md
-          - decisions/0015-state-machine-versions-are-agreed-in-the-log.md
-          - decisions/0016-a-thread-writes-the-log.md
-          - decisions/0017-a-membership-change-is-a-plan-in-the-log.md
-          - decisions/0018-protocol-features-wait-for-all-members.md
-          - decisions/0019-a-node-requests-to-join.md
-          - decisions/0020-ordered-calls-are-sent-in-rounds.md
           - decisions/0021-a-frozen-view-shares-table-segments.md
-          - decisions/0022-registers-change-members-by-epochs.md
-          - decisions/0023-three-protocols-share-replication.md
-          - decisions/0024-strict-layers-and-one-core-host.md
           - decisions/0025-disks-identify-a-new-cluster.md
           - decisions/0026-a-participant-decides-a-transaction.md
           - decisions/0027-definitions-are-separate-files.md
@@ -188,15 +148,11 @@ extra:
   # The names that a page is about, linked under its title. One that the reference lacks fails the build.
   reference:
     errors.md: [result, error, errc, call_status, service_error, failure_kind, contract_violation, set_contract_handler]
-    rings.md: [hash_ring, basic_hash_ring, numbered_hash_ring, plan, ring_share, spread]
-    typed-rings.md: [typed_ring, hash_members]
-    placements.md: [placement, rendezvous, jump, jump_back, anchor, maglev]
-    even-rings.md: [thinned_ring, token_ring, movement, totals]
-    bounded-loads.md: [bounded_loads, load_factor, load_place]
+    rings.md: [hash_ring, basic_hash_ring, numbered_hash_ring, plan, ring_share, spread, typed_ring, hash_members]
+    placements.md: [placement, rendezvous, jump, jump_back, anchor, maglev, thinned_ring, token_ring, movement, totals, bounded_loads, load_factor, load_place]
     ring-layouts.md: [ketama_ring, twemproxy_ring, nginx_ring, envoy_ring, envoy_maglev, static_ring]
     load-balancing.md: [load_balancer, hash_balancer, balancer, balancing_policy, call_permit, least_request, peak_ewma, aperture]
-    quorums.md: [quorum_system, majority, tally, typed_tally, plurality, commit_index, membership, find_load]
-    quorum-expressions.md: [quorum_node, choose, quorum_expression, must_intersect, intersects]
+    quorums.md: [quorum_system, majority, tally, typed_tally, plurality, commit_index, membership, find_load, quorum_node, choose, quorum_expression, must_intersect, intersects]
     resilience.md: [resilient, circuit_breaker, retry_policy, retry_budget, hedging_policy, call_permit, adapters::async_call]
     byte-machines.md: [state_machine, machine::sessions, machine::session_client, machine::kv, machine::counter]
     tls.md: [tls, service_options, client_options]
@@ -220,22 +176,78 @@ extra:
     sharding.md: [sharded, sharded_service, sharded_client, sharded_cluster, sharded_options]
     sharded-transactions.md: [sharded, transaction, keyed_call, transaction_limits]
     sharding-operations.md: [shard_admin, cluster_status]
-    sharded-network.md: [sharded_client, sharded_options]
     monitoring.md: [service_metrics, sharded_metrics, load_metrics]
     replica.md: [replica, replica_options, answer, outcome, replica_counters, turn_budget]
     reflection.md: [encode, decode, encode_frame, decode_frame, to_text, fingerprint, relabel]
-    file-log.md: [adapters::file_log, adapters::file_log_options]
-    adapters-rocksdb.md: [adapters::rocksdb_log, adapters::rocksdb_options]
+    log-stores.md: [adapters::file_log, adapters::file_log_options, adapters::rocksdb_log, adapters::rocksdb_options]
     adapters-asio.md: [adapters::asio_transport, adapters::peer_options, adapters::peer_identity]
-    simulation.md: [simulate, simulated]
-    protocol-simulation.md: [sim, sim_setup, sim_report, replica_model, quiet_model]
-    linearizability.md: [check_linearizability, kv_model, register_model, explain]
+    simulation.md: [simulate, simulated, check_linearizability, kv_model, register_model, explain]
+    testing.md: [sim, sim_setup, sim_report, replica_model, quiet_model]
     contract.md: [protocol, log_protocol, sealed, durable, log_store, memory_log]
     custom-policies.md: [check_storage, storage_report, storage_check_options, log_table]
-    registers.md: [caspaxos::replicated_register, caspaxos::core, record_store, reply]
-    elections.md: [election::node, election::ballot_leader, leadership, adapters::file_record]
-    paxos.md: [paxos::acceptor, paxos::proposer, paxos::learner, paxos::single_decree]
-    raft-implementation.md: [raft::core, raft::with, raft::options]
+    without-a-log.md: [caspaxos::replicated_register, caspaxos::core, record_store, reply, election::node, election::ballot_leader, leadership, adapters::file_record, paxos::acceptor, paxos::proposer, paxos::learner, paxos::single_decree]
+    consensus-implementation.md: [raft::core, raft::with, raft::options]
+  # Former addresses (docs/.site/hooks.py). A link keeps its anchor if the new page has it, so only
+  # renamed sections are listed. A missing page or anchor on the right fails the build.
+  redirects:
+    adapters-rocksdb.md: log-stores.md#rocksdb-log
+    adapters-rocksdb.md#the-format: log-stores.md#rocksdb-format
+    bounded-loads.md: placements.md#bounded-loads
+    compared-with-redis-and-etcd.md: comparisons.md#redis-and-etcd
+    elections.md: without-a-log.md#leader-election
+    etcd-migration.md: etcd-server.md#moving-from-etcd
+    even-rings.md: placements.md#rings-with-even-shares
+    fault-tests.md: testing.md#fault-tests
+    file-log.md: log-stores.md#file-log
+    file-log.md#the-format: log-stores.md#file-log-format
+    from-other-libraries.md: comparisons.md#raft-libraries
+    group-size.md: limits.md#group-size
+    linearizability.md: simulation.md#checking-linearizability
+    load.md: overload.md
+    node-simulation.md: testing.md#node-simulation
+    node-simulation.md#faults: testing.md#node-faults
+    node-simulation.md#checks: testing.md#node-checks
+    node-simulation.md#sharded-services: testing.md#shard-simulation
+    paxos-and-zab-implementation.md: consensus-implementation.md#paxos-and-zab
+    paxos.md: without-a-log.md#single-decree-paxos
+    placement-benchmarks.md: algorithm-benchmarks.md#placement
+    policies-compared.md: load-balancing.md#origins
+    policy-benchmarks.md: algorithm-benchmarks.md#load-balancing-and-retries
+    protocol-simulation.md: testing.md#protocol-simulation
+    protocol-simulation.md#faults: testing.md#protocol-faults
+    protocol-simulation.md#checks: testing.md#oracles
+    protocols-compared.md: algorithm-benchmarks.md#protocols
+    quorum-expressions.md: quorums.md#expressions-and-analysis
+    raft-implementation.md: consensus-implementation.md
+    reads.md: calls.md#cheaper-reads
+    redis-locks.md: server-transactions.md#locks
+    registers.md: without-a-log.md#replicated-registers
+    sharded-network.md: sharding.md#connections
+    tool-files.md: tools.md#input-and-output
+    typed-rings.md: rings.md#your-own-node-and-key-types
+    decisions/0001-payloads-travel-outside-messages.md: consensus-implementation.md#payloads-travel-outside-messages
+    decisions/0002-committed-entries-are-not-compared.md: consensus-implementation.md#committed-entries-are-not-compared
+    decisions/0003-the-concept-is-named-state-machine.md: request-path.md#the-concept-is-named-state_machine
+    decisions/0004-the-in-flight-window-is-derived.md: consensus-implementation.md#the-in-flight-window-is-derived
+    decisions/0005-the-core-keeps-one-configuration.md: consensus-implementation.md#the-core-keeps-one-configuration
+    decisions/0006-rings-use-their-own-shared-arrays.md: ring-implementation.md#rings-use-their-own-shared-arrays
+    decisions/0007-a-store-exposes-its-base.md: consensus-implementation.md#a-store-exposes-its-base
+    decisions/0008-a-ring-lookup-reads-one-cache-line.md: ring-implementation.md#a-ring-lookup-reads-one-cache-line
+    decisions/0009-anchors-default-to-jumpbackhash.md: ring-implementation.md#anchors-default-to-jumpbackhash
+    decisions/0010-the-replica-completes-forwarded-requests.md: request-path.md#the-replica-completes-forwarded-requests
+    decisions/0011-a-core-fits-in-1-kib.md: consensus-implementation.md#a-core-fits-in-1-kib
+    decisions/0012-runs-are-read-in-pieces.md: consensus-implementation.md#runs-are-read-in-pieces
+    decisions/0013-virtual-nodes-come-from-splitmix64.md: ring-implementation.md#virtual-nodes-come-from-splitmix64
+    decisions/0014-queries-wait-commands-do-not.md: request-path.md#queries-wait-commands-do-not
+    decisions/0015-state-machine-versions-are-agreed-in-the-log.md: request-path.md#state-machine-versions-are-agreed-in-the-log
+    decisions/0016-a-thread-writes-the-log.md: request-path.md#a-thread-writes-the-log
+    decisions/0017-a-membership-change-is-a-plan-in-the-log.md: consensus-implementation.md#a-membership-change-is-a-plan-in-the-log
+    decisions/0018-protocol-features-wait-for-all-members.md: request-path.md#protocol-features-wait-for-all-members
+    decisions/0019-a-node-requests-to-join.md: request-path.md#a-node-requests-to-join
+    decisions/0020-ordered-calls-are-sent-in-rounds.md: request-path.md#ordered-calls-are-sent-in-rounds
+    decisions/0022-registers-change-members-by-epochs.md: consensus-implementation.md#registers-change-members-by-epochs
+    decisions/0023-three-protocols-share-replication.md: consensus-implementation.md#three-protocols-share-replication
+    decisions/0024-strict-layers-and-one-core-host.md: request-path.md#strict-layers-and-one-core-host
 
 hooks: [docs/.site/hooks.py]
 plugins:

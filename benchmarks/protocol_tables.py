@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints the tables of docs/protocols-compared.md: protocol_tables.py CURVES.csv CONSENSUS.json
+"""Prints the tables of docs/algorithm-benchmarks.md: protocol_tables.py CURVES.csv CONSENSUS.json
 
 CURVES is what synod-protocol-curves prints, CONSENSUS a report of `./dev bench consensus`.
 """

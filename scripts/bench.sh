@@ -44,7 +44,7 @@ bench_budgets() { # benchmarks/overload/README.md
   python3 -B benchmarks/overload/budgets.py --json build/bench/budgets.json "$@"
 }
 
-bench_reads() { # the figures of docs/reads.md
+bench_reads() { # the figures of docs/calls.md
   local link status=0
   need python
   build release synod-bench-reads
@@ -55,7 +55,7 @@ bench_reads() { # the figures of docs/reads.md
   return $status
 }
 
-bench_protocols() { # the tables of docs/protocols-compared.md
+bench_protocols() { # the tables of docs/algorithm-benchmarks.md
   need python
   build release synod-protocol-curves
   build/release/benchmarks/synod-protocol-curves >build/bench/protocols.csv

@@ -61,7 +61,7 @@ lint_headers() { # cmake/synod-headers.cmake names exactly the headers of the tr
     <(cd include && find synod -type f | LC_ALL=C sort)
 }
 
-lint_layers() { # a folder includes only those of the layers before its own (docs/decisions/0024)
+lint_layers() { # a folder includes only those of the layers before its own (docs/request-path.md)
   local layers=(base 'hash resilience' reflect 'check quorum ring' 'balance consensus' 'machine raft store'
     'paxos replica zab' 'caspaxos election net' 'service wire' node coordination shard 'adapters sim' detail)
   local below=' ' layer folder failed=0

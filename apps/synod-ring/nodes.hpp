@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Reads node lists. docs/tool-files.md describes the format.
+// Reads node lists. docs/tools.md describes the format.
 #pragma once
 
 #include <vector>

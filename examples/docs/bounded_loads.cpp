@@ -1,4 +1,4 @@
-// The snippets of docs/bounded-loads.md.
+// The snippets of docs/placements.md.
 #include <iostream>
 #include <string_view>
 #include <utility>

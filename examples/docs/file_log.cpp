@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The code of docs/file-log.md.
+// The code of docs/log-stores.md.
 #include <cstdio>
 #include <filesystem>
 #include <functional>

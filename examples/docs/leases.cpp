@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The code of docs/elections.md about leases: a group of one.
+// The code of docs/without-a-log.md about leases: a group of one.
 #include "synod/election.hpp"
 
 namespace election = synod::election;

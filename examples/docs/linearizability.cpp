@@ -1,4 +1,4 @@
-// The snippets of docs/linearizability.md.
+// The snippets of docs/simulation.md.
 #include <cstdint>
 #include <iostream>
 #include <optional>

@@ -1,4 +1,4 @@
-// The snippets of docs/paxos.md: two proposers, three acceptors, and what may go wrong between
+// The snippets of docs/without-a-log.md: two proposers, three acceptors, and what may go wrong between
 // them.
 #include <array>
 #include <iostream>

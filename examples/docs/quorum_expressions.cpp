@@ -1,4 +1,4 @@
-// The snippets of docs/quorum-expressions.md.
+// The snippets of docs/quorums.md.
 #include <boost/hana/tuple.hpp>
 #include <iostream>
 

@@ -1,4 +1,4 @@
-// The snippets of docs/registers.md: three nodes in one process share a number.
+// The snippets of docs/without-a-log.md: three nodes in one process share a number.
 #include <deque>
 #include <iostream>
 #include <optional>

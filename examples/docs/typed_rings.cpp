@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The snippets of docs/typed-rings.md.
+// The snippets of docs/rings.md.
 #include <cstdint>
 #include <iostream>
 #include <string>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The faults that every kind of service is simulated under (docs/node-simulation.md).
+// The faults that every kind of service is simulated under (docs/testing.md).
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // One run of the node simulation: calls under random faults, then healing
-// (docs/node-simulation.md).
+// (docs/testing.md).
 #pragma once
 
 #include <array>
