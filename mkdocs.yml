@@ -198,6 +198,7 @@ extra:
     etcd-migration.md: etcd-server.md#moving-from-etcd
     even-rings.md: placements.md#rings-with-even-shares
     fault-tests.md: testing.md#fault-tests
+    fault-tests.md#plain-and-sharded-services: testing.md#data-safety-rules
     file-log.md: log-stores.md#file-log
     file-log.md#the-format: log-stores.md#file-log-format
     from-other-libraries.md: comparisons.md#raft-libraries
@@ -211,6 +212,7 @@ extra:
     paxos-and-zab-implementation.md: consensus-implementation.md#paxos-and-zab
     paxos.md: without-a-log.md#single-decree-paxos
     placement-benchmarks.md: algorithm-benchmarks.md#placement
+    placement-benchmarks.md#algorithms: algorithm-benchmarks.md#replicas-and-memory
     policies-compared.md: load-balancing.md#origins
     policy-benchmarks.md: algorithm-benchmarks.md#load-balancing-and-retries
     protocol-simulation.md: testing.md#protocol-simulation

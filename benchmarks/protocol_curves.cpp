@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
-// What docs/algorithm-benchmarks.md shows, as CSV: what, protocol, x, y. Whole replicas and registers
-// run under virtual time (virtual_group.hpp), and what they send and write is counted; so every run
-// prints the same.
+// What docs/algorithm-benchmarks.md shows, as CSV: what, protocol, x, y. Whole replicas and
+// registers run under virtual time (virtual_group.hpp), and what they send and write is
+// counted; so every run prints the same.
 //
 // Of a group of N nodes, by the number of clients that write at the leader at once:
 //   messages-N   that are sent for one write

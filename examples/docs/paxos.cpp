@@ -1,5 +1,5 @@
-// The snippets of docs/without-a-log.md: two proposers, three acceptors, and what may go wrong between
-// them.
+// The snippets of docs/without-a-log.md: two proposers, three acceptors, and what may go wrong
+// between them.
 #include <array>
 #include <iostream>
 #include <string>

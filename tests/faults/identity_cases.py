@@ -157,7 +157,7 @@ def wrong_path_can_be_fixed(cluster):
     three.write("second")
 
 
-@case("A member's ID is rejected")
+@case("A member's ID is rejected", "`joins under the ID of an initial node`")
 def joining_node_enters_as_a_new_member(cluster):
     one, two, three = cluster.initial
     three.start()
@@ -190,7 +190,7 @@ def new_id_replaces_a_disk_that_no_peer_knows(cluster):
     four.write("second")
 
 
-@case("A plain service accepts a removed ID")
+@case("A plain service accepts a removed ID", "`was removed`")
 def removed_id_is_reused_only_by_a_plain_service(cluster):
     one, _, _ = cluster.establish()
     four = cluster.new_node(4, one)
