@@ -109,7 +109,6 @@ nav:
           - decisions/0026-a-participant-decides-a-transaction.md
           - decisions/0027-definitions-are-separate-files.md
           - decisions/0028-history-includes-its-start.md
-          - decisions/0029-shards-recover-from-one-replica.md
           - decisions/0030-shards-log-one-version-for-all-nodes.md
           - decisions/0031-one-node.md
           - decisions/0032-generations-in-the-log.md
@@ -250,6 +249,7 @@ extra:
     decisions/0022-registers-change-members-by-epochs.md: consensus-implementation.md#registers-change-members-by-epochs
     decisions/0023-three-protocols-share-replication.md: consensus-implementation.md#three-protocols-share-replication
     decisions/0024-strict-layers-and-one-core-host.md: request-path.md#strict-layers-and-one-core-host
+    decisions/0029-shards-recover-from-one-replica.md: decisions/0041-one-recovery-plan.md
 
 hooks: [docs/.site/hooks.py]
 plugins:
