@@ -44,7 +44,7 @@ bench_budgets() { # benchmarks/overload/README.md
   python3 -B benchmarks/overload/budgets.py --json build/bench/budgets.json "$@"
 }
 
-bench_reads() { # the figures of docs/calls.md
+bench_reads() { # the figures of docs/cluster-benchmark.md
   local link status=0
   need python
   build release synod-bench-reads
