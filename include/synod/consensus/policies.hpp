@@ -43,7 +43,7 @@ template <bool On>
 struct check_quorum {};
 
 /// How many members a group can have, learners included: 7 to 32. The store must have the same
-/// capacity (docs/group-size.md).
+/// capacity (docs/limits.md).
 template <std::size_t N>
 struct max_members {};
 

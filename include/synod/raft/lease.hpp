@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Decides whether a leader counts as alive. This is not a read lease (docs/reads.md). A leader
+// Decides whether a leader counts as alive. This is not a read lease (docs/calls.md). A leader
 // without a quorum steps down (check-quorum, Raft dissertation, section 6.2), and a node with a
 // live leader votes for no other node (section 4.2.3).
 #pragma once

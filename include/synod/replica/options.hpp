@@ -74,7 +74,7 @@ struct replica_options {
   bool logs_initial_state = false;
 
   /// For a `machine::sessions` at protocol 9: how long this node, as the leader, answers queries
-  /// without asking a quorum. This relies on clock rates (docs/reads.md). 0: off. At most 10 s.
+  /// without asking a quorum. This relies on clock rates (docs/calls.md). 0: off. At most 10 s.
   duration read_lease = {};
 
   /// For a `machine::sessions`: whether responses carry `answer::index`. Services set this.

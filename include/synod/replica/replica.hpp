@@ -66,7 +66,7 @@ namespace synod::inline SYNOD_ABI {
 /// step), `applied(index, command, machine)` and `restored(index, machine)`; see `applier`. If it
 /// defines `may_campaign(core)`, the node starts no election while that returns false. If it
 /// defines `budget()`, which returns a `turn_budget*`, commands and queries yield to the event
-/// loop, and requests with a `flow_id` are queued fairly (docs/load.md).
+/// loop, and requests with a `flow_id` are queued fairly (docs/overload.md).
 template <log_protocol Core, class Transport, state_machine Machine, class Handler>
 class replica {
   static_assert(answer_handler<Handler>,

@@ -38,7 +38,7 @@ struct ring_state;
 /// removed last. So the placement depends on the order of all changes, which users replicate as a
 /// log; that state is part of equality.
 ///
-/// Two bases, chosen when it is made (docs/decisions/0009):
+/// Two bases, chosen when it is made (docs/ring-implementation.md):
 /// - `make(nodes)`: the first draw is JumpBackHash over the buckets there have been, and where none
 ///   is removed, a node more gets a new one. As many nodes as anybody wants.
 /// - `make(nodes, capacity)`: the anchor of the paper, with buckets for so many nodes and no more,

@@ -92,7 +92,7 @@ constexpr std::uint64_t hash_member(T const& member, std::uint64_t seed) noexcep
 
 /// An integer key for any placement: `ring.owner(hash_members(key))`. `key` is an aggregate, a
 /// tuple or a class described with Boost.Hana. The result depends on the values and order of the
-/// members, but not on their names, padding or integer widths (docs/typed-rings.md).
+/// members, but not on their names, padding or integer widths (docs/rings.md).
 template <class Key>
 constexpr std::uint64_t hash_members(Key const& key) noexcept {
   return detail::hash_member(key, 0);

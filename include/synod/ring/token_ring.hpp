@@ -46,7 +46,7 @@ namespace synod::inline SYNOD_ABI {
 /// that would get too much, and to those that have too little. So a change still moves only keys to
 /// or from the node that changes, and at 160 tokens a node shares stay within a fiftieth of the
 /// nodes' parts while nodes come and go; within a twentieth where a ring loses nearly all of its
-/// nodes (measured: docs/even-rings.md).
+/// nodes (measured: docs/placements.md).
 ///
 /// What that costs: a node's tokens depend on the nodes before it. Two machines agree if they
 /// applied the same changes in the same order to the same tokens; otherwise tokens have to be told

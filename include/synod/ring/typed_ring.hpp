@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// A placement of keys on the user's own node objects (docs/typed-rings.md).
+// A placement of keys on the user's own node objects (docs/rings.md).
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"

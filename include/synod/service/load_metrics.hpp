@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// How busy a node is (docs/load.md).
+// How busy a node is (docs/overload.md).
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"

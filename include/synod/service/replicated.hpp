@@ -149,7 +149,7 @@ class replicated {
   }
 
   /// The same machine, whose queries run on the state of the node that is asked, without a leader.
-  /// That state may be out of date, but it includes everything up to `min_index` (docs/reads.md).
+  /// That state may be out of date, but it includes everything up to `min_index` (docs/calls.md).
   /// Commands and `ordered` calls are not affected.
   ///
   ///     auto const balance = bank.stale(bank.last_index()).call(balance_of{"ann"});

@@ -117,7 +117,7 @@ struct service_options {
   std::uint64_t snapshot_bytes_per_second = 0;
   /// For this long after a majority has confirmed it, this node, as the leader, answers queries
   /// alone. Its successor waits as long before it serves. Every node's clock must run within 5% of
-  /// the true rate (docs/reads.md). 0: off; otherwise 10 ms to 10 s.
+  /// the true rate (docs/calls.md). 0: off; otherwise 10 ms to 10 s.
   clamped_duration read_lease = duration{};
   /// With `tls`: the common names or DNS names of the client certificates that may make
   /// administrative calls (docs/permissions.md). Empty: every client may.

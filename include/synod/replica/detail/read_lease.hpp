@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Lease reads: a leader answers queries without asking a quorum (docs/reads.md).
+// Lease reads: a leader answers queries without asking a quorum (docs/calls.md).
 //
 // A read round that a quorum confirms proves that no successor had been elected when it began. A
 // successor commits nothing until the lease's duration has passed since its own election. So for

@@ -18,7 +18,7 @@ constexpr std::uint64_t drawn_from(std::uint64_t hash, std::uint64_t i) noexcept
 
 /// `points[i]` is virtual node i of a node: output i of SplitMix64 seeded with the hash of its
 /// name. Not the name's hash under seed i: hashes may mix a seed so weakly into short inputs that
-/// nodes share their points (docs/decisions/0013).
+/// nodes share their points (docs/ring-implementation.md).
 template <class Hash, class Name>
 class virtual_nodes {
  public:

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Segments and batches of a log on plain files, byte by byte (docs/file-log.md).
+// Segments and batches of a log on plain files, byte by byte (docs/log-stores.md).
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
