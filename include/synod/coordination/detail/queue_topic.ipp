@@ -333,7 +333,8 @@ SYNOD_LAZY_INLINE auto queue_topic::oldest(queue_scope const& with) const -> can
   if (next != records.end()) first = {next->first, next->second.produced_at, true};
   if (with.details == nullptr || with.details->by_start.empty()) return first;
   auto const [start, offset] = with.details->by_start.begin()->first;
-  return first.offset == none || start < first.since.ns ? candidate{offset, {start}} : first;
+  bool const is_older = std::pair{start, offset} < std::pair{first.since.ns, first.offset};
+  return first.offset == none || is_older ? candidate{offset, {start}} : first;
 }
 
 SYNOD_LAZY_INLINE std::uint64_t queue_topic::next_drop(queue_scope const& with) const {
