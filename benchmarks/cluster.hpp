@@ -64,10 +64,8 @@ class cluster {
       typename Core::options options;
       options.self = ids_[i];
       if constexpr (requires { options.seed; }) options.seed = i;
-      // Time stands still, so nobody waits for it.
-      synod::replica_options const at_once{.batch_delay = {}};
       nodes_.push_back(node::start(options, stores_[i], net_.endpoint_of(ids_[i]),
-                                   checksum_machine{}, heard_[i], now_, at_once)
+                                   checksum_machine{}, heard_[i], now_)
                            .value());
     }
   }
@@ -101,6 +99,13 @@ class cluster {
     return drain(0) || moved;
   }
 
+  /// Until there are `target` answers, or nothing moves. Time passes only once, for the first
+  /// burst's `batch_delay`: later jumps of the clock would hide a cost.
+  void deliver_until(std::uint64_t target) {
+    while (answered() < target && (deliver() || wait_once())) {
+    }
+  }
+
   /// Jumps to the leader's next deadline, whose heartbeat carries the commit to all.
   void heartbeat() {
     now_ = *nodes_[0].core().next_deadline();
@@ -130,6 +135,11 @@ class cluster {
     for (std::size_t i = 0; i < size; ++i) ids.push_back({size - i});
     return ids;
   }
+  bool wait_once() {
+    if (std::exchange(has_waited_, true)) return false;
+    now_ = now_ + synod::replica_options{}.batch_delay;
+    return true;
+  }
   bool drain(std::size_t i) {
     node& to = nodes_[i];
     return net_.take_all(ids_[i],
@@ -145,6 +155,7 @@ class cluster {
   std::vector<node> nodes_;
   synod::instant now_;
   std::uint64_t tickets_ = 0;
+  bool has_waited_ = false;
 };
 
 }  // namespace bench

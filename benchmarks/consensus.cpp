@@ -70,8 +70,7 @@ void entry(benchmark::State& state, std::size_t nodes, shape const& how) {
   auto const round = [&] {
     std::uint64_t const target = cluster.answered() + a_round;
     for (std::uint32_t i = 0; i < how.calls; ++i) cluster.propose(entries);
-    while (cluster.answered() < target && cluster.deliver()) {
-    }
+    cluster.deliver_until(target);
     if (how.until_applied_on_all) cluster.heartbeat();
     since_compaction += a_round;
     if (since_compaction >= compact_every) {

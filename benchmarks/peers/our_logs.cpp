@@ -44,8 +44,7 @@ class replicated_log {
     } else {
       for (std::size_t i = first; i < first + count; ++i) cluster_.propose({framed_[i], 1});
     }
-    while (cluster_.answered() < target && cluster_.deliver()) {
-    }
+    cluster_.deliver_until(target);
   }
   void heartbeat() { cluster_.heartbeat(); }
   void compact() { cluster_.compact(); }

@@ -196,6 +196,7 @@ class replica {
   void receive(node_id from, message const& m, payload beside, instant now) noexcept {
     detail::no_reentry const in(busy_);
     if (!is_running()) return;
+    writes_.end_burst();
     if constexpr (forwards) forwarding_.heard(from);
     step(received<message>{from, m, beside.entries, beside.bytes.size()}, {{}, beside}, now);
     settle(now);
@@ -261,6 +262,7 @@ class replica {
   /// request times out.
   void poll(instant now, bool time_passes = true) noexcept {
     detail::no_reentry const in(busy_);
+    writes_.end_burst();
     if (is_running() && backlog_ != 0) {
       if constexpr (answers_questions && detail::has_budget<Handler>)
         reads_.run_before_commands(*this, now);
@@ -641,7 +643,7 @@ class replica {
                   !takes_snapshots) {
       batcher const& batches = writes_.batches();
       return !is_running() || core().leadership().leads != leads_ ||
-             (batches.under_way() ? applied() >= batches.last() : batches.ready(now));
+             (batches.under_way() ? applied() >= batches.last() : writes_.is_batch_ready(now));
     }
     return true;
   }

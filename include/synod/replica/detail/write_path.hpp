@@ -41,6 +41,7 @@ class write_path {
  public:
   explicit write_path(replica_options const& options)
       : max_batch_bytes_(options.max_batch_bytes),
+        max_burst_bytes_(options.max_waiting_bytes / 2),
         batcher_(make_part<decltype(batcher_)>(options)) {}
 
   /// The core's limits on one message, and on the entries that are not committed.
@@ -78,7 +79,13 @@ class write_path {
           return queue_proposal(node, who, entries, now);
       }
     }
+    if constexpr (holds_bursts) {
+      if (batcher_.waits_until() != instant{}) is_in_burst_ = true;
+    }
     append_or_batch(node, who, entries, now);
+  }
+  void end_burst() noexcept {
+    if constexpr (holds_bursts) is_in_burst_ = false;
   }
   void propose_to_core(Replica& node, proposal_source const& source, instant now) noexcept {
     node.step(synod::propose{{}, source.entries.entries, source.entries.bytes.size()}, source, now);
@@ -102,7 +109,7 @@ class write_path {
     return more;
   }
   bool flush_if_due(Replica& node, instant now) noexcept {
-    bool const is_ready = batcher_.ready(now);
+    bool const is_ready = is_batch_ready(now);
     if (is_ready) {
       flush(node, now);
     } else if constexpr (Replica::paces) {
@@ -155,9 +162,10 @@ class write_path {
   /// Returns whether a batch is due now.
   bool on_waiters_changed(auto const& changes, instant now) noexcept {
     batcher_.waiters_changed(changes);
-    return batcher_.ready(now);
+    return is_batch_ready(now);
   }
   void on_new_role([[maybe_unused]] Replica& node, [[maybe_unused]] instant now) noexcept {
+    end_burst();
     if (SYNOD_MUTANT(batch_of_an_old_term, true, false)) batcher_.give_up();
     if constexpr (Replica::paces) {
       pacer_.window.begin_term();
@@ -172,14 +180,18 @@ class write_path {
   void refuse_all(Replica& node) noexcept {
     batcher_.for_each([&](requester const& who) { node.refuse(who, refusal::stopped); });
     batcher_.clear();
+    end_burst();
     batcher_.give_up();
     if constexpr (Replica::paces) close_queue(node, refusal::stopped, {});
   }
 
   auto const& batches() const noexcept { return batcher_; }
+  bool is_batch_ready(instant now) const noexcept { return batcher_.ready(now) && !holds_burst(); }
   bool awaits_urgent(log_index upto) const noexcept { return pacer_.awaits_urgent(upto); }
   void for_each_deadline(auto const& visit) const noexcept {
     visit(batcher_.due());
+    if (SYNOD_MUTANT(burst_has_no_deadline, holds_burst(), false) && batcher_.due())
+      visit(instant{});
     if constexpr (Replica::paces) {
       if (!pacer_.queue.empty()) visit(pacer_.queue.next_expiry());
     }
@@ -189,11 +201,20 @@ class write_path {
   // A core allows 64 outstanding writes, and a command batch with its time entry may need two. A
   // quarter of the 64 is reserved for writes that are already outstanding.
   static constexpr int max_batches_per_flush = 24;
+  // A node with a budget combines the calls of a turn before it proposes them.
+  static constexpr bool holds_bursts = Replica::collects && !Replica::paces;
+
+  /// A burst is the proposals between two calls of `poll` or `receive`. While the batcher expects
+  /// several proposals, a burst is held until such a call, so that it takes one round, not two.
+  bool holds_burst() const noexcept {
+    if constexpr (holds_bursts) return is_in_burst_ && batcher_.queued_bytes() < max_burst_bytes_;
+    return false;
+  }
 
   SYNOD_ALWAYS_INLINE void append_or_batch(Replica& node, requester const& who, payload entries,
                                            instant now) noexcept {
     if constexpr (Replica::collects) {
-      if (!batcher_.may_bypass(now)) {
+      if (!batcher_.may_bypass(now) || holds_burst()) {
         if (!batcher_.add(who, entries)) node.refuse(who, refusal::full);
         return;
       }
@@ -294,7 +315,9 @@ class write_path {
   }
 
   std::size_t max_batch_bytes_;
+  std::size_t max_burst_bytes_;
   std::uint64_t max_uncommitted_ = 0;
+  bool is_in_burst_ = false;
   [[no_unique_address]] part_if<Replica::collects, batcher> batcher_;
   [[no_unique_address]] part_if<Replica::paces, proposal_pacer<>> pacer_;
   [[no_unique_address]] part_if<Replica::logs_history, history_entries<Machine>> history_;
