@@ -33,7 +33,7 @@ class array_queue {
 
   /// A value at the back, to be assigned to.
   T& extend() {
-    if (tail_ == memory_.size()) make_room(1);
+    if (memory_.data() + tail_ == memory_.data() + memory_.size()) make_room(1);
     return memory_[tail_++];
   }
   void push_back(T const& value) { extend() = value; }

@@ -31,6 +31,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/array_queue.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
@@ -84,7 +85,7 @@ class batcher {
             now >= waits_until());
   }
   /// Queues a proposal. Returns false, with no effect, if it would exceed `max_waiting_bytes`.
-  bool add(requester const& who, payload entries) {
+  SYNOD_ALWAYS_INLINE bool add(requester const& who, payload entries) {
     std::size_t const bytes = entries.bytes.size();
     if (max_bytes_ - bytes_.size() < bytes || max_bytes_ < bytes) return false;
     bytes_.append(entries.bytes.data(), bytes);

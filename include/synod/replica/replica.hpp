@@ -131,6 +131,7 @@ class replica {
   /// Proposes a sequence of length-prefixed entries. Answers arrive through `on_answer(id, ...)`.
   void propose(ticket id, payload entries, instant now, flow_id flow = {}) noexcept {
     detail::no_reentry const in(busy_);
+    if (writes_.join_burst(requester::client(id).with(flow), entries)) return;
     writes_.propose(*this, requester::client(id).with(flow), entries, now);
     settle(now);
   }

@@ -84,6 +84,18 @@ class write_path {
     }
     append_or_batch(node, who, entries, now);
   }
+  /// The quick way for one entry: the burst's first proposal has found this node a running leader.
+  /// Returns false, with no effect, if `propose` is needed.
+  SYNOD_ALWAYS_INLINE bool join_burst(requester const& who, payload entries) noexcept {
+    if constexpr (holds_bursts) {
+      std::size_t const bytes = entries.bytes.size();
+      return is_in_burst_ && entries.entries == 1 && bytes >= entry_header_bytes &&
+             framed_bytes(framed_length(entries.bytes.data())) == bytes &&
+             bytes <= max_batch_bytes_ && batcher_.queued_bytes() + bytes < max_burst_bytes_ &&
+             batcher_.add(who, entries);
+    }
+    return false;
+  }
   void end_burst() noexcept {
     if constexpr (holds_bursts) is_in_burst_ = false;
   }
