@@ -36,12 +36,13 @@ class array_queue {
     if (memory_.data() + tail_ == memory_.data() + memory_.size()) make_room(1);
     return memory_[tail_++];
   }
-  void push_back(T const& value) { extend() = value; }
-  void append(T const* from, std::size_t n) {
+  /// `n` values at the back, to be assigned to.
+  T* extend(std::size_t n) {
     if (memory_.size() - tail_ < n) make_room(n);
-    std::copy_n(from, n, memory_.data() + tail_);
-    tail_ += n;
+    return memory_.data() + std::exchange(tail_, tail_ + n);
   }
+  void push_back(T const& value) { extend() = value; }
+  void append(T const* from, std::size_t n) { std::copy_n(from, n, extend(n)); }
   /// Keeps the first n.
   void truncate(std::size_t n) noexcept { tail_ = head_ + n; }
   void drop_front(std::size_t n) noexcept {

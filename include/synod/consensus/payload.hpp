@@ -83,8 +83,27 @@ SYNOD_ALWAYS_INLINE inline std::uint64_t framed_size(payload const& given, auto 
   }
   return static_cast<std::uint64_t>(end);
 }
-inline std::uint64_t framed_size(payload const& given) noexcept {
-  return framed_size(given, [](std::int64_t) {});
+/// The framed size of each entry, if there are many, all have that size and they fill the bytes;
+/// otherwise 0. Faster than `framed_size`, which must wait for each length field in turn.
+SYNOD_NOINLINE inline std::size_t uniform_size_of_many(payload given) noexcept {
+  std::size_t const total = given.bytes.size();
+  if (total < entry_header_bytes || total > UINT32_MAX) return 0;
+  std::uint32_t const length = framed_length(given.bytes.data());
+  std::size_t const size = framed_bytes(length);
+  if (length > total || std::uint64_t{size} * given.entries != total) return 0;
+  std::uint32_t differences = 0;
+#pragma GCC unroll 8
+  for (std::size_t i = 1; i < given.entries; ++i)
+    differences |= framed_length(given.bytes.data() + (i * size)) ^ length;
+  return differences == 0 ? size : 0;
+}
+SYNOD_ALWAYS_INLINE inline std::size_t uniform_size(payload const& given) noexcept {
+  return given.entries < 8 ? 0 : uniform_size_of_many(given);
+}
+SYNOD_ALWAYS_INLINE inline std::uint64_t framed_size(payload const& given) noexcept {
+  if (given.entries == 1 && given.bytes.size() >= entry_header_bytes)
+    return std::uint64_t{entry_header_bytes} + framed_length(given.bytes.data());
+  return uniform_size(given) != 0 ? given.bytes.size() : framed_size(given, [](std::int64_t) {});
 }
 }  // namespace detail
 

@@ -29,13 +29,16 @@ class waiting_list {
 
   void add(Who const& who, log_position first, std::uint32_t count) {
     displace_from(first.index);
-    push(who, first.index, first.ballot, count);
+    in_order_.push_back({who, first, count});
   }
   /// Adds consecutive proposals, each with `who` and `entries`. Returns the index after the last.
   log_index add_all(auto const& proposals, log_index first, ballot term) {
     if (!in_order_.empty() && !proposals.empty()) displace_from(first);
+    proposal* added = in_order_.extend(proposals.size());
     for (auto const& one : proposals) {
-      push(one.who, first, term, one.entries);
+      added->who = one.who;
+      added->first = {first, term};
+      added++->count = one.entries;
       first.value += one.entries;
     }
     return first;
@@ -142,12 +145,6 @@ class waiting_list {
       displaced_.push_back(in_order_.back());
       in_order_.truncate(in_order_.size() - 1);
     }
-  }
-  void push(Who const& who, log_index first, ballot term, std::uint32_t count) {
-    proposal& added = in_order_.extend();
-    added.who = who;
-    added.first = {first, term};
-    added.count = count;
   }
 
   /// Supersedes the entries after `at` that were proposed in an older ballot.

@@ -12,6 +12,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/heap_array.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/consensus/payload.hpp"
 
@@ -97,15 +98,12 @@ class entry_chunk {
   }
 
   /// Appends all entries, unless they lack room or exceed their bytes: then none.
-  bool try_append(payload const& all) noexcept {
+  SYNOD_ALWAYS_INLINE bool try_append(payload const& all) noexcept {
     if (room(back_, end_) < all.bytes.size() + (std::uint64_t{all.entries} * sizeof *end_))
       return false;
-    auto const before = static_cast<std::uint32_t>(used());
-    std::uint32_t* end = end_;
-    std::uint64_t const size = detail::framed_size(
-        all, [&](std::int64_t behind) { *--end = before + static_cast<std::uint32_t>(behind); });
+    std::uint64_t const size = all.entries == 1 ? note_end(all) : note_ends(all);
     if (size > all.bytes.size()) return false;
-    end_ = end;
+    end_ -= all.entries;
     back_ = std::copy(all.bytes.data(), all.bytes.data() + size, back_);
     return true;
   }
@@ -157,6 +155,24 @@ class entry_chunk {
  private:
   static constexpr std::size_t round_up(std::size_t bytes) noexcept {
     return (bytes + 3) & ~std::size_t{3};
+  }
+
+  /// Both write where the entries would end into the free room, and return `framed_size`.
+  SYNOD_ALWAYS_INLINE std::uint64_t note_end(payload const& one) noexcept {
+    std::uint64_t const size = detail::framed_size(one);
+    end_[-1] = static_cast<std::uint32_t>(used() + size);
+    return size;
+  }
+  SYNOD_NOINLINE std::uint64_t note_ends(payload all) noexcept {
+    auto at = static_cast<std::uint32_t>(used());
+    std::uint32_t* end = end_;
+    if (auto const size = static_cast<std::uint32_t>(detail::uniform_size(all))) {
+#pragma GCC unroll 8
+      for (std::uint32_t left = all.entries; left != 0; --left) *--end = at += size;
+      return all.bytes.size();
+    }
+    return detail::framed_size(
+        all, [&](std::int64_t behind) { *--end = at + static_cast<std::uint32_t>(behind); });
   }
 
   std::byte* front() const noexcept { return reinterpret_cast<std::byte*>(words_.get()); }

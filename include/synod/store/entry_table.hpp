@@ -40,7 +40,9 @@ class entry_table {
   log_index last() const noexcept { return newest_.last(); }
 
   /// The usual case, in one pass. False, and without effect, if `append_framed` is needed.
-  bool try_append(payload const& all) noexcept { return newest_.try_append(all); }
+  SYNOD_ALWAYS_INLINE bool try_append(payload const& all) noexcept {
+    return newest_.try_append(all);
+  }
   /// Appends the next n entries of a framed payload from `at`; gives what follows them.
   std::byte const* append_framed(std::byte const* at, std::uint64_t n) {
     for (;;) {
