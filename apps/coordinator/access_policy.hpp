@@ -27,11 +27,12 @@ class access_policy final : public synod::adapters::detail::access_rules {
   using bytes = std::span<std::byte const>;
 
   /// Without `rules`, only the calls for administrators are denied. No client has connected yet.
+  /// `state` returns this node's, which may lag.
   void guard(synod::adapters::detail::client_port& port, std::optional<permissions> rules,
-             std::function<std::uint64_t(synod::lease_id)> owner_of) {
+             std::function<co::machine const&()> state) {
     port_ = &port;
     rules_ = std::move(rules);
-    owner_of_ = std::move(owner_of);
+    state_ = std::move(state);
     port.guard().policy = this;
     port.guard().denies_by_default = rules_.has_value();
   }
@@ -47,7 +48,8 @@ class access_policy final : public synod::adapters::detail::access_rules {
     namespace node = synod::adapters::detail;
     if (auto const own = node::read_admin_message<node::admin_request>(call)) {
       bool const changes = !std::holds_alternative<node::read_node_status>(*own);
-      return {may_manage(who, changes), changes};
+      if (!may_manage(who, changes)) return {.missing = missing_to_manage(changes)};
+      return {true, changes};
     }
     classified_call const* const type = type_of_call(call);
     bool const is_confined = rules_ && !who.is_administrator;
@@ -61,6 +63,10 @@ class access_policy final : public synod::adapters::detail::access_rules {
   bool may_manage(client const& who, bool changes) const override {
     if (who.is_administrator || !rules_) return who.is_administrator || !changes;
     return rules_->allow(who.names, {changes ? level::administer : level::read, kind::cluster});
+  }
+  std::string missing_to_manage(bool changes) const override {
+    if (!rules_) return access_rules::missing_to_manage(changes);
+    return changes ? "administer cluster" : "read cluster";
   }
   std::string describe(bytes call) const override {
     namespace node = synod::adapters::detail;
@@ -84,7 +90,11 @@ class access_policy final : public synod::adapters::detail::access_rules {
   decision decide_by_rules(permissions const& rules, client const& who, classified_call const& type,
                            bytes call) const {
     std::optional<call_class> found = type.classify(call);
-    if (!found) return {};  // a newer node might execute it
+    if (!found) return {};                                  // a newer node might execute it
+    for (earlier_request const& each : found->continued) {  // the rules may have changed since
+      if (std::string const* const name = each.name_in(state_()))
+        found->on(level::write, each.what, *name);
+    }
     for (need const& each : found->needs) {
       if (!rules.allow(who.names, each)) return {.missing = text_of(each)};
     }
@@ -96,7 +106,7 @@ class access_policy final : public synod::adapters::detail::access_rules {
   }
   bool names_foreign_lease(client const& who, call_class const& call) const {
     return std::ranges::any_of(call.leases, [&](synod::lease_id each) {
-      std::uint64_t const owner = owner_of_(each);
+      std::uint64_t const owner = state_().leases->owner_of(each);
       return owner != 0 && owner != who.id;
     });
   }
@@ -112,7 +122,7 @@ class access_policy final : public synod::adapters::detail::access_rules {
 
   synod::adapters::detail::client_port* port_ = nullptr;
   std::optional<permissions> rules_;
-  std::function<std::uint64_t(synod::lease_id)> owner_of_;
+  std::function<co::machine const&()> state_;
 };
 
 }  // namespace synod_coordinator

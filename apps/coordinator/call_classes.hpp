@@ -20,11 +20,31 @@ namespace synod_coordinator {
 
 namespace co = synod::coordination;
 
+/// A claim on a lock, or a receive. Only the state has the name of its lock or topic.
+struct earlier_request {
+  kind what = kind::locks;
+  synod::lease_id lease{};
+  std::uint64_t number = 0;
+
+  bool operator==(earlier_request const&) const = default;
+
+  /// Null if the request has ended.
+  std::string const* name_in(co::machine const& state) const {
+    if (what == kind::locks) {
+      auto const found = state.locks->by_request.find({lease.value, number});
+      return found != state.locks->by_request.end() ? &found->second.first : nullptr;
+    }
+    auto const found = state.queues->receives.open.find({lease.value, number});
+    return found != state.queues->receives.open.end() ? &found->second.topic : nullptr;
+  }
+};
+
 /// What one call touches. It is allowed if the client has all `needs` and owns all `leases`.
 struct call_class {
   std::vector<need> needs{};
   std::vector<synod::lease_id> leases{};
-  std::string fields{};  ///< further ones for an audit line
+  std::vector<earlier_request> continued{};  ///< it needs `write` for these too
+  std::string fields{};                      ///< further ones for an audit line
 
   call_class& on(level how, kind what, std::string const& name) {
     return needs.push_back({how, what, {name}}), *this;
@@ -39,8 +59,12 @@ struct call_class {
     return *this;
   }
   call_class& with(std::vector<co::receipt> const& receipts) {
-    for (co::receipt const& each : receipts) with(each.holder);
+    for (co::receipt const& each : receipts) continuing({kind::topics, each.holder, each.request});
     return *this;
+  }
+  call_class& continuing(earlier_request const& request) {
+    if (continued.empty() || continued.back() != request) continued.push_back(request);
+    return with(request.lease);
   }
   call_class& producing(std::vector<co::outgoing> const& messages) {
     for (co::outgoing const& each : messages) on(level::write, kind::topics, each.topic);
@@ -125,7 +149,7 @@ inline void classify(call_class& to, store::read_txn const& c) { classify(to, c.
 inline void classify(call_class& to, store::erase_txn const& c) { classify(to, c.request); }
 
 inline void classify(call_class& to, lock::acquire const& c) { to.on(write, locks, c.name).with(c.lease); }
-inline void classify(call_class& to, lock::await_grant const& c) { to.on_any(write, locks).with(c.lease); }
+inline void classify(call_class& to, lock::await_grant const& c) { to.on_any(write, locks).continuing({locks, c.lease, c.request}); }
 inline void classify(call_class& to, lock::withdraw const& c) { to.on_any(write, locks).with(c.lease); }
 inline void classify(call_class& to, lock::release const& c) { to.on(write, locks, c.token.name).with(c.lease); }
 inline void classify(call_class& to, lock::proclaim const& c) { to.on(write, locks, c.token.name).with(c.lease); }
@@ -140,7 +164,7 @@ inline void classify(call_class& to, queue::nack const& c) { to.on_any(write, to
 inline void classify(call_class& to, queue::extend const& c) { to.on_any(write, topics).with(c.receipts); }
 inline void classify(call_class& to, queue::release const& c) { to.on_any(write, topics).with(c.receipts); }
 inline void classify(call_class& to, queue::receive const& c) { to.on(write, topics, c.topic).with(c.lease).noting("group", c.group); }
-inline void classify(call_class& to, queue::assigned const& c) { to.on_any(write, topics).with(c.lease); }
+inline void classify(call_class& to, queue::assigned const& c) { to.on_any(write, topics).continuing({topics, c.lease, c.request}); }
 inline void classify(call_class& to, queue::withdraw const& c) { to.on_any(write, topics).with(c.lease); }
 inline void classify(call_class& to, queue::is_receiving const& c) { to.on_any(write, topics).with(c.holder); }
 inline void classify(call_class& to, queue::open_producer const& c) { to.on(write, producers, c.name); }

@@ -77,12 +77,14 @@ std::optional<permissions> read_permissions(std::string const& file) try {
                               std::string{"--permissions "} + wrong.what()};
 }
 
-void reload_permissions(std::string const& file, access_policy& policy,
+bool reload_permissions(std::string const& file, access_policy& policy,
                         synod_daemon::event_log& out) try {
   policy.replace(parse_permissions(text::from_file(file)));
   out.info("new permissions are in use");
+  return true;
 } catch (text::read_error const& wrong) {
   out.error(std::string{"--permissions "} + wrong.what() + "; the previous rules stay in use");
+  return false;
 }
 
 void serve(coordinator_options const& options, synod_daemon::node_process& process) {
@@ -98,18 +100,29 @@ void serve(coordinator_options const& options, synod_daemon::node_process& proce
     history = std::min(history, (std::uint64_t{options.quota_mib} << 20) / 8);
   }
   exit_on_end ending{process};
+  bool is_reloaded = true;
+  auto tuning = process.tuning();
+  if (rules) {
+    tuning.more_metrics = [&] {
+      synod::detail::metrics_writer own;
+      own.add("permissions_last_reload_successful",
+              "0 while the permissions file is unusable and the previous rules apply.",
+              is_reloaded ? 1U : 0U);
+      return own.take();
+    };
+  }
   synod::service<synod::coordination::machine> running{process.loop(), chosen, std::move(initial),
-                                                       process.tuning()};
+                                                       tuning};
   running.node().attach(ending);
   synod::adapters::detail::client_port& port = *running.node().synod_client_port();
-  policy.guard(port, std::move(rules), [&](synod::lease_id id) {
-    return running.node().state().inner().value<co::machine>().leases->owner_of(id);
+  policy.guard(port, std::move(rules), [&]() -> co::machine const& {
+    return running.node().state().inner().value<co::machine>();
   });
   port.guard().on_audit = [&](std::string const& line) { process.out().audit(line); };
   process.on_reload([&] {
     process.out().info(process.tls() ? "SIGHUP: reloading" : "SIGHUP: no TLS files to reload");
     if (!options.permissions_file.empty())
-      reload_permissions(options.permissions_file, policy, process.out());
+      is_reloaded = reload_permissions(options.permissions_file, policy, process.out());
   });
   synod::adapters::peer_address const bound{options.listen.host, running.node().client_port()};
   process.run(to_text(bound), [&] { running.node().prepare_to_stop([&] { running.stop(); }); });

@@ -95,6 +95,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} uses an outdated password file'
           action: Correct the file; the log of the node has the cause.
+      - alert: SynodPermissionsFileInvalid
+        expr: synod_permissions_last_reload_successful == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} uses outdated permissions'
+          action: Correct the file and send SIGHUP; the log of the node has the cause.
 
   - name: synod-queues
     rules:

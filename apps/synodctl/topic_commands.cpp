@@ -43,12 +43,16 @@ void show_options(session const& in, topic_options const& all) {
              {"max_age_ms", count(all.settings.max_age)}});
 }
 
-/// Those of a topic that its first use would create.
-co::topic_settings default_settings(session& in) {
+/// Those of a new topic. A client may be denied the limits, so this creates the topic if it can.
+co::topic_settings default_settings(session& in, topic_arguments const& given) {
+  co::queue const topics{in.cluster()};
+  auto const created = topics.set_backoff(given.topic, {});
+  if (created.status() != synod::call_status::not_understood) {
+    need(created, given.subject());
+    return need(topics.statistics(given.topic), given.subject()).settings;
+  }
   co::topic_settings all;
-  auto const limits = synod::list_limits(in.cluster());
-  if (limits.status() != synod::call_status::done) return all;  // this client may not see them
-  for (auto const& each : *limits) {
+  for (auto const& each : need(synod::list_limits(in.cluster()), "the limits")) {
     if (each.name == "queues.defaults.max_messages") all.max_messages = each.value;
     if (each.name == "queues.defaults.max_bytes") all.max_bytes = each.value;
     if (each.name == "queues.defaults.max_deliveries") all.max_deliveries = each.value;
@@ -70,15 +74,20 @@ void configure(session& in, topic_arguments const& given) {
   co::queue const topics{in.cluster()};
   auto const found = topics.statistics(given.topic);
   bool const is_new = found.status() == call_status::not_found && !given.changes.empty();
-  topic_options before{is_new ? default_settings(in) : need(found, given.subject()).settings, {}};
+  auto const changed = [&](topic_options all) {
+    for (auto const& change : given.changes) change(all);
+    check_options(all);
+    return all;
+  };
+  if (is_new) changed({});  // so that wrong options create no topic
+  topic_options before{is_new ? default_settings(in, given) : need(found, given.subject()).settings,
+                       {}};
   if (!is_new) {
     auto const backoff = topics.backoff(given.topic);
     bool const is_older = backoff.status() == call_status::not_understood;
     before.backoff = is_older ? co::retry_backoff{{}} : need(backoff, given.subject());
   }
-  topic_options next = before;
-  for (auto const& change : given.changes) change(next);
-  check_options(next);
+  topic_options const next = changed(before);
   if (!is_new && found->messages != 0 && synod::detail::shortens(before.settings, next.settings)) {
     in.confirm("This can drop messages of " + given.subject() + " (" +
                std::to_string(found->messages) + " stored). Continue?");

@@ -31,10 +31,10 @@ class guarded_node {
     options.administrators = {"root"};
     options.events = std::ref(audit);
     node_.emplace(loop_, options);
-    policy_.guard(*node_->node().synod_client_port(), std::move(rules), [this](synod::lease_id id) {
-      return is_lagging ? 0
-                        : node_->node().state().inner().value<co::machine>().leases->owner_of(id);
-    });
+    policy_.guard(
+        *node_->node().synod_client_port(), std::move(rules), [this]() -> co::machine const& {
+          return is_lagging ? initial_ : node_->node().state().inner().value<co::machine>();
+        });
     thread_ = std::thread{[this] { loop_.run(); }};
   }
   ~guarded_node() {
@@ -60,6 +60,7 @@ class guarded_node {
   synod::test::scratch files_;
   synod::test::authority authority_{files_, "ca"};
   rig<plain> nodes_{1};
+  co::machine initial_;
   synod_coordinator::access_policy policy_;
   boost::asio::io_context loop_;
   std::optional<plain> node_;
@@ -220,6 +221,26 @@ TEST_CASE("permissions: a reload ends the watch of a client that loses its right
   node.reload(rules);
   CHECK(waiting.get().status() == not_permitted);
   CHECK(co::mutex{one, "a/m"}.lock());
+}
+
+TEST_CASE("permissions: what a client has begun needs the rule for its own topic or lock") {
+  permissions rules;
+  grant_all_kinds(rules, "one", level::write, "a/");
+  permissions const without_b = rules;
+  grant_all_kinds(rules, "one", level::write, "b/");
+  guarded_node node{rules};
+  coordinator_client one{node.as("one")};
+  synod::lease_id const lease{7};
+  REQUIRE(one.call(synod::grant_lease{synod::seconds(60), lease}));
+  REQUIRE(co::queue{one}.produce({"b/t"}));
+  REQUIRE(one.call(co::queue_calls::receive{lease, 1, "b/t", "g"}));
+  REQUIRE(one.call(co::lock_calls::acquire{.name = "b/m", .lease = lease, .request = 2}));
+  auto const taken = one.call(co::queue_calls::assigned{lease, 1}).value();
+  node.reload(without_b);
+  CHECK(one.call(co::queue_calls::assigned{lease, 1}).status() == not_permitted);
+  CHECK(one.call(co::queue_calls::acknowledge{{taken.at(0).receipt}}).status() == not_permitted);
+  CHECK(one.call(co::lock_calls::await_grant{lease, 2}).status() == not_permitted);
+  CHECK(one.call(co::lock_calls::withdraw{lease, 2}));
 }
 
 TEST_CASE("permissions: without them, only an administrator shortens the life of messages") {

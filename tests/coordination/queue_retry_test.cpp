@@ -96,6 +96,15 @@ TEST_CASE("queue: a delayed message ages from when it is due", "[queue_drops_bef
   CHECK(q.topic().messages == 0);
 }
 
+TEST_CASE("queue: a message that has just become due does not hide the lag") {
+  rig q;
+  REQUIRE(q.run(calls::create_group{"t", "g"}));
+  REQUIRE(q.run(calls::settle{{}, {{"t"}}, synod::seconds(60)}));
+  q.produce({""});
+  q.pass(61s);
+  CHECK(q.run(calls::measure_lag{"t"})->at("g") == synod::seconds(61));
+}
+
 TEST_CASE("queue: a full topic drops only what is due", "[queue_drops_before_due]") {
   rig q;
   REQUIRE(q.run(calls::configure_topic{"t", {.max_messages = 2, .drop_oldest = true}}));

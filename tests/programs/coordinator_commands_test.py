@@ -93,6 +93,15 @@ class Data(CoordinatorTest):
         self.ctl("queues", "delete", "mail")
         self.assertEqual(self.json("queues"), [])
 
+    def test_a_small_group_that_lags_has_metrics_beside_200_larger_ones(self):
+        self.ctl("queues", "produce", "small", "body")
+        eventually(lambda: self.json("queues")[0]["lag_seconds"] > 0)
+        for number in range(200):
+            self.ctl("queues", "create-group", f"large{number // 50}", number)
+        for number in range(8):
+            self.ctl("queues", "produce", f"large{number // 2}", "body")
+        self.assertIn('synod_queue_group_lag_seconds{topic="small"', self.get("/metrics"))
+
     def answer(self, keys, *words, code=0):
         keyboard, terminal = pty.openpty()
         self.addCleanup(os.close, keyboard)

@@ -57,6 +57,14 @@ class Permissions(CoordinatorTest):
             'queue.purge topic="mail" group=""',
             "backup"])
 
+    def test_a_new_topic_has_the_defaults_that_its_client_may_not_list(self):
+        self.file.write_text("ops administer cluster\nbilling administer topics *\n")
+        self.start(*self.options)
+        self.ctl(*self.tls("ops"), "limits", "set", "queues.defaults.max_deliveries", 4)
+        self.assertEqual(self.json(*self.tls("billing"), "queues", "configure", "t", "--backoff", "2s")["max_deliveries"], 4)
+        self.ctl(*self.tls("billing"), "limits", code=1)
+        self.assertRegex((self.folder / "1.log").read_text(), 'access=denied .* needs="read cluster"')
+
     def test_a_malformed_file_opens_nothing(self):
         malformed = (b"", b"# nothing\n", b"billing write keys\n", b'billing write keys ""\n', b"billing write keys a/ b/\n",
                      b"billing wirte keys *\n", b"billing write key *\n", b"billing write keys a/*/b\n", b'"billing write keys *\n',
@@ -74,6 +82,7 @@ class Permissions(CoordinatorTest):
         for content in (*malformed, None):
             self.reload(node, content, "the previous rules stay in use")
         self.assertEqual((self.may_put("a/k"), self.may_put("b/k")), (True, False))
+        self.assertIn("\nsynod_permissions_last_reload_successful 0", self.get("/metrics"))
 
     def test_files_as_people_save_them(self):
         self.file.write_text("billing read cluster\n")

@@ -46,7 +46,8 @@ class StatusTest(CoordinatorTest):
         command = "openssl req -x509 -newkey ed25519 -nodes -days 90 -subj /CN=node -keyout key -out pem -addext "
         subprocess.run([*command.split(), "extendedKeyUsage=serverAuth,clientAuth"], cwd=self.folder, capture_output=True, check=True)
         self.environment |= {"SYNOD_TLS_CERTIFICATE": "pem", "SYNOD_TLS_KEY": "key", "SYNOD_TLS_AUTHORITIES": "pem"}
-        return self.start("--tls-certificate", "pem", "--tls-key", "key", "--tls-authorities", "pem")
+        (self.folder / "rules").write_text("node write topics *\nnode read cluster\n")
+        return self.start("--tls-certificate", "pem", "--tls-key", "key", "--tls-authorities", "pem", "--permissions", "rules")
 
     def produce_sharded(self, topic):
         client = self.spawn(ROLES, "sharded", self.clients[1], stdin=subprocess.PIPE, stdout=subprocess.PIPE)

@@ -23,17 +23,23 @@ namespace synod::inline SYNOD_ABI::detail {
 template <class Topic>
 duration queue_lag(Topic const& topic, queue_details const* details, queue_group const* group,
                    instant now) {
-  auto const& ready = (group != nullptr ? group->backlog : topic.unread).ready;
-  std::uint64_t oldest = ready.empty() ? Topic::none : ready.begin()->first;
-  if (group != nullptr && !group->holds.empty())
-    oldest = std::min(oldest, group->holds.begin()->first);
-  if (oldest == Topic::none) return {};
-  instant const start = topic.start_of(details, oldest);
-  return std::max(now, start) - start;
+  instant oldest = now;
+  // Only delayed messages can be younger than those behind them. It looks past a bounded number.
+  auto const look_at = [&](auto const& by_offset) {
+    int left = 1000;
+    for (auto const& each : by_offset) {
+      oldest = std::min(oldest, topic.start_of(details, each.first));
+      if (details == nullptr || !details->starts.contains(each.first) || --left == 0) return;
+    }
+  };
+  look_at((group != nullptr ? group->backlog : topic.unread).ready);
+  if (group != nullptr) look_at(group->holds);
+  return now - oldest;
 }
 
-/// `to` is a `status_report`. Only the groups with the most unfinished messages get labels and
-/// rows. A topic without groups counts as one with an unnamed group.
+/// `to` is a `status_report`. Only some groups get labels and rows: those with the highest lag and
+/// the most dead letters, which alerts need, and those with the most unfinished messages. A topic
+/// without groups counts as one with an unnamed group.
 void report_queues(auto const& machine, auto& to) {
   struct row {
     std::string const* topic;
@@ -48,7 +54,16 @@ void report_queues(auto const& machine, auto& to) {
   auto const keep_largest = [&] {
     std::stable_sort(rows.begin(), rows.end(),
                      [](row const& a, row const& b) { return a.size() > b.size(); });
-    if (rows.size() > to.max_rows) rows.resize(to.max_rows);
+    if (rows.size() <= to.max_rows) return;
+    auto const keep_highest = [&](std::size_t place, auto const& of) {  // in the last rows
+      auto const last = rows.begin() + static_cast<std::ptrdiff_t>(place);
+      std::iter_swap(last, std::max_element(last, rows.end(), [&](row const& a, row const& b) {
+                       return of(a) < of(b);
+                     }));
+    };
+    keep_highest(to.max_rows - 2, [](row const& one) { return one.lag_seconds; });
+    keep_highest(to.max_rows - 1, [](row const& one) { return one.counts.dead_letters; });
+    rows.resize(to.max_rows);
   };
   for (auto const& [name, topic] : machine.topics) {
     coordination::topic_statistics all = topic.statistics(machine.extras_of(name), 0);

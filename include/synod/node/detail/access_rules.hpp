@@ -21,7 +21,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 struct client_identity {
   std::vector<std::string> names;  ///< in its certificate; none without TLS
   std::string address;
-  std::uint64_t id = 0;  ///< of the first name; it owns sessions and leases
+  std::uint64_t id = 0;  ///< of all its names; it owns sessions and leases
   bool is_administrator = false;
   std::string last_audited{};  ///< so that retries and further pages make no further line
   instant audited_at{};
@@ -49,6 +49,8 @@ class access_rules {
   virtual bool may_manage(client_identity const& who, bool changes) const {
     return who.is_administrator || !changes;
   }
+  /// For the audit line of such a denial.
+  virtual std::string missing_to_manage(bool /*changes*/) const { return "an administrator"; }
   /// For an audit line: the call's name, and any fields.
   virtual std::string describe(std::span<std::byte const>) const { return "call"; }
   /// Whether the state machine may see who calls.

@@ -5,6 +5,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -63,7 +64,10 @@ class client_guard {
     auto who = std::make_shared<client_identity>();
     who->names = link.names();
     who->address = link.address + ":" + std::to_string(link.port);
-    who->id = fingerprint(who->names.empty() ? std::string{} : who->names.front()) | caller_bit;
+    std::vector<std::string> names = who->names;
+    std::sort(names.begin(), names.end());
+    names.erase(std::unique(names.begin(), names.end()), names.end());
+    who->id = fingerprint(names) | caller_bit;
     who->is_administrator = SYNOD_MUTANT(every_client_administers, !identifies_callers(), true);
     for (std::string const& name : who->names) {
       for (std::string const& listed : administrators) who->is_administrator |= name == listed;
@@ -174,7 +178,11 @@ class client_guard {
         !has_verb(entry, session_verb::nodes) && !has_verb(entry, session_verb::amend_nodes))
       return {true};
     bool const is_allowed = by.may_manage(who, !lists);
-    if (!is_allowed || !lists) audit(who, {is_allowed}, lists ? "list_limits" : change_in(entry));
+    if (!is_allowed || !lists) {
+      audit(who,
+            {.is_allowed = is_allowed, .missing = is_allowed ? "" : by.missing_to_manage(!lists)},
+            lists ? "list_limits" : change_in(entry));
+    }
     if (!is_allowed) detail::reject_entry(offset, {}, machine::detail::denied_entry, respond);
     return {is_allowed};
   }
