@@ -8,7 +8,7 @@ import shutil
 import subprocess
 
 from coordinator_support import BIN, CoordinatorTest
-from server_support import PATIENCE
+from server_support import PATIENCE, eventually
 
 ODD = '<img src=x onerror="document.title=1">\x1b[2J\n\u00e9'
 

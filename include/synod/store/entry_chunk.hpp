@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
-#include "synod/base/heap_array.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/heap_array.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/consensus/payload.hpp"
 
@@ -99,7 +99,8 @@ class entry_chunk {
 
   /// Appends all entries, unless they lack room or exceed their bytes: then none.
   SYNOD_ALWAYS_INLINE bool try_append(payload const& all) noexcept {
-    if (room(back_, end_) < all.bytes.size() + (std::uint64_t{all.entries} * sizeof *end_))
+    if (all.bytes.empty() ||
+        room(back_, end_) < all.bytes.size() + (std::uint64_t{all.entries} * sizeof *end_))
       return false;
     std::uint64_t const size = all.entries == 1 ? note_end(all) : note_ends(all);
     if (size > all.bytes.size()) return false;
