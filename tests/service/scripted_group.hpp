@@ -35,6 +35,8 @@ struct scripted_environment : adapters::detail::host_environment {
 
   any_log store;
   std::string events;
+  synod::instant review_at;
+  std::uint64_t unreviewed_bytes = 0;
   bool is_touched = false;
   bool has_diverged = false;
 };

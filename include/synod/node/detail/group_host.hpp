@@ -86,9 +86,7 @@ class group_host {
     groups.take_touched([&](Group& group) {
       if (!inspect(group)) return;
       group.settle(now, space.slack());
-      compactor.update(group);
-      space.update(group, now);
-      check.update(group, now);
+      if (needs_review(group, now)) review(group, now);
       if (groups.size() > 1 || group.is_busy)
         set_busy(group, group.log().run_at(next(group.replica().applied())).has_value());
       if (group.replica().has_backlog()) {
@@ -139,6 +137,25 @@ class group_host {
 
  private:
   static constexpr int max_postponed = 2;
+  static constexpr duration review_interval = milliseconds(10);
+  static constexpr std::uint64_t max_unreviewed_bytes = 16 << 10;
+
+  /// With many groups a round has few entries, so a busy one is reviewed only every few rounds. Its
+  /// timer brings the review that this skips.
+  static bool needs_review(Group const& group, instant now) noexcept {
+    return now >= group.review_at || group.unreviewed_bytes >= max_unreviewed_bytes ||
+           group.timer == group_timers::never;
+  }
+  /// Updates the accounts of its log, its space and its state check.
+  void review(Group& group, instant now) {
+    compactor.update(group);
+    space.update(group, now);
+    check.update(group, now);
+    group.unreviewed_bytes = 0;
+    bool const may_wait = groups.size() > 1 && !group.is_touched && !space.is_tight(group) &&
+                          !space.holds_proposals(group);
+    group.review_at = may_wait ? now + review_interval : instant{};
+  }
 
   /// A group whose backlog holds up a renewal goes first, unless another one is starving.
   static instant rank_of(Group& group) noexcept {

@@ -93,6 +93,12 @@ class group_table {
 
   /// The group is about to be used, and is settled at the end of this turn or of the next.
   Group& touch(Group& group) {
+    group.review_at = {};
+    return touch_for_entries(group, 0);
+  }
+  /// Only to replicate so many bytes of entries, so its accounts may wait; see `group_host`.
+  Group& touch_for_entries(Group& group, std::size_t bytes) {
+    group.unreviewed_bytes += bytes;
     if (!std::exchange(group.is_touched, true)) touched_.push_back(group.id());
     environment_.request_turn();
     return group;

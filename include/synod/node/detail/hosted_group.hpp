@@ -144,6 +144,8 @@ class hosted_group {
   group_host<Self>* host = nullptr;
   instant timer = group_timers::never;
   instant served_at;  ///< when it last used the budget
+  instant review_at;
+  std::uint64_t unreviewed_bytes = 0;
   bool is_touched = false;
   bool is_busy = false;
   log_usage logged;

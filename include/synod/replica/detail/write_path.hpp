@@ -301,6 +301,7 @@ class write_path {
   /// Moves queued proposals on while the log has room. Returns whether there were any.
   bool release_proposals(Replica& node, instant now) noexcept {
     pacer_.observe(node.core().commit(), node.applied(), now);
+    if (pacer_.queue.empty()) return false;
     bool has_released = false;
     while (!pacer_.queue.empty() && node.is_running()) {
       auto const next = pacer_.release(pacer_view(node), now);

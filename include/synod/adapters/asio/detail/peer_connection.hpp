@@ -102,6 +102,7 @@ class peer_connection final : public peer_link,
 
  private:
   static constexpr std::size_t bytes_at_once = std::size_t{64} << 10;
+  static constexpr std::size_t large_frame = std::size_t{256} << 10;
   static constexpr std::size_t small_read = 2048;
   static constexpr std::size_t kept_memory = std::size_t{1} << 20;
 
@@ -119,7 +120,10 @@ class peer_connection final : public peer_link,
     if (needed_ > size && needed_ - size > least) least = needed_ - size;
     if (in_.empty() && stage == link_stage::open) least = read_bytes_;
     // Bytes of TLS are read apart, and never kept.
-    std::span<std::byte> const room = tls_ ? sealed_.room(read_bytes_) : in_.room(least);
+    std::span<std::byte> room = tls_ ? sealed_.room(read_bytes_) : in_.room(least);
+    // What is read past a large frame would have to be moved to the front.
+    std::size_t const most = needed_ > large_frame && needed_ > size ? needed_ - size : large_frame;
+    if (!tls_ && room.size() > most) room = room.first(most);
     count_buffers();
     socket_.async_read_some(
         boost::asio::buffer(room.data(), room.size()),
@@ -179,6 +183,11 @@ class peer_connection final : public peer_link,
     release_empty_queues();
     if (!is_writing_) writing_.release();
     if (tls_ && tls_->to_send.empty()) tls_->to_send.release();
+  }
+  /// A link between nodes keeps them for as long as it uses them.
+  void release_large_output() noexcept {
+    if (!is_writing_ && writing_.capacity() > kept_memory) writing_.release();
+    if (out_.empty() && out_.capacity() > kept_memory) out_.release();
   }
   void count_buffers() {
     if (account_ == nullptr) return;
@@ -259,6 +268,7 @@ class peer_connection final : public peer_link,
     byte_buffer& next = next_bytes();
     if (next.empty()) return;
     is_writing_ = sent_ = true;
+    has_written_much_ |= next.size() > large_frame;
     writing_.swap(next);
     if (out_.empty()) frames_ = 0;
     write_rest();
@@ -289,8 +299,7 @@ class peer_connection final : public peer_link,
     if (failed) return end(socket_error_text(failed));
     write();
     if (is_writing_) return;
-    if (writing_.capacity() > kept_memory) writing_.release();
-    if (out_.capacity() > kept_memory) out_.release();
+    if (account_ != nullptr) release_large_output();
     if (account_ != nullptr && account_->is_above(1)) release_output();
     count_buffers();
     if (stage == link_stage::refused || !refused_.empty()) {
@@ -322,6 +331,7 @@ class peer_connection final : public peer_link,
       return end("it does not read");
     }
     is_shrink_due_ = true;
+    if (!std::exchange(has_written_much_, false)) release_large_output();
     silent_ = heard_ ? duration{} : duration{silent_.ns + options_.keep_alive.ns};
     if (silent_ >= options_.silence) {
       return end("silent for " + std::to_string(silent_.ns / 1'000'000) + " ms");
@@ -359,6 +369,7 @@ class peer_connection final : public peer_link,
   handshake_turn handshake_;
   bool has_had_turn_ = false;
   bool is_shrink_due_ = true;
+  bool has_written_much_ = false;  // at once, since the last `on_time`
   bool heard_ = false;
   bool sent_ = false;
   bool is_writing_ = false;

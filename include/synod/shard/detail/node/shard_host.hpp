@@ -95,7 +95,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
           host_.check.receive(at(message.group), node_of(message.from), message.attached.bytes,
                               now);
       } else if (shard_replica* const group = recipient_of(message)) {
-        touch(*group).receive(message, now);
+        touch_for(message, *group).receive(message, now);
       }
     });
   }
@@ -122,7 +122,9 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
 
   void propose(group_id id, ticket request, payload entries, flow_id flow = {}) {
     instant const now = node_.now();
-    shard_replica* const group = wake(id, now);
+    shard_replica* const group = is_stopped_ ? nullptr : find(id);
+    if (group != nullptr)
+      host_.groups.touch_for_entries(*group, entries.bytes.size()).wake(options_.sleep_after, now);
     if (group == nullptr || !group->leads()) return redirect(group, request);
     auto const respond = [&](answer const& what) { port_.on_answer(request, what); };
     byte_string const adapted = adapter_(entries, group->state().user(), port_.wanted_version());
@@ -234,6 +236,13 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   shard_replica* find(group_id id) const noexcept { return host_.groups.find(id); }
   shard_replica& at(group_id id) const noexcept { return host_.groups.at(id); }
   shard_replica& touch(shard_replica& group) { return host_.groups.touch(group); }
+  shard_replica& touch_for(group_message const& in, shard_replica& group) {
+    bool const replicates = in.body.type == raft::message_type::append
+                                ? in.body.count != 0
+                                : in.body.type == raft::message_type::append_reply;
+    return replicates ? host_.groups.touch_for_entries(group, in.attached.bytes.size())
+                      : touch(group);
+  }
   void redirect(shard_replica const* group, ticket request) {
     on_answer(request,
               refused(refusal::not_leader, group != nullptr ? group->leader() : std::nullopt));
@@ -358,7 +367,8 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
       return fail(failure_kind::disk, std::string{bad.what} + ": " + storage_.failure_text());
     }
     for (group_id const id : progressed_) {
-      if (shard_replica* const group = find(id)) touch(*group).replica().poll(now, false);
+      if (shard_replica* const group = find(id))
+        host_.groups.touch_for_entries(*group, 0).replica().poll(now, false);
     }
   }
 

@@ -55,6 +55,7 @@ class snapshot_transfers {
   }
   /// Ends the group's transfers, except to replicas for which `is_needed` holds.
   void retain(group_id group, auto const& is_needed) {
+    if (active_.empty() && waiting_.empty()) return;
     auto const prune = [&](auto& table) {
       for (auto it = table.lower_bound({group, {}});
            it != table.end() && it->first.first == group;) {
