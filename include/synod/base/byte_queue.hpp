@@ -38,6 +38,17 @@ class byte_queue {
     write_ += needed;
   }
 
+  /// Like `push`, with `size` bytes that `write(span)` fills in place.
+  template <class... Parts>
+  void push_written(std::size_t size, auto const& write, Parts const&... parts) {
+    std::size_t const needed = record_bytes(size);
+    if (memory_.size() - write_ < needed) make_room(needed);
+    std::byte* const at = memory_.data() + write_;
+    write(std::span<std::byte>{at + sizeof(record), size});
+    new (at) record{size, Head{parts...}};
+    write_ += needed;
+  }
+
   /// The oldest record; it lives until the next push or pop.
   Head const& front() const noexcept { return front_record().head; }
   std::span<std::byte const> front_bytes() const noexcept {

@@ -16,6 +16,12 @@
 #define SYNOD_NOINLINE [[gnu::noinline]]
 #define SYNOD_COLD [[gnu::cold]]
 #define SYNOD_FLATTEN [[gnu::flatten]]
+// Before a loop. At -O2, only clang unrolls by itself.
+#if defined(__clang__)
+#define SYNOD_UNROLL
+#else
+#define SYNOD_UNROLL _Pragma("GCC unroll 8")
+#endif
 #define SYNOD_DELETED(reason) __attribute__((unavailable(reason)))
 
 // A standard library function, without the compile time of its header.
@@ -70,6 +76,7 @@
 #define SYNOD_NOINLINE
 #define SYNOD_COLD
 #define SYNOD_FLATTEN
+#define SYNOD_UNROLL
 #define SYNOD_DELETED(reason) = delete
 
 #define SYNOD_STD(function) ::std::function

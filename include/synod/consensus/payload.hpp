@@ -92,7 +92,7 @@ SYNOD_NOINLINE inline std::size_t uniform_size_of_many(payload given) noexcept {
   std::size_t const size = framed_bytes(length);
   if (length > total || std::uint64_t{size} * given.entries != total) return 0;
   std::uint32_t differences = 0;
-#pragma GCC unroll 8
+  SYNOD_UNROLL
   for (std::size_t i = 1; i < given.entries; ++i)
     differences |= framed_length(given.bytes.data() + (i * size)) ^ length;
   return differences == 0 ? size : 0;

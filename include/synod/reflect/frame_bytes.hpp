@@ -15,6 +15,7 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/result.hpp"
 #include "synod/hash/detail/private_xxhash.hpp"
 
@@ -48,10 +49,12 @@ inline std::uint64_t frame_checksum(std::span<std::byte const> bytes) noexcept {
 
 // A little-endian number of so many bytes.
 inline void put_number(std::byte* to, std::uint64_t value, unsigned bytes) noexcept {
+  SYNOD_UNROLL
   for (unsigned i = 0; i < bytes; ++i) to[i] = static_cast<std::byte>(value >> 8 * i);
 }
 inline std::uint64_t number_at(std::byte const* from, unsigned bytes) noexcept {
   std::uint64_t value = 0;
+  SYNOD_UNROLL
   for (unsigned i = 0; i < bytes; ++i) value |= static_cast<std::uint64_t>(from[i]) << 8 * i;
   return value;
 }

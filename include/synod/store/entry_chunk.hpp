@@ -168,7 +168,7 @@ class entry_chunk {
     auto at = static_cast<std::uint32_t>(used());
     std::uint32_t* end = end_;
     if (auto const size = static_cast<std::uint32_t>(detail::uniform_size(all))) {
-#pragma GCC unroll 8
+      SYNOD_UNROLL
       for (std::uint32_t left = all.entries; left != 0; --left) *--end = at += size;
       return all.bytes.size();
     }

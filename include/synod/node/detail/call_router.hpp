@@ -124,9 +124,14 @@ class basic_call_router {
     call_status verdict = admit(what);
     if (call.timeout == duration{}) verdict = call_status::timed_out;
     std::size_t const size = verdict == call_status::done ? what.bytes : 0;
+    // A small call is encoded outside the lock. For a large one, a copy would hold it as long.
     thread_local std::vector<std::byte> bytes;
-    if (bytes.size() < size) bytes.resize(size);
-    if (size != 0) type.write(call.call, bytes);
+    bool const is_small = size <= max_copied_bytes;
+    if (is_small && bytes.size() < size) bytes.resize(size);
+    if (is_small && size != 0) type.write(call.call, bytes);
+    auto const write = [&](std::span<std::byte> to) {
+      is_small ? void(std::copy_n(bytes.data(), size, to.data())) : void(type.write(call.call, to));
+    };
     {
       std::lock_guard const lock(mutex_);
       if (is_closed_) {
@@ -138,8 +143,7 @@ class basic_call_router {
         if (call.scope->is_cancelled) verdict = call_status::cancelled;
         what.scope = call.scope->id;
       }
-      inbox_.calls.push(std::span{bytes}.first(size), what, verdict,
-                        call.timeout.value_or(limits_.timeout));
+      inbox_.calls.push_written(size, write, what, verdict, call.timeout.value_or(limits_.timeout));
     }
     wake();  // unlocked, or the router's thread would wake only to block on the mutex
     return true;
@@ -249,6 +253,7 @@ class basic_call_router {
     std::vector<std::uint64_t> cancelled;
   };
 
+  static constexpr std::size_t max_copied_bytes = std::size_t{16} << 10;
   /// Above them, a scope has the low 16 bits of its group.
   static constexpr int scope_bits = 48;
   static constexpr std::uint64_t scope_mask = (std::uint64_t{1} << scope_bits) - 1;

@@ -87,16 +87,24 @@ class record_writer {
   void add(commit_record const& r) { put(record_kind::commit, r.upto.value); }
   void add(truncate_record const& r) { put(record_kind::truncate, r.from.value); }
   void add(entries_record const& r) {
-    put(record_kind::entries, r.what.first.index.value, r.what.first.ballot.value,
-        r.what.last.value, static_cast<std::uint64_t>(r.what.kind));
-    r.who ? put_members(*r.who) : put_bytes({});  // no members are a zero, too
+    auto const put_head = [&](auto... more) {
+      put(record_kind::entries, r.what.first.index.value, r.what.first.ballot.value,
+          r.what.last.value, static_cast<std::uint64_t>(r.what.kind), more...);
+    };
+    if (!r.who) {
+      put_head(0, r.bytes.size());  // no members are a zero, too
+      return append(r.bytes);
+    }
+    put_head();
+    put_members(*r.who);
     put_bytes(r.bytes);
   }
   /// An `entries_record` of one entry, whose content is not framed yet.
   void add_entry(log_position at, std::span<std::byte const> content) {
     put(record_kind::entries, at.index.value, at.ballot.value, at.index.value,
         static_cast<std::uint64_t>(entry_kind::payload), 0, framed_bytes(content.size()));
-    frame_entry(content, extend(framed_bytes(content.size())));
+    synod::detail::put_number(extend(entry_header_bytes), content.size(), entry_header_bytes);
+    append(content);
   }
   void add(base_record const& r) {
     synod::detail::wide_configuration const before =
@@ -133,6 +141,9 @@ class record_writer {
   }
   void put_bytes(std::span<std::byte const> bytes) {
     synod::detail::put_number(extend(8), bytes.size(), 8);
+    append(bytes);
+  }
+  void append(std::span<std::byte const> bytes) {
     to_->insert(to_->end(), bytes.begin(), bytes.end());
   }
   std::byte* extend(std::size_t n) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/array_queue.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/session_commands.hpp"
@@ -75,8 +76,7 @@ class call_sender {
     all.sessions.take_idle([&](log_index id) {
       std::byte entry[request_head];
       std::size_t const size = machine::encode_command(machine::session_close{id}, entry).value();
-      batch_.resize(batch_.size() + framed_bytes(size));
-      frame_entry({entry, size}, batch_.data() + batch_.size() - framed_bytes(size));
+      add_to_batch({entry, size});
       ++in_batch_;
     });
     batch_id_ = {all.attempts.next_number()};
@@ -139,11 +139,11 @@ class call_sender {
     return batch_.empty() ||
            (batch_.size() + framed_bytes(more) <= batch_bytes && in_batch_ < batch_entries);
   }
+  void add_to_batch(std::span<std::byte const> entry) {
+    frame_entry(entry, batch_.extend(framed_bytes(entry.size())));
+  }
   void append(open_calls& all, std::size_t which) {
-    std::span<std::byte const> const bytes = all.slots[which].bytes;
-    std::size_t const at = batch_.size();
-    batch_.resize(at + framed_bytes(bytes.size()));
-    frame_entry(bytes, batch_.data() + at);
+    add_to_batch(all.slots[which].bytes);
     batch_id_ = {all.attempts.next_number() - in_batch_};
     all.note_sent(which, in_batch_++);
   }
@@ -151,7 +151,7 @@ class call_sender {
   void flush(To& to, flow_id flow = shared_flow) {
     if (in_batch_ == 0) return;
     ticket const id = batch_id_;
-    payload const entries{batch_, std::exchange(in_batch_, 0)};
+    payload const entries{{batch_.data(), batch_.size()}, std::exchange(in_batch_, 0)};
     if constexpr (requires { to.propose(id, entries, flow); }) {
       to.propose(id, entries, flow);
     } else {
@@ -294,7 +294,7 @@ class call_sender {
     }
   }
 
-  std::vector<std::byte> batch_;
+  array_queue<std::byte> batch_;
   std::uint32_t in_batch_ = 0;
   ticket batch_id_;
   std::vector<std::size_t> round_;  // of queries

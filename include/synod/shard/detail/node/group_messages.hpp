@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/node/detail/frame_lanes.hpp"
 #include "synod/raft/description.hpp"
@@ -44,7 +45,8 @@ struct group_message {
   payload attached;
 };
 
-inline void append_message(std::vector<std::byte>& batch, group_message const& message) {
+SYNOD_FLATTEN inline void append_message(std::vector<std::byte>& batch,
+                                         group_message const& message) {
   auto const put = [&](auto const&... fields) {
     std::size_t const offset = batch.size();
     batch.resize((offset + ... + encoded_size(fields)));
@@ -57,17 +59,19 @@ inline void append_message(std::vector<std::byte>& batch, group_message const& m
   batch.insert(batch.end(), bytes.begin(), bytes.end());
 }
 
+SYNOD_FLATTEN inline bool read_fields(byte_reader& in, group_message& message,
+                                      std::uint32_t& sender, std::uint32_t& receiver) {
+  return in.get(message.group) && in.get(sender) && in.get(receiver) && in.get(message.signal) &&
+         in.get(message.body) && in.get(message.attached.entries) && in.get(message.attached.bytes);
+}
+
 /// Calls `each(message)` up to the first malformed one. `from` and `to` are nodes.
 error read_messages(byte_view batch, node_id from, node_id to, auto const& each) {
   for (byte_reader in{batch}; in.at() != batch.size();) {
     group_message message;
     std::uint32_t sender = 0;
     std::uint32_t receiver = 0;
-    if (!in.get(message.group) || !in.get(sender) || !in.get(receiver) || !in.get(message.signal) ||
-        !in.get(message.body) || !in.get(message.attached.entries) ||
-        !in.get(message.attached.bytes)) {
-      return in.error();
-    }
+    if (!read_fields(in, message, sender, receiver)) return in.error();
     if (message.attached.entries != 0) {
       auto const parsed = parse_payload(message.attached.bytes);
       if (!parsed || parsed->entries != message.attached.entries) {

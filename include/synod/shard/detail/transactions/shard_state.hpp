@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/shard/detail/machine/group_state.hpp"
 #include "synod/shard/detail/machine/shard_machine.hpp"
@@ -233,7 +234,7 @@ class shard_state : public group_state {
   shard_config const& config() const noexcept { return machine_.config(); }
 
   /// Reads a `plain_call` without allocating. Empty for other bytes.
-  static std::optional<plain_call> without_locks(byte_view command) noexcept {
+  SYNOD_FLATTEN static std::optional<plain_call> without_locks(byte_view command) noexcept {
     byte_reader from{command};
     std::uint8_t alternative = 0;
     std::uint32_t locks = 0;
