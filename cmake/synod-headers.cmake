@@ -458,6 +458,7 @@ set(SYNOD_HEADERS
   synod/wire/detail/handshake_queue.hpp
   synod/wire/detail/peer_link.hpp
   synod/wire/detail/link_lanes.hpp
+  synod/wire/detail/shared_checksum.hpp
   synod/wire/detail/single_line.hpp
   synod/wire/peer_address.hpp
   synod/wire/peer_frames.hpp

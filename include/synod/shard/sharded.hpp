@@ -190,8 +190,8 @@ class sharded : public shard_admin {
     return detail::run_operation<T>(
         runner_.calls().clock(), options, std::forward<Token>(token),
         [to = runner_, held = std::move(body)](call_options const& chosen,
-                                               detail::completion<T> then) {
-          to.post(chosen, [to, own = held, done = std::move(then)](
+                                               detail::completion<T> then) mutable {
+          to.post(chosen, [to, own = std::move(held), done = std::move(then)](
                               call_status status, call_options const& rest) mutable {
             status == call_status::done ? own(to, rest, std::move(done)) : done(status);
           });

@@ -144,20 +144,30 @@ std::size_t peer_frame_bytes(std::size_t tail, Values const&... values) noexcept
   return frame_body_offset + (std::size_t{0} + ... + detail::size_in_frame(values)) + tail;
 }
 
-/// Appends a frame: the values by the codec, then `tail` as it is, which is copied once.
-template <reflected... Values>
-void append_frame(byte_buffer& out, frame_kind kind, std::span<std::byte const> tail,
-                  Values const&... values) {
+namespace detail {
+/// Appends a frame whose header is not written yet, and returns it.
+template <class... Values>
+std::span<std::byte> append_unsealed(byte_buffer& out, frame_kind kind,
+                                     std::span<std::byte const> tail, Values const&... values) {
   std::size_t const size = peer_frame_bytes(tail.size(), values...);
   std::span<std::byte> const frame = out.room(size).first(size);
   synod::detail::byte_writer writer{frame.data() + frame_overhead};
   writer.put(static_cast<std::uint8_t>(kind));
   (detail::put_in_frame(writer, values), ...);
-  if (!tail.empty()) {
-    std::memcpy(frame.data() + (size - tail.size()), tail.data(), tail.size());
-  }
-  (void)seal_frame(peer_frame_version, size - frame_overhead, frame);
+  if (!tail.empty()) std::memcpy(frame.data() + (size - tail.size()), tail.data(), tail.size());
   out.append(size);
+  return frame;
+}
+inline void seal(std::span<std::byte> frame) noexcept {
+  (void)seal_frame(peer_frame_version, frame.size() - frame_overhead, frame);
+}
+}  // namespace detail
+
+/// Appends a frame: the values by the codec, then `tail` as it is, which is copied once.
+template <reflected... Values>
+void append_frame(byte_buffer& out, frame_kind kind, std::span<std::byte const> tail,
+                  Values const&... values) {
+  detail::seal(detail::append_unsealed(out, kind, tail, values...));
 }
 
 /// A message as it arrived; the payload refers to the bytes.

@@ -148,6 +148,15 @@ class basic_call_router {
     wake();  // unlocked, or the router's thread would wake only to block on the mutex
     return true;
   }
+  /// Calls `push` under the lock, which also covers `wake`: whoever hears of the outcome may
+  /// destroy the router at once.
+  bool to_inbox(auto const& push) {
+    std::lock_guard const lock(mutex_);
+    if (is_closed_) return false;
+    push();
+    wake();
+    return true;
+  }
   bool post(std::function<void()> task) {
     return to_inbox([&] { inbox_.tasks.push_back(std::move(task)); });
   }
@@ -200,10 +209,15 @@ class basic_call_router {
   /// Runs the posted tasks, and passes calls and cancellations to their routes. Returns whether
   /// there were cancellations.
   bool take_inbox(instant now) {
+    return take_inbox(now, [] {});
+  }
+  /// `take_more` runs under the lock, for what the owner has added by `to_inbox`.
+  bool take_inbox(instant now, auto const& take_more) {
     {
       std::lock_guard const lock(mutex_);
       is_woken_ = is_closed_;
       std::swap(inbox_, taken_);
+      take_more();
     }
     for (auto const& task : std::exchange(taken_.tasks, {})) task();
     for (; !taken_.calls.empty(); taken_.calls.pop()) {
@@ -271,15 +285,6 @@ class basic_call_router {
         SYNOD_MUTANT(stuck_shard_takes_all_calls, !has_share, true))
       return call_status::overloaded;
     return is_too_large ? call_status::too_large : call_status::done;
-  }
-
-  /// The lock covers `wake`: whoever hears of the outcome may destroy the router at once.
-  bool to_inbox(auto const& push) {
-    std::lock_guard const lock(mutex_);
-    if (is_closed_) return false;
-    push();
-    wake();
-    return true;
   }
 
   call_limits limits_;

@@ -157,7 +157,12 @@ class proposal_queue {
         break;
       size += more;
     }
-    part_.assign(rest.data(), rest.data() + size);
+    if (count == one.entries) {  // it leaves the queue
+      bytes_ -= size;
+      part_ = std::exchange(one.bytes, {});
+    } else {
+      part_.assign(rest.data(), rest.data() + size);
+    }
     released part{one.who, {part_, count}, one.since};
     part.who.is_part = count != one.entries;
     one.last_part = one.sent;

@@ -41,7 +41,8 @@ class time_proposer {
         time_with_no_command, entries_.clock.ahead(now) >= entries_.clock.granularity, false);
     if (!node.leads_ || !moves_on) return false;
     std::size_t const size = entries_.template make<Machine>(now);
-    if (SYNOD_MUTANT(time_overruns_the_batch, size, 0) + batch.entries.bytes.size() > max_bytes) {
+    if (SYNOD_MUTANT(time_overruns_the_batch, size, 0) + batch.entries.bytes.size() >
+        std::min(max_bytes, max_joined_bytes)) {
       node.writes_.propose_to_core(node, {{}, entries_.alone(), 1, size}, now);
       return false;
     }
@@ -89,6 +90,9 @@ class time_proposer {
   }
 
  private:
+  /// Copying more behind the time entry would cost more than a proposal of its own.
+  static constexpr std::size_t max_joined_bytes = std::size_t{512} << 10;
+
   void propose_alone(Replica& node, instant now) noexcept {
     std::size_t const size = entries_.template make<Machine>(now);
     node.writes_.propose_to_core(node, {{}, entries_.alone(), 1, size}, now);

@@ -18,6 +18,7 @@
 #include "synod/wire/byte_buffer.hpp"
 #include "synod/wire/detail/buffer_account.hpp"
 #include "synod/wire/detail/link_lanes.hpp"
+#include "synod/wire/detail/shared_checksum.hpp"
 #include "synod/wire/peer_frames.hpp"
 #include "synod/wire/peer_hello.hpp"
 #include "synod/wire/peer_options.hpp"
@@ -73,7 +74,7 @@ class peer_link {
         frames_ >= options_.max_queue_frames / 2 * share) {
       return false;
     }
-    append_frame(out_, kind, tail, values...);
+    append(out_, kind, tail, values...);
     ++frames_;
     wake();
     recount();
@@ -94,9 +95,18 @@ class peer_link {
     if (stage == link_stage::closed || size > options_.max_frame_bytes + frame_overhead ||
         lanes_.queued_bytes(which) + size > options_.max_queue_bytes / 2 * share)
       return false;
-    append_frame(lanes_.queue(which), kind, tail, values...);
+    append(lanes_.queue(which), kind, tail, values...);
     use_lanes([&] { lanes_.on_queued(which, now()); });
     return true;
+  }
+  /// Like `send_in`, for a message. Other links may get it too, unless `with` is null.
+  template <class... Values>
+  bool send_message(shared_checksum* with, lane which, std::span<std::byte const> tail,
+                    Values const&... values) {
+    checksum_ = with;
+    bool const is_queued = send_in(which, 2, frame_kind::message, tail, values...);
+    checksum_ = nullptr;
+    return is_queued;
   }
   link_lanes const& lanes() const noexcept { return lanes_; }
   bool is_congested(lane which) const noexcept { return lanes_.is_congested(which, clock{*this}); }
@@ -214,6 +224,13 @@ class peer_link {
     instant operator()() const noexcept { return link.now(); }
   };
 
+  template <class... Values>
+  void append(byte_buffer& to, frame_kind kind, std::span<std::byte const> tail,
+              Values const&... values) {
+    std::span<std::byte> const frame = append_unsealed(to, kind, tail, values...);
+    shared_checksum* const shared = std::exchange(checksum_, nullptr);
+    shared != nullptr ? shared->seal(frame, tail) : seal(frame);
+  }
   void use_lanes(auto const& action) {
     std::size_t const before = out_.size();
     action();
@@ -228,6 +245,7 @@ class peer_link {
   }
 
   link_lanes lanes_{options_, out_};
+  shared_checksum* checksum_ = nullptr;  // during `send_message`
   std::size_t counted_ = 0;
   std::size_t attached_bytes_ = 0;
   bool has_lane_timer_ = false;

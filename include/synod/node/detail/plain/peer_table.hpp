@@ -121,11 +121,13 @@ class peer_table final : private link_protocol {
   // --- open links ---
 
   peer_table& sender() noexcept { return *this; }
-  bool send(node_id to, Message const& message, payload entries) {
+  /// `is_from_log`: equal messages have equal entries.
+  bool send(node_id to, Message const& message, payload entries, bool is_from_log = false) {
     if (to == self_.node) return send_to_self(message, entries);
     peer_link* const link = links_.link_to(to);
-    return link != nullptr && link->send_in(lane_of(message), 2, frame_kind::message, entries.bytes,
-                                            entries.entries, message);
+    return link != nullptr &&
+           link->send_message(is_from_log ? &checksum_ : nullptr, lane_of(message), entries.bytes,
+                              entries.entries, message);
   }
   bool send(node_id to, forwarded_request const& what, std::span<std::byte const> bytes) {
     peer_link* const link = links_.link_to(to);
@@ -460,6 +462,7 @@ class peer_table final : private link_protocol {
   std::vector<node_id> reconnecting_;
   std::vector<loopback_message> loopback_;
   report_once reports_;
+  shared_checksum checksum_;
   bool has_told_unmet_ = false;
   bool had_shortage_ = false;  // since the last check for unmet peers, which are then not to blame
   bool follows_log_ = false;

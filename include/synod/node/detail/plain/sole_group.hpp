@@ -44,7 +44,7 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
 
   bool transmit(node_id to, typename Core::message const& message, payload entries) noexcept {
     return member_.transport_ && member_.guard_->may_send_to(to) &&
-           member_.transport_->send(to, message, entries);
+           member_.transport_->send(to, message, entries, raft::is_message<typename Core::message>);
   }
   bool transmit(node_id to, forwarded_request const& what,
                 std::span<std::byte const> bytes) noexcept {

@@ -50,10 +50,10 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
 
   void post(call_options const& options, std::function<void(call_status)> then) override {
     if (clock_.is_inherited()) return then(call_status::not_running);
-    auto const task = std::make_shared<std::list<posted_task>>();
-    task->push_back({options, std::move(then), {}, {}});
-    if (!router_.post([this, task] { posted_.splice(posted_.end(), *task); }))
-      task->front().then(call_status::not_running);
+    std::list<posted_task> task;
+    task.push_back({options, std::move(then), {}, {}});
+    if (!router_.to_inbox([&] { arriving_.splice(arriving_.end(), task); }))
+      task.front().then(call_status::not_running);
   }
 
   void send(group_id group, delivery how, byte_view request, call_options const& options,
@@ -250,7 +250,8 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
   }
 
   void take_inbox() {
-    bool const has_cancelled = router_.take_inbox(now_);
+    bool const has_cancelled =
+        router_.take_inbox(now_, [this] { posted_.splice(posted_.end(), arriving_); });
     if (shards_ != 0 || has_cancelled || next_expiry_ <= node_.now()) {
       posted_.splice(posted_.begin(), awaiting_map_);
       next_expiry_ = {UINT64_MAX};
@@ -330,6 +331,7 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
   splitmix64 random_;
 
   bool is_stopped_ = false;
+  std::list<posted_task> arriving_;  // under the lock of the inbox
   std::list<posted_task> posted_;
   std::list<posted_task> awaiting_map_;
   instant next_expiry_;  // in `awaiting_map_`

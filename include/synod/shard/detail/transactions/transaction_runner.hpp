@@ -123,8 +123,9 @@ class transaction_runner {
   void send(single_call one) const {
     group_id const shard = one.what.shard;
     delivery const how = is_write(one.what.what) ? one.of_write : delivery::question;
-    byte_string const request =
-        request_bytes(plain_call{calls().shards(), one.what.locks, one.what.call});
+    data_request plain = plain_call{calls().shards(), std::move(one.what.locks), one.what.call};
+    byte_string const request = to_bytes(plain);
+    one.what.locks = std::move(std::get<plain_call>(plain).locks);
     call_options const options = one.options;
     calls().send(shard, how, request, options,
                  [self = *this, sent = std::move(one)](call_status status, byte_view response) {
