@@ -101,4 +101,7 @@ if(CLI11_FOUND)
   target_include_directories(synod-draw PRIVATE "${PROJECT_SOURCE_DIR}")
 endif()
 
+if(TARGET synod::asio AND LINUX)
+  add_subdirectory(cost)
+endif()
 add_subdirectory(peers)

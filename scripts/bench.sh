@@ -15,7 +15,7 @@ cmd_bench() {
     bench_protocols
     return
   fi
-  if [[ ${names[0]} =~ ^(budgets|cluster|coordination|etcd|overload|reads|sharding)$ ]]; then
+  if [[ ${names[0]} =~ ^(budgets|cluster|coordination|cost|etcd|overload|reads|sharding)$ ]]; then
     "bench_${names[0]}" "$@"
     return
   fi
@@ -42,6 +42,12 @@ bench_budgets() { # benchmarks/overload/README.md
   need python
   cmd_build synod-server synod-etcd synod-coordinator synodctl
   python3 -B benchmarks/overload/budgets.py --json build/bench/budgets.json "$@"
+}
+
+bench_cost() { # [budgets | table]: instructions, counted by callgrind
+  need python valgrind
+  build release synod-cost-writes synod-cost-algorithms
+  python3 -B benchmarks/cost/cost.py build/release/benchmarks/cost "$@"
 }
 
 bench_reads() { # the figures of docs/cluster-benchmark.md

@@ -1,0 +1,70 @@
+#!/usr/bin/env python3
+"""Counts the instructions of the hot paths with callgrind: cost.py PROGRAMS [budgets | table]
+
+`budgets` exits with 1 if a row costs more than its budget. `table` prints the cost of a durable write by layer.
+"""
+
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from profiles import LAYERS, Profile, read_profile
+
+# For g++ 12 at -O2 on x86-64. Lower a budget when its row has become cheaper.
+BUDGETS = [
+    ("ring lookup of a text key", "algorithms ring", 0),
+    ("commit index of five voters", "algorithms commit-index 5", 0),
+    ("core's entry, 1 in flight", "algorithms core 1", 0),
+    ("core's entry, 64 in flight", "algorithms core 64", 0),
+    ("replica's entry, 1 in flight", "algorithms replica 1", 0),
+    ("replica's entry, 64 in flight", "algorithms replica 64", 0),
+    ("plain write", "writes 0 64 256 20000", 0),
+    ("write to one of 128 groups", "writes 128 64 256 10000", 0),
+    ("plain write of 1 MiB", "writes 0 1048000 16 48", 0),
+]
+
+
+def measure(programs: Path, command: str, is_durable: bool = False) -> tuple[int, Profile]:
+    """Returns the number of operations too."""
+    program, *arguments = command.split()
+    with tempfile.TemporaryDirectory(dir=programs) as folder:
+        output = Path(folder, "profile")
+        operations = subprocess.check_output(
+            ["valgrind", "--quiet", "--tool=callgrind", "--instr-atstart=no", "--collect-systime=yes",
+             f"--callgrind-out-file={output}", programs / f"synod-cost-{program}", *arguments,
+             *([folder] if is_durable else [])], timeout=900)
+        return int(operations), read_profile(output)
+
+
+def check_budgets(programs: Path) -> int:
+    failures = 0
+    for name, command, budget in BUDGETS:
+        operations, profile = measure(programs, command)
+        cost = profile.total / operations
+        # Far less means that the work was not counted, or that the budget is out of date.
+        verdict = "over budget" if cost > budget else "far below its budget" if cost < 0.7 * budget else "ok"
+        failures += verdict != "ok"
+        print(f"{name:32}{cost:12,.0f} instructions, budget {budget:,}: {verdict}", flush=True)
+    return 1 if failures else 0
+
+
+def print_table(programs: Path) -> int:
+    runs = [measure(programs, f"writes {groups} 64 256 20000", is_durable=True) for groups in (0, 128)]
+    print("| layer | instructions | copies | allocations | system calls |\n" + "| --- " * 5 + "|")
+    for layer in [*(name for name, _ in LAYERS), "other", "all"]:
+        columns = []
+        for event, digits in (("instructions", 0), ("copies", 1), ("allocations", 2), ("system_calls", 3)):
+            counts = [(getattr(profile, event), operations) for operations, profile in runs]
+            columns.append(" / ".join(f"{(each.total() if layer == 'all' else each[layer]) / operations:,.{digits}f}"
+                                      for each, operations in counts))
+        print(f"| {layer} | {' | '.join(columns)} |")
+    return 0
+
+
+if __name__ == "__main__":
+    modes = {"budgets": check_budgets, "table": print_table}
+    mode = sys.argv[2] if len(sys.argv) == 3 else "budgets"
+    if len(sys.argv) not in (2, 3) or mode not in modes:
+        sys.exit(__doc__)
+    sys.exit(modes[mode](Path(sys.argv[1])))
