@@ -59,7 +59,7 @@ def targets(what: str, times: Times) -> Iterator[tuple[str, Times, float | None]
     """The comparisons for one family and count: our row, its rivals, and the required ratio, if any."""
     rivals = {package: time for package, time in times.items() if not package.startswith(MINE)}
     if what.startswith("log/"):
-        best, ratio = ("omnipaxos", 2) if what.endswith(":1") else ("omnipaxos_full_batches", 1.3)
+        best, ratio = ("omnipaxos", 1.8) if what.endswith(":1") else ("omnipaxos_full_batches", 1.3)
         yield MINE, {best: rivals[best]} if best in rivals else {}, ratio
         yield "synod_full_batches", rivals, None
         yield "synod_core", rivals, None

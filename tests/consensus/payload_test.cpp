@@ -108,3 +108,19 @@ TEST_CASE("random bytes are refused or are whole entries", "[O-ROBUST]") {
     }
   }
 }
+
+TEST_CASE("entries of one length have the size that a walk finds, whichever length is wrong") {
+  synod::splitmix64 random{74};
+  for (int round = 0; round < 5000; ++round) {
+    std::vector<std::byte> const content(random.below(4));
+    std::size_t const each = synod::framed_bytes(content.size());
+    auto const entries = static_cast<std::uint32_t>(1 + random.below(20));
+    std::vector<std::byte> bytes(each * entries);
+    for (std::size_t at = 0; at < bytes.size(); at += each) synod::frame_entry(content, &bytes[at]);
+    if (round % 2 == 0) bytes[random.below(bytes.size())] = static_cast<std::byte>(random.below(9));
+    if (round % 5 == 0) bytes.resize(random.below(bytes.size() + 4));
+    synod::payload const given{bytes, entries};
+    REQUIRE(synod::detail::framed_size(given) ==
+            synod::detail::framed_size(given, [](std::int64_t) {}));
+  }
+}

@@ -114,3 +114,43 @@ TEST_CASE("more proposals than a core has room for writes: they wait, and none i
   REQUIRE(s.hears.answers.size() == 200);
   for (heard const& each : s.hears.answers) REQUIRE(each.what == outcome::response);
 }
+
+TEST_CASE("a burst is one batch, and a lone proposal leaves at once", "[burst_has_no_deadline]") {
+  stage s(1);
+  s.lead();
+  std::uint64_t id = 0;
+  auto const batches_of_burst = [&](int proposals) {
+    std::uint64_t const before = s.node->counters().batches;
+    for (int i = 0; i < proposals; ++i) s.propose(++id, {"abc"});
+    s.sync();
+    REQUIRE(s.hears.answers.size() == id);
+    return s.node->counters().batches - before;
+  };
+  CHECK(batches_of_burst(8) == 2);
+  for (int const proposals : {8, 20, 3, 1}) CHECK(batches_of_burst(proposals) == 1);
+  log_index const last = s.log.last();
+  s.propose(++id, {"abc"});
+  CHECK(s.log.last() == next(last));
+  s.sync();
+
+  batches_of_burst(8);
+  s.propose(++id, {"abc"});
+  CHECK(s.node->next_deadline() == instant{});
+}
+
+TEST_CASE("a proposal in a burst gets the checks of any other") {
+  stage s(1, {}, {.max_batch_bytes = 16, .max_waiting_bytes = 64});
+  s.lead();
+  for (std::uint64_t id = 1; id <= 3; ++id) s.propose(id, {"abc"});
+  s.sync();
+  s.hears.answers.clear();
+  s.propose(4, {"abc"});
+  s.propose(5, {std::string(13, 'x')});
+  auto const bytes = framed({"abc"});
+  s.node->propose({6}, {std::span{bytes}.first(6), 1}, s.now);
+  s.node->propose({7}, {std::span{bytes}.first(2), 1}, s.now);
+  s.node->abandon();
+  CHECK(s.hears.answers ==
+        std::vector{refused(5, refusal::too_large), refused(6, refusal::impossible),
+                    refused(7, refusal::impossible), refused(4, refusal::stopped)});
+}
