@@ -51,10 +51,11 @@ basic_membership<N> founding_members(node_list const& nodes) noexcept {
 
 /// Adds the node that `comes`, if any, and takes out the one that `goes`, unless that is 0. Gives
 /// what is wrong, in words, and then changes nothing. `capacity` is that of the group.
-[[nodiscard]] inline std::optional<std::string> amend(node_list& nodes,
-                                                      std::optional<peer_location> const& comes,
-                                                      node_id goes,
-                                                      std::size_t capacity = max_group_size) {
+template <int = 0>  // so that only their callers compile this and the next ones
+[[nodiscard]] std::optional<std::string> amend(node_list& nodes,
+                                               std::optional<peer_location> const& comes,
+                                               node_id goes,
+                                               std::size_t capacity = max_group_size) {
   node_list next = nodes;
   auto const gone =
       std::erase_if(next, [&](peer_location const& each) { return each.node == goes; });
@@ -94,8 +95,9 @@ struct next_change {
 
 /// The next change on the way from a group to the list; none where it is there, or on its way.
 /// Voters become learners last, when those who take their votes have come.
-inline std::optional<next_change> change_toward(node_list const& wanted,
-                                                synod::detail::wide_membership const& now) {
+template <int = 0>
+std::optional<next_change> change_toward(node_list const& wanted,
+                                         synod::detail::wide_membership const& now) {
   if (now.is_joint()) return now.auto_leave ? std::nullopt : std::optional{next_change{}};
   next_change first;
   next_change last{{}, leave_joint::explicitly};
@@ -134,8 +136,9 @@ node_list absent_newcomers(node_list const& wanted, synod::detail::wide_membersh
 /// The list to go by while those newcomers are absent: they only learn until the others have their
 /// votes. But the list does not say who leaves for whom, so all wait where more voters would leave
 /// than come.
-inline node_list postpone(node_list const& absent, node_list wanted,
-                          synod::detail::wide_membership const& now) {
+template <int = 0>
+node_list postpone(node_list const& absent, node_list wanted,
+                   synod::detail::wide_membership const& now) {
   std::size_t come = 0;
   std::size_t stay = 0;
   for (peer_location const& each : wanted) {

@@ -181,6 +181,7 @@ class outstanding_calls {
 
   /// The calls of these scopes, which are sorted, end as if their time were up: as cancelled where
   /// that is certain, otherwise as unknown. `send` is due.
+  template <int = 0>  // so that only its callers compile it
   void cancel(std::span<std::uint64_t const> scopes) {
     expiry_.give_up_if(all_, call_status::cancelled, all_.attempts.parked().in_scopes(scopes),
                        [&](outstanding_call const& call) {

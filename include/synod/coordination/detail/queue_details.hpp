@@ -12,6 +12,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
+#include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/queue_calls.hpp"
 #include "synod/machine/cow_map.hpp"
 
@@ -45,6 +46,7 @@ inline bool shortens(coordination::topic_settings const& was,
   return expires_sooner || overflows_sooner || next.min_age < was.min_age;
 }
 
+/// Its functions are defined in queue_topic.ipp.
 struct queue_details {
   coordination::retry_backoff backoff{};
 
@@ -60,21 +62,9 @@ struct queue_details {
   std::uint64_t unix_ms = 0;  // as a consumer reported at `dated_at`
   instant dated_at{};
 
-  void add_delayed(std::uint64_t offset, instant due, std::uint64_t bytes, std::uint64_t indexed) {
-    starts.insert({offset, due});
-    by_start.insert({{due.ns, offset}, true});
-    pending_bytes += bytes;
-    pending_index_bytes += indexed;
-  }
-  void erase(std::uint64_t offset) {
-    if (auto const found = starts.find(offset); found != starts.end()) {
-      by_start.erase({found->second.ns, offset});
-      starts.erase(found);
-    }
-    for (auto at = failures.lower_bound({offset, {}});
-         at != failures.end() && at->first.first == offset;)
-      at = failures.erase(at);
-  }
+  SYNOD_LAZY void add_delayed(std::uint64_t offset, instant due, std::uint64_t bytes,
+                              std::uint64_t indexed);
+  SYNOD_LAZY void erase(std::uint64_t offset);
   std::uint64_t unix_ms_at(instant now) const {
     return unix_ms == 0 ? 0 : unix_ms + (now - dated_at).ns / 1'000'000;
   }

@@ -22,6 +22,24 @@ SYNOD_LAZY_INLINE bool queue_extras::unschedule(std::uint64_t offset) {
   return true;
 }
 
+SYNOD_LAZY_INLINE void queue_details::add_delayed(std::uint64_t offset, instant due,
+                                                  std::uint64_t bytes, std::uint64_t indexed) {
+  starts.insert({offset, due});
+  by_start.insert({{due.ns, offset}, true});
+  pending_bytes += bytes;
+  pending_index_bytes += indexed;
+}
+
+SYNOD_LAZY_INLINE void queue_details::erase(std::uint64_t offset) {
+  if (auto const found = starts.find(offset); found != starts.end()) {
+    by_start.erase({found->second.ns, offset});
+    starts.erase(found);
+  }
+  for (auto at = failures.lower_bound({offset, {}});
+       at != failures.end() && at->first.first == offset;)
+    at = failures.erase(at);
+}
+
 SYNOD_LAZY_INLINE queue_record const& queue_topic::record(std::uint64_t offset) const {
   return records.find(offset)->second;
 }

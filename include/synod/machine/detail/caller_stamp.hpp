@@ -45,7 +45,8 @@ inline std::span<std::byte const> without_stamp(std::span<std::byte const> entry
 }
 
 /// Empty for any other entry. The request refers into it.
-inline std::optional<session_request> request_in(std::span<std::byte const> entry) noexcept {
+template <int = 0>  // so that only a node compiles it
+std::optional<session_request> request_in(std::span<std::byte const> entry) noexcept {
   if (entry.empty() || entry[0] != static_cast<std::byte>(session_verb::request))
     return std::nullopt;
   auto const request = decode<session_request>(without_stamp(entry).subspan(1));
@@ -60,9 +61,10 @@ inline synod::detail::command_caller read_stamp(std::span<std::byte const> stamp
 }
 
 /// Appends the entry, with its length and its stamp, to a payload.
-inline void append_stamped(std::vector<std::byte>& payload, std::span<std::byte const> entry,
-                           std::uint64_t caller, bool is_restricted,
-                           std::span<lease_id const> leases = {}) {
+template <int = 0>
+void append_stamped(std::vector<std::byte>& payload, std::span<std::byte const> entry,
+                    std::uint64_t caller, bool is_restricted,
+                    std::span<lease_id const> leases = {}) {
   append(payload, static_cast<std::uint32_t>(entry.size() + stamp_head + 8 * leases.size()));
   payload.insert(payload.end(), entry.begin(), entry.end());
   payload.push_back(is_restricted ? restricted_stamp : trusted_stamp);

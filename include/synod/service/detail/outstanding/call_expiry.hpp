@@ -50,7 +50,7 @@ class call_expiry {
   }
   /// `ending` starts with the parked queries for which `ends` holds.
   template <class Ends>
-  void give_up_if(open_calls& all, call_status reason, std::vector<std::size_t> ending, Ends ends) {
+  void give_up_if(auto& all, call_status reason, std::vector<std::size_t> ending, Ends ends) {
     give_up_unsent(all, all.queues.commands, reason, ends);
     give_up_unsent(all, all.queues.queries, reason, ends);
     for (std::size_t const i : all.slots.active()) {
@@ -69,7 +69,7 @@ class call_expiry {
       if (all.slots[i].is_call()) in_time(all.slots[i].call);
     }
   }
-  void give_up_all(open_calls& all, call_status reason, std::vector<std::size_t> ending) {
+  void give_up_all(auto& all, call_status reason, std::vector<std::size_t> ending) {
     if (ending.empty()) return;
     for (std::size_t const i : ending) all.slots[i].is_ending = true;
     all.queues.remove_ending(all.slots);
