@@ -108,6 +108,7 @@ TEST_CASE("every proposal ends, every entry is applied everywhere, once and in o
       if (round % 6 == 2 && leader) {  // the leader goes, with what only it has
         for (node_id const n : names) t.net.set_connected(n, false);
         for (int i = 0; i < 3; ++i) counts[t.propose(*leader, 2)] = 2;
+        t.nodes[*leader].poll(t.now);
         for (node_id const n : names) t.net.set_connected(n, n != names[*leader]);
         t.away = *leader;
       }

@@ -77,6 +77,7 @@ TEST_CASE("clients that take turns share a batch") {
   CHECK(s.log.last() == before);
   SECTION("with the woken one") {
     s.propose(4, {"d"});
+    s.poll();
     CHECK(s.log.last().value == before.value + 2);
   }
   SECTION("but do not wait long for it") {
