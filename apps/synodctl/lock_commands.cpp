@@ -40,7 +40,8 @@ void list_locks(session& in, std::string const& prefix) {
 /// Those that are not waiting.
 std::vector<co::claim_info> holders_of(session& in, lock_arguments const& given) {
   std::vector<co::claim_info> found;
-  for_all(co::admin{in.cluster()}.claims(given.name), "locks", [&](co::claim_info const& one) {
+  co::admin const admin{in.cluster()};
+  for_all(admin.claims(given.name), "locks", [&](co::claim_info const& one) {
     if (one.token.name != given.name || one.state == co::claim_state::waiting) return false;
     if (one.token.value == given.token.value_or(one.token.value)) found.push_back(one);
     return true;

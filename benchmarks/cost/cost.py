@@ -51,10 +51,10 @@ def check_budgets(programs: Path) -> int:
 
 def print_table(programs: Path) -> int:
     runs = [measure(programs, f"writes {groups} 64 256 20000", is_durable=True) for groups in (0, 128)]
-    print("| layer | instructions | copies | allocations | system calls |\n" + "| --- " * 5 + "|")
+    print("| layer | instructions | copies | allocations | system calls | wake-ups |\n" + "| --- " * 6 + "|")
     for layer in [*(name for name, _ in LAYERS), "other", "all"]:
         columns = []
-        for event, digits in (("instructions", 0), ("copies", 1), ("allocations", 2), ("system_calls", 3)):
+        for event, digits in (("instructions", 0), ("copies", 1), ("allocations", 2), ("system_calls", 3), ("wake_ups", 3)):
             counts = [(getattr(profile, event), operations) for operations, profile in runs]
             columns.append(" / ".join(f"{(each.total() if layer == 'all' else each[layer]) / operations:,.{digits}f}"
                                       for each, operations in counts))

@@ -17,6 +17,8 @@ LAYERS = [
 ]
 COPIES = re.compile(r"mem(cpy|move)")
 ALLOCATIONS = re.compile(r"^operator new")
+# What wakes another thread if that sleeps. Asio interrupts its reactor with epoll_ctl.
+WAKE_UPS = re.compile(r"^(send|sendmsg|epoll_ctl|pthread_cond_(signal|broadcast))(@|$)")
 
 
 @dataclass
@@ -27,6 +29,7 @@ class Profile:
     copies: Counter[str] = field(default_factory=Counter)
     allocations: Counter[str] = field(default_factory=Counter)
     system_calls: Counter[str] = field(default_factory=Counter)
+    wake_ups: Counter[str] = field(default_factory=Counter)
     total: int = 0
 
 
@@ -106,7 +109,8 @@ def read_profile(file: Path) -> Profile:
             profile.total += instructions
             add(profile.instructions, instructions, name, layer)
             add(profile.system_calls, system_calls, name, layer)
-        for pattern, counts in ((COPIES, profile.copies), (ALLOCATIONS, profile.allocations)):
+        for pattern, counts in ((COPIES, profile.copies), (ALLOCATIONS, profile.allocations),
+                                (WAKE_UPS, profile.wake_ups)):
             if pattern.search(name):
                 for caller, number in function.calls.items():
                     add(counts, number, *caller)
