@@ -154,3 +154,27 @@ TEST_CASE("a proposal in a burst gets the checks of any other") {
         std::vector{refused(5, refusal::too_large), refused(6, refusal::impossible),
                     refused(7, refusal::impossible), refused(4, refusal::stopped)});
 }
+
+TEST_CASE("holding a burst refuses nothing, and ends after a pause") {
+  stage s(1, {}, {.max_batch_bytes = 1000, .max_waiting_bytes = 1000});
+  s.lead();
+  for (std::uint64_t id = 1; id <= 3; ++id) s.propose(id, {"abc"});
+  s.sync();
+  log_index const last = s.log.last();
+  SECTION("a full queue") {
+    s.propose(4, {std::string(400, 'x')});
+    s.propose(5, {std::string(700, 'x')});
+    s.sync();
+    CHECK(s.log.last().value == last.value + 2);
+  }
+  SECTION("a transfer") {
+    s.propose(4, {"abc"});
+    s.node->transfer_leadership({}, s.now);
+    CHECK(s.log.last() == next(last));
+  }
+  SECTION("a pause") {
+    s.poll(milliseconds(101));
+    s.propose(4, {"abc"});
+    CHECK(s.log.last() == next(last));
+  }
+}

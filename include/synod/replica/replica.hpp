@@ -391,6 +391,7 @@ class replica {
     requires reconfigurable<Core>
   {
     detail::no_reentry const in(busy_);
+    writes_.release_burst(*this, now);
     if (!is_running()) return refusal::stopped;
     if (changes.size() > member_capacity_of<Core>) return refusal::impossible;
     basic_change_members<member_capacity_of<Core>> asked{{}, {}, leave};
@@ -406,6 +407,7 @@ class replica {
     requires reconfigurable<Core>
   {
     detail::no_reentry const in(busy_);
+    writes_.release_burst(*this, now);
     if (!is_running()) return;
     if constexpr (has_leases) lease_.revoke(*this, now);
     step(synod::transfer_leadership{to}, {}, now);

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
@@ -80,7 +81,7 @@ class write_path {
       }
     }
     if constexpr (holds_bursts) {
-      if (batcher_.waits_until() != instant{}) is_in_burst_ = true;
+      if (batcher_.waits_until() != instant{}) continue_burst(node, entries.bytes.size(), now);
     }
     append_or_batch(node, who, entries, now);
   }
@@ -98,6 +99,12 @@ class write_path {
   }
   void end_burst() noexcept {
     if constexpr (holds_bursts) is_in_burst_ = false;
+  }
+  /// Proposes what is held, if it is due.
+  void release_burst([[maybe_unused]] Replica& node, [[maybe_unused]] instant now) noexcept {
+    if constexpr (holds_bursts) {
+      if (std::exchange(is_in_burst_, false)) node.settle(now);
+    }
   }
   void propose_to_core(Replica& node, proposal_source const& source, instant now) noexcept {
     node.step(synod::propose{{}, source.entries.entries, source.entries.bytes.size()}, source, now);
@@ -213,13 +220,19 @@ class write_path {
   // A core allows 64 outstanding writes, and a command batch with its time entry may need two. A
   // quarter of the 64 is reserved for writes that are already outstanding.
   static constexpr int max_batches_per_flush = 24;
+  static constexpr duration burst_memory = milliseconds(100);
   // A node with a budget combines the calls of a turn before it proposes them.
   static constexpr bool holds_bursts = Replica::collects && !Replica::paces;
 
+  void continue_burst(Replica& node, std::size_t bytes, instant now) noexcept {
+    // What is held must not take the room of this proposal.
+    if (batcher_.queued_bytes() + bytes >= max_burst_bytes_) return release_burst(node, now);
+    if (now < batcher_.waits_until() + burst_memory) is_in_burst_ = true;
+  }
   /// A burst is the proposals between two calls of `poll` or `receive`. While the batcher expects
   /// several proposals, a burst is held until such a call, so that it takes one round, not two.
   bool holds_burst() const noexcept {
-    if constexpr (holds_bursts) return is_in_burst_ && batcher_.queued_bytes() < max_burst_bytes_;
+    if constexpr (holds_bursts) return is_in_burst_;
     return false;
   }
 

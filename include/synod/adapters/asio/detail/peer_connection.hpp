@@ -187,7 +187,9 @@ class peer_connection final : public peer_link,
   /// A link between nodes keeps them for as long as it uses them.
   void release_large_output() noexcept {
     if (!is_writing_ && writing_.capacity() > kept_memory) writing_.release();
-    if (out_.empty() && out_.capacity() > kept_memory) out_.release();
+    for (byte_buffer* const each : {&out_, tls_ ? &tls_->to_send : &out_}) {
+      if (each->empty() && each->capacity() > kept_memory) each->release();
+    }
   }
   void count_buffers() {
     if (account_ == nullptr) return;
