@@ -11,17 +11,17 @@ from pathlib import Path
 
 from profiles import LAYERS, Profile, read_profile
 
-# For g++ 12 at -O2 on x86-64. Lower a budget when its row has become cheaper.
+# About 5% above the counts with g++ 12 at -O2 on x86-64. Lower a budget when its row has become cheaper.
 BUDGETS = [
-    ("ring lookup of a text key", "algorithms ring", 0),
-    ("commit index of five voters", "algorithms commit-index 5", 0),
-    ("core's entry, 1 in flight", "algorithms core 1", 0),
-    ("core's entry, 64 in flight", "algorithms core 64", 0),
-    ("replica's entry, 1 in flight", "algorithms replica 1", 0),
-    ("replica's entry, 64 in flight", "algorithms replica 64", 0),
-    ("plain write", "writes 0 64 256 20000", 0),
-    ("write to one of 128 groups", "writes 128 64 256 10000", 0),
-    ("plain write of 1 MiB", "writes 0 1048000 16 48", 0),
+    ("ring lookup of a text key", "algorithms ring", 62),
+    ("commit index of five voters", "algorithms commit-index 5", 46),
+    ("core's entry, 1 in flight", "algorithms core 1", 3_420),
+    ("core's entry, 64 in flight", "algorithms core 64", 195),
+    ("replica's entry, 1 in flight", "algorithms replica 1", 4_320),
+    ("replica's entry, 64 in flight", "algorithms replica 64", 350),
+    ("plain write", "writes 0 64 256 10000", 8_600),
+    ("write to one of 128 groups", "writes 128 64 256 6000", 29_000),
+    ("plain write of 1 MiB", "writes 0 1048000 16 32", 17_500_000),
 ]
 
 

@@ -32,17 +32,17 @@ class array_queue {
   T const& back() const noexcept { return memory_[tail_ - 1]; }
 
   /// A value at the back, to be assigned to.
-  T& extend() {
+  SYNOD_ALWAYS_INLINE T& extend() {
     if (memory_.data() + tail_ == memory_.data() + memory_.size()) make_room(1);
     return memory_[tail_++];
   }
   /// `n` values at the back, to be assigned to.
-  T* extend(std::size_t n) {
+  SYNOD_ALWAYS_INLINE T* extend(std::size_t n) {
     if (memory_.size() - tail_ < n) make_room(n);
     return memory_.data() + std::exchange(tail_, tail_ + n);
   }
   void push_back(T const& value) { extend() = value; }
-  void append(T const* from, std::size_t n) { std::copy_n(from, n, extend(n)); }
+  SYNOD_ALWAYS_INLINE void append(T const* from, std::size_t n) { std::copy_n(from, n, extend(n)); }
   /// Keeps the first n.
   void truncate(std::size_t n) noexcept { tail_ = head_ + n; }
   void drop_front(std::size_t n) noexcept {
