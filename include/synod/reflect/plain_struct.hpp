@@ -63,7 +63,8 @@ consteval std::size_t count_members() {
 template <class T, class Take>
 constexpr decltype(auto) with_members(T& value, Take&& take) {
   constexpr std::size_t count = count_members<std::remove_const_t<T>>();
-  static_assert(count <= max_plain_members || has_one_more_member<T>, "reflect: a plain struct has at most 16 members");
+  static_assert(count <= max_plain_members || has_one_more_member<T>,
+                "reflect: a plain struct has at most 16 members");
   if constexpr (count == 0) {
     return take();
   } else if constexpr (count == 1) {

@@ -142,6 +142,7 @@ class simulated_service final : public running_service,
   }
   adapters::node_list const& nodes() const override { return group_.member().nodes(); }
   std::string unready() const override { return group_.unready(); }
+  using adapters::detail::access_rules::describe;
   std::string describe() const override {
     auto const& replica = *group_.member();
     auto const& state = replica.core().observe();
