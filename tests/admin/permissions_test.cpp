@@ -216,7 +216,7 @@ TEST_CASE("permissions: a reload ends the watch of a client that loses its right
   auto const revision = co::store{one}.put("a/k", "v").value().revision;
   auto waiting = one.submit(
       co::store_calls::watch{{"a/k"}, {revision + 1}, co::store_calls::watch_mode::wait});
-  REQUIRE(co::store{one}.get("a/k"));
+  REQUIRE(co::store{one}.get("a/k").done());
   rules.by_name["one"].erase(rules.by_name["one"].begin());
   node.reload(rules);
   CHECK(waiting.get().status() == not_permitted);
@@ -233,8 +233,8 @@ TEST_CASE("permissions: what a client has begun needs the rule for its own topic
   synod::lease_id const lease{7};
   REQUIRE(one.call(synod::grant_lease{synod::seconds(60), lease}));
   REQUIRE(co::queue{one}.produce({"b/t"}));
-  REQUIRE(one.call(co::queue_calls::receive{lease, 1, "b/t", "g"}));
-  REQUIRE(one.call(co::lock_calls::acquire{.name = "b/m", .lease = lease, .request = 2}));
+  REQUIRE(one.call(co::queue_calls::receive{lease, 1, "b/t", "g"}).done());
+  REQUIRE(one.call(co::lock_calls::acquire{lease, 2, "b/m"}).done());
   auto const taken = one.call(co::queue_calls::assigned{lease, 1}).value();
   node.reload(without_b);
   CHECK(one.call(co::queue_calls::assigned{lease, 1}).status() == not_permitted);

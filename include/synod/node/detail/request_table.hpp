@@ -62,7 +62,7 @@ class request_table {
   std::optional<remote_request> on_answer(ticket id, outcome what) {
     auto const found = requests_.find(id);
     if (found == requests_.end()) return std::nullopt;
-    remote_request const request = found->second;
+    remote_request request = found->second;
     if (!ends_request(what) && --found->second.remaining != 0) return request;
     std::uint32_t const served = request.calls - found->second.remaining;
     if (served != 0 && what != outcome::pending)

@@ -98,6 +98,7 @@ class node_health {
                     (each.is_draining ? ", draining" : ""));
     }
     std::vector<shard_condition> kinds;
+    kinds.reserve(map_.shards());
     for (group_id shard = 0; shard < map_.shards(); ++shard) kinds.push_back(kind_of(shard));
     auto& shards = to.table("Shards", {"shard", "nodes", "state"}, map_.shards());
     for (auto const kind : {unavailable, short_of_replicas, moving, usual}) {  // not all may fit
