@@ -27,7 +27,7 @@ void look_up_keys() {
   auto const ring = synod::hash_ring::make(nodes).value();
   std::vector<std::string> keys(repetitions);
   for (std::size_t i = 0; i < keys.size(); ++i) keys[i] = "user:" + std::to_string(1'000'000 + i);
-  count([&] {
+  ::cost::count([&] {
     for (std::string const& key : keys) sink = ring.owner_index(key);
     return keys.size();
   });
@@ -36,7 +36,7 @@ void look_up_keys() {
 void find_commit_indexes(std::size_t voters) {
   synod::majority const system{voters};
   std::vector<synod::log_index> const all = quorum_rows::acknowledgements(voters);
-  count([&] {
+  ::cost::count([&] {
     for (std::size_t i = 0; i < repetitions; ++i)
       sink = synod::commit_index(system, std::span{&all[i % quorum_rows::rows * voters], voters})
                  .value;
@@ -46,7 +46,7 @@ void find_commit_indexes(std::size_t voters) {
 
 void commit_entries(peers::contender const& log, std::int64_t in_flight) {
   log.answers(in_flight);
-  count([&] {
+  ::cost::count([&] {
     if (log.nanoseconds(in_flight, repetitions) < 0)
       throw std::runtime_error{"entries are missing"};
     return repetitions;

@@ -99,7 +99,7 @@ void run_callers(boost::asio::io_context& loop, workload const& load, auto const
   };
   for (std::size_t caller = 0; caller < load.callers; ++caller) next(next, caller);
   run_until(loop, [&] { return done >= load.writes; });
-  count([&] {
+  ::cost::count([&] {
     std::uint64_t const before = done;
     run_until(loop, [&] { return done >= before + load.writes; });
     return done - before;
