@@ -147,6 +147,7 @@ class session_table {
   }
 
   /// A session whose id is above all others.
+  template <int = 0>  // so that only its callers compile it
   session& add(session next) {
     auto const number = static_cast<std::uint32_t>(rows_.size());
     instant const deadline = next.deadline();
