@@ -227,6 +227,7 @@ TEST_CASE_METHOD(rig, "purge and redrive_all cover more than one command's share
 
 co::machine state_of_version_1() {
   co::machine made;
+  made.queues.version = 1;
   synod::context const in{{5}, {synod::seconds(1).ns}, {}, 1};
   auto const run = [&](auto const& call) {
     REQUIRE(synod::detail::run_command(made, in, call).done());
