@@ -239,7 +239,7 @@ TEST_CASE("an option that is wrong is named") {
   begins(with([](auto& o) { o.status = "localhost"; }), "status: ");
   begins(with([](auto& o) { o.replaces = o.id; }), "replaces: ");
   CHECK_THROWS_WITH(client<accounts>{"1=localhost:1"}, Catch::Matchers::StartsWith("servers: "));
-  CHECK_THROWS_WITH(client<accounts>{"a:1, b:1"}, "servers: separate nodes by commas only");
+  CHECK_THROWS_WITH(client<accounts>{"a:1 b:1"}, "servers: separate nodes by commas only");
   begins(with([](auto& o) { o.call_timeout = {}; }), "call_timeout: ");
   begins(with([](auto& o) { o.call_timeout = std::chrono::hours::max(); }), "call_timeout: ");
   begins(with([](auto& o) { o.election_timeout = std::chrono::hours(-1); }), "election_timeout: ");

@@ -82,7 +82,7 @@ class Tiers(unittest.TestCase):
         optional = re.findall(r"\^\(([\w|-]+)\)\$", text("scripts/bench.sh"))
         built = re.search(r"synod-bench-\{(.*)\}", text(".ci/release-check"))[1].split(",")
         # The others run the programs that the fault tests build.
-        self.assert_subset(set("|".join(optional).split("|")), {*built, "budgets", "cluster", "etcd", "overload"})
+        self.assert_subset(set("|".join(optional).split("|")), {*built, "budgets", "cluster", "cost", "etcd", "overload"})
 
     def test_cmake_reports_what_it_leaves_out_as_a_skip(self):
         messages = re.findall(r'message\(STATUS "(.*)', text("tests/**/CMakeLists.txt", "tests/*.cmake"))
