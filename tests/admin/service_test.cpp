@@ -165,6 +165,12 @@ TEMPLATE_TEST_CASE("admin: only its creator or an administrator ends a lease or 
   client app{as("app", 1)}, twin{as("app", 2)}, other{as("other", 3)}, root{as("operator", 2)};
   bool const is_embedded = GENERATE(false, true);
   auto& holder = is_embedded ? locks_of<TestType>(*nodes.nodes[1]) : locks_of<TestType>(app);
+  client probe{as("probe", 3)};
+  REQUIRE(eventually([&] {  // leases have no owner until every member has announced its version
+    synod::lease_id const early = holder.call(synod::grant_lease{synod::seconds(600)}).value();
+    return locks_of<TestType>(probe).call(synod::revoke_lease{early}).status() ==
+           call_status::permission_denied;
+  }));
   synod::lease_id const lease = holder.call(synod::grant_lease{synod::seconds(600)}).value();
   co::fencing_token const token{"m", *holder.call(co::lock_calls::acquire{lease, 1, "m"}).value()};
 
