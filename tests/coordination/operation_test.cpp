@@ -241,6 +241,7 @@ co::machine state_of_version_1() {
   run(co::queue_calls::receive{{7}, 2, "t", "g"});
   run(co::queue_calls::settle{{}, {{"t", "", "delayed"}}, synod::seconds(60)});
   run(co::queue_calls::release{{{{7}, 2, 1, 1}}});
+  made.queues.version = co::queue_machine::version;  // of the program, and not stored
   return made;
 }
 

@@ -138,10 +138,7 @@ class service_host final : public service_node<Machine>,
   void propose(ticket id, payload entries) noexcept override {
     if (client_connections::owns(id))
       return group_.propose_for_client(id, entries, detail::is_legacy_ticket(id));
-    if (options_.administrators.empty() || !takes_stamps()) return node_.propose(id, entries);
-    auto const own = detail::client_guard::admit_own(
-        entries, max_proposal_bytes(), [this, id](answer const& what) { on_answer(id, what); });
-    node_.propose(id, own.entries);
+    node_.propose(id, entries);
   }
   void query(ticket id, std::span<std::byte const> question) noexcept override {
     bool const can_cancel = client_connections::owns(id) && !detail::is_legacy_ticket(id);

@@ -14,6 +14,7 @@
 #include "synod/base/protocol_version.hpp"
 #include "synod/node/call_limits.hpp"
 #include "synod/node/detail/call_adapter.hpp"
+#include "synod/node/detail/client_guard.hpp"
 #include "synod/node/detail/plain/command_admission.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/service/outstanding_calls.hpp"
@@ -31,8 +32,18 @@ class querying_member final : public Member {
   outstanding_calls const* own_calls = nullptr;
   /// See `group_space::pace`.
   command_admission<typename Base::group_type>* admission = nullptr;
+  /// So that the leases of calls from within the node's process have an owner too.
+  bool stamps_own_calls = false;
 
   void propose(ticket id, payload entries, flow_id flow = {}) noexcept {
+    if (!stamps_own_calls || calls.empty() || !local()) return propose_admitted(id, entries, flow);
+    auto const own = client_guard::admit_own(
+        entries, local()->settings().max_batch_bytes,
+        [&](answer const& what) { this->Base::owner_.on_answer(id, what); });
+    propose_admitted(id, own.entries, flow);
+  }
+  /// For entries that a `client_guard` has seen.
+  void propose_admitted(ticket id, payload entries, flow_id flow) noexcept {
     std::vector<std::byte> adapted;
     bool must_wait = false;
     with_adapter([&](auto const& adapt) {

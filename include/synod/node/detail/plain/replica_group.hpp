@@ -138,6 +138,7 @@ class replica_group {
     if constexpr (requires { initial.inner().types(); }) {
       node_.calls = synod::detail::call_catalog{initial.inner().types()};
       node_.own_calls = &calls_;
+      node_.stamps_own_calls = !options_.administrators.empty();
       synod::detail::command_scope& scope = sessions::history_access::commands(initial);
       scope.is_checked = true;
       rejected_ =
@@ -172,7 +173,7 @@ class replica_group {
     if (!has_version()) return observer_.on_answer(id, synod::refused(refusal::full));
     payload const admitted = admission_.admit_remote(
         id, entries, is_legacy, [&](answer const& what) { observer_.on_answer(id, what); });
-    if (admitted.entries != 0) node_.propose(id, admitted, flow);
+    if (admitted.entries != 0) node_.propose_admitted(id, admitted, flow);
   }
 
   member_type& member() noexcept { return node_; }
