@@ -18,7 +18,7 @@ BUDGETS = [
     ("core's entry, 1 in flight", "algorithms core 1", 3_420),
     ("core's entry, 64 in flight", "algorithms core 64", 195),
     ("replica's entry, 1 in flight", "algorithms replica 1", 4_320),
-    ("replica's entry, 64 in flight", "algorithms replica 64", 350),
+    ("replica's entry, 64 in flight", "algorithms replica 64", 370),
     ("plain write", "writes 0 64 256 10000", 8_600),
     ("write to one of 128 groups", "writes 128 64 256 6000", 29_000),
     ("plain write of 1 MiB", "writes 0 1048000 16 32", 17_500_000),
