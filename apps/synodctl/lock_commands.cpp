@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 #include "apps/synodctl/session.hpp"
 #include "synod/service/detail/status_report.hpp"
@@ -13,6 +14,11 @@
 namespace synodctl {
 
 namespace {
+
+// Inlined, g++ 12 at -O2 takes the empty cancellation of the options for uninitialized.
+[[gnu::noinline]] synod::paged_view<co::claim_info> claims_of(session& in, std::string prefix) {
+  return co::admin{in.cluster()}.claims(std::move(prefix));
+}
 
 struct lock_arguments {
   std::string name;
@@ -27,7 +33,7 @@ std::string since_of(co::claim_info const& one) {
 void list_locks(session& in, std::string const& prefix) {
   table::writer out = in.rows(
       {{"name"}, {"state"}, {"token"}, {"permits"}, {"host"}, {"process"}, {"since"}, {"value"}});
-  for_all(co::admin{in.cluster()}.claims(prefix), "locks", [&](co::claim_info const& one) {
+  for_all(claims_of(in, prefix), "locks", [&](co::claim_info const& one) {
     bool const is_exclusive = one.permits == co::lock_calls::all_permits;
     out.row({one.token.name, name_of(one.state), one.token.value,
              is_exclusive ? "all" : std::to_string(one.permits), one.owner.host, one.owner.process,
@@ -40,8 +46,7 @@ void list_locks(session& in, std::string const& prefix) {
 /// Those that are not waiting.
 std::vector<co::claim_info> holders_of(session& in, lock_arguments const& given) {
   std::vector<co::claim_info> found;
-  co::admin const admin{in.cluster()};
-  for_all(admin.claims(given.name), "locks", [&](co::claim_info const& one) {
+  for_all(claims_of(in, given.name), "locks", [&](co::claim_info const& one) {
     if (one.token.name != given.name || one.state == co::claim_state::waiting) return false;
     if (one.token.value == given.token.value_or(one.token.value)) found.push_back(one);
     return true;
