@@ -105,7 +105,8 @@ TEST_CASE("responses that exceed a link tenfold keep it full", "[heavy][large_re
   CHECK(flood.done() >= 600 * 9 / 10);
 }
 
-TEST_CASE("commands fill links with long round trips", "[heavy][batches_never_overlap]") {
+TEST_CASE("commands fill links with long round trips",
+          "[heavy][batches_never_overlap][time_entries_shrink_the_window]") {
   rig one{each_kind()};
   one.shape_peers(5'000'000, milliseconds(50));
   caller const from =

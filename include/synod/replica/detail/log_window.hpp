@@ -15,6 +15,7 @@
 #include "synod/base/array_queue.hpp"
 #include "synod/base/detail/byte_window.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -49,6 +50,12 @@ class log_window {
   /// `entries` are not yet applied, including these.
   void on_append(log_index last, std::uint64_t entries, std::uint64_t bytes, instant now) {
     uncommitted_bytes_ += bytes;
+    // A time entry just before a large batch is delivered early, which would shrink the window.
+    if (SYNOD_MUTANT(time_entries_shrink_the_window, bytes > bytes_.floor(), false) &&
+        !appends_.empty() && appends_.back().at == now && appends_.back().bytes < bytes / 64) {
+      appends_.back() = {last, entries, appends_.back().bytes + bytes, uncommitted_bytes_, now};
+      return;
+    }
     appends_.push_back({last, entries, bytes, uncommitted_bytes_, now});
   }
   void on_commit(log_index commit, instant now) noexcept {
