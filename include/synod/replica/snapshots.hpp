@@ -104,7 +104,7 @@ class snapshot_watch {
         keep_entries_(o.keep_entries),
         keep_bytes_(o.keep_bytes) {}
 
-  void applied(std::size_t bytes) noexcept { since_ += bytes; }
+  void applied(std::uint64_t bytes) noexcept { since_ += bytes; }
 
   /// Whether a snapshot is due: the entry or byte limit is reached, and the bytes applied since the
   /// last snapshot are at least half its size. While `sending` a snapshot to a follower, all these

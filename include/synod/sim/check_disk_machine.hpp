@@ -69,7 +69,8 @@ class disk_checker {
     tested_.announce(false);
   }
   void commit() {
-    checkpoint_.assign(1 + random_.below(random_.below(8) == 0 ? 200'000 : 100), '\0');
+    std::uint64_t const bytes = 1 + random_.below(random_.below(8) == 0 ? 200'000 : 100);
+    checkpoint_.assign(static_cast<std::size_t>(bytes), '\0');
     for (std::size_t i = 1; i < checkpoint_.size(); ++i)
       checkpoint_[i] = static_cast<char>(random_());
     tested_.commit(checkpoint_);

@@ -192,9 +192,10 @@ class service_cluster {
       crash(one, kind == 0);
       sim_.after(span, [this, &one] { restart(one); });
     } else if (kind == 2) {
+      auto const host = static_cast<std::size_t>(one.options.id);
       for (std::size_t other = 1; other <= size; ++other) {
-        net_.between(one.options.id, other).cut_until = sim_.now() + span;
-        net_.between(other, one.options.id).cut_until = sim_.now() + span;
+        net_.between(host, other).cut_until = sim_.now() + span;
+        net_.between(other, host).cut_until = sim_.now() + span;
       }
     } else if (kind == 3) {
       one.computer.pause(span);

@@ -85,11 +85,18 @@ inline bool derive_keys(SSL_CTX* context, std::array<unsigned char, 80>& keys) {
   };
   add(&i2d_PrivateKey, SSL_CTX_get0_privatekey(context));
   add(&i2d_X509, SSL_CTX_get0_certificate(context));
+#if OPENSSL_VERSION_NUMBER >= 0x30000000L
+  auto* const trusted = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
+  is_good = is_good && trusted != nullptr;
+  for (int i = 0; i < sk_X509_num(trusted); ++i) add(&i2d_X509, sk_X509_value(trusted, i));
+  sk_X509_pop_free(trusted, X509_free);
+#else
   auto* const trusted = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
   for (int i = 0; i < sk_X509_OBJECT_num(trusted); ++i) {
     if (X509* const one = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(trusted, i)))
       add(&i2d_X509, one);
   }
+#endif
   return is_good && EVP_DigestFinalXOF(hash.get(), keys.data(), keys.size()) == 1;
 }
 
