@@ -5,14 +5,7 @@ target_link_libraries(synod-bench-peers PRIVATE synod::synod benchmark::benchmar
 target_include_directories(synod-bench-peers PRIVATE "${PROJECT_SOURCE_DIR}")
 set_target_properties(synod-bench-peers PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/benchmarks") # beside its siblings
-# For the machine at hand, all of them: a JVM compiles for nothing else.
-include(CheckCXXCompilerFlag)
-check_cxx_compiler_flag(-march=native SYNOD_HAS_MARCH_NATIVE)
-if(SYNOD_HAS_MARCH_NATIVE)
-  # With AVX-512, g++ 12 warns of its own intrinsics, which xxHash calls.
-  target_compile_options(synod-bench-peers PRIVATE -march=native
-    "$<$<CXX_COMPILER_ID:GNU>:-Wno-uninitialized;-Wno-maybe-uninitialized>")
-endif()
+# No -march: synod has the flags that users get by default. The rivals are compiled for the host's CPU.
 
 find_path(SYNOD_LIBMEMCACHED_INCLUDE_DIR libmemcached/memcached.h)
 find_library(SYNOD_LIBMEMCACHED_LIBRARY memcached)
