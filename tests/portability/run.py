@@ -81,7 +81,7 @@ def whole_project(name: str, toolchain: Toolchain, *options: str) -> None:
     """Builds the programs and the tests of library and programs, and runs the tests."""
     Checks(name, toolchain).all_headers("-std=c++26")
     folder, chosen = f"build/portability/{name}/project", environment(toolchain, *WARNINGS)
-    run("cmake", "-G", "Ninja", "-B", folder, "-DCMAKE_BUILD_TYPE=None", "-DSYNOD_BUILD_TESTS=ON",
+    run("cmake", "-G", "Ninja", "-B", folder, "-DCMAKE_BUILD_TYPE=None", "-DSYNOD_BUILD_TESTS=ON", "-DSYNOD_HUGE_PAGES=ON",
         "-DSYNOD_BUILD_EXAMPLES=ON", "-DSYNOD_BUILD_BENCHMARKS=OFF", "-DSYNOD_TESTS=modules;programs", *options, **chosen)
     jobs = str(os.cpu_count())
     run("cmake", "--build", folder, "--parallel", jobs, "--", "-k", "0", **chosen)
@@ -103,7 +103,7 @@ def newest_etcd() -> None:
     chosen = {**environment(toolchains.newest_gcc(), *WARNINGS, "-DNDEBUG"), "CMAKE_PREFIX_PATH": str(conda("etcd"))}
     enabled = [f"-DSYNOD_{name}=ON" for name in ("WITH_ETCD", "WITH_REDIS", "BUILD_ETCD_SERVER")]
     run("cmake", "-G", "Ninja", "-B", folder, "-DCMAKE_BUILD_TYPE=None", "-DSYNOD_BUILD_BENCHMARKS=OFF",
-        "-DSYNOD_WITH_ROCKSDB=OFF", "-DSYNOD_TESTS=modules;programs", *enabled, **chosen)
+        "-DSYNOD_HUGE_PAGES=ON", "-DSYNOD_WITH_ROCKSDB=OFF", "-DSYNOD_TESTS=modules;programs", *enabled, **chosen)
     run("ninja", "-C", folder, f"-j{os.cpu_count()}", "-k0", "synod-etcd", "synod-server", "synod-log",
         "synod-test-backends", **chosen)
     for tests in ("^backends", "^programs.etcd"):
