@@ -141,7 +141,9 @@ def storm(program: str, options: Namespace) -> Iterator[Row]:
 
         nodes.start(*IDS)
         node, term = nodes.leader(), settled_term()
-        with closing(Crowd(options.clients, nodes.address(node), tls.client(work, "client"), PROBES[program])) as crowd:
+        context = tls.client(work, "client")
+        context.set_ecdh_curve("prime256v1")  # a host may prefer P-384, whose cost overwhelms the clients' one thread
+        with closing(Crowd(options.clients, nodes.address(node), context, PROBES[program])) as crowd:
             yield endure("new clients, on the leader", term)
             crowd.disconnect()
             yield endure("reconnecting to the leader", term)
