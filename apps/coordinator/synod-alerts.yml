@@ -12,12 +12,19 @@ groups:
           summary: 'A member of {{ $labels.job }} cannot reach node {{ $labels.node }}'
           action: Start the node, or use `synodctl members replace`.
       - alert: SynodScrapeFails
-        expr: up == 0 and on (job, instance) last_over_time(synod_nodes[1d])
+        expr: up == 0 and on (job, instance) (last_over_time(synod_nodes[1d]) or ALERTS{alertname="SynodScrapeFails"})
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} serves no metrics'
           action: Start the node, or stop scraping it if it has left the cluster.
+      - alert: SynodClusterDown
+        expr: max by (job) (up) == 0 and on (job) (last_over_time(synod_nodes[1d]) or ALERTS{alertname="SynodClusterDown"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No node of {{ $labels.job }} serves metrics'
+          action: Start the nodes, or check the network to them.
       - alert: SynodNoLeader
         expr: synod_leader == 0 or synod_groups_leaderless > 0
         for: 1m
@@ -55,6 +62,13 @@ groups:
 
   - name: synod-resources
     rules:
+      - alert: SynodDiskNearlyFull
+        expr: synod_disk_available_bytes < 1.5 * synod_disk_required_bytes
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has little more free space than it needs'
+          action: Add space before the node rejects growth.
       - alert: SynodDiskFull
         expr: max by (job) (synod_disk_full) > 0
         for: 1m
@@ -62,6 +76,13 @@ groups:
         annotations:
           summary: '{{ $labels.job }} rejects growth, because a node is short of disk space'
           action: Add space to the node that `synodctl status` names.
+      - alert: SynodNearQuota
+        expr: max by (job) (synod_state_bytes / (synod_quota_bytes > 0)) > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The state of {{ $labels.job }} is at {{ $value | humanizePercentage }} of the quota'
+          action: Delete data, or raise the quota on every node.
       - alert: SynodOverQuota
         expr: max by (job) (synod_over_quota) > 0
         for: 1m

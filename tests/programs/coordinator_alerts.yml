@@ -11,6 +11,10 @@ tests:
       - {series: 'synod_committed_index{job="c", instance="a"}', values: 7x30}
       - {series: 'synod_waiting_calls{job="c", instance="a"}', values: 4x30}
       - {series: 'synod_over_quota{job="c", instance="a"}', values: 0x30}
+      - {series: 'synod_state_bytes{job="c", instance="a"}', values: 90x30}
+      - {series: 'synod_quota_bytes{job="c", instance="a"}', values: 0x30}
+      - {series: 'synod_disk_available_bytes{job="c", instance="a"}', values: 0x30}
+      - {series: 'synod_disk_required_bytes{job="c", instance="a"}', values: 0x30}
       - {series: 'synod_snapshots_failed_total{job="c", instance="a"}', values: 2x30}
       - {series: 'synod_certificate_expiry_timestamp_seconds{job="c", instance="a"}', values: 9000000x30}
       - {series: 'synod_queue_group_lag_seconds{job="c", instance="a", topic="t", group="g"}', values: 20x30}
@@ -30,6 +34,7 @@ tests:
       - {series: 'synod_node_down{job="c", instance="a", node="2"}', values: _x3 1 stale}
       - {series: 'synod_nodes{job="c", instance="d"}', values: 3 stale}
       - {series: 'up{job="c", instance="d"}', values: 1 0x8 1}
+      - {series: 'up{job="c", instance="a"}', values: 1x10}
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 1m
@@ -42,6 +47,33 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 10m
         exp_samples: []
+  - name: an outage of all nodes is critical for as long as it lasts
+    interval: 1m
+    input_series:
+      - {series: 'synod_nodes{job="c", instance="a"}', values: 3 stale}
+      - {series: 'up{job="c", instance="a"}', values: 1 0x1500 1}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 25h
+        exp_samples:
+          - {labels: 'ALERTS{alertname="SynodClusterDown", alertstate="firing", severity="critical", job="c"}', value: 1}
+          - {labels: 'ALERTS{alertname="SynodScrapeFails", alertstate="firing", severity="warning", job="c", instance="a"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 25h3m
+        exp_samples: []
+  - name: space runs out
+    interval: 1m
+    input_series:
+      - {series: 'synod_state_bytes{job="c", instance="a"}', values: 90x20}
+      - {series: 'synod_quota_bytes{job="c", instance="a"}', values: 100x20}
+      - {series: 'synod_disk_available_bytes{job="c", instance="a"}', values: 140x20}
+      - {series: 'synod_disk_required_bytes{job="c", instance="a"}', values: 100x20}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="SynodNearQuota", alertstate="firing", severity="warning", job="c"}', value: 1}
+          - {labels: 'ALERTS{alertname="SynodDiskNearlyFull", alertstate="firing", severity="warning", job="c", instance="a"}', value: 1}
   - name: queues
     interval: 1m
     input_series:
