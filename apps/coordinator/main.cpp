@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 #include "apps/coordinator/access_policy.hpp"
+#include "apps/coordinator/history_trimmer.hpp"
 #include "apps/coordinator/permissions_file.hpp"
 #include "apps/daemon/failure.hpp"
 #include "apps/daemon/node_flags.hpp"
@@ -119,6 +120,7 @@ void serve(coordinator_options const& options, synod_daemon::node_process& proce
     return running.node().state().inner().value<co::machine>();
   });
   port.guard().on_audit = [&](std::string const& line) { process.out().audit(line); };
+  history_trimmer trimmer{running, process};
   process.on_reload([&] {
     process.out().info(process.tls() ? "SIGHUP: reloading" : "SIGHUP: no TLS files to reload");
     if (!options.permissions_file.empty())

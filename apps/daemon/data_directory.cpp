@@ -65,18 +65,6 @@ store_kind kind_of(fs::path const& log, store_kind if_empty) {
   return kind;
 }
 
-// etcd's operators restore one snapshot on every member. Here that would make separate clusters.
-void check_restored_node(node_options const& options, synod::any_log const& log) {
-  if (!options.has_initial_cluster || options.peers.size() == 1) return;
-  bool const was_restored = log.note(synod::wal::restoring_note).has_value();
-  if (!was_restored || adapters::members_in(log).find(',') != std::string::npos) return;
-  throw failure{exit_command_line,
-                "--initial-cluster lists other members, but " + options.data +
-                    " was restored as a cluster of one. Restore only one member, list only that "
-                    "one until another has joined, and start the others on empty directories with "
-                    "--initial-cluster-state existing"};
-}
-
 template <class Store, class Options>
 opened_log open(node_options const& options, std::function<void()> on_progress) {
   Options chosen;
@@ -89,7 +77,6 @@ opened_log open(node_options const& options, std::function<void()> on_progress) 
                             chosen, problem);
   if (!opened) throw failure{exit_data, problem};
   auto const store = std::make_shared<Store>(std::move(opened).value());
-  check_restored_node(options, synod::any_log{store});
   return {synod::any_log{store}, [&log = *store] {
             log_figures now{log.last().value, log.syncs()};
             if constexpr (!std::is_same_v<Options, adapters::file_log_options>)
@@ -131,6 +118,24 @@ opened_log open_data_directory(node_options const& options, std::function<void()
   }
   return open<adapters::sized_file_log<synod::largest_group_size>, adapters::file_log_options>(
       options, std::move(on_progress));
+}
+
+// etcd's operators restore one snapshot on every member. Here that would make separate clusters.
+void check_restored_node(node_options const& options, synod::any_log const& log, event_log& out) {
+  if (options.peers.size() == 1) return;
+  bool const was_restored = log.note(synod::wal::restoring_note).has_value();
+  if (!was_restored || adapters::members_in(log).find(',') != std::string::npos) return;
+  if (options.has_initial_cluster) {
+    throw failure{exit_command_line,
+                  "--initial-cluster lists other members, but " + options.data +
+                      " was restored as a cluster of one. Restore only one member, list only that "
+                      "one until another has joined, and start the others on empty directories "
+                      "with --initial-cluster-state existing"};
+  }
+  // Released servers start like this, and the others may be about to join.
+  out.error("--peers lists other nodes, but " + options.data +
+            " was restored as a cluster of one, and serves alone. Each other restored node is a "
+            "separate cluster: stop it, empty its directory, and start it with --join");
 }
 
 void leave_alone(node_options const& options, event_log& out) {

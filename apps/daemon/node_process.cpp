@@ -96,6 +96,7 @@ synod::service_options node_process::service_options() {
   if (tls_) chosen.tls = [this](synod::encryption_opening const&, std::string&) { return tls_; };
   chosen.open_log = [this](synod::log_opening const& by, std::string&) {
     opened_log opened = open_data_directory(options_, by.on_progress);
+    check_restored_node(options_, opened.log, out_);
     figures_ = std::move(opened.figures);
     return std::move(opened.log);
   };

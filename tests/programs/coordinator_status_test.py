@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSL-1.0
 """How trouble shows in `synodctl status`, on the status page, in metrics and in the alert rules."""
 
+import itertools
 import json
 import re
 import shlex
@@ -111,6 +112,19 @@ class Degraded(StatusTest):
 
         eventually(fill)
         self.check_degraded("the quota is reached")
+
+    def test_deleting_keys_frees_the_quota(self):
+        self.start("--quota-mib", 1)
+        self.ctl("limits", "set", "store.compaction_grace_ms", 100)
+        keys = itertools.count()
+
+        def put():
+            return subprocess.run([BIN / "synodctl", "store", "put", f"k/{next(keys)}", "x" * 100_000], env=self.environment,
+                                  capture_output=True, timeout=2 * PATIENCE, check=False).returncode == 0
+
+        eventually(lambda: not put() and self.metric("over_quota") == 1)
+        self.ctl("store", "delete", "k/", "--prefix", "--yes")
+        eventually(put)
 
 
 class Reports(StatusTest):
