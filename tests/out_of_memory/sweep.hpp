@@ -42,7 +42,8 @@ struct workload {
   std::function<std::string(scratch_directory const&, int acknowledged)> check;
 };
 
-inline void in_child(unsigned limit_seconds, auto const& body) {
+/// Returns whether `body` has returned.
+inline bool in_child(unsigned limit_seconds, auto const& body) {
   pid_t const child = fork();
   REQUIRE(child >= 0);
   if (child == 0) {
@@ -52,7 +53,9 @@ inline void in_child(unsigned limit_seconds, auto const& body) {
     body();
     std::_Exit(0);
   }
-  waitpid(child, nullptr, 0);
+  int status = 0;
+  waitpid(child, &status, 0);
+  return status == 0;
 }
 
 /// Tries every `stride`-th allocation, and under the sanitizers a fifth of those. Returns about how

@@ -102,14 +102,25 @@ TEST_CASE("partial partitions: the leader has lost its quorum") {
   CHECK(quorum_loss<usual_zab>() == outcome::stable);
 }
 
-TEST_CASE("partial partitions: the only node that reaches a quorum lacks entries",
-          "[paxos_waits_for_losers]") {
+TEST_CASE("partial partitions: the only node that reaches a quorum lacks entries") {
   CHECK(constrained_election<plain>() == outcome::deadlock);
   CHECK(constrained_election<usual>() == outcome::deadlock);
   CHECK(constrained_election<plain_paxos>() == outcome::stable);
   CHECK(constrained_election<usual_paxos>() == outcome::stable);
   CHECK(constrained_election<plain_zab>() == outcome::deadlock);
   CHECK(constrained_election<usual_zab>() == outcome::deadlock);
+}
+
+TEST_CASE("without a pre-vote, a promise does not delay the node's own campaign",
+          "[paxos_waits_for_losers]") {
+  basic_group<plain_paxos> g(5);
+  leave_only(g, 3);
+  auto const due = g[3].next_deadline();
+  g.tick(1);
+  g.settle();
+  REQUIRE(g.term(1) != 0);
+  REQUIRE(g.term(3) == g.term(1));
+  CHECK(g[3].next_deadline() == due);
 }
 
 TEST_CASE("partial partitions: a chain") {
