@@ -77,7 +77,10 @@ groups:
           summary: '{{ $labels.job }} rejects growth, because a node is short of disk space'
           action: Add space to the node that `synodctl status` names.
       - alert: SynodNearQuota
-        expr: max by (job) (synod_state_bytes / (synod_quota_bytes > 0)) > 0.8
+        # On a sharded node, the quota applies to each shard.
+        expr: >-
+          max by (job) ((synod_shard_state_bytes or (synod_state_bytes unless on (job, instance) synod_groups))
+          / on (job, instance) group_left () (synod_quota_bytes > 0)) > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -74,6 +74,22 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="SynodNearQuota", alertstate="firing", severity="warning", job="c"}', value: 1}
           - {labels: 'ALERTS{alertname="SynodDiskNearlyFull", alertstate="firing", severity="warning", job="c", instance="a"}', value: 1}
+  - name: shards are near the quota one by one, not in sum
+    interval: 1m
+    input_series:
+      - {series: 'synod_groups{job="c", instance="a"}', values: 2x40}
+      - {series: 'synod_quota_bytes{job="c", instance="a"}', values: 100x40}
+      - {series: 'synod_state_bytes{job="c", instance="a"}', values: 100x20 140x19}
+      - {series: 'synod_shard_state_bytes{job="c", instance="a", shard="0"}', values: 50x40}
+      - {series: 'synod_shard_state_bytes{job="c", instance="a", shard="1"}', values: 50x20 90x19}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="SynodNearQuota", alertstate="firing", severity="warning", job="c"}', value: 1}
   - name: queues
     interval: 1m
     input_series:
