@@ -5,24 +5,20 @@ import http.client
 import re
 import socket
 import subprocess
+import sys
 import time
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import TypeVar
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
+from harness.processes import free_ports as free_ports  # type: ignore[import-not-found]  # noqa: E402
 
 TIMEOUT_SECONDS = 120  # only guards against hangs; the programs may have sanitizers and no optimisation
 Reply = str | int | None
 EAGER_SNAPSHOTS = ("--snapshot-entries", "1", "--keep-entries", "0")
 T = TypeVar("T")
-
-
-def free_ports(count: int) -> list[int]:
-    with ExitStack() as stack:
-        sockets = [
-            stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)
-        ]
-        return [each.getsockname()[1] for each in sockets]
 
 
 def free_addresses(count: int) -> list[str]:

@@ -8,6 +8,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import threading
 import time
 
 _ticks = os.sysconf("SC_CLK_TCK")
@@ -40,24 +41,43 @@ def end(process, timeout=0):
     return process.wait()
 
 
-_given = set()  # ports that nobody may have bound yet
+_PORT_BLOCK = 20
+_reservations = []  # open until this process ends
+_reserved_ports = []
+_ports_lock = threading.Lock()
+
+
+def _reserve_ports():
+    """A block of ports belongs to the process that has bound its first number for UDP."""
+    blocks = range(20000, 32000, _PORT_BLOCK)
+    for first in random.SystemRandom().sample(blocks, len(blocks)):
+        reservation = socket.socket(type=socket.SOCK_DGRAM)
+        try:
+            reservation.bind(("127.0.0.1", first))
+        except OSError:
+            reservation.close()
+            continue
+        _reservations.append(reservation)
+        return list(range(first, first + _PORT_BLOCK))
+    raise OSError("all ports from 20000 to 31999 are reserved")
 
 
 def free_ports(count, host="127.0.0.1"):
     """Ports below the range from which outgoing connections take theirs, so that a server that is
-    down for a while finds its own free."""
+    down for a while finds its own free. No other test process gets them while this one runs."""
     found = []
     while len(found) < count:
-        port = random.randrange(20000, 32000)
+        with _ports_lock:
+            if not _reserved_ports:
+                _reserved_ports.extend(_reserve_ports())
+            port = _reserved_ports.pop()
         with socket.socket() as probe:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             try:
                 probe.bind((host, port))
             except OSError:
                 continue
-        if port not in _given:
-            _given.add(port)
-            found.append(port)
+        found.append(port)
     return found
 
 

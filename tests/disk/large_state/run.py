@@ -10,20 +10,16 @@ import contextlib
 import pathlib
 import random
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
 import time
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "cluster"))
+from harness.processes import free_ports  # noqa: E402
+
 MAX_RESIDENT_MIB = 512
 LEDGERS = range(10, 100)
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 class Node:
@@ -32,7 +28,7 @@ class Node:
     def __init__(self, program, root, number):
         self.program, self.number = program, number
         self.directory = root / str(number)
-        self.address = f"{number}=127.0.0.1:{free_port()}"
+        self.address = f"{number}=127.0.0.1:{free_ports(1)[0]}"
         self.process = None
         self.version = 0
 
