@@ -161,7 +161,7 @@ if(TEST shard)
     shard_load_skips_hooks shard_load_wakes_nobody sharded_restore_ignores_clock shards_upgrade_early
     stray_shards_keep_serving idle_shared_log_keeps_garbage proposals_ignore_space unclaimed_id_gets_replicas
     leader_trusts_lost_entries shared_log_keeps_erased_groups
-    log_outgrows_the_disk diverged_replica_keeps_serving ready_without_majority
+    log_outgrows_the_disk diverged_replica_keeps_serving lost_digests_are_forgotten ready_without_majority
     recovery_needs_no_agreement recovery_applies_outdated_plans recovery_admits_old_history backup_keeps_prepared_effects
     recovery_ignores_peers recovery_overlooks_survivors
     shard_recovery_begins_no_era mesh_admits_lost_node machine_upgrades_early

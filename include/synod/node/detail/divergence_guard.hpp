@@ -98,6 +98,14 @@ class divergence_guard {
     add(self_, index, digest);
   }
 
+  /// Whether the last check that this node took part in has no digest of that node.
+  bool lacks_digest_of(node_id node) const noexcept {
+    for (auto at = rounds_.rbegin(); at != rounds_.rend(); ++at) {
+      if (at->second.digests.contains(self_)) return !at->second.digests.contains(node);
+    }
+    return false;
+  }
+
   std::optional<instant> next_deadline() const noexcept { return due_; }
   void serve(instant now, auto const& is_connected) {
     if (!due_ || now < *due_) return;

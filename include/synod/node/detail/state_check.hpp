@@ -121,6 +121,11 @@ class state_check {
         !jobs_.contains(group.id()) && (is_prompt || is_possible(group)))
       schedule(group, is_prompt ? now : now + interval);
   }
+  /// Digests are sent once, so those that were lost with a member's connection need a new check.
+  void connected(Group& group, node_id node) const noexcept {
+    divergence_guard const* const guard = guard_of(group.id());
+    if (guard != nullptr && guard->lacks_digest_of(node)) group.check.is_unchecked = true;
+  }
   void receive(Group const& group, node_id from, std::span<std::byte const> bytes, instant now) {
     auto const message = decode_check(bytes);
     if (!message) return;

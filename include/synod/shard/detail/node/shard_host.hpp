@@ -105,7 +105,10 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
     if (!is_up(peer)) on_space(peer, {});
     instant const now = node_.now();
     for (auto const& group : slots_) {
-      if (group && group->on_peer_change(peer, now)) touch(*group);
+      if (!group || !group->on_peer_change(peer, now)) continue;
+      if (SYNOD_MUTANT(lost_digests_are_forgotten, is_up(peer), false))
+        host_.check.connected(*group, peer);
+      touch(*group);
     }
   }
 
