@@ -595,6 +595,7 @@ set(SYNOD_HEADERS
   synod/coordination/detail/counter_machine.ipp
   synod/coordination/detail/held_claim.hpp
   synod/coordination/detail/held_claim.ipp
+  synod/coordination/detail/instance_feed.ipp
   synod/coordination/detail/lease_source.hpp
   synod/coordination/detail/lease_source.ipp
   synod/coordination/detail/lock_backend.hpp

@@ -59,9 +59,7 @@ struct counter_machine {
   SYNOD_LAZY fallible<counter_change> apply(counter_calls::add const& call);
   SYNOD_LAZY fallible<> apply(counter_calls::erase const& call);
   SYNOD_LAZY fallible<counter_value> query(counter_calls::get const& call) const;
-  bool allowed_when_full(counter_calls::add const& call) const {
-    return counters.contains(call.name);
-  }
+  SYNOD_LAZY bool allowed_when_full(counter_calls::add const& call) const;
   void synod_report(auto& to) const { to.add("counters", "Counters.", counters.size()); }
 
   SYNOD_LAZY void visit_limits(limit_visitor const& visit);

@@ -4,10 +4,6 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <algorithm>
-#include <memory>
-#include <mutex>
-#include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
@@ -24,27 +20,7 @@ class instance_feed {
 
   /// Replaces the list. An instance that `registry::add` would reject has the same status here, and
   /// a repeated address is `already_exists`; the previous list then stays.
-  reply<void> publish(std::vector<instance> instances) const {
-    registry_machine const limits;
-    for (instance const& each : instances) {
-      auto const valid = limits.validate({.service = "feed", .details = each});
-      if (!valid) return valid.status();
-    }
-    std::sort(instances.begin(), instances.end(),
-              [](instance const& a, instance const& b) { return a.address < b.address; });
-    auto const repeats = [](instance const& a, instance const& b) {
-      return a.address == b.address;
-    };
-    if (std::adjacent_find(instances.begin(), instances.end(), repeats) != instances.end())
-      return call_status::already_exists;
-    service_view::state& shared = *view_.state_;
-    std::lock_guard const lock(shared.mutex);
-    if (shared.latest->instances != instances) {
-      shared.latest = std::make_shared<instance_list>(
-          instance_list{std::move(instances), shared.latest->version + 1});
-    }
-    return call_status::done;
-  }
+  reply<void> publish(std::vector<instance> instances) const;
 
  private:
   static service_view empty_view() {
@@ -57,5 +33,9 @@ class instance_feed {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/coordination/detail/instance_feed.ipp"
+#endif
 
 #include "synod/base/detail/restore_macros.inc"

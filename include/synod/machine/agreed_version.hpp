@@ -61,6 +61,7 @@ struct machine_version {
     return layout().agrees_with(other.layout()) && !first_difference(calls, other.calls);
   }
   /// What both know.
+  template <int = 0>  // so that only its callers compile it
   void lower_to(machine_version const& other) {
     rules = std::min(rules, other.rules);
     if (state.members != other.state.members) state.members = layout().common_with(other.layout());
@@ -103,6 +104,7 @@ struct agreed_version {
   }
 
   /// `is_first`: nobody has said anything in this log before, so this node decides.
+  template <int = 0>  // so that only its callers compile it
   void hear(version_announcement const& news, bool is_first) {
     std::erase_if(heard, [&](node_version const& each) {
       return each.node == news.of.node ||

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -59,9 +60,10 @@ consteval std::size_t count_members() {
   }
 }
 
-// take(member...) with all of them, in order of declaration.
+// take(member...) with all of them, in order of declaration. Inlined, because an unoptimized build
+// would emit a copy, with a very long name, for each struct and operation.
 template <class T, class Take>
-constexpr decltype(auto) with_members(T& value, Take&& take) {
+SYNOD_ALWAYS_INLINE constexpr decltype(auto) with_members(T& value, Take&& take) {
   constexpr std::size_t count = count_members<std::remove_const_t<T>>();
   static_assert(count <= max_plain_members || has_one_more_member<T>,
                 "reflect: a plain struct has at most 16 members");

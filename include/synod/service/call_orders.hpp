@@ -32,6 +32,7 @@ class call_orders {
   call_orders(call_orders&&) = default;  // not copied: orders are known by their addresses
   call_orders& operator=(call_orders&&) = default;
 
+  template <int = 0>  // so that only its callers compile it
   void append(std::uint64_t id, std::size_t call) {
     order& in = orders_[id];
     if (links_.size() <= call) links_.resize(call + 1);
@@ -59,6 +60,7 @@ class call_orders {
     in.is_queued = true;
     due.push_back(&in);
   }
+  template <int = 0>  // so that only its callers compile it
   void forget_empty() {
     std::erase_if(orders_, [](auto const& each) {
       return each.second.first == none && !each.second.is_queued;

@@ -70,6 +70,7 @@ class outstanding_calls {
                              duration resolution = milliseconds(100), session_use use = {}) noexcept
       : all_(session_timeout, use), expiry_(resolution) {}
 
+  template <int = 0>  // so that only its callers compile it
   void add(outstanding_call const& call, std::span<std::byte const> bytes) {
     expiry_.watch(call);
     bool const is_renewal = call.how == delivery::renewal;

@@ -58,7 +58,8 @@ inline std::string text_of_peers(std::vector<peer_location> const& nodes) {
 
 /// "1, 2, 3, learner 4": the nodes by their ids, in order; of so many that it would be longer than
 /// 64 characters, their number and a hash.
-inline std::string list_of(std::vector<peer_location> nodes) {
+template <int = 0>  // so that only its callers compile it
+std::string list_of(std::vector<peer_location> nodes) {
   std::sort(nodes.begin(), nodes.end(),
             [](peer_location const& a, peer_location const& b) { return a.node < b.node; });
   std::string list;

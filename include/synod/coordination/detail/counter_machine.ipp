@@ -35,6 +35,10 @@ SYNOD_LAZY_INLINE fallible<counter_value> counter_machine::query(
   return counter_value{};
 }
 
+SYNOD_LAZY_INLINE bool counter_machine::allowed_when_full(counter_calls::add const& call) const {
+  return counters.contains(call.name);
+}
+
 SYNOD_LAZY_INLINE void counter_machine::visit_limits(limit_visitor const& visit) {
   visit("counters.max_names", max_names);
   visit("counters.max_name_bytes", max_name_bytes, 1, 16'384);

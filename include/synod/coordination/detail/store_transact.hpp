@@ -70,32 +70,14 @@ class transaction_runner : public std::enable_shared_from_this<transaction_runne
   SYNOD_LAZY void fetch(key_range const& keys, std::int64_t limit, resume const& then);
   /// Adds the result to `reads_`, or else calls `retry` or `finish`.
   virtual void read(key_range const& keys, std::int64_t limit, resume const& then) {
-    collect(backend_,
-            api::range{keys, limit, SYNOD_MUTANT(transact_reads_latest, reads_.revision, 0)},
-            deadline_.remaining(), [this, keys, limit, then](reply<store_result> response) {
-              if (response.status() == call_status::compacted)
-                return retry(call_status::compacted, then);
-              // Nothing was committed, so the status must not be one that counts as done.
-              if (!response)
-                return finish(response.done() ? call_status::result_too_large : response.status(),
-                              then);
-              reads_.add(keys, limit, *std::move(response), backend_->compares_counts());
-              then();
-            });
+    read_from_backend(keys, limit, then);
   }
   virtual void commit(std::vector<api::operation> writes, resume const& then) {
-    // Without writes, the transaction takes effect at its first read.
-    if (writes.empty()) return finish(call_status::done, then);
-    backend_->commit(
-        api::txn{std::move(reads_.guards), std::move(writes)}, deadline_.remaining(),
-        [this, then](reply<store_result> const& response) {
-          if (response ? !response->succeeded
-                       : SYNOD_MUTANT(transact_retries_unknown, false, response.unknown()))
-            return retry(call_status::conflict, then);
-          // An unreadable response does not show whether the compares held.
-          finish(!response && response.done() ? call_status::unknown : response.status(), then);
-        });
+    commit_to_backend(writes, then);
   }
+  SYNOD_LAZY void read_from_backend(key_range const& keys, std::int64_t limit, resume const& then);
+  /// Moves from `writes`.
+  SYNOD_LAZY void commit_to_backend(std::vector<api::operation>& writes, resume const& then);
   SYNOD_LAZY void retry(call_status reason, resume const& then);
   SYNOD_LAZY void resume_at(instant due, resume const& then);
   virtual void finish(call_status status, resume const& then) {

@@ -103,6 +103,36 @@ SYNOD_LAZY_INLINE void transaction_runner::fetch(key_range const& keys, std::int
   read(keys, limit, then);
 }
 
+SYNOD_LAZY_INLINE void transaction_runner::read_from_backend(key_range const& keys,
+                                                             std::int64_t limit,
+                                                             resume const& then) {
+  collect(
+      backend_, api::range{keys, limit, SYNOD_MUTANT(transact_reads_latest, reads_.revision, 0)},
+      deadline_.remaining(), [this, keys, limit, then](reply<store_result> response) {
+        if (response.status() == call_status::compacted) return retry(call_status::compacted, then);
+        // Nothing was committed, so the status must not be one that counts as done.
+        if (!response)
+          return finish(response.done() ? call_status::result_too_large : response.status(), then);
+        reads_.add(keys, limit, *std::move(response), backend_->compares_counts());
+        then();
+      });
+}
+
+SYNOD_LAZY_INLINE void transaction_runner::commit_to_backend(std::vector<api::operation>& writes,
+                                                             resume const& then) {
+  // Without writes, the transaction takes effect at its first read.
+  if (writes.empty()) return finish(call_status::done, then);
+  backend_->commit(
+      api::txn{std::move(reads_.guards), std::move(writes)}, deadline_.remaining(),
+      [this, then](reply<store_result> const& response) {
+        if (response ? !response->succeeded
+                     : SYNOD_MUTANT(transact_retries_unknown, false, response.unknown()))
+          return retry(call_status::conflict, then);
+        // An unreadable response does not show whether the compares held.
+        finish(!response && response.done() ? call_status::unknown : response.status(), then);
+      });
+}
+
 SYNOD_LAZY_INLINE void transaction_runner::retry(call_status reason, resume const& then) {
   reads_ = {};
   if (++attempts_ >= limits_.max_attempts) return finish(reason, then);

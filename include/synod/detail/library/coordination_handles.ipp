@@ -5,6 +5,7 @@
 #include "synod/coordination/detail/counter_backend.ipp"
 #include "synod/coordination/detail/election.ipp"
 #include "synod/coordination/detail/held_claim.ipp"
+#include "synod/coordination/detail/instance_feed.ipp"
 #include "synod/coordination/detail/lease_source.ipp"
 #include "synod/coordination/detail/live_ring.ipp"
 #include "synod/coordination/detail/lock_backend.ipp"

@@ -27,7 +27,8 @@ struct call_terms {
 };
 
 /// Returns whether another schema has come into force.
-inline bool hear_types(agreed_version& agreed, version_announcement const& news, bool is_first) {
+template <int = 0>  // so that only its callers compile it
+bool hear_types(agreed_version& agreed, version_announcement const& news, bool is_first) {
   type_words const before = agreed.in_force.state.members;
   agreed.hear(news, is_first);
   return schema_of(agreed.in_force) != state_layout{before}.schema;

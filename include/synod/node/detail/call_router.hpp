@@ -208,6 +208,7 @@ class basic_call_router {
   bool is_woken() const noexcept { return is_woken_; }
   /// Runs the posted tasks, and passes calls and cancellations to their routes. Returns whether
   /// there were cancellations.
+  template <int = 0>  // so that only its callers compile it
   bool take_inbox(instant now) {
     return take_inbox(now, [] {});
   }
