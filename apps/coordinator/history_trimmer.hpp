@@ -5,10 +5,12 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/system/error_code.hpp>
 #include <chrono>
+#include <cstdint>
+#include <iterator>
+
 #include "apps/daemon/log.hpp"
 #include "apps/daemon/node_process.hpp"
 #include "synod/coordination/machine.hpp"
-#include "synod/coordination/store.hpp"
 #include "synod/service.hpp"
 
 namespace synod_coordinator {
@@ -20,7 +22,7 @@ class history_trimmer {
   using machine = synod::coordination::machine;
 
   history_trimmer(synod::service<machine>& running, synod_daemon::node_process& process)
-      : running_(running), store_(running), out_(process.out()), timer_(process.loop()) {
+      : running_(running), out_(process.out()), timer_(process.loop()) {
     wait();
   }
 
@@ -38,16 +40,19 @@ class history_trimmer {
     if (!node.who_leads.leads || !node.limits.is_over_quota) return;
     auto const& store = running_.node().state().inner().value<machine>().store.state;
     bool const keeps_all = store.retained_revisions == 0 && store.retained_bytes == 0;
-    synod::coordination::store_status const now =
-        store.query(synod::coordination::store_calls::status{});
-    if (keeps_all || now.history_events == 0 || now.compact_revision >= now.revision) return;
+    if (keeps_all || store.data.log.empty()) return;
+    std::int64_t const last_change = std::prev(store.data.log.end())->first.revision;
+    if (store.compacted.revision > last_change) return;
     out_.write(synod_daemon::log_level::warn, event_,
                "the quota is reached: compacting the history of the store");
-    store_.compact(now.revision, {}, [](auto const&) {});  // a failure is repeated by the timer
+    // The plain form goes first, because only that one is possible until all nodes are upgraded.
+    // The timer repeats a failure.
+    running_.call(synod::coordination::store_calls::compact{last_change, store.compacted.revision ==
+                                                                             last_change},
+                  {}, [](auto const&) {});
   }
 
   synod::service<machine>& running_;
-  synod::coordination::store store_;
   synod_daemon::event_log& out_;
   synod_daemon::repeated_event event_;
   boost::asio::steady_timer timer_;

@@ -67,6 +67,11 @@ void check_against_model(std::uint64_t seed) {
       bool const is_valid = upto > expected.compacted && upto <= expected.revision();
       REQUIRE(db.compact(upto).done() == is_valid);
       if (is_valid) expected.compacted = upto;
+      if (is_valid && step % 2 == 0) {
+        REQUIRE(cluster.call(op::compact{.revision = upto, .inclusive = true}));
+        expected.compacted = upto + 1;
+        if (upto == expected.revision()) expected.past.push_back(expected.now);
+      }
       if (any.one_in(2)) cluster.pass(synod::milliseconds(100));
     }
     if (any.one_in(40)) {
@@ -91,7 +96,7 @@ any_call(synod::splitmix64& random) {
     case 3: return any.txn(1);
     case 4: return op::read_txn{any.txn(2)};
     case 5: return op::erase_txn{any.txn(2)};
-    case 6: return op::compact{any.revision()};
+    case 6: return op::compact{any.revision(), any.one_in(2)};
     case 7: return op::status{};
     case 8: return op::lease_keys{lease};
     case 9:
@@ -129,6 +134,22 @@ TEST_CASE("store: responses and events are those of the model",
           "[store_progress_skips_events][store_pages_read_latest][store_watch_skips_compacted]"
           "[store_no_op_takes_revision]") {
   check_against_model(32);
+}
+TEST_CASE("store: an inclusive compaction frees the latest revision, and ends no current watch") {
+  store_cluster cluster{1, with_limits({})};
+  co::store const db{cluster};
+  std::int64_t const written = db.put("a", "1")->revision;
+  auto changes = db.watch({"a"}, {.start_revision = written + 1});
+  REQUIRE(db.compact(written));
+  cluster.pass(synod::seconds(10));
+  CHECK(db.status()->history_events == 1);
+  op::compact const all{.revision = written, .inclusive = true};
+  REQUIRE(cluster.call(all));
+  cluster.pass(synod::seconds(10));
+  CHECK(db.status()->history_events == 0);
+  CHECK(cluster.call(all).status() == call_status::compacted);
+  CHECK(db.put("a", "2")->revision == written + 2);
+  CHECK(changes->next()->events.at(0).item.value == "2");
 }
 TEST_CASE("store: passes the simulator") { check_simulation(3); }
 TEST_CASE("store: model and simulator, many seeds", "[.search]") {

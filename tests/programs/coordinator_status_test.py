@@ -113,16 +113,22 @@ class Degraded(StatusTest):
         eventually(fill)
         self.check_degraded("the quota is reached")
 
-    def test_deleting_keys_frees_the_quota(self):
+    def test_deleting_large_values_frees_the_quota(self):
+        self.check_deleting_frees_the_quota("", "x" * 100_000)
+
+    def test_deleting_long_keys_frees_the_quota(self):  # their events are larger than they were
+        self.check_deleting_frees_the_quota("x" * 50_000, "")
+
+    def check_deleting_frees_the_quota(self, suffix, value):
         self.start("--quota-mib", 1)
         self.ctl("limits", "set", "store.compaction_grace_ms", 100)
         keys = itertools.count()
 
         def put():
-            return subprocess.run([BIN / "synodctl", "store", "put", f"k/{next(keys)}", "x" * 100_000], env=self.environment,
+            return subprocess.run([BIN / "synodctl", "store", "put", f"k/{next(keys)}{suffix}", value], env=self.environment,
                                   capture_output=True, timeout=2 * PATIENCE, check=False).returncode == 0
 
-        eventually(lambda: not put() and self.metric("over_quota") == 1)
+        eventually(lambda: not put() and self.metric("store_history_events") == 0 and self.metric("over_quota") == 1)
         self.ctl("store", "delete", "k/", "--prefix", "--yes")
         eventually(put)
 

@@ -86,9 +86,11 @@ SYNOD_LAZY_INLINE fallible<store_result> store_machine::apply(context const& in,
 SYNOD_LAZY_INLINE fallible<store_status> store_machine::apply(context const& in,
                                                               store_calls::compact const& request) {
   if (is_importing) return call_status::busy;
-  if (request.revision <= compacted.revision) return call_status::compacted;
   if (request.revision > data.revision()) return call_status::future_revision;
-  compact(in, request.revision);
+  std::int64_t const oldest = request.revision + (request.inclusive ? 1 : 0);
+  if (oldest <= compacted.revision) return call_status::compacted;
+  if (oldest > data.revision()) data.next = {oldest + 1};
+  compact(in, oldest);
   return query(store_calls::status{});
 }
 
