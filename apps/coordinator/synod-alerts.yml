@@ -85,7 +85,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The state of {{ $labels.job }} is at {{ $value | humanizePercentage }} of the quota'
-          action: Delete data, or raise the quota on every node.
+          action: Delete data and compact the store's history, or raise the quota on every node.
       - alert: SynodOverQuota
         expr: max by (job) (synod_over_quota) > 0
         for: 1m

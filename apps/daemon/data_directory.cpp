@@ -134,8 +134,9 @@ void check_restored_node(node_options const& options, synod::any_log const& log,
   }
   // Released servers start like this, and the others may be about to join.
   out.error("--peers lists other nodes, but " + options.data +
-            " was restored as a cluster of one, and serves alone. Each other restored node is a "
-            "separate cluster: stop it, empty its directory, and start it with --join");
+            " was restored as a cluster of one, and serves alone. Each restored node is a "
+            "separate cluster, so keep only one. Stop the others, empty their directories, which "
+            "loses their writes since the restore, and start them with --join");
 }
 
 void leave_alone(node_options const& options, event_log& out) {
