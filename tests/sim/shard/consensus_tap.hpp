@@ -8,6 +8,7 @@
 #include <set>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "synod/shard/detail/node/group_messages.hpp"
 #include "tests/sim/election_record.hpp"
@@ -32,7 +33,30 @@ class consensus_tap {
     });
   }
 
+  /// May precede the observation of the reply that has committed the entry.
+  void on_applied(group_id group, log_index index) {
+    applied_[group] = index;
+    infer_commit(group);
+  }
+
  private:
+  /// A leader may commit and apply an entry, and then reach nobody with that news. If replies of
+  /// only one term have covered the entry, it was committed in that term.
+  void infer_commit(group_id group) {
+    log_index const index = applied_[group];
+    if (index == log_index{}) return;
+    std::vector<log_position> candidates;
+    for (auto const& [term, acknowledged] : acknowledged_[group]) {
+      auto const start = term_starts_.lower_bound({group, term, nullptr});
+      if (start == term_starts_.end() || std::get<0>(start->first) != group ||
+          std::get<1>(start->first) != term)
+        continue;
+      log_index const commit = std::max(index, start->second);
+      if (acknowledged >= commit) candidates.push_back({commit, term});
+    }
+    if (candidates.size() == 1) groups_[group].committed(candidates.front());
+    is_broken_ = is_broken_ || groups_[group].is_broken();
+  }
   void observe(group_id group, node_id from, raft::message const& sent, void const* process,
                bool has_forgotten) {
     using type = raft::message_type;
@@ -44,6 +68,11 @@ class consensus_tap {
     if (sent.type == type::vote_reply && sent.yes) {
       auto const first = voters_.emplace(std::tuple{group, from, sent.term}, process).first;
       if (has_forgotten && first->second != process) is_broken_ = true;
+    }
+    if (sent.type == type::append_reply && sent.yes) {
+      log_index& acknowledged = acknowledged_[group][sent.term];
+      acknowledged = std::max(acknowledged, sent.position.index);
+      infer_commit(group);
     }
     if (sent.type != type::append) return;
     detail::node_sim::election_record& record = groups_[group];
@@ -58,7 +87,9 @@ class consensus_tap {
   }
 
   std::map<group_id, detail::node_sim::election_record> groups_;
-  std::map<std::tuple<group_id, ballot, void const*>, log_index> term_starts_;  // never iterated
+  std::map<std::tuple<group_id, ballot, void const*>, log_index> term_starts_;
+  std::map<group_id, std::map<ballot, log_index>> acknowledged_;
+  std::map<group_id, log_index> applied_;
   std::map<std::pair<group_id, node_id>, ballot> terms_;
   std::map<std::tuple<group_id, node_id, ballot>, void const*> voters_;  // who voted first
   bool is_broken_ = false;

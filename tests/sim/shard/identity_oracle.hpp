@@ -85,6 +85,9 @@ class identity_oracle final : private detail::node_sim::wire_tap {
       world_.has_broken_consensus = true;
     }
   }
+  void on_first_applied(group_id group, log_index index) {
+    if (may_revert) consensus_.on_applied(group, index);
+  }
   void on_wipe(std::size_t id) { insert_disk(id).is_wiped = has_damage_ = true; }
   disk_facts& on_copy(std::size_t id) {
     disk_facts& copy = all_disks_.emplace_back(*disks_.at(id));

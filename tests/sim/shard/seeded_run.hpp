@@ -57,6 +57,7 @@ class seeded_run final : private state_observer {
     if (world_.now() < end) world_.pass(end - world_.now());
     operator_.drop_plans();
     target_.heal();
+    world_.after(duration{2 * client_silence.ns}, [this] { redirect_stranded_clients(); });
     if (!identity_.has_damage() && identity_.destroyed.empty()) check_early_progress(plan);
     await_fencing();
     if (settle() && program_ == program::coordinated)
@@ -160,6 +161,22 @@ class seeded_run final : private state_observer {
     world_.after(milliseconds(50), [this] { sample(); });
   }
 
+  /// A client needs the address of one running node. If all initial nodes have left before it could
+  /// reconnect, it may know none, so the name of node 1 is given to a member.
+  void redirect_stranded_clients() {
+    auto const runs = [this](std::size_t id) { return hosts_.at(id).runs(); };
+    for (std::size_t id = 1; id <= setup_.nodes; ++id) {
+      if (runs(id)) return;
+    }
+    auto const member = std::ranges::find_if(operator_.members(), runs);
+    if (member == operator_.members().end()) return;
+    auto const port_of = [this](std::size_t id) {
+      return adapters::parse_peer_address(hosts_.at(id).options.clients)->port;
+    };
+    world_.count("change: clients get a new address");
+    hosts_.net().redirect(port_of(1), port_of(*member));
+  }
+
   void check_early_progress(detail::node_sim::fault_plan const& plan) {
     bool const may_need_all_nodes = plan.is_bootstrapping && features_.waits_for_all;
     if (!may_need_all_nodes && world_.one_in(3)) early_.outlast_a_fault(target_);
@@ -250,6 +267,7 @@ class seeded_run final : private state_observer {
     if (is_first) known->second.of_ledger = accounts;
     if (known->second.of_ledger != accounts) world_.violate(entry() + ": the ledgers differ");
     if (!is_first) return;
+    identity_.on_first_applied(shard, index);
     if (bank.has_unpaired_hook)
       world_.violate(entry() + ": prepare, commit and abort do not pair up");
     if (bank.has_expired_under_lock) world_.violate(entry() + ": expiry ran inside a transaction");

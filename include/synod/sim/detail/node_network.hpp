@@ -84,6 +84,8 @@ class network {
     return routes_[from][to];
   }
   void heal() { routes_.clear(); }
+  /// Later connections to `from` reach `to`, as after a change in DNS.
+  void redirect(std::uint16_t from, std::uint16_t to) { redirects_[from] = to; }
 
   class link final : public adapters::detail::peer_link {
    public:
@@ -296,7 +298,9 @@ class network {
                             now < net_.between(net_.host_of(to.port), host_).cut_until;
         if (is_cut && now < to.deadline) return attempt(to, milliseconds(500));
         dials_.erase(current);
-        auto const listener = net_.listeners_.find(to.port);
+        auto const moved = net_.redirects_.find(to.port);
+        auto const listener =
+            net_.listeners_.find(moved != net_.redirects_.end() ? moved->second : to.port);
         if (is_cut || listener == net_.listeners_.end())
           return events_.on_dial_failed(to.node, is_cut ? "timed out" : "refused");
         connect(to.node, *listener->second);
@@ -346,6 +350,7 @@ class network {
   std::size_t port_stride_ = 10;
   std::vector<std::vector<route>> routes_;
   std::map<std::uint16_t, endpoint*> listeners_;
+  std::map<std::uint16_t, std::uint16_t> redirects_;
   std::deque<endpoint> endpoints_;
 };
 
