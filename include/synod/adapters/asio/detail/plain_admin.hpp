@@ -91,7 +91,8 @@ class plain_admin final : public admin_backend,
       if (found == now.members.end()) return call_status::not_found;
       if (found->role != member_role::leaving) return call_status::done;
       auto const at = parse_peer_address(found->address);
-      return at ? plan(now, node_list{{{id}, *at}}, {}, next) : call_status::not_understood;
+      if (!at) return call_status::not_understood;
+      return plan(now, node_list{{{id}, *at}}, {}, next);
     });
   }
 
