@@ -419,9 +419,10 @@ class identity_oracle final : private detail::node_sim::wire_tap {
   bool keeps_majority(group_id group, std::vector<node_id> const& voters) const {
     auto const lost = std::ranges::count_if(voters, [&](node_id each) {
       auto const id = static_cast<std::size_t>(node_of(each).value);
-      // A revert may predate the replica, which only a leader can create again.
-      return is_lost(id) ||
-             (disks_.at(id)->has_lost_state() && hosts_->at(id).disk->replica_of(group) != each);
+      if (is_lost(id) || !disks_.at(id)->has_lost_state()) return is_lost(id);
+      // A revert may predate the replica's first entry. Until a leader sends one, it cannot vote.
+      auto& disk = *hosts_->at(id).disk;
+      return disk.replica_of(group) != each || disk.open(group, each).last() == log_index{};
     });
     return 2 * static_cast<std::size_t>(lost) < voters.size();
   }
