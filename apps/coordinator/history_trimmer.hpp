@@ -47,9 +47,9 @@ class history_trimmer {
                "the quota is reached: compacting the history of the store");
     // The plain form goes first, because only that one is possible until all nodes are upgraded.
     // The timer repeats a failure.
-    running_.call(synod::coordination::store_calls::compact{last_change, store.compacted.revision ==
-                                                                             last_change},
-                  {}, [](auto const&) {});
+    synod::coordination::store_calls::compact const command{
+        .revision = last_change, .inclusive = store.compacted.revision == last_change};
+    running_.submit(command, [](synod::reply<synod::coordination::store_status> const&) {});
   }
 
   synod::service<machine>& running_;
