@@ -24,7 +24,8 @@ def transact(client, commands):
 
 class Sizes(ServerTest):
     def test_a_large_transaction_on_a_follower(self):
-        leader, follower, _ = self.start_cluster(*PATIENT)
+        # Applying it takes seconds in a slow build, and the response is too long to survive an election.
+        leader, follower, _ = self.start_cluster("--election-timeout-ms", "10000", *PATIENT)
         count, repeats = (5_000, 40) if is_sanitized("synod-server") else (100_000, 1)  # about 2 MiB either way
         writes = [("SET", f"key:{i}", f"value:{i}" * repeats) for i in range(count)]
         with follower.connect() as client:
