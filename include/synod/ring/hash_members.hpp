@@ -62,11 +62,15 @@ constexpr std::uint64_t hash_member(T const& member, std::uint64_t seed) noexcep
     static_assert(
         !requires { typename T::hasher; },
         "hash_members: the order of an unordered container differs between platforms");
-    static_assert(!std::same_as<std::iter_value_t<decltype(std::begin(member))>, T>,
-                  "hash_members: convert a path to text");
+    using element = std::iter_value_t<decltype(std::begin(member))>;
+    static_assert(!std::same_as<element, T>, "hash_members: convert a path to text");
     std::uint64_t count = 0;
     for (auto const& each : member) {
-      seed = hash_member(each, seed);
+      if constexpr (std::same_as<element, bool>) {
+        seed = hash_member<bool>(each, seed);  // libc++'s std::vector<bool> yields proxies
+      } else {
+        seed = hash_member(each, seed);
+      }
       ++count;
     }
     return hash_member(count, seed);
