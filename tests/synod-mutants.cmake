@@ -147,7 +147,7 @@ if(TEST shard)
   synod_mutants(NAME shard MUTANTS
     follower_deletes_unknown_replica lost_request_counts_as_refused reverted_disk_votes
     wiped_disk_is_admitted move_promotes_before_catch_up move_reuses_generation move_trusts_stale_map
-    move_undone_without_commit move_waits_for_a_lost_voter
+    move_undone_without_commit move_waits_for_a_lost_voter move_forgets_failed_transfers
     sharded_compares_lock_nothing sharded_ranges_lock_nothing
     sharded_store_ignores_cut sharded_store_never_locks sharded_store_skips_recheck shared_log_completes_early
     shared_log_completes_old_life shared_log_discards_before_copy_ends shared_log_discards_needed_batch

@@ -141,8 +141,10 @@ struct fake_cluster {
     }
     void transfer_leadership(group_id g, node_id replica) override {
       ++world.transfers;
-      if (!world.transfers_fail && world.groups[g].members.find(replica)->votes())
-        world.elect(g, replica);
+      if (world.transfers_fail || !world.groups[g].members.find(replica)->votes()) return;
+      if (!world.without_quorum.contains(node_of(replica))) return world.elect(g, replica);
+      world.elect(g, {});
+      world.calls.after(seconds(1), [this, g] { world.elect(g, id); });
     }
     void remove(group_id g) override {
       CHECK(world.groups[g].members.find(held[g]) == nullptr);
@@ -160,6 +162,7 @@ struct fake_cluster {
   duration copy_time = milliseconds(100);
   std::size_t transfers = 0, most_moves = 0;
   bool transfers_fail = false;
+  std::set<node_id> without_quorum;  ///< a transfer to one ends the term, and elects the old leader
 
   explicit fake_cluster(shard_map const& initial) : published(initial) {
     calls.on_applied = [this] { notify(metadata_group); };

@@ -142,6 +142,28 @@ TEST_CASE("control: a cancelled move keeps its source if the target votes but is
   CHECK(c.groups[g].members.find(moving.from) != nullptr);
 }
 
+TEST_CASE("control: a leaving leader serves between failed transfers, and tries every successor",
+          "[move_forgets_failed_transfers]") {
+  for (std::size_t const electable : {0U, 1U, 2U}) {
+    fake_cluster c{map_of(3, 8)};
+    c.copy_time = seconds(1);
+    group_id const g = start_move(c).first;
+    auto const moving = *c.published.move_of(g);
+    c.without_quorum = {{1}, {2}, {3}, {4}};
+    c.elect(g, moving.from);
+    int with_leader = 0;
+    for (int i = 0; i < 100; ++i) {
+      c.calls.pass(milliseconds(300));
+      if (c.groups[g].leader == node_of(moving.from)) ++with_leader;
+    }
+    CHECK(with_leader >= 75);
+    node_id const replica = c.published.row(g)[electable];
+    c.without_quorum.erase(node_of(replica == moving.from ? moving.to : replica));
+    c.calls.pass(seconds(30));
+    CHECK(c.groups[g].members.find(moving.from) == nullptr);
+  }
+}
+
 TEST_CASE("control: leaders return once, and only to a stable node") {
   fake_cluster c{map_of(3, 12)};
   c.settle();

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/protocol_version.hpp"
 #include "synod/machine/session_nodes.hpp"
@@ -54,6 +55,11 @@ class reconfiguration {
 
   /// Who the group is to have, and where: as the log says, or else as this node was told.
   node_list const& nodes() const noexcept { return wanted_.empty() ? options_.nodes : wanted_; }
+  /// The list that this node has applied last; empty until the log has one.
+  node_list const& logged_nodes() {
+    read_wanted();
+    return wanted_;
+  }
 
   /// At the end of every turn of the loop.
   void serve(instant now) { serve(now, nullptr); }
@@ -72,6 +78,8 @@ class reconfiguration {
       prefer_leader(now);
     } else {
       preferred_ = {};
+      if (SYNOD_MUTANT(elections_reset_the_backoff, leader() == transferred_to_, true))
+        transfers_ = 0;
       if (now >= asks_next_) ask_others(now);
     }
     if (members_at_ != members().at) members_changed();
@@ -129,13 +137,15 @@ class reconfiguration {
 
   // --- following the list ---
 
+  /// Whether this leader has applied an entry of its own term.
+  bool has_begun_term() const noexcept {
+    if constexpr (requires { replica_.core().observe().term_start; })
+      return replica_.applied() >= replica_.core().observe().term_start;
+    return true;
+  }
   /// Until then, a new leader's list may be older than its configuration.
   bool has_applied_inherited() const noexcept {
-    if constexpr (requires { replica_.core().observe().term_start; }) {
-      log_index const first = replica_.core().observe().term_start;
-      return replica_.applied() >= first || replica_.core().commit() <= replica_.applied();
-    }
-    return true;
+    return has_begun_term() || replica_.core().commit() <= replica_.applied();
   }
 
   void read_wanted() {
@@ -368,20 +378,22 @@ class reconfiguration {
 
   /// A node must have kept up for three election time-outs, so that one that comes and goes does
   /// not lead. A transfer that fails holds up clients: each attempt doubles the time before the
-  /// next.
+  /// next. The count outlasts this leadership, which a node that reaches no quorum ends too.
   void prefer_leader(instant now) {
+    if (SYNOD_MUTANT(transfers_before_serving, !has_begun_term(), false)) return;
     node_id const best = preferred_leader(nodes(), options_.self, [&](node_id node) {
       return transport_.is_connected(node) && replica_.core().keeps_up(node, now) &&
              members().who.find(node)->incoming;
     });
-    if (std::exchange(preferred_, best) != best) {
-      preferred_since_ = now;
-      transfers_ = 0;
-    }
-    if (best == node_id{} ||
-        (now - preferred_since_).ns >> transfers_ < 3 * options_.election_timeout.ns)
+    if (std::exchange(preferred_, best) != best) preferred_since_ = now;
+    if (best == node_id{}) return;
+    unsigned const failures = best == transferred_to_ ? transfers_ : 0;
+    std::uint64_t const timeout = options_.election_timeout.ns;
+    if (now - preferred_since_ < synod::detail::backoff{{3 * timeout}, {96 * timeout}}.at(failures))
       return;
-    ++transfers_;
+    preferred_since_ = now;
+    transferred_to_ = best;
+    transfers_ = failures + 1;
     reports_.info("transferring leadership to node " + std::to_string(best.value) +
                   ", which has a higher priority");
     replica_.transfer_leadership(best, now);
@@ -410,7 +422,8 @@ class reconfiguration {
   instant asks_next_;
   std::string refused_for_;  // why it cannot join, as it was last reported
   node_id preferred_;
-  instant preferred_since_;
+  instant preferred_since_;  // or since the last transfer
+  node_id transferred_to_;
   unsigned transfers_ = 0;  // to it, in vain
 };
 

@@ -161,8 +161,11 @@ inline void continue_change(auto& node) noexcept {
   if (SYNOD_MUTANT(leads_from_outside, votes_in(*next, s.options.self), true)) {
     return configure(node, *next);
   }
-  if (best_successor(s, node.now, s.options.election_timeout) != node_id{})
+  if (s.transfer_heartbeats_left != 0) {
+    --s.transfer_heartbeats_left;
+  } else if (best_successor(s, node.now, s.options.election_timeout) != node_id{}) {
     start_transfer(s, {}, node.now);
+  }
 }
 
 /// If the next configuration is ready, schedules an immediate heartbeat to append it. The current
@@ -174,7 +177,8 @@ inline void schedule_change(auto& node) noexcept {
   if (!next) return;
   // Without a possible successor, replies and heartbeats would trigger each other forever.
   bool const can_go_on = votes_in(*next, s.options.self) ||
-                         best_successor(s, node.now, s.options.election_timeout) != node_id{};
+                         (s.transfer_heartbeats_left == 0 &&
+                          best_successor(s, node.now, s.options.election_timeout) != node_id{});
   if (SYNOD_MUTANT(hastens_in_vain, can_go_on, true)) heartbeat_at_once(s, node.now);
 }
 

@@ -140,6 +140,15 @@ entry_run become_leader(state<System, N>& s, instant now) noexcept {
   s.term_start = next(s.log.last_index());
   for (progress& peer : s.peers) peer = progress::after(s.log.last_index());
   s.last_contact.fill(now);
+  // A leaving leader is elected again if its successor reaches no quorum. It then serves for a
+  // while, since the next transfer may fail too.
+  constexpr std::uint8_t heartbeats_between_transfers = 50;
+  group_member const* const self = s.in_force.who.find(s.options.self);
+  bool const has_failed_to_leave =
+      s.successor != node_id{} && self != nullptr && (self->retiring || !self->incoming);
+  s.transfer_heartbeats_left = SYNOD_MUTANT(leaving_leader_never_serves, has_failed_to_leave, false)
+                                   ? heartbeats_between_transfers
+                                   : std::uint8_t{0};
   s.successor = SYNOD_MUTANT(R26, node_id{}, s.successor);
   s.quick_elections = 0;
   s.deadline = now + s.options.heartbeat;

@@ -96,7 +96,8 @@ struct state {
   bool has_restarted = false;
   /// How many early retries of the pre-vote are left (failover.hpp).
   std::uint8_t quick_elections = 0;
-  /// Heartbeats left until a leadership transfer is given up.
+  /// Heartbeats left until a leadership transfer is given up. Without a `successor`: until a leader
+  /// that leaves the group starts the next one.
   std::uint8_t transfer_heartbeats_left = 0;
   bool chose_successor = false;  ///< the leader picked the successor, and may pick another
   std::optional<node_id> leader;

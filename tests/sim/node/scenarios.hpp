@@ -64,6 +64,23 @@ class scripted_group : public script_base {
     cut(leader, other(3));
     write(other(4));
   }
+  /// The options of node 3 name node 2, which has yet to join. Node 3 restarts without a commit
+  /// index, so it applies the list of nodes and its first entry as the leader in one turn.
+  void join_node_that_the_leader_expects() {
+    group_.features.forgets_commits = true;
+    bootstrap({1});
+    install(3, {1, 2, 3}, true);
+    group_.start(3);
+    write(3);
+    kill(1);
+    restart(3);
+    group_.slots[1].options.election_timeout = seconds(5);
+    group_.start(1);
+    write(3);
+    install(2, {1, 2, 3}, true);
+    group_.start(2);
+    await("the second join", [&] { return has_member(3, 2); });
+  }
   /// The node with the longest log reaches one other node, and is heard of through that one.
   void isolate_longest_log() {
     std::size_t const leader = bootstrap({1, 2, 3, 4, 5});
@@ -360,6 +377,8 @@ inline constexpr node_scenario node_scenarios[] = {
     {"move of the highest ID", run_script<scripted_group, &scripted_group::move_highest_id>},
     {"join after meeting a wiped disk",
      run_script<scripted_group, &scripted_group::join_after_meeting_a_wiped_disk>},
+    {"join of a node in the leader's options",
+     run_script<scripted_group, &scripted_group::join_node_that_the_leader_expects>},
     {"history of an older program",
      run_script<scripted_group, &scripted_group::meet_history_of_older_program>},
     {"full disk and quota of an outsider",

@@ -17,6 +17,7 @@
 #include "synod/base/mutant.hpp"
 #include "tests/sim/node/database_scripts.hpp"
 #include "tests/sim/node/first_snapshot_scripts.hpp"
+#include "tests/sim/node/handover_scripts.hpp"
 #include "tests/sim/node/lagging_scripts.hpp"
 #include "tests/sim/node/poison_scripts.hpp"
 #include "tests/sim/node/protocols.hpp"
@@ -70,6 +71,10 @@ constexpr mutant_with_symptom history_mutants[] = {
 constexpr char const* script_mutants[] = {"reused_ids_lead_early",
                                           "recovered_joiner_never_leads",
                                           "joiners_answer_from_options",
+                                          "vacancies_follow_the_options",
+                                          "elections_reset_the_backoff",
+                                          "transfers_before_serving",
+                                          "leaving_leader_never_serves",
                                           "newcomers_keep_stray_disks",
                                           "zab_ignores_the_veto",
                                           "cluster_id_without_confirmation",
@@ -208,32 +213,44 @@ void print_verdict(std::uint64_t seed, std::string const& what) {
             << std::flush;
 }
 
-/// Runs each script up to its first failure. Returns how many failed.
-std::uint64_t run_each(std::span<test::node_scenario const> scripts, std::uint64_t seeds,
-                       std::size_t first_kind = 0) {
+struct script_set {
+  std::span<test::node_scenario const> scripts;
+  std::uint64_t seeds;
+  std::size_t first_kind = 0;
+};
+constexpr script_set script_sets[] = {
+    {test::handover_scenarios, 6},        {test::first_snapshot_scenarios, 3, 1},
+    {test::lagging_disk_scenarios, 3, 4}, {test::poison_scenarios, 12, 4},
+    {test::database_scenarios, 3, 4},     {test::node_scenarios, 24},
+    {test::lagging_scenarios, 6}};
+
+/// Runs the script up to its first failure.
+bool fails(test::node_scenario const& script, script_set const& set) {
+  for (current_seed = 0; current_seed < set.seeds; ++current_seed) {
+    world scripted{current_seed, {}};
+    std::uint32_t const version =
+        current_seed < set.seeds / 2 ? protocol_version : history_version - 1;
+    current_kind = &test::service_kinds[set.first_kind + current_seed % 3];
+    script.run(scripted, *current_kind, version);
+    if (!scripted.is_over()) continue;
+    std::string const& violation = scripted.outcome().violation;
+    std::cout << "script \"" << script.name << "\", ";
+    print_verdict(current_seed, violation.empty() ? "no verdict" : violation);
+    return true;
+  }
+  return false;
+}
+/// Returns how many failed. With a mutant, it stops at the first.
+std::uint64_t run_scripts() {
   std::uint64_t failures = 0;
-  for (test::node_scenario const& script : scripts) {
-    for (current_seed = 0; current_seed < seeds; ++current_seed) {
-      world scripted{current_seed, {}};
-      std::uint32_t const version =
-          current_seed < seeds / 2 ? protocol_version : history_version - 1;
-      current_kind = &test::service_kinds[first_kind + current_seed % 3];
-      script.run(scripted, *current_kind, version);
-      if (!scripted.is_over()) continue;
-      std::string const& violation = scripted.outcome().violation;
-      std::cout << "script \"" << script.name << "\", ";
-      print_verdict(current_seed, violation.empty() ? "no verdict" : violation);
+  for (script_set const& set : script_sets) {
+    for (test::node_scenario const& script : set.scripts) {
+      if (!fails(script, set)) continue;
+      if (mutant::chosen != 0) return 1;
       ++failures;
-      break;
     }
   }
   return failures;
-}
-std::uint64_t run_scripts() {
-  return run_each(test::node_scenarios, 24) + run_each(test::lagging_scenarios, 6) +
-         run_each(test::first_snapshot_scenarios, 3, 1) +
-         run_each(test::lagging_disk_scenarios, 3, 4) + run_each(test::poison_scenarios, 12, 4) +
-         run_each(test::database_scenarios, 3, 4);
 }
 bool fails_a_script(char const* name) {
   std::cout << name << ": ";

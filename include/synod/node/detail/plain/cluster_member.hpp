@@ -462,7 +462,10 @@ class cluster_member {
                          !history::awaits_initial_state(replica_->machine());
       members_.set_logs_no_members(leads && !is_in_force && version_ >= history_version);
       if (leads && is_in_force) {
-        propose_here(members_.lead(nodes(), state.in_force, {state.commit, state.term}, at,
+        // A node that only `peers` names must get no record: it would count as removed.
+        node_list const& listed =
+            SYNOD_MUTANT(vacancies_follow_the_options, changes_->logged_nodes(), nodes());
+        propose_here(members_.lead(listed, state.in_force, {state.commit, state.term}, at,
                                    options_.election_timeout));
       }
       guard_->announce_members();

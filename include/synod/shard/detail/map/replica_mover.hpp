@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/backoff.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/shard/detail/map/control_task.hpp"
 
@@ -51,7 +52,14 @@ class replica_mover final : public control_task {
     bool is_confirmed = false;
     bool has_removed_learner = false;
     instant resume_at{};
-    std::size_t transfers = 0;
+  };
+  /// Lasts for one move: a successor that reaches no quorum ends the term, and this node may win
+  /// the next.
+  struct handover {
+    node_id target;  ///< of the move
+    std::size_t candidates_tried = 0;
+    duration pause{};
+    instant retry_at{};
   };
 
   void run(shard_map const& map) override {
@@ -59,6 +67,11 @@ class replica_mover final : public control_task {
       replica_move const* const moving = map.move_of(each.first);
       return moving == nullptr || moving->to != each.second->move.to ||
              !node_.groups.leads(each.first);
+    });
+    std::erase_if(handovers_, [&](auto const& each) {
+      replica_move const* const moving = map.move_of(each.first);
+      return moving == nullptr || moving->to != each.second.target ||
+             SYNOD_MUTANT(move_forgets_failed_transfers, false, !attempts_.contains(each.first));
     });
     if (std::exchange(is_sweep_due_, false)) sweep(map);
     for (auto const& [group, moving] : map.moves) {
@@ -113,7 +126,7 @@ class replica_mover final : public control_task {
     if (SYNOD_MUTANT(move_waits_for_a_lost_voter, mine.move.is_cancelled, false) &&
         !node_.reaches(mine.move.to))
       return undo(group, mine, target);
-    if (node_of(mine.move.from) == node_.self) return hand_over(map, group, mine);
+    if (node_of(mine.move.from) == node_.self) return hand_over(map, group, mine.move);
     change(group, {{mine.move.from, role_change::removed}});
   }
 
@@ -143,11 +156,14 @@ class replica_mover final : public control_task {
   }
 
   /// Tries the next preferred leader first, then the others in turn.
-  void hand_over(shard_map const& map, group_id group, attempt& mine) {
-    node_id successor = map.row(group)[mine.transfers++ % map.replicas];
-    if (successor == mine.move.from) successor = mine.move.to;
+  void hand_over(shard_map const& map, group_id group, replica_move const& moving) {
+    handover& mine = handovers_.try_emplace(group, handover{moving.to}).first->second;
+    if (now() < mine.retry_at) return;
+    node_id successor = map.row(group)[mine.candidates_tried++ % map.replicas];
+    if (successor == moving.from) successor = moving.to;
     if (!is_ready(group, successor)) return;
-    mine.resume_at = now() + seconds(2);
+    mine.pause = backoff{seconds(2), seconds(8)}.after(mine.pause);
+    mine.retry_at = now() + mine.pause;
     node_.groups.transfer_leadership(group, successor);
   }
 
@@ -189,6 +205,7 @@ class replica_mover final : public control_task {
   }
 
   std::map<group_id, std::shared_ptr<attempt>> attempts_;
+  std::map<group_id, handover> handovers_;
   bool is_sweep_due_ = false;
 };
 
