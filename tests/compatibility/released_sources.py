@@ -28,7 +28,8 @@ ROOT = Path(__file__).resolve().parents[2]
 FIRST = "a2ea8f8c5bb4919a62007e2d256593fd05174512"
 SECOND = "4904d4de0d9a7f30f86d7fab33fa0a9b6e510f0d"
 THIRD = "cf587d5fbc04cb9320eaa5fb37551ff99e67a269"
-RELEASES = (FIRST, SECOND, THIRD, "1a226ec516e5cf44012bb1b816c08e588a046587")
+FOURTH = "1a226ec516e5cf44012bb1b816c08e588a046587"
+RELEASES = (FIRST, SECOND, THIRD, FOURTH)
 # Short programs of the first release that depend on aliases. These are also linked and run.
 RUN = (
     "examples/embedded.cpp",
@@ -48,6 +49,10 @@ SEPARATE = (
     "apps/etcd.cpp",
     "apps/synodctl.cpp",
 )
+# Two programs depend on `detail`, which is not public. This one uses names without including their header.
+EXTRA_INCLUDES = {(THIRD, "apps/etcd.cpp"): "synod/coordination/detail/store_txn.hpp"}
+# This file calls `detail::sharding::forced_recovery`, which no longer exists. The rest of its program is compiled.
+LEFT_OUT = {FOURTH: "apps/synod-log/shards.cpp"}
 # Folders of examples/, later of apps/, that CMake builds as one translation unit each.
 PROGRAMS = ("coordinator", "daemon", "etcd", "server", "proxy", "synod-log", "synod-quorum", "synod-ring", "synodctl")
 FOLDERS = (
@@ -96,7 +101,10 @@ class Unit:
     def flags(self) -> list[str]:
         if self.name == "apps/server.cpp":
             return subprocess.check_output(["pkg-config", "--cflags", "lua5.1"], text=True).split()
-        return ["-DSYNOD_SEPARATE_COMPILATION"] if self.name in SEPARATE else []
+        flags = ["-DSYNOD_SEPARATE_COMPILATION"] if self.name in SEPARATE else []
+        if header := EXTRA_INCLUDES.get((self.commit, self.name)):
+            flags += ["-include", header]
+        return flags
 
     def inputs(self) -> frozenset[tuple[Path, bytes]]:
         """The file and all that it includes from the release. The library's headers are today's."""
@@ -200,6 +208,9 @@ def prepare_units(commit: str, tree: Path, programs: bool) -> list[Unit]:
     if commit == FIRST:
         edited = apply_upgrade_steps(tree)
     elif programs:
+        if commit in LEFT_OUT:
+            (tree / LEFT_OUT[commit]).unlink()
+            print(f"left out {short(commit)}:{LEFT_OUT[commit]} (it uses internals that were replaced)")
         write_program_units(tree)
     names = [f"{folder}/{file.name}" for folder in FOLDERS for file in sorted((tree / folder).glob("*.cpp"))]
     return [Unit(commit, tree, name, name in edited) for name in names]
