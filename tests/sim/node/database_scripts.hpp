@@ -30,6 +30,14 @@ class database_scripts : public script_base {
     write(after(leader));
     expect(!running(leader).unready().empty(), "a node whose database hangs is ready");
   }
+  /// The only follower that the leader reaches is being replaced.
+  void hang_database_during_replacement() {
+    std::size_t const leader = bootstrap({1, 2, 3});
+    begin_replacement(after(leader), {1, 2, 3, 4}, leader);
+    cut(leader, after(after(leader)));
+    stall(leader, hours(1));
+    write(after(leader));
+  }
   void hang_database_of_follower() {
     std::size_t const leader = bootstrap({1, 2, 3});
     std::size_t const follower = after(leader);
@@ -173,6 +181,8 @@ inline constexpr auto run_on_disk = run_script<database_scripts, Script>;
 inline constexpr node_scenario database_scenarios[] = {
     {"apply of five seconds", run_on_disk<&database_scripts::apply_for_five_seconds>},
     {"hung database of a leader", run_on_disk<&database_scripts::hang_database_of_leader>},
+    {"hung database of a leader during a replacement",
+     run_on_disk<&database_scripts::hang_database_during_replacement>},
     {"hung database of a follower", run_on_disk<&database_scripts::hang_database_of_follower>},
     {"full volume of a database", run_on_disk<&database_scripts::fill_volume>},
     {"quota beside a stalled database",

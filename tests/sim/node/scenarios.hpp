@@ -56,9 +56,11 @@ class scripted_group : public script_base {
     write(2);
   }
   /// The leader reaches two of four followers, and one of those has a hung disk.
+  template <bool IsSuccessorLeaving>
   void hang_disk_beside_partition() {
     std::size_t const leader = bootstrap({1, 2, 3, 4, 5});
     auto const other = [&](std::size_t n) { return (leader + n - 1) % 5 + 1; };
+    if (IsSuccessorLeaving) begin_replacement(other(4), {1, 2, 3, 4, 5, 6}, leader);
     group_.slots[other(1)].disk->store->hung_until = sim_.now() + hours(1);
     cut(leader, other(2));
     cut(leader, other(3));
@@ -365,7 +367,9 @@ inline constexpr node_scenario node_scenarios[] = {
      run_script<scripted_group, &scripted_group::recover_partial_log>},
     {"bootstrap by hearsay", run_script<scripted_group, &scripted_group::bootstrap_by_hearsay>},
     {"hung disk beside a partition",
-     run_script<scripted_group, &scripted_group::hang_disk_beside_partition>},
+     run_script<scripted_group, &scripted_group::hang_disk_beside_partition<false>>},
+    {"hung disk beside a partition and a replacement",
+     run_script<scripted_group, &scripted_group::hang_disk_beside_partition<true>>},
     {"isolation of the longest log",
      run_script<scripted_group, &scripted_group::isolate_longest_log>},
     {"read at a deposed leader",

@@ -59,6 +59,16 @@ class script_base {
       if (sim_.now() > limit) sim_.fail("timed out waiting for " + what);
     }
   }
+  /// The last of `peers` joins in place of `voter`, and dies before it has caught up.
+  void begin_replacement(std::size_t voter, std::vector<std::size_t> const& peers,
+                         std::size_t leader) {
+    group_.slots[voter].may_be_removed = true;
+    install(peers.back(), peers, true).options.replaces = voter;
+    group_.start(peers.back());
+    await("the new member", [&] { return has_member(leader, peers.back()); });
+    kill(peers.back());
+    write(leader);
+  }
   void cut(std::size_t a, std::size_t b) {
     net_.between(a, b).cut_until = net_.between(b, a).cut_until = sim_.now() + hours(1);
   }

@@ -70,6 +70,13 @@ class commit_watch {
           synod::detail::longest_log(state, now, state.options.election_timeout, may_lag);
       if (best != node_id{} && has_it(state.in_force.who.place_of(best))) return best;
     }
+    // A voter that is being replaced comes last.
+    for (std::size_t place = 0; place < state.member_count(); ++place) {
+      group_member const& one = state.in_force.who.members[place];
+      if (SYNOD_MUTANT(stuck_leader_skips_retiring_voters, one.retiring, false) && one.incoming &&
+          place != state.own_place() && is_heard(place) && has_it(place))
+        return one.node;
+    }
     return {};
   }
 

@@ -2,10 +2,12 @@
 // Keeps leadership away from a replica that cannot apply new entries (docs/operations.md).
 #pragma once
 
+#include <initializer_list>
 #include <optional>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 #include "synod/consensus/log_protocol.hpp"
 
@@ -46,12 +48,16 @@ class leadership_yield {
   template <class Replica>
   static bool hand_over([[maybe_unused]] Replica& node, [[maybe_unused]] instant now) noexcept {
     if constexpr (reconfigurable<typename Replica::core_type>) {
-      for (group_member const& one : node.core().members().who.members) {
-        if (!one.incoming || one.retiring || one.node == node.core().leadership().leader ||
-            !node.core().keeps_up(one.node, now))
-          continue;
-        node.transfer_leadership(one.node, now);
-        return true;
+      // A voter that is being replaced comes last.
+      for (bool const may_retire :
+           {false, SYNOD_MUTANT(yields_to_no_retiring_voter, true, false)}) {
+        for (group_member const& one : node.core().members().who.members) {
+          if (!one.incoming || (one.retiring && !may_retire) ||
+              one.node == node.core().leadership().leader || !node.core().keeps_up(one.node, now))
+            continue;
+          node.transfer_leadership(one.node, now);
+          return true;
+        }
       }
     }
     return false;
