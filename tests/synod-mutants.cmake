@@ -53,7 +53,8 @@ synod_mutants(NAME replica MUTANTS held_questions_sleep waits_for_old_leaders wa
   batches_overrun_the_writes reads_chase_the_time snapshots_ignore_transfers time_splits_batches
   every_step_applies_the_backlog reads_wait_for_lost_time transfers_pin_the_log
   leader_retains_no_log stays_ready_when_behind
-  isolated_node_keeps_waiters snapshot_wakes_nobody burst_has_no_deadline)
+  isolated_node_keeps_waiters snapshot_wakes_nobody burst_has_no_deadline
+  rejections_leave_time_entries)
 synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies
   past_deadlines_stop_the_time
   answers_overtake orders_leave_late_copies orders_let_pass rounds_overlap sessions_begin_alike

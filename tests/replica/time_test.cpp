@@ -57,6 +57,28 @@ TEST_CASE("a proposal that leaves no room for a time entry is too large, not ful
   CHECK(s.hears.answers == std::vector{refused(1, refusal::too_large)});
 }
 
+TEST_CASE("a proposal that is rejected as full leaves no time entry in the log",
+          "[rejections_leave_time_entries]") {
+  // So large that its time entry is appended separately.
+  std::vector<std::string> const commands(raft::options{}.max_uncommitted / 2,
+                                          std::string(16, 'x'));
+  replica_options options;
+  options.batching = false;
+  group s(3, {}, options);
+  s.lead();
+  s.poll(milliseconds(2));
+  s.propose(1, commands);
+  REQUIRE(s.hears.answers.empty());
+  log_index const last = s.node->core().observe().log.last_index();
+  for (std::uint64_t id = 2; id < 5; ++id) {
+    s.poll(milliseconds(2));
+    s.propose(id, commands);
+    REQUIRE(s.hears.answers.size() == id - 1);
+    CHECK(s.hears.answers.back() == refused(id, refusal::full, node_id{1}));
+  }
+  CHECK(s.node->core().observe().log.last_index() == last);
+}
+
 TEST_CASE("a limit that leaves no command any room beside a time entry is refused at the start") {
   group s(1);
   s.node.reset();

@@ -34,7 +34,7 @@ class time_proposer {
   void postpone(instant now) noexcept { entries_.clock.refused(now); }
 
   /// Proposes an entry if replicated time would advance by `replicated_clock::granularity` or more.
-  /// Returns whether the batch went into the same proposal.
+  /// Returns whether the batch went into the same proposal, or was rejected.
   bool propose_with(Replica& node, command_batch const& batch, std::size_t max_bytes,
                     instant now) noexcept {
     bool const moves_on = SYNOD_MUTANT(
@@ -43,6 +43,13 @@ class time_proposer {
     std::size_t const size = entries_.template make<Machine>(now);
     if (SYNOD_MUTANT(time_overruns_the_batch, size, 0) + batch.entries.bytes.size() >
         std::min(max_bytes, max_joined_bytes)) {
+      // Or each retry of a rejected batch would take more of the room that it lacks.
+      if (SYNOD_MUTANT(rejections_leave_time_entries,
+                       !node.writes_.has_room_for(node, batch.entries.entries + 1), false)) {
+        node.writes_.on_refused(node, {batch.proposals, batch.entries}, refusal::full,
+                                node.core().leadership().leader, now);
+        return true;
+      }
       node.writes_.propose_to_core(node, {{}, entries_.alone(), 1, size}, now);
       return false;
     }

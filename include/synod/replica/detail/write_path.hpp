@@ -205,6 +205,12 @@ class write_path {
   }
 
   auto const& batches() const noexcept { return batcher_; }
+  /// On a leader: whether so many more entries may be uncommitted.
+  bool has_room_for(Replica const& node, std::uint64_t entries) const noexcept {
+    log_index const commit = node.core().commit();
+    log_index const last = batcher_.under_way() ? std::max(batcher_.last(), commit) : commit;
+    return last.value - commit.value + entries <= max_uncommitted_;
+  }
   bool is_batch_ready(instant now) const noexcept { return batcher_.ready(now) && !holds_burst(); }
   bool awaits_urgent(log_index upto) const noexcept { return pacer_.awaits_urgent(upto); }
   void for_each_deadline(auto const& visit) const noexcept {
