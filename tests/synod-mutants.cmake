@@ -14,7 +14,7 @@ synod_mutants(NAME raft MUTANTS
   hands_over_to_the_dead leads_from_outside new_half_by_old_voters promotes_the_empty
   counts_on_who_never_replied
   demotes_before_commit leaves_joint_unasked votes_after_restart window_counts_no_bytes
-  chunk_timeouts_stay_long hastens_in_vain pre_votes_without_members)
+  chunk_timeouts_stay_long hastens_in_vain pre_votes_without_members leaving_leader_never_serves)
 synod_mutants(NAME balance MUTANTS
   dropped_permits_leak lb_all_begin_alike lb_change_begins_anew lb_decay_by_sample
   lb_failures_attract lb_failures_look_fast lb_last_of_equals lb_left_still_count

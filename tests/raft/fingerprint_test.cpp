@@ -128,6 +128,8 @@ TEST_CASE("what a leader thinks of its followers shows") {
   state handing_over = leading();
   handing_over.successor = {2};
   CHECK(shows(handing_over, [](state& x) { x.chose_successor = true; }));
+  handing_over.role = raft::role::follower;
+  CHECK(shows(handing_over, [](state& x) { x.successor = {}; }));
   CHECK(shows(leading(), [](state& x) { x.reads.at = {9}; }));
   CHECK(shows(leading(), [](state& x) { x.reads.waiting.push_back({7}); }));
 }

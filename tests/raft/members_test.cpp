@@ -746,6 +746,26 @@ TEST_CASE("a successor that stops, too, is passed over",
   CHECK(g.term(3) == 2);
 }
 
+TEST_CASE("a leaving leader serves between transfers that time out",
+          "[raft][transfer][leaving_leader_never_serves]") {
+  usual_group g(3);
+  g.elect(1);
+  REQUIRE(g.change(1, {removed(1)}).accepted);
+  g.settle();
+  REQUIRE(g.propose(1, "x").accepted);
+  g.sync(1);
+  int serving = 0;
+  for (int heartbeat = 0; heartbeat < 60; ++heartbeat) {
+    g.tick(1);
+    g.deliver_all();  // the followers reply, but never sync the last entry
+    if (g[1].successor() == node_id{}) ++serving;
+  }
+  REQUIRE(g.role(1) == role::leader);
+  CHECK(serving >= 45);
+  g.pass(seconds(2));
+  CHECK(g.role(2) == role::leader);
+}
+
 TEST_CASE("who hands over appends nothing of its own accord, and votes",
           "[raft][transfer][S34][OP8]") {
   usual_group g(2);

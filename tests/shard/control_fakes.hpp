@@ -144,7 +144,7 @@ struct fake_cluster {
       if (world.transfers_fail || !world.groups[g].members.find(replica)->votes()) return;
       if (!world.without_quorum.contains(node_of(replica))) return world.elect(g, replica);
       world.elect(g, {});
-      world.calls.after(seconds(1), [this, g] { world.elect(g, id); });
+      world.calls.after(seconds(10), [this, g] { world.elect(g, id); });
     }
     void remove(group_id g) override {
       CHECK(world.groups[g].members.find(held[g]) == nullptr);

@@ -153,13 +153,13 @@ TEST_CASE("control: a leaving leader serves between failed transfers, and tries 
     c.elect(g, moving.from);
     int with_leader = 0;
     for (int i = 0; i < 100; ++i) {
-      c.calls.pass(milliseconds(300));
+      c.calls.pass(seconds(1));
       if (c.groups[g].leader == node_of(moving.from)) ++with_leader;
     }
-    CHECK(with_leader >= 75);
+    CHECK(with_leader >= 30);  // each election takes 10 s
     node_id const replica = c.published.row(g)[electable];
     c.without_quorum.erase(node_of(replica == moving.from ? moving.to : replica));
-    c.calls.pass(seconds(30));
+    c.calls.pass(seconds(60));
     CHECK(c.groups[g].members.find(moving.from) == nullptr);
   }
 }

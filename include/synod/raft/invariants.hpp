@@ -83,6 +83,8 @@ void visit(state<System, N> const& s, Visitor& visitor) {
     visitor("transfer heartbeats left", std::uint64_t{s.transfer_heartbeats_left});
     visitor("reads at", s.reads.at);
     for (ticket const read : s.reads.waiting) visitor("read", read);
+  } else if (s.successor != node_id{}) {
+    visitor("successor", s.successor);
   }
 }
 

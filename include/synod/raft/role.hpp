@@ -18,6 +18,18 @@
 #include "synod/raft/failover.hpp"
 #include "synod/raft/state.hpp"
 
+namespace synod::inline SYNOD_ABI::detail {
+
+/// In heartbeats. A leader that leaves the group repeats its transfer, and must serve in between.
+template <class System, std::size_t N>
+std::uint8_t pause_after_failed_transfer(raft::state<System, N> const& s) noexcept {
+  group_member const* const self = s.in_force.who.find(s.options.self);
+  bool const is_leaving = self != nullptr && (self->retiring || !self->incoming);
+  return SYNOD_MUTANT(leaving_leader_never_serves, is_leaving, false) ? 50 : 0;
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
 namespace synod::inline SYNOD_ABI::raft {
 
 /// Picks a time-out in [election_timeout, 2 * election_timeout), so that split votes are rare.
@@ -65,6 +77,7 @@ template <class System, std::size_t N>
 SYNOD_ALWAYS_INLINE inline void follow(state<System, N>& s, node_id leader, instant now) noexcept {
   if (s.leader != leader) {
     s.leader = leader;
+    s.successor = SYNOD_MUTANT(R26, node_id{}, s.successor);
     randomize_election_timeout(s);
   }
   become_follower(s, now);
@@ -140,15 +153,9 @@ entry_run become_leader(state<System, N>& s, instant now) noexcept {
   s.term_start = next(s.log.last_index());
   for (progress& peer : s.peers) peer = progress::after(s.log.last_index());
   s.last_contact.fill(now);
-  // A leaving leader is elected again if its successor reaches no quorum. It then serves for a
-  // while, since the next transfer may fail too.
-  constexpr std::uint8_t heartbeats_between_transfers = 50;
-  group_member const* const self = s.in_force.who.find(s.options.self);
-  bool const has_failed_to_leave =
-      s.successor != node_id{} && self != nullptr && (self->retiring || !self->incoming);
-  s.transfer_heartbeats_left = SYNOD_MUTANT(leaving_leader_never_serves, has_failed_to_leave, false)
-                                   ? heartbeats_between_transfers
-                                   : std::uint8_t{0};
+  // No other node has led since this one's last transfer, if `successor` is still set.
+  s.transfer_heartbeats_left =
+      s.successor != node_id{} ? detail::pause_after_failed_transfer(s) : std::uint8_t{0};
   s.successor = SYNOD_MUTANT(R26, node_id{}, s.successor);
   s.quick_elections = 0;
   s.deadline = now + s.options.heartbeat;

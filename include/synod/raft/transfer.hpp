@@ -14,6 +14,7 @@
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/progress.hpp"
 #include "synod/raft/message.hpp"
+#include "synod/raft/role.hpp"
 #include "synod/raft/state.hpp"
 #include "synod/raft/step_context.hpp"
 #include "synod/raft/vote.hpp"
@@ -47,6 +48,7 @@ void replace_lagging_successor(raft::state<System, N>& s, instant now,
   node_id const other =
       s.chose_successor ? longest_log(s, now, s.options.election_timeout, false) : node_id{};
   if (other != node_id{} || heartbeats_sent >= 2) s.successor = other;
+  if (s.successor == node_id{}) s.transfer_heartbeats_left = 0;
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
@@ -74,7 +76,7 @@ void start_transfer(state<System, N>& s, node_id to, instant now) noexcept {
   s.successor = s.chose_successor ? best_successor(s, now, s.options.election_timeout) : to;
   if (s.successor == node_id{})
     s.successor = detail::longest_log(s, now, s.options.election_timeout, true);
-  s.transfer_heartbeats_left = max_transfer_heartbeats;
+  if (s.successor != node_id{}) s.transfer_heartbeats_left = max_transfer_heartbeats;
 }
 
 template <class System, std::size_t N>
@@ -102,6 +104,7 @@ inline void continue_transfer(auto& node) noexcept {
     return;
   if (s.transfer_heartbeats_left == 0) {
     s.successor = {};
+    s.transfer_heartbeats_left = detail::pause_after_failed_transfer(s);
     return;
   }
   detail::replace_lagging_successor(s, node.now,

@@ -6,7 +6,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <initializer_list>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
@@ -65,19 +64,21 @@ class commit_watch {
     if (is_quorum(true, has_it) ||  // only a read lease holds the commit back
         !is_quorum(false, [&](std::size_t place) { return has_it(place) || !is_heard(place); }))
       return {};
-    for (bool const may_lag : {false, true}) {
+    auto const longest_log = [&](bool may_lag) {
       node_id const best =
           synod::detail::longest_log(state, now, state.options.election_timeout, may_lag);
-      if (best != node_id{} && has_it(state.in_force.who.place_of(best))) return best;
-    }
-    // A voter that is being replaced comes last.
+      return best != node_id{} && has_it(state.in_force.who.place_of(best)) ? best : node_id{};
+    };
+    if (node_id const ready = longest_log(false); ready != node_id{}) return ready;
+    // A voter that is being replaced is better than one that is lagging.
     for (std::size_t place = 0; place < state.member_count(); ++place) {
       group_member const& one = state.in_force.who.members[place];
       if (SYNOD_MUTANT(stuck_leader_skips_retiring_voters, one.retiring, false) && one.incoming &&
-          place != state.own_place() && is_heard(place) && has_it(place))
+          place != state.own_place() && is_heard(place) && has_it(place) &&
+          !state.peers[place].is_lagging)
         return one.node;
     }
-    return {};
+    return longest_log(true);
   }
 
   instant due_;

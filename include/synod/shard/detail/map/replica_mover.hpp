@@ -76,12 +76,19 @@ class replica_mover final : public control_task {
     if (std::exchange(is_sweep_due_, false)) sweep(map);
     for (auto const& [group, moving] : map.moves) {
       if (!node_.groups.leads(group)) continue;
-      if (!attempts_.contains(group)) attempts_[group] = std::make_shared<attempt>(attempt{moving});
+      if (!attempts_.contains(group)) begin_attempt(group, moving);
       attempt& mine = *attempts_[group];
       if (moving.is_cancelled) mine.move.is_cancelled = true;
       if (mine.resume_at <= now()) step(map, group, mine);
       run_within(poll_interval);
     }
+  }
+
+  void begin_attempt(group_id group, replica_move const& moving) {
+    attempts_[group] = std::make_shared<attempt>(attempt{moving});
+    // The election may have taken the whole pause.
+    if (auto const failed = handovers_.find(group); failed != handovers_.end())
+      failed->second.retry_at = now() + failed->second.pause;
   }
 
   /// Node 0 if there is none. An earlier leader's report can end a cancelled move after `undo` has
