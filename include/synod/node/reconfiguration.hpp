@@ -55,8 +55,10 @@ class reconfiguration {
 
   /// Who the group is to have, and where: as the log says, or else as this node was told.
   node_list const& nodes() const noexcept { return wanted_.empty() ? options_.nodes : wanted_; }
-  /// The list that this node has applied last; empty until the log has one.
+  /// The list that this node has applied last; empty until the log has one. A node that only the
+  /// options name must get no record in the member table, where it would count as removed.
   node_list const& logged_nodes() {
+    if (SYNOD_MUTANT(vacancies_follow_the_options, false, true)) return nodes();
     read_wanted();
     return wanted_;
   }

@@ -462,11 +462,8 @@ class cluster_member {
                          !history::awaits_initial_state(replica_->machine());
       members_.set_logs_no_members(leads && !is_in_force && version_ >= history_version);
       if (leads && is_in_force) {
-        // A node that only `peers` names must get no record: it would count as removed.
-        node_list const& listed =
-            SYNOD_MUTANT(vacancies_follow_the_options, changes_->logged_nodes(), nodes());
-        propose_here(members_.lead(listed, state.in_force, {state.commit, state.term}, at,
-                                   options_.election_timeout));
+        propose_here(members_.lead(changes_->logged_nodes(), state.in_force,
+                                   {state.commit, state.term}, at, options_.election_timeout));
       }
       guard_->announce_members();
       if (is_in_force && !std::exchange(has_table_, true)) transport_->disconnect_older_peers();
