@@ -104,7 +104,8 @@ void defragment(local_member& self, pb::DefragmentRequest const&, rpc_ptr const&
     if (!call->is_open()) return true;
     if (!covers) {
       if (is_out_of_space(self) && self.leader() != 0 && self.store().next_deadline()) return false;
-      covers = self.metrics().applied;
+      // `self.metrics()` may be from before the turn that ended the compaction.
+      covers = self.node().current_metrics().applied;
     }
     synod::limit_metrics const& space = self.metrics().limits;
     auto const held = self.node().log().snapshot().value_or(synod::snapshot_info{});
