@@ -73,9 +73,10 @@ def run_one(options):
     if os.environ.get("SYNOD_CASE_ISOLATED") == "1":
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     # Cases bound the servers' memory, of which the address sanitizer would keep 256 MiB after it is freed.
-    # And its allocator must not read the clock, since libfaketime allocates when it is first asked.
+    # And a sanitizer's allocator must not read the clock, since libfaketime allocates when it is first asked.
     os.environ["ASAN_OPTIONS"] = ("quarantine_size_mb=16:allocator_release_to_os_interval_ms=-1:"
                                   + os.environ.get("ASAN_OPTIONS", ""))
+    os.environ["TSAN_OPTIONS"] = "allocator_release_to_os_interval_ms=-1:" + os.environ.get("TSAN_OPTIONS", "")
     chosen = CASES[options.one]
     context = Context(options.server, options.judge, options.work, chosen.requests, options.seed,
                       not options.short, options.protocol, options.older, options.quorums)
