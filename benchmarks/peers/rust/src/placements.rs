@@ -4,6 +4,7 @@
 use crate::contender::{over, Contender, Input, Lookup};
 use rand_core::RngCore;
 use std::hash::{BuildHasher, Hash, Hasher};
+use xxhash_rust::xxh3::xxh3_64;
 
 const POINTS: u32 = 128;
 
@@ -120,8 +121,8 @@ impl Hash for Point {
     }
 }
 
-fn hashring_hashed(input: &'static Input, nodes: usize) -> Box<dyn Lookup> {
-    let ring = leak({
+fn hashring_of_hashes(nodes: usize) -> &'static hashring::HashRing<Point, Identity> {
+    leak({
         let mut draw = SplitMix(nodes as u64);
         let points = (0..nodes as u32).flat_map(|node| (0..POINTS).map(move |_| node));
         let mut ring = hashring::HashRing::with_hasher(Identity(0));
@@ -134,8 +135,20 @@ fn hashring_hashed(input: &'static Input, nodes: usize) -> Box<dyn Lookup> {
                 .collect(),
         );
         ring
-    });
+    })
+}
+
+fn hashring_hashed(input: &'static Input, nodes: usize) -> Box<dyn Lookup> {
+    let ring = hashring_of_hashes(nodes);
     by_hash(input, move |hash| u64::from(ring.get(&hash).unwrap().node))
+}
+
+/// With synod's hash function instead of SipHash. Hashing in one call is faster than a `Hasher`.
+fn hashring_xxh3(input: &'static Input, nodes: usize) -> Box<dyn Lookup> {
+    let ring = hashring_of_hashes(nodes);
+    let keys: Vec<&'static str> = input.keys.iter().map(String::as_str).collect();
+    let find = move |key: &&str| u64::from(ring.get(&xxh3_64(key.as_bytes())).unwrap().node);
+    over(keys, find, find)
 }
 
 #[derive(Clone, Debug)]
@@ -224,6 +237,13 @@ pub fn contenders() -> Vec<Contender> {
     let both = "100,1000";
     vec![
         text("owner_text/hashring", "hashring", "MIT", both, hashring),
+        text(
+            "owner_text/hashring_xxh3",
+            "hashring",
+            "MIT",
+            both,
+            hashring_xxh3,
+        ),
         text(
             "owner_text/conhash",
             "conhash",
