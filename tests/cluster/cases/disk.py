@@ -63,7 +63,14 @@ def start_with_leader(cluster, node, leads):
     for one in cluster.nodes:
         if (one is node) != leads:
             one.extra = one.extra + ["--election-timeout-ms", "2500"]
-    expect((cluster.start() is node) == leads, "another node leads than should")
+    leader = cluster.start()
+    if (leader is node) != leads:  # Zab elects by ID, whichever node times out first
+        successor = node if leads else cluster.followers(node)[0]
+        cluster.wait_caught_up(20)
+        leader.ask("SYNOD", "TRANSFER", successor.number)
+        wait_until(lambda: cluster.leader() is successor, 10, f"node {successor.number} leads")
+        leader = cluster.wait_ready()
+    expect((leader is node) == leads, "another node leads than should")
 
 
 @case(seconds=150)
