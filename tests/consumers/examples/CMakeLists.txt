@@ -4,6 +4,7 @@ cmake_minimum_required(VERSION 3.25)
 project(synod_examples LANGUAGES CXX)
 
 option(USES_COMPILED "Also build programs with the compiled library" OFF)
+option(ALL_TARGETS_COMPILED "Expect that synod::asio links the compiled library too" OFF)
 
 if(SYNOD_URL)
   include(FetchContent)
@@ -29,8 +30,11 @@ if(NOT USES_COMPILED)
   return()
 endif()
 
-add_executable(lock_client locks/lock_client.cpp)
+add_executable(lock_client locks/lock_client.cpp uses_library.cpp)
 target_link_libraries(lock_client PRIVATE synod::asio)
+if(ALL_TARGETS_COMPILED)
+  target_compile_definitions(lock_client PRIVATE EXPECTS_LIBRARY)
+endif()
 
 foreach(source bank.cpp locks/lock_client.cpp locks/lock_node.cpp)
   cmake_path(GET source STEM name)
