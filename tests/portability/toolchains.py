@@ -16,7 +16,7 @@ CONDA_PACKAGES = {
     "clang": "clangxx libcxx-devel lld",
     "libraries": "libboost-headers xxhash catch2 cli11 rocksdb benchmark range-v3 openssl libxcrypt lua=5.1",
     # Separate, because gRPC holds OpenSSL back.
-    "etcd": "libboost-headers xxhash catch2 cli11 range-v3 libgrpc libhiredis libnghttp2 zlib",
+    "etcd": "libboost-headers xxhash catch2 cli11 range-v3 libgrpc libhiredis libnghttp2 zlib libxcrypt lua=5.1",
     # Header-only, for the targets and standard libraries that have no compiled Catch2.
     "catch2-v2": "catch2<3",
 }
@@ -43,11 +43,11 @@ def program(name: str) -> str:
 
 def conda(name: str) -> Path:
     prefix, marker = STORE / name, STORE / f"{name}.installed"
-    if not marker.exists():
+    if not marker.exists() or marker.read_text() != CONDA_PACKAGES[name]:
         print(f"installing {CONDA_PACKAGES[name]} into {prefix}", flush=True)
         create = [program("micromamba"), "create", "-q", "-y", "-p", str(prefix), "-c", "conda-forge"]
         subprocess.run([*create, *CONDA_PACKAGES[name].split()], check=True)
-        marker.touch()
+        marker.write_text(CONDA_PACKAGES[name])
     return prefix
 
 
