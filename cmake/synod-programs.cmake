@@ -45,6 +45,7 @@ else()
 endif()
 
 block()
+  set(LUA_MATH_LIBRARY m) # FindLua fails if libm is only in the compiler's own sysroot
   find_package(Lua 5.1 EXACT QUIET) # the language of Redis scripts
   if(Lua_FOUND)
     synod_import_if_usable(lua lua_cpcall lua.hpp "${LUA_INCLUDE_DIR}" "${LUA_LIBRARY};${CMAKE_DL_LIBS}")

@@ -84,7 +84,8 @@ def whole_project(name: str, toolchain: Toolchain, *options: str) -> None:
     run("cmake", "-G", "Ninja", "-B", folder, "-DCMAKE_BUILD_TYPE=None", "-DSYNOD_BUILD_TESTS=ON", "-DSYNOD_HUGE_PAGES=ON",
         "-DSYNOD_BUILD_EXAMPLES=ON", "-DSYNOD_BUILD_BENCHMARKS=OFF", "-DSYNOD_TESTS=modules;programs", *options, **chosen)
     jobs = str(os.cpu_count())
-    run("cmake", "--build", folder, "--parallel", jobs, "--", "-k", "0", **chosen)
+    # Naming the server makes it an error if CMake has left it out.
+    run("cmake", "--build", folder, "--parallel", jobs, "--target", "all", "synod-server", "--", "-k", "0", **chosen)
     ctest(folder, "--parallel", jobs, **chosen)
 
 

@@ -87,7 +87,7 @@ class Reference(EtcdTest):
         for program, pages in PAGES_OF_PROGRAMS.items():
             with self.subTest(program):
                 if not PROGRAM.with_name(program).exists():
-                    self.skipTest("not built")
+                    self.skipTest(f"{program} is not built")
                 usage = subprocess.run([PROGRAM.with_name(program), "--help"], capture_output=True, text=True, check=True)
                 flags = set(re.findall(r"^ +(?:-\w, ?)?(--[\w-]+)", usage.stdout, re.MULTILINE))
                 self.assert_documented(flags - {"--help", "--version"}, "".join(map(page, pages)), 3)
