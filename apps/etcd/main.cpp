@@ -74,10 +74,9 @@ void serve_clients(etcd_options const& options, synod_daemon::node_process& proc
   auto const own_tls =
       setup.client_tls ? open_client_tls(*setup.client_tls, process.out()) : nullptr;
   auto* const tls = own_tls ? own_tls.get() : process.tls();
-  auto sockets = listen_on(setup.client_urls.empty()
-                               ? std::vector{listen_url{options.listen, options.has_client_tls()}}
-                               : setup.client_urls,
-                           process);
+  auto client_urls = setup.client_urls;
+  if (client_urls.empty()) client_urls.push_back({options.listen, options.has_client_tls()});
+  auto sockets = listen_on(client_urls, process);
   auto metrics_sockets = listen_on(setup.metrics_urls, process);
   auto& acceptors = sockets.acceptors;
   std::string const address = synod_daemon::text_of_listener(acceptors, options.listen);
