@@ -9,6 +9,7 @@ import collections
 import contextlib
 import pathlib
 import random
+import re
 import shutil
 import subprocess
 import sys
@@ -55,6 +56,15 @@ class Node:
     def ask(self, line):
         self.send(line)
         return self.receive()
+
+    def tokens_in(self, ledger):
+        """Repeats a read that fails, as it does if a migration outlasts its timeout."""
+        end = time.monotonic() + 900
+        while not re.fullmatch(r"nothing|(\d+\.\d+,)+", response := self.ask(f"get {ledger}")):
+            print(f"a read at node {self.number} failed: {response[:200]}", flush=True)
+            assert time.monotonic() < end, "timed out"
+            time.sleep(1)
+        return response.split(",")[:-1]
 
     def status(self):
         applied, installs, verified = map(int, self.ask("status").split())
@@ -122,9 +132,8 @@ class Scenario:
                 print(f"quarter {quarter + 1}: {len(times)} kills, median restart {times[len(times) // 2]:.2f} s")
 
     def verify(self, node):
-        found = collections.Counter(token for each in LEDGERS for token in node.ask(f"get {each}").split(","))
-        del found[""], found["nothing"]
-        assert set(found.values()) == {1}, "a call was applied twice"
+        found = collections.Counter(token for each in LEDGERS for token in node.tokens_in(each))
+        assert set(found.values()) == {1}, f"a call was applied twice: {found.most_common(3)}"
         assert self.acknowledged <= found.keys(), "an acknowledged call was lost"
         until(lambda: node.ask(f"check {self.megabytes - 1}") == "equal", 60)
         assert all(node.ask(f"check {number}") == "equal" for number in range(self.megabytes))
