@@ -6,7 +6,7 @@ import threading
 import time
 
 from server_support import ROOT, Server, ServerTest, eventually, free_ports
-from tool_case import is_sanitized
+from tool_case import is_optimized, is_sanitized
 
 PATIENT = ("--request-timeout-ms", "25000")
 YEAR_9999 = 253_402_300_799
@@ -24,9 +24,10 @@ def transact(client, commands):
 
 class Sizes(ServerTest):
     def test_a_large_transaction_on_a_follower(self):
-        # Applying it takes seconds in a slow build, and the response is too long to survive an election.
+        # The response is too long to survive an election, which follows if the leader applies for 2.5 s.
         leader, follower, _ = self.start_cluster("--election-timeout-ms", "10000", *PATIENT)
-        count, repeats = (5_000, 40) if is_sanitized("synod-server") else (100_000, 1)  # about 2 MiB either way
+        is_fast = is_optimized() and not is_sanitized("synod-server")
+        count, repeats = (100_000, 1) if is_fast else (5_000, 40)  # about 2 MiB either way
         writes = [("SET", f"key:{i}", f"value:{i}" * repeats) for i in range(count)]
         with follower.connect() as client:
             client.call("WATCH", "guard")

@@ -1,6 +1,7 @@
 """Runs a command-line tool in a temporary directory."""
 
 import os
+import re
 import resource
 import subprocess
 import tempfile
@@ -14,6 +15,11 @@ BIN = Path(os.environ.get("SYNOD_BIN", ROOT / "build/release/examples")).resolve
 
 def is_sanitized(program: str) -> bool:
     return b"san_init" in (BIN / program).read_bytes()
+
+
+def is_optimized() -> bool:
+    cache = (Path(os.environ.get("SYNOD_BUILD", BIN.parent)) / "CMakeCache.txt").read_text()
+    return bool(re.search(r"^CMAKE_(CXX_FLAGS:.*-O[23]|BUILD_TYPE:.*=Rel)", cache, re.MULTILINE))
 
 
 def saved_forms(text: str) -> dict[str, bytes]:
