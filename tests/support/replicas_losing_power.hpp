@@ -221,6 +221,16 @@ void check_replicas_losing_power(std::vector<std::size_t> const& state_bytes) {
     for (std::uint64_t id = 1; id <= 3; ++id) {
       if (!c.runs(id)) c.start_again(id);
     }
+    // Where a thread writes the log, every failure so far may have come between two writes.
+    for (int i = 0; lost + c.lost_bytes() == 0; ++i) {
+      if (i == 1000) FAIL("the power never failed during a write");
+      std::uint64_t const enough = c.counted() + 1 + random.below(50);
+      for (int turns = 0; turns < 2000 && c.counted() < enough; ++turns) c.turn();
+      for (auto turns = random.below(20); turns > 0; --turns) c.turn();
+      std::uint64_t const victim = 1 + random.below(3);
+      c.fail_power(victim);
+      c.start_again(victim);
+    }
     // Once for certain: a node falls behind the snapshots of the others, and saves while it
     // installs.
     log_index const held = c.last_at(1);
@@ -244,7 +254,6 @@ void check_replicas_losing_power(std::vector<std::size_t> const& state_bytes) {
     lost += c.lost_bytes();
     counted += c.counted();
   }
-  CHECK(lost > 0);
   CHECK(counted > 100 * state_bytes.size());
 }
 
