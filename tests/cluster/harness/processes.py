@@ -3,6 +3,7 @@
 
 import os
 import random
+import re
 import resource
 import shutil
 import signal
@@ -86,6 +87,13 @@ def resident_bytes(pid):
         return int(file.read().split()[1]) * _page
 
 
+def resident_bytes_without_shadow(pid):
+    """For the thread sanitizer, whose shadow is several times the program's memory. It maps that with MAP_NORESERVE."""
+    with open(f"/proc/{pid}/smaps", "rb") as file:
+        mappings = re.findall(rb"^Rss: +(\d+) kB.*?^VmFlags:([^\n]*)", file.read(), re.MULTILINE | re.DOTALL)
+    return sum(int(size) << 10 for size, flags in mappings if b"nr" not in flags.split())
+
+
 def cpu_seconds(pid):
     """User and system time, of all its threads."""
     with open(f"/proc/{pid}/stat", encoding="ascii") as file:
@@ -115,10 +123,12 @@ class Sampler:
 
     def __init__(self, pid):
         self.pid = pid
-        self.before = self.most = resident_bytes(pid)
+        with open(f"/proc/{pid}/exe", "rb") as program:
+            self.measure = resident_bytes_without_shadow if b"__tsan_init" in program.read() else resident_bytes
+        self.before = self.most = self.measure(pid)
 
     def look(self):
-        now = resident_bytes(self.pid)
+        now = self.measure(self.pid)
         self.most = max(self.most, now)
         return now
 
