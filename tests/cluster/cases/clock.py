@@ -15,7 +15,7 @@ HOUR = 3600
 
 
 def faketime():
-    found = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
+    found = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")  # the other variant is not thread-safe
     if not found:
         raise Skipped("clock jumps: no libfaketime here (package faketime)")
     return found[0]
