@@ -253,7 +253,8 @@ extra:
 
 hooks: [docs/.site/hooks.py]
 plugins:
-  - search
+  - search:
+      separator: '[\s:/(<]+' # a flag is one word, and raft::core is two
 markdown_extensions:
   - admonition
   - tables
