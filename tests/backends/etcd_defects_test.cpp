@@ -74,6 +74,7 @@ TEST_CASE("etcd_client holds nothing in a forked child, or after it has stopped"
   auto const held = lock.lock({hang_guard()}).value();
   pid_t const child = ::fork();
   if (child == 0) {
+    ::alarm(60);
     bool const is_inert = !held.is_held() && lock.try_lock().not_done();
     client.reset();
     std::_Exit(is_inert ? 0 : 1);

@@ -21,6 +21,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
 #include "tests/support/free_port.hpp"
+#include "tests/support/worker.hpp"
 
 namespace {
 
@@ -133,16 +134,9 @@ struct server_process {
 
   /// Returns once it listens.
   void start() {
-    pid = fork();
-    if (pid != 0) return wait_until_it_listens();
-    close_range(3, ~0u, 0);  // or it would keep the connections of the others open
-    try {
-      asio::io_context loop;
-      demo_server const one{loop, "here", {delay}, port};
-      loop.run_for(10min);
-    } catch (...) {
-    }
-    _exit(0);
+    pid = synod::test::start_worker("worker: a backend of the proxy",
+                                    std::to_string(port) + " " + std::to_string(delay.count()));
+    wait_until_it_listens();
   }
   void wait_until_it_listens() const {
     asio::io_context loop;
@@ -168,6 +162,16 @@ std::string const post =
     "POST / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: 2\r\n\r\nhi";
 
 }  // namespace
+
+TEST_CASE("worker: a backend of the proxy", "[.]") {
+  std::string const word = synod::test::worker_word();
+  if (word.empty()) return;
+  auto const port = static_cast<std::uint16_t>(std::stoul(word));
+  std::chrono::milliseconds const delay{std::stol(word.substr(word.find(' ')))};
+  asio::io_context loop;
+  demo_server const one{loop, "here", {delay}, port};
+  loop.run();
+}
 
 TEST_CASE("servers are killed, frozen and restarted under load, and no client sees an error") {
   server_process first{free_port()};

@@ -1,26 +1,43 @@
 // SPDX-License-Identifier: BSL-1.0
-// Tests that need another process: RocksDB's threads do not survive a fork, so this program is
-// started once more, on a hidden test case that reads what to do from its environment.
+// Tests that need another process. Threads do not survive a fork, and the locks that they hold,
+// such as those of a sanitizer's allocator, stay locked in the child. So this program is started
+// once more, on a hidden test case that reads what to do from its environment.
 #pragma once
 
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/types.h>
 #include <unistd.h>
+#if defined(__linux__)
+#include <sys/prctl.h>
+#else
+extern char** environ;
+#endif
 
+#include <csignal>
 #include <cstdlib>
 #include <string>
+#include <vector>
 
 #include "tests/support/catch.hpp"
 
 namespace synod::test {
 
-/// Starts the hidden test case of that name, with one word for it.
+/// Starts the hidden test case of that name, with one word for it. It inherits only the standard
+/// streams. On Linux it dies with the calling thread: ctest would wait for an orphan's output.
 inline pid_t start_worker(std::string const& name, std::string const& word) {
+  std::string const setting = "SYNOD_WORKER=" + word;
+  std::vector<char const*> environment{setting.c_str()};
+  for (char** each = environ; *each != nullptr; ++each) environment.push_back(*each);
+  environment.push_back(nullptr);
   pid_t const child = fork();
-  if (child == 0) {
-    setenv("SYNOD_WORKER", word.c_str(), 1);
-    execl("/proc/self/exe", "worker", name.c_str(), static_cast<char*>(nullptr));
+  if (child == 0) {  // must not allocate
+#if defined(__linux__)
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+#endif
+    for (int inherited = 3; inherited < 1024; ++inherited) ::close(inherited);
+    execle("/proc/self/exe", "worker", name.c_str(), static_cast<char*>(nullptr),
+           environment.data());
     std::_Exit(99);
   }
   REQUIRE(child > 0);
