@@ -73,9 +73,12 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
     if (!detail::runs_without_exception([&] { detail::with_frozen_view(machine, start); }))
       ::close(to);
   }
-  /// Asks for the next part, unless that was done.
+  /// Asks for the next part, unless that was done. Call it regularly: it kills a child that has
+  /// sent nothing for 30 minutes, which ends the snapshot as incomplete.
   void read() {
-    if (!hears_.part || std::exchange(is_reading_, true)) return;
+    if (!hears_.part) return;
+    if (std::exchange(is_reading_, true)) return worker_.kill_overdue_child();
+    worker_.restart_child_timeout();
     from_.async_read_some(
         boost::asio::buffer(buffer_.data() + filled_, buffer_.size() - filled_),
         [self = shared_from_this()](boost::system::error_code wrong, std::size_t n) {

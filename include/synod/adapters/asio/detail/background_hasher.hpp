@@ -58,7 +58,7 @@ class background_hasher final : public state_hasher<State> {
   }
   std::optional<hashed_state> take() noexcept override {
     if (!worker_.is_idle()) {
-      if (std::chrono::steady_clock::now() >= kill_at_) worker_.kill_child();
+      worker_.kill_overdue_child();
       return std::nullopt;
     }
     worker_.finish();
@@ -86,8 +86,6 @@ class background_hasher final : public state_hasher<State> {
   static constexpr std::uint64_t small_growth = 4 << 20;
   /// Allows for what cannot be measured: the parent's copy-on-write faults and the child's exit.
   static constexpr std::uint64_t fork_cost_factor = 4;
-  /// A child deadlocks if it needs a lock that another thread held during the `fork`.
-  static constexpr std::chrono::minutes child_timeout{30};
 
   /// A short command can add any amount of state. So a machine that does not know its size counts
   /// as small only if it was small when last measured, and the process has hardly grown since.
@@ -133,7 +131,7 @@ class background_hasher final : public state_hasher<State> {
       (void)::send(ends[1], &done, sizeof done, MSG_NOSIGNAL);
     });
     socket_ = ends[0];
-    kill_at_ = std::chrono::steady_clock::now() + child_timeout;
+    worker_.restart_child_timeout();
   }
   void read_child_result() noexcept {
     hashed_state sent;
@@ -149,7 +147,6 @@ class background_hasher final : public state_hasher<State> {
   background_worker worker_;  // its thread owns `result_` while it runs
   std::atomic<bool> is_cancelled_{false};
   int socket_ = -1;
-  std::chrono::steady_clock::time_point kill_at_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

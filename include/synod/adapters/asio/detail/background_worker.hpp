@@ -10,6 +10,7 @@
 
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstddef>
 #include <span>
@@ -46,6 +47,10 @@ inline bool send_all(int to, std::span<std::byte const> rest) noexcept {
 /// a child nor run the parent's handlers in it.
 class background_worker {
  public:
+  /// A child deadlocks if it needs a lock that another thread held during the `fork`.
+  /// Only tests change this.
+  static inline std::chrono::minutes child_timeout{30};
+
   background_worker() = default;
   background_worker(background_worker const&) = delete;
   background_worker& operator=(background_worker const&) = delete;
@@ -87,6 +92,12 @@ class background_worker {
     // If the application has reaped the child, its ID may belong to another process.
     if (child_ > 0 && !is_idle()) ::kill(child_, SIGKILL);
   }
+  void restart_child_timeout() noexcept {
+    kill_at_ = std::chrono::steady_clock::now() + child_timeout;
+  }
+  void kill_overdue_child() noexcept {
+    if (std::chrono::steady_clock::now() >= kill_at_) kill_child();
+  }
   /// Kills a child, and waits for it or for the thread.
   void finish() noexcept {
     kill_child();
@@ -96,6 +107,7 @@ class background_worker {
 
  private:
   pid_t child_ = 0;  // 0 or less: none
+  std::chrono::steady_clock::time_point kill_at_;
   std::thread thread_;
   std::atomic<bool> is_thread_done_{false};
 };
