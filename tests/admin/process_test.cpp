@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // Coordination clients at a full quota, at their exit, and after a fork.
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
-#include <sys/wait.h>
-#include <unistd.h>
-
 #include <boost/asio/io_context.hpp>
 #include <optional>
 #include <string>
 
 #include "tests/admin/rig.hpp"
+#include "tests/support/forked.hpp"
 
 namespace admin_test {
 using namespace ::admin_test;  // the linter nests this file in another namespace
@@ -81,9 +79,7 @@ TEST_CASE("after a fork, calls fail at once and the parent keeps its lock") {
   shards.start_all();
   std::optional<synod::client<co::machine>> cluster{nodes.client_of(1)};
   std::optional guard = co::mutex{*cluster, "m"}.lock().value();
-  pid_t const child = ::fork();
-  if (child == 0) {
-    ::alarm(60);
+  auto const in_child = [&] {
     bool const fails =
         !guard->is_held() && co::mutex{*cluster, "n"}.lock().status() == call_status::not_running &&
         co::queue{*cluster}.consumer("t", "g").receive().status() == call_status::not_running &&
@@ -94,11 +90,9 @@ TEST_CASE("after a fork, calls fail at once and the parent keeps its lock") {
     cluster.reset();
     nodes.nodes.clear();
     shards.nodes.clear();
-    ::_exit(fails ? 0 : 1);
-  }
-  int status = -1;
-  REQUIRE(::waitpid(child, &status, 0) == child);
-  CHECK(status == 0);
+    return fails;
+  };
+  CHECK(synod::test::holds_after_fork(in_child));
   CHECK(cluster->call(co::lock_calls::check_token{guard->token()}));
 }
 

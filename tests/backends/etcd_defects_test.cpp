@@ -1,9 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
 // `etcd_client` with a full etcd, a defective one, and at the end of its process.
-#include <sys/wait.h>
-#include <unistd.h>
-
-#include <cstdlib>
 #include <optional>
 #include <string>
 
@@ -11,6 +7,7 @@
 #include "tests/backends/servers.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
+#include "tests/support/forked.hpp"
 
 namespace {
 
@@ -72,16 +69,12 @@ TEST_CASE("etcd_client holds nothing in a forked child, or after it has stopped"
   synod::etcd_client const other{quiet(servers.endpoints())};
   co::mutex const lock{*client, "job", {.ttl = 600s}};
   auto const held = lock.lock({hang_guard()}).value();
-  pid_t const child = ::fork();
-  if (child == 0) {
-    ::alarm(60);
+  auto const in_child = [&] {
     bool const is_inert = !held.is_held() && lock.try_lock().not_done();
     client.reset();
-    std::_Exit(is_inert ? 0 : 1);
-  }
-  int status = -1;
-  REQUIRE(::waitpid(child, &status, 0) == child);
-  CHECK(status == 0);
+    return is_inert;
+  };
+  CHECK(synod::test::holds_after_fork(in_child));
   CHECK(co::mutex{other, "job"}.try_lock().status() == call_status::busy);
   client.reset();
   CHECK(co::mutex{other, "job"}.lock({hang_guard()}).done());

@@ -21,6 +21,8 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/detail/posix.hpp"
+
 namespace synod::test {
 
 using arguments = std::vector<std::string>;
@@ -101,7 +103,7 @@ class child_process {
     int const log = open("output", O_WRONLY | O_CREAT | O_APPEND, 0600);
     dup2(log, STDOUT_FILENO);
     dup2(log, STDERR_FILENO);
-    for (int inherited = 3; inherited < 1024; ++inherited) close(inherited);
+    adapters::detail::close_other_descriptors(-1);
     execvp(words[0], words);
     std::_Exit(127);
   }

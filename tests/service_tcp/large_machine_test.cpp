@@ -26,6 +26,9 @@ struct put {
 struct sum {};
 struct shelf {
   using calls = synod::calls<put, sum>;
+#if defined(SYNOD_TESTS_SANITIZED)  // a sanitizer's allocator may stay locked in a forked child
+  static constexpr bool snapshot_by_copy = true;
+#endif
   std::map<std::uint64_t, std::string> held;
 
   std::uint64_t apply(put const& p) {

@@ -19,6 +19,7 @@ extern char** environ;
 #include <string>
 #include <vector>
 
+#include "synod/adapters/detail/posix.hpp"
 #include "tests/support/catch.hpp"
 
 namespace synod::test {
@@ -35,7 +36,7 @@ inline pid_t start_worker(std::string const& name, std::string const& word) {
 #if defined(__linux__)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
 #endif
-    for (int inherited = 3; inherited < 1024; ++inherited) ::close(inherited);
+    adapters::detail::close_other_descriptors(-1);
     execle("/proc/self/exe", "worker", name.c_str(), static_cast<char*>(nullptr),
            environment.data());
     std::_Exit(99);
