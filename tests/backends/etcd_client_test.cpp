@@ -189,7 +189,9 @@ TEST_CASE("etcd_client resumes watches", "[etcd_watch_resumes_late]") {
 }
 
 TEST_CASE("etcd_client detects a deletion in a scanned range of any size") {
-  etcd_cluster servers{3};
+  synod::test::arguments flags;  // an election could leave a commit unknown
+  if (!etcd_cluster::is_synod()) flags.emplace_back("--election-timeout=2500");
+  etcd_cluster servers{3, flags};
   session const client{{servers.endpoints()}};
   for (int const keys : {5, 400}) {
     client.fill(keys);
@@ -223,6 +225,9 @@ TEST_CASE("etcd_client leaves frozen, dead and leaderless members") {
   servers[0].freeze();
   CHECK(works("k1"));
   servers[1].kill();
+  // "no leader" may be left from the first failover. A call that outlasts `failover_timeout` starts
+  // a health check, and the client sends nothing until one succeeds.
+  CHECK(client.db.get("key", {.timeout = 1s}).status() == call_status::timed_out);
   CHECK(eventually([&] {
     return !client.db.get("key", {.timeout = 50ms}).done() && client.reports("no leader");
   }));
@@ -252,7 +257,9 @@ TEST_CASE("etcd_client logs in, and again when its token is void") {
   CHECK(client.db.watch({"k", "z"}).status() == call_status::permission_denied);
   CHECK(client.reports("permission denied"));
   CHECK(session{{servers.endpoints(), "ann", "wrong"}}.fails_with("password"));
-  CHECK(session{{servers.endpoints()}}.fails_with("user name is empty"));
+  session const anonymous{{servers.endpoints()}};  // its write is sent, so it must not time out
+  CHECK(anonymous.db.put("key", "").status() == call_status::permission_denied);
+  CHECK(anonymous.reports("user name is empty"));
 
   servers.etcdctl({"--user=root:root", "user", "delete", "ann"});
   servers.etcdctl({"--user=root:root", "user", "add", "ann:secret"});
@@ -281,6 +288,7 @@ TEST_CASE("etcd_client verifies the server and presents its certificate") {
   session const client = with({mine.certificate, mine.key, ours.file(), "localhost"});
   CHECK(client.fails_with("TLS"));
   ours.sign("client");
+  (void)client.db.get("key");  // outlasts a handshake that began with the old certificate
   CHECK(client.db.put("key", "").done());
   CHECK(client.db.watch({"key"}).done());
   CHECK(with({mine.certificate, mine.key, foreign.file(), "localhost"}).fails_with("TLS"));

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // What is specific to Redis: its errors, its ways of losing data, and the stored format.
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <future>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <thread>
 
 #include "synod/redis.hpp"
@@ -265,12 +267,17 @@ TEST_CASE("redis: calls end while the server is frozen") {
   auto options = quick(server.endpoint());
   options.response_timeout = milliseconds(500);
   options.max_calls = 2;
+  std::atomic<bool> has_given_up{false};  // unlike `last_error`, a reconnection resets it
+  options.events = [&](std::string_view event) {
+    has_given_up = event.find("response_timeout") != std::string_view::npos;
+  };
   std::optional<redis_client> client{options};
   counter const hits{*client, "hits"};
   REQUIRE(hits.add());
   server.freeze();
   CHECK(hits.add(1, {milliseconds(400)}).unknown());
-  REQUIRE(reports(*client, "response_timeout"));
+  REQUIRE(eventually([&] { return has_given_up.load(); }));
+  CHECK(reports(*client, "response_timeout"));
   synod::cancellation const cancel;
   pending_status const cancelled, stopped;
   hits.add(1, {.cancel = cancel}, cancelled.callback());
