@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Services whose state is a database: restarts, new nodes, backups, upgrades and bad input.
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <filesystem>
@@ -257,6 +258,11 @@ TEST_CASE("a node that is elected while it loads a snapshot hands over to a vote
   REQUIRE(start(3)->call(put{"a", ""}));
   outgrow_the_log(*first);
   outgrow_the_log(*second);
+  // The first compaction may end within the log of node 3, which then needs no snapshot.
+  REQUIRE(first->call(put{"b", ""}));
+  log_index const missed = std::max(first->metrics().committed, second->metrics().committed);
+  while (std::min(first->metrics().compacted, second->metrics().compacted) <= missed)
+    REQUIRE(first->call(put{"b", ""}));
 
   phase = 1;
   auto const loader = start(3);

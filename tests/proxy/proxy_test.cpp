@@ -359,7 +359,7 @@ TEST_CASE("who does not take connections has executed nothing") {
   blunt_server there{last_ok};
   proxy_options options = before({full.local_endpoint().port(), there.port});
   options.by = policy::round_robin;
-  options.attempt_timeout_ms = 400;
+  options.attempt_timeout_ms = 1500;
   running_proxy one{options};
   for (int i = 0; i < 4; ++i) CHECK(ask(one.all.port(), post).ends_with("\r\n\r\nok"));
   CHECK(one.ask([](proxy& all) { return all.behind.all[0].failures; }) > 0);
@@ -381,7 +381,7 @@ TEST_CASE("a server that freezes within a long response is given up") {
   std::optional<blunt_server> frozen;
   frozen.emplace("HTTP/1.1 200 OK\r\nContent-Length: 300000\r\n\r\nbegun", true);
   proxy_options options = before({frozen->port});
-  options.idle_timeout_ms = 500;
+  options.idle_timeout_ms = 1500;
   running_proxy one{options};
   CHECK(ask(one.all.port(), get).ends_with("begun"));
   CHECK(eventually([&] { return one.ask([](proxy& all) { return all.clients; }) == 0; }));

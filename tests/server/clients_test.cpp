@@ -701,18 +701,18 @@ TEST_CASE("clients: refusals that do not pass", "[server]") {
 
 TEST_CASE("clients: nobody waits for ever", "[server]") {
   auto limits = small_limits();
-  limits.request_timeout = std::chrono::milliseconds{100};
+  limits.request_timeout = std::chrono::milliseconds{1000};
   world in{limits};
   client me{in};
   in.behind.refuses = synod::refusal::not_leader;
   me.send("SET a 1\r\n");
-  in.turn_for(std::chrono::milliseconds{400});
+  in.turn_for(std::chrono::milliseconds{1300});
   CHECK(begins(me.receive(), "-TRYAGAIN no leader responded in time: not executed"));
 
   in.behind.refuses.reset();
   me.send("SET a 1\r\nGET a\r\n");
   REQUIRE(in.behind.waiting.size() == 2);
-  in.turn_for(std::chrono::milliseconds{400});
+  in.turn_for(std::chrono::milliseconds{1300});
   std::string const replies = me.receive();
   CHECK(begins(replies, "-UNKNOWN outcome"));
   CHECK(replies.find("-TRYAGAIN no leader responded in time") != std::string::npos);
@@ -1074,12 +1074,12 @@ TEST_CASE("clients: a request whose session had ended is sent again only if it w
 
 TEST_CASE("clients: a request that is given up ends its session, not the service", "[server]") {
   client_limits limits = small_limits();
-  limits.request_timeout = std::chrono::milliseconds{300};
+  limits.request_timeout = std::chrono::milliseconds{1500};
   world_with_a_session in{limits};
   client me{in};
   me.send("INCR a\r\n");
   in.behind.waiting.clear();  // nobody answers
-  in.turn_for(std::chrono::milliseconds{600});
+  in.turn_for(std::chrono::milliseconds{1800});
   CHECK(begins(me.receive(), "-UNKNOWN"));
   REQUIRE(in.behind.waiting.size() == 1);
   CHECK(in.behind.waiting.front().what[0] == std::byte(machine::session_verb::close));

@@ -59,7 +59,15 @@ TEST_CASE("a leader with a lease answers alone, and its successor has every writ
       CHECK(node->call(sum{}).value() == total);
       return node->metrics().who_leads.leads && node->metrics().counters.leased_rounds != 0;
     };
-    REQUIRE(eventually([&] { return std::erase_if(nodes, has_leased) != 0; }));
+    auto leader = nodes.end();
+    auto const finds_leader = [&] {
+      for (auto each = nodes.begin(); each != nodes.end(); ++each) {
+        if (has_leased(*each)) leader = each;
+      }
+      return leader != nodes.end();
+    };
+    REQUIRE(eventually(finds_leader));
+    nodes.erase(leader);
   }
   service_options wrong = addresses.options(1);
   wrong.read_lease = seconds(11);
