@@ -2,6 +2,7 @@
 """`synodctl lock` against synod-coordinator."""
 
 import contextlib
+import itertools
 import os
 import pathlib
 import pty
@@ -226,11 +227,12 @@ class Signals(LockTest):
         self.assertEqual(int(self.line(holder.stdout)), signal.SIGRTMAX)
 
     def test_each_reaches_only_the_command_and_once(self):
-        numbers = self.ALL[:-1]
+        # The thread sanitizer's own thread cannot handle SIGSYS, and gets it if the main thread is in a handler.
+        batches = ([each for each in self.ALL[:-1] if each != signal.SIGSYS], [signal.SIGSYS])
         for words in ((), ("in a group of its own",)):
             holder, command = self.printer(*words)
-            for send in (os.kill, os.killpg):
-                with self.subTest(words=words, send=send):
+            for send, numbers in itertools.product((os.kill, os.killpg), batches):
+                with self.subTest(words=words, send=send, numbers=numbers):
                     for each in numbers:
                         send(holder.pid, each)
                     self.expect(holder, numbers)
