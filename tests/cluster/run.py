@@ -78,8 +78,8 @@ def run_one(options):
                                   + os.environ.get("ASAN_OPTIONS", ""))
     os.environ["TSAN_OPTIONS"] = "allocator_release_to_os_interval_ms=-1:" + os.environ.get("TSAN_OPTIONS", "")
     chosen = CASES[options.one]
-    context = Context(options.server, options.judge, options.work, chosen.requests, options.seed,
-                      not options.short, options.protocol, options.older, options.quorums)
+    context = Context(options.server, options.judge, options.work, chosen.seconds, chosen.requests,
+                      options.seed, not options.short, options.protocol, options.older, options.quorums)
     try:
         chosen.run(context)
         print(f"    {elapsed():6.1f} s  of at most {chosen.seconds}; "

@@ -41,6 +41,7 @@ class Context:
     server: pathlib.Path
     judge: pathlib.Path
     folder: pathlib.Path
+    seconds: int
     requests: int
     seed: int
     long: bool
@@ -60,7 +61,7 @@ class Context:
     def load(self, cluster, addresses=None, **options):
         options.setdefault("budget", self.requests)
         options.setdefault("seed", self.seed)
-        return Load(addresses or cluster.addresses(), self.history, **options)
+        return Load(addresses or cluster.addresses(), self.history, self.seconds, **options)
 
     def rounds(self, short, long):
         return long if self.long else short

@@ -34,13 +34,14 @@ def response_word(kind, value):
 
 
 class Load:
-    """Clients that run until stopped, or until the budget of requests is used up."""
+    """Clients that run until stopped. They slow down if their budget of requests would not last `seconds`."""
 
-    def __init__(self, addresses, history, clients=6, budget=20000, timeout=2.0, live_keys=4,
+    def __init__(self, addresses, history, seconds, clients=6, budget=20000, timeout=2.0, live_keys=4,
                  operations_a_key=150, pause=0.002, seed=1, prefix="k", kinds=KINDS,
                  weights=WEIGHTS):
         self.addresses = list(addresses)
         self.history = history
+        self.deadline = time.monotonic() + seconds
         self.budget = budget
         self.timeout = timeout
         self.live_keys = live_keys
@@ -119,6 +120,13 @@ class Load:
             argument = str((number + 1) * 1000 + client)
         return kind, key, argument
 
+    def _paced_pause(self):
+        """Spreads the last quarter of the budget over the time that is left."""
+        left = self.budget - self.begun
+        if not 0 < left <= self.budget // 4:
+            return self.pause
+        return max(self.pause, len(self.threads) * (self.deadline - time.monotonic()) / left)
+
     def _run(self, client, source):
         home = at = client % len(self.addresses)
         away = 0  # requests since it left its own node
@@ -143,8 +151,7 @@ class Load:
                 connection.close()
                 connection = None
                 at = source.randrange(len(self.addresses))
-            if self.pause:
-                time.sleep(self.pause)
+            self.stopping.wait(self._paced_pause())
         if connection is not None:
             connection.close()
 
