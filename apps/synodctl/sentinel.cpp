@@ -14,9 +14,14 @@ namespace {
 
 // It uses only built-in commands. A trap makes `read` fail, as the end of the input does. The
 // children of a killed child are adopted, and found by a later pass.
+// A report to a closed socket raises SIGPIPE, so that signal is ignored during its own report. No
+// trap may test an exit status: dash changes it if another trap runs in between.
+static_assert(SIGPIPE == 13);
 constexpr char const* script = R"sh(
 exec 4>&2 2>/dev/null
-for each in $signals; do trap "trapped=1; echo $each || trap '' PIPE" $each; done
+on_pipe='trapped=1; trap "" PIPE; echo 13; trap "$on_pipe" PIPE'
+trap "$on_pipe" PIPE
+for each in $signals; do [ $each = 13 ] || trap "trapped=1; echo $each" $each; done
 echo 0
 while trapped=; do
   if read -r line; then echo 0; elif [ -z "$trapped" ]; then break; fi

@@ -254,6 +254,27 @@ class Signals(LockTest):
                 holder.send_signal(signal.SIGCONT)
                 self.expect(holder, [number])
 
+    def test_a_burst_does_not_make_a_later_one_arrive_twice(self):
+        holder, command = self.printer()
+        sentinel = parent_of(parent_of(command))
+        for each in (signal.SIGUSR1, signal.SIGUSR2) * 50_000:  # some arrive while it reports another
+            os.kill(sentinel, each)
+        os.killpg(holder.pid, signal.SIGPIPE)
+        self.assertEqual(int(self.line(holder.stdout)), signal.SIGPIPE)
+        self.expect(holder, [])
+
+    def test_one_that_the_sentinel_cannot_report_does_not_spare_the_job(self):
+        holder = self.lock("--", "sh", "-c", "sleep 600 & echo $PPID $!; wait")
+        supervisor, child = self.pids(holder)
+        sentinel = parent_of(supervisor)
+        for each in (holder.pid, sentinel):  # the sentinel continues when synodctl has ended
+            os.kill(each, signal.SIGSTOP)
+            eventually(lambda pid=each: process_state(str(pid)) == "T")
+        os.kill(sentinel, signal.SIGUSR1)
+        os.kill(supervisor, signal.SIGKILL)
+        holder.kill()
+        eventually(lambda: has_ended(sentinel) and has_ended(child))
+
     def test_one_ends_the_wait_for_the_lock(self):
         self.hold("m")
         waiter = self.hold("m", "echo", "ran")
