@@ -257,8 +257,10 @@ class Signals(LockTest):
     def test_a_burst_does_not_make_a_later_one_arrive_twice(self):
         holder, command = self.printer()
         sentinel = parent_of(parent_of(command))
-        for each in (signal.SIGUSR1, signal.SIGUSR2) * 50_000:  # some arrive while it reports another
-            os.kill(sentinel, each)
+        for _ in range(25):  # a shell nests the traps of a burst, so a much longer one could overflow its stack
+            for each in (signal.SIGUSR1, signal.SIGUSR2) * 2000:
+                os.kill(sentinel, each)
+            eventually(lambda: process_state(str(sentinel)) == "S")
         os.killpg(holder.pid, signal.SIGPIPE)
         self.assertEqual(int(self.line(holder.stdout)), signal.SIGPIPE)
         self.expect(holder, [])
