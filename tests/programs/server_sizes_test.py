@@ -22,7 +22,16 @@ def transact(client, commands):
     return responses[-1]
 
 
+def abridged(response):
+    return [abridged(each) for each in response] if isinstance(response, list) else repr(response)[:100]
+
+
 class Sizes(ServerTest):
+    def assert_response(self, response, expected, nodes):
+        """`assertEqual` would print megabytes."""
+        if response != expected:
+            self.fail("\n".join([str(abridged(response)), *(node.log() for node in nodes)]))
+
     def test_a_large_transaction_on_a_follower(self):
         # The response is too long to survive an election, which follows if the leader applies for 2.5 s.
         leader, follower, _ = self.start_cluster("--election-timeout-ms", "10000", *PATIENT)
@@ -46,10 +55,10 @@ class Sizes(ServerTest):
         everything = list(values.values())
         for node in nodes[:2]:
             with node.connect() as client:
-                self.assertTrue(client.call("MGET", *values) == everything)
+                self.assert_response(client.call("MGET", *values), everything, nodes)
                 client.pipeline(("SET", "n", 1), ("MGET", "n", *values), ("INCR", "n"))
-                self.assertTrue([client.reply() for _ in range(3)] == ["OK", [b"1", *everything], 2])
-                self.assertTrue(transact(client, [("GET", key) for key in values]) == everything)
+                self.assert_response([client.reply() for _ in range(3)], ["OK", [b"1", *everything], 2], nodes)
+                self.assert_response(transact(client, [("GET", key) for key in values]), everything, nodes)
                 self.assertIn("--max-response-mib", client.call("MGET", *values, *values))
 
     def test_far_expiry(self):
