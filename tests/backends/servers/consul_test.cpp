@@ -86,8 +86,10 @@ class datacenter {
 }  // namespace
 
 TEST_CASE("consul: conformance on three servers", "[consul]") {
+  // Autopilot would remove a frozen server, and with it the sessions that it has created.
   datacenter servers{
       3,
+      "autopilot{cleanup_dead_servers=false} "
       R"(primary_datacenter="dc1" acl{enabled=true default_policy="deny" tokens{master="root" agent="root"}})"};
   auto const succeeds = [&](arguments const& words) {
     return eventually(
@@ -132,14 +134,41 @@ TEST_CASE("consul: conformance on three servers", "[consul]") {
        .rotate_credentials = rotate},
       23);
 
+  // A follower denies a new token until it has applied the token's creation.
+  auto const await_token = [&] {
+    REQUIRE(eventually([&] {
+      return has_text(servers.request("GET", "/v1/acl/token/" + accessor + "?stale"), "SecretID");
+    }));
+  };
+  await_token();
   consul_client const app{
       {.endpoints = servers.members[0].endpoint(), .token_file = files / "token", .events = {}}};
   co::registry const caches{app, "t-cache", {.ttl = 60s}};
+  auto const is_listing = [&](std::size_t count) {
+    return eventually([&] { return caches.list(patient())->instances.size() == count; });
+  };
   auto const listed = caches.add({"a:1"}, patient()).value();
-  CHECK(eventually([&] { return caches.list(patient())->instances.size() == 1; }));
-  rotate([] {});
+  CHECK(is_listing(1));
+  rotate(await_token);
   CHECK(listed.remove(patient()).done());
-  CHECK(eventually([&] { return caches.list(patient())->instances.empty(); }));
+  CHECK(is_listing(0));
+
+  {  // Only the first request of a removal is denied.
+    std::string const path = files / "late-token";
+    auto const take_token = [&](auto const&...) {
+      std::ofstream(path) << std::ifstream(files / "token").rdbuf();
+    };
+    take_token();
+    consul_client const late{
+        {.endpoints = servers.members[0].endpoint(), .token_file = path, .events = take_token}};
+    auto const added =
+        co::registry{late, "t-cache", {.ttl = 10min}}.add({"b:1"}, patient()).value();
+    CHECK(is_listing(1));
+    rotate(await_token);
+    std::ofstream(path) << "unknown";
+    CHECK(added.remove(patient()).status() == call_status::permission_denied);
+    CHECK(is_listing(0));
+  }
 
   auto const taken = co::mutex{app, "t-job"}.lock(patient()).value();
   REQUIRE(succeeds(

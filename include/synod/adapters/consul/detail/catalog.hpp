@@ -45,7 +45,11 @@ class consul_registration final : public claim {
   }
   task<call_status> give_back(call_scope& scope) override {
     if (!agent_) co_return call_status::done;
-    if (token_number_ != api_.token_number()) co_await register_instance(scope);
+    if (token_number_ != api_.token_number()) {
+      // A removal under a revoked token would never reach the catalog, and cannot be repeated.
+      call_status const status = co_await register_instance(scope);
+      if (status != call_status::done) co_return status;
+    }
     http_request const request{
         .method = "PUT", .target = "/v1/agent/service/deregister/" + id_, .endpoint = agent_};
     auto const removed = co_await api_.send(scope, request);
