@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: BSL-1.0
 // The clients of ZooKeeper, Consul and Kubernetes without their servers. `./dev backends` has
 // those.
+#include <fstream>
 #include <string>
 #include <vector>
 
 #include "synod/consul.hpp"
 #include "synod/kubernetes.hpp"
 #include "synod/zookeeper.hpp"
+#include "tests/backends/scripted_http.hpp"
 #include "tests/backends/servers.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
+#include "tests/tls/authority.hpp"
 
 namespace {
 
@@ -77,6 +80,31 @@ TEST_CASE("remote clients time out at a wrong address, and stop") {
   check_without_server(zookeeper);
   check_without_server(consul);
   check_without_server(kubernetes);
+}
+
+TEST_CASE("Consul's instance is removed under its new token, after denials and during a stop") {
+  int denials = 0;
+  arguments accepted;
+  scripted_http server{[&](scripted_http::request const& one) -> scripted_http::response {
+    if (remote::mentions(one.target, "/check/pass/")) return {};
+    if (denials > 0) {
+      --denials;
+      return {403, "ACL not found"};
+    }
+    accepted.emplace_back(remote::mentions(one.target, "/deregister/") ? "remove" : "register");
+    return {};
+  }};
+  scratch const files;
+  std::ofstream(files / "token") << "old";
+  synod::consul_client client{
+      {.endpoints = server.endpoint(), .token_file = files / "token", .events = {}}};
+  auto const added = co::registry{client, "cache", {.ttl = 60s}}.add({"a:1"}).value();
+
+  std::ofstream(files / "token") << "new";
+  server.between_requests([&] { denials = 2; });
+  CHECK(added.remove().status() == call_status::permission_denied);
+  client.stop();
+  server.between_requests([&] { CHECK(accepted == arguments{"register", "register", "remove"}); });
 }
 
 TEST_CASE("stored format 1 of a counter on ZooKeeper and Consul") {

@@ -161,8 +161,7 @@ TEST_CASE("consul: conformance on three servers", "[consul]") {
     take_token();
     consul_client const late{
         {.endpoints = servers.members[0].endpoint(), .token_file = path, .events = take_token}};
-    auto const added =
-        co::registry{late, "t-cache", {.ttl = 10min}}.add({"b:1"}, patient()).value();
+    auto const added = co::registry{late, "t-cache", {.ttl = 60s}}.add({"b:1"}, patient()).value();
     CHECK(is_listing(1));
     rotate(await_token);
     std::ofstream(path) << "unknown";

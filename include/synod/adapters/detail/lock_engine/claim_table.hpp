@@ -229,15 +229,15 @@ class claim_table {
   job_ptr give_back(claim_ptr const& which, duration ttl, bool blocks_others = true) {
     auto running = std::make_shared<job>(
         in_.clock, server_.has_queue() ? no_timeout : std::max(ttl, seconds(30)));
-    spawn(which->give_back(running->scope),
-          [running, which, blocks_others, delay = in_.clock.delay_stop()](call_status status) {
-            running->status = status == running->scope.status() && status != call_status::done
-                                  ? call_status::unknown
-                                  : status;
-            if (blocks_others && may_pass(running->scope, status))
-              spawn(persist(running->scope, which, &claim::give_back), [running](call_status) {});
-            running->finished.cancel();
-          });
+    spawn(which->give_back(running->scope), [running, which, blocks_others,
+                                             delay = in_.clock.delay_stop()](call_status status) {
+      running->status = status == running->scope.status() && status != call_status::done
+                            ? call_status::unknown
+                            : status;
+      if (blocks_others && may_pass(running->scope, status))
+        spawn(persist(running->scope, which, &claim::give_back), [running, delay](call_status) {});
+      running->finished.cancel();
+    });
     return running;
   }
   static bool may_pass(call_scope const& scope, call_status failure) {
