@@ -40,10 +40,12 @@ struct workload {
   std::function<void(scratch_directory const&, std::function<void()> const& arm)> run;
   /// With enough memory. Returns what is wrong, if anything.
   std::function<std::string(scratch_directory const&, int acknowledged)> check;
+  /// Whether a run that hangs is a fault, even if it loses nothing.
+  bool must_end = false;
 };
 
-/// Returns whether `body` has returned.
-inline bool in_child(unsigned limit_seconds, auto const& body) {
+/// The wait status of a process that runs `body`. SIGALRM ends it at the limit.
+inline int status_of_child(unsigned limit_seconds, auto const& body) {
   pid_t const child = fork();
   REQUIRE(child >= 0);
   if (child == 0) {
@@ -55,7 +57,12 @@ inline bool in_child(unsigned limit_seconds, auto const& body) {
   }
   int status = 0;
   waitpid(child, &status, 0);
-  return status == 0;
+  return status;
+}
+
+/// Returns whether `body` has returned.
+inline bool in_child(unsigned limit_seconds, auto const& body) {
+  return status_of_child(limit_seconds, body) == 0;
 }
 
 /// Tries every `stride`-th allocation, and under the sanitizers a fifth of those. Returns about how
@@ -69,7 +76,7 @@ inline std::int64_t sweep(workload const& tried, std::int64_t stride = 1) {
   for (;; failing += stride) {
     current = new (shared) report{};
     scratch_directory const here;
-    in_child(10, [&] {
+    int const status = status_of_child(10, [&] {
       // Other threads go on while a process ends.
       std::set_terminate([] {
         std::this_thread::sleep_for(std::chrono::milliseconds{3});
@@ -88,6 +95,7 @@ inline std::int64_t sweep(workload const& tried, std::int64_t stride = 1) {
     });
     INFO("allocation " << failing << ": " << current->problem);
     REQUIRE(current->is_intact);
+    if (tried.must_end && WIFSIGNALED(status)) REQUIRE(WTERMSIG(status) != SIGALRM);
     if (!current->has_failed) break;
   }
   munmap(shared, sizeof(report));

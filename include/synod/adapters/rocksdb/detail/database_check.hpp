@@ -26,7 +26,8 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// Use it between writes, through `periodic_check`: a compaction may delete a file during a run.
 class database_check {
  public:
-  database_check(::rocksdb::DB& db, directory_guard const& guard)
+  /// An exception would leave RocksDB's mutex locked, and closing the database would hang.
+  database_check(::rocksdb::DB& db, directory_guard const& guard) noexcept
       : db_(db),
         watch_(guard.watch()),
         directory_(guard.directory()),

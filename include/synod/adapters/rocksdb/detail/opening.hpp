@@ -70,6 +70,10 @@ class directory_lock {
 
 /// One attempt to open. Nothing is changed in the directory before all that is in it has been
 /// checked.
+///
+/// RocksDB is not exception-safe: closing a database after an interrupted call can append a batch
+/// to the write-ahead log a second time, or hang. So the steps that use a writable database are
+/// `noexcept`, like the log's thread. To the files, a failed allocation is then a crash.
 class opening {
  public:
   opening(std::string path, log_identity const& who, rocksdb_options const& options,
@@ -295,7 +299,7 @@ class opening {
   }
 
   // The result is read back with the checks of every other start.
-  error migrate(opened& all) {
+  error migrate(opened& all) noexcept {
     all.content.log =
         synod::detail::wide_log_table(options_.log_chunk_bytes);  // frees memory for the migration
     ::rocksdb::Status const status = migration(*all.db, all.content).run();
@@ -308,7 +312,7 @@ class opening {
   }
 
   // Into a table file at once, so that who it is does not depend on the write-ahead log.
-  ::rocksdb::Status found(opened& all) {
+  ::rocksdb::Status found(opened& all) noexcept {
     splitmix64 draw(options_.entropy);
     std::uint64_t const incarnation = draw();
     all.content.identity = identity_record{who_.cluster, who_.node, incarnation, draw()};

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: BSL-1.0
+// A failed allocation in the writes that create or migrate a RocksDB log leaves one that opens.
+#include <rocksdb/env.h>
+#include <rocksdb/file_system.h>
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "synod/adapters/rocksdb/rocksdb_log.hpp"
+#include "tests/out_of_memory/sweep.hpp"
+#include "tests/support/stored_fixture.hpp"
+
+namespace synod::test::out_of_memory {
+namespace {
+
+// RocksDB stores its options at the end of its own opening, just before the log's writes.
+class arms_after_options final : public ::rocksdb::FileSystemWrapper {
+ public:
+  explicit arms_after_options(std::function<void()> arm)
+      : FileSystemWrapper(::rocksdb::FileSystem::Default()), arm_(std::move(arm)) {}
+
+  char const* Name() const override { return "synod.test.arms_after_options"; }
+
+  ::rocksdb::IOStatus RenameFile(std::string const& from, std::string const& to,
+                                 ::rocksdb::IOOptions const& options,
+                                 ::rocksdb::IODebugContext* context) override {
+    ::rocksdb::IOStatus status = target()->RenameFile(from, to, options, context);
+    if (to.find("/OPTIONS-") != std::string::npos) arm_();
+    return status;
+  }
+
+ private:
+  std::function<void()> arm_;
+};
+
+// Opens a copy of `original`, or a new directory if that is empty. The log must then end at `last`.
+workload opening_of(fs::path const& original, log_index last) {
+  return {[=](scratch_directory const& here, std::function<void()> const& arm) {
+            if (!original.empty()) fs::copy(original, here.log());
+            auto const env = ::rocksdb::NewCompositeEnv(std::make_shared<arms_after_options>(arm));
+            adapters::rocksdb_options options;
+            options.env = env.get();
+            std::string why;
+            auto const log = adapters::rocksdb_log::open(here.log(), me(), options, why);
+            allocations_left = 0;
+          },
+          [=](scratch_directory const& here, int) -> std::string {
+            std::string why;
+            auto const log = adapters::rocksdb_log::open(here.log(), me(), {}, why);
+            if (!log) return "it does not open: " + why;
+            return log->last() == last ? "" : "it ends at " + std::to_string(log->last().value);
+          },
+          true};
+}
+
+}  // namespace
+
+TEST_CASE("a failure in the first write leaves a RocksDB log that opens") {
+  CHECK(sweep(opening_of({}, {})) > 100);
+}
+
+TEST_CASE("a failure in a migration leaves a RocksDB log that opens", "[.long]") {
+  stored_fixture const stored("rocksdb-log-1");
+  CHECK(sweep(opening_of(stored / "compacted", {15})) > 100);
+}
+
+}  // namespace synod::test::out_of_memory
