@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <new>
 #include <string>
 #include <utility>
 
@@ -35,6 +36,8 @@ class arms_after_options final : public ::rocksdb::FileSystemWrapper {
   std::function<void()> arm_;
 };
 
+constexpr int retry_failed = -1;
+
 // Opens a copy of `original`, or a new directory if that is empty. The log must then end at `last`.
 workload opening_of(fs::path const& original, log_index last) {
   return {[=](scratch_directory const& here, std::function<void()> const& arm) {
@@ -43,10 +46,16 @@ workload opening_of(fs::path const& original, log_index last) {
             adapters::rocksdb_options options;
             options.env = env.get();
             std::string why;
-            auto const log = adapters::rocksdb_log::open(here.log(), me(), options, why);
-            allocations_left = 0;
+            try {
+              auto const log = adapters::rocksdb_log::open(here.log(), me(), options, why);
+              allocations_left = 0;
+            } catch (std::bad_alloc const&) {
+              if (!adapters::rocksdb_log::open(here.log(), me(), {}, why))
+                current->acknowledged = retry_failed;
+            }
           },
-          [=](scratch_directory const& here, int) -> std::string {
+          [=](scratch_directory const& here, int acknowledged) -> std::string {
+            if (acknowledged == retry_failed) return "a caller that goes on cannot open it";
             std::string why;
             auto const log = adapters::rocksdb_log::open(here.log(), me(), {}, why);
             if (!log) return "it does not open: " + why;

@@ -9,45 +9,40 @@
 
 #include <memory>
 #include <string>
-#include <thread>
 
+#include "synod/adapters/rocksdb/detail/without_unwinding.hpp"
 #include "synod/base/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-/// The newer releases close a half-opened database while an exception unwinds, which can hang.
-/// `noexcept` would still unwind; a thread has no handler, so the program ends at the throw.
-template <class Open>
-::rocksdb::Status without_unwinding(Open const& open) {
-  ::rocksdb::Status status;
-  std::thread{[&] { status = open(); }}.join();
-  return status;
-}
-
 template <class DB>
 ::rocksdb::Status open_database(::rocksdb::Options const& options, std::string const& path,
                                 std::unique_ptr<DB>& db) {
-  if constexpr (requires { DB::Open(options, path, &db); }) {
-    return without_unwinding([&] { return DB::Open(options, path, &db); });
-  } else {
-    DB* raw = nullptr;
-    ::rocksdb::Status status = DB::Open(options, path, &raw);
-    db.reset(raw);
-    return status;
-  }
+  return without_unwinding([&] {
+    if constexpr (requires { DB::Open(options, path, &db); }) {
+      return DB::Open(options, path, &db);
+    } else {
+      DB* raw = nullptr;
+      ::rocksdb::Status status = DB::Open(options, path, &raw);
+      db.reset(raw);
+      return status;
+    }
+  });
 }
 
 template <class DB>
 ::rocksdb::Status open_database_read_only(::rocksdb::Options const& options,
                                           std::string const& path, std::unique_ptr<DB>& db) {
-  if constexpr (requires { DB::OpenForReadOnly(options, path, &db); }) {
-    return without_unwinding([&] { return DB::OpenForReadOnly(options, path, &db); });
-  } else {
-    DB* raw = nullptr;
-    ::rocksdb::Status status = DB::OpenForReadOnly(options, path, &raw);
-    db.reset(raw);
-    return status;
-  }
+  return without_unwinding([&] {
+    if constexpr (requires { DB::OpenForReadOnly(options, path, &db); }) {
+      return DB::OpenForReadOnly(options, path, &db);
+    } else {
+      DB* raw = nullptr;
+      ::rocksdb::Status status = DB::OpenForReadOnly(options, path, &raw);
+      db.reset(raw);
+      return status;
+    }
+  });
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

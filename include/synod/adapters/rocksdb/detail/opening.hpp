@@ -51,7 +51,9 @@ struct opened {
 class directory_lock {
  public:
   explicit directory_lock(std::string const& directory) {
-    status_ = ::rocksdb::Env::Default()->LockFile(absolute_path(directory) + "/LOCK", &lock_);
+    std::string const file = absolute_path(directory) + "/LOCK";
+    // An exception would leave a mutex of the whole process locked.
+    status_ = [&]() noexcept { return ::rocksdb::Env::Default()->LockFile(file, &lock_); }();
   }
   ~directory_lock() { release(); }
   directory_lock(directory_lock const&) = delete;
