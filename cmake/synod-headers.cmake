@@ -1019,6 +1019,7 @@ set(SYNOD_ROCKSDB_HEADERS
   synod/adapters/rocksdb/detail/records.hpp
   synod/adapters/rocksdb/detail/snapshot_shelf.hpp
   synod/adapters/rocksdb/detail/wal_check.hpp
+  synod/adapters/rocksdb/detail/without_unwinding.hpp
   synod/adapters/rocksdb/rocksdb_log.hpp
   synod/adapters/rocksdb/rocksdb_options.hpp
 )
