@@ -10,17 +10,19 @@
 #include <exception>
 #include <new>
 #include <string_view>
+#include <system_error>
 
 namespace tool {
 
-[[noreturn]] inline void exit_for_memory() noexcept {
-  constexpr std::string_view line = "error: out of memory\n";
+[[noreturn]] inline void exit_for_memory(
+    std::string_view line = "error: out of memory\n") noexcept {
   [[maybe_unused]] auto const written = ::write(STDERR_FILENO, line.data(), line.size());
   std::_Exit(1);
 }
 
 /// Call it once, before any thread starts. An allocation that fails in a thread or in a `noexcept`
-/// function then ends the program with status 1, instead of aborting it.
+/// function then ends the program with status 1, instead of aborting it. So does a thread that
+/// cannot start there.
 inline void exit_when_out_of_memory() {
   // g++ before 14 may call `std::terminate` without a current exception.
   static thread_local bool has_failed = false;
@@ -42,6 +44,11 @@ inline void exit_when_out_of_memory() {
       if (std::current_exception()) throw;
     } catch (std::bad_alloc const&) {
       is_out_of_memory = true;
+    } catch (std::system_error const& failure) {
+      if (failure.code() == std::errc::resource_unavailable_try_again) {
+        exit_for_memory("error: out of memory or threads\n");
+      }
+      is_out_of_memory = false;
     } catch (...) {
       is_out_of_memory = false;
     }

@@ -6,6 +6,8 @@
 #include <csignal>
 #include <cstdlib>
 #include <new>
+#include <system_error>
+#include <thread>
 
 #include "apps/tool/out_of_memory.hpp"
 #include "tests/support/catch.hpp"
@@ -18,6 +20,7 @@ int end_of(void (*body)()) {
   pid_t const child = fork();
   REQUIRE(child >= 0);
   if (child == 0) {
+    std::set_terminate(std::abort);
     tool::exit_when_out_of_memory();
     body();
     std::_Exit(0);
@@ -35,10 +38,20 @@ void abort_while_unwinding() {
   }
 }
 
+template <std::errc Code>
+void throw_in_a_thread() {
+  std::thread{[] { throw std::system_error{std::make_error_code(Code)}; }}.join();
+}
+
 }  // namespace
 
 TEST_CASE("a program exits with 1 if it aborts after a failed allocation, and only then") {
   CHECK(end_of(abort_while_unwinding) == 1);
   CHECK(end_of([] { std::abort(); }) == -SIGABRT);
+}
+
+TEST_CASE("a program exits with 1 if a thread cannot start where no handler can catch that") {
+  CHECK(end_of(throw_in_a_thread<std::errc::resource_unavailable_try_again>) == 1);
+  CHECK(end_of(throw_in_a_thread<std::errc::invalid_argument>) == -SIGABRT);
 }
 // NOLINTEND(bugprone-chained-comparison)

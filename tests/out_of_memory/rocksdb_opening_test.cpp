@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: BSL-1.0
-// A failed allocation in the writes that create or migrate a RocksDB log leaves one that opens.
+// A failed allocation in the writes that create or migrate a RocksDB log leaves one that opens,
+// and a thread that cannot start leaves no half-opened one in the process.
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 
+#include <cstdint>
+#include <cstdlib>
+#include <exception>
 #include <functional>
 #include <memory>
 #include <new>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "synod/adapters/rocksdb/rocksdb_log.hpp"
@@ -64,7 +69,54 @@ workload opening_of(fs::path const& original, log_index last) {
           true};
 }
 
+[[noreturn]] void fail_to_start_a_thread() {
+  throw std::system_error{std::make_error_code(std::errc::resource_unavailable_try_again)};
+}
+
+class without_pools final : public ::rocksdb::EnvWrapper {
+ public:
+  without_pools() : EnvWrapper(::rocksdb::Env::Default()) {}
+
+  void IncBackgroundThreadsIfNeeded(int, Priority) override { fail_to_start_a_thread(); }
+};
+
+enum class outcome : std::uint8_t { opened, ended, opened_again, stays_closed };
+
+// Of a process that opens a new log in `env`, and after an exception tries the default one.
+outcome outcome_in(scratch_directory const& here, std::function<::rocksdb::Env*()> const& env) {
+  int const status = status_of_child(60, [&] {
+    std::set_terminate([] { std::_Exit(static_cast<int>(outcome::ended)); });
+    adapters::rocksdb_options options;
+    options.env = env();
+    std::string why;
+    try {
+      if (adapters::rocksdb_log::open(here.log(), me(), options, why)) return;
+    } catch (std::system_error const&) {
+      if (adapters::rocksdb_log::open(here.log(), me(), {}, why))
+        std::_Exit(static_cast<int>(outcome::opened_again));
+    }
+    std::_Exit(static_cast<int>(outcome::stays_closed));
+  });
+  REQUIRE(WIFEXITED(status));
+  return static_cast<outcome>(WEXITSTATUS(status));
+}
+
 }  // namespace
+
+TEST_CASE("a caller can try again if RocksDB's thread pools cannot start") {
+  scratch_directory const here;
+  CHECK(outcome_in(here, [] { return new without_pools; }) == outcome::opened_again);
+}
+
+// RocksDB starts its timer's thread when it has stored its options.
+TEST_CASE("a thread that cannot start late in RocksDB's opening ends the program") {
+  scratch_directory const here;
+  CHECK(outcome_in(here, [] {
+          auto const files = std::make_shared<arms_after_options>(fail_to_start_a_thread);
+          return ::rocksdb::NewCompositeEnv(files).release();
+        }) == outcome::ended);
+  CHECK(outcome_in(here, ::rocksdb::Env::Default) == outcome::opened);
+}
 
 TEST_CASE("a failure in the first write leaves a RocksDB log that opens") {
   CHECK(sweep(opening_of({}, {})) > 100);

@@ -18,7 +18,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 template <class DB>
 ::rocksdb::Status open_database(::rocksdb::Options const& options, std::string const& path,
                                 std::unique_ptr<DB>& db) {
-  return without_unwinding([&] {
+  return without_unwinding(*options.env, [&] {
     if constexpr (requires { DB::Open(options, path, &db); }) {
       return DB::Open(options, path, &db);
     } else {
@@ -33,7 +33,7 @@ template <class DB>
 template <class DB>
 ::rocksdb::Status open_database_read_only(::rocksdb::Options const& options,
                                           std::string const& path, std::unique_ptr<DB>& db) {
-  return without_unwinding([&] {
+  return without_unwinding(*options.env, [&] {
     if constexpr (requires { DB::OpenForReadOnly(options, path, &db); }) {
       return DB::OpenForReadOnly(options, path, &db);
     } else {
