@@ -73,11 +73,22 @@ workload opening_of(fs::path const& original, log_index last) {
   throw std::system_error{std::make_error_code(std::errc::resource_unavailable_try_again)};
 }
 
+// As in RocksDB, a pool that has failed before tries to start its thread only for a job.
 class without_pools final : public ::rocksdb::EnvWrapper {
  public:
-  without_pools() : EnvWrapper(::rocksdb::Env::Default()) {}
+  explicit without_pools(bool has_failed)
+      : EnvWrapper(::rocksdb::Env::Default()), has_failed_(has_failed) {}
 
-  void IncBackgroundThreadsIfNeeded(int, Priority) override { fail_to_start_a_thread(); }
+  void IncBackgroundThreadsIfNeeded(int, Priority) override {
+    if (!has_failed_) fail_to_start_a_thread();
+  }
+
+  void Schedule(void (*)(void*), void*, Priority, void*, void (*)(void*)) override {
+    fail_to_start_a_thread();
+  }
+
+ private:
+  bool has_failed_;
 };
 
 enum class outcome : std::uint8_t { opened, ended, opened_again, stays_closed };
@@ -105,7 +116,8 @@ outcome outcome_in(scratch_directory const& here, std::function<::rocksdb::Env*(
 
 TEST_CASE("a caller can try again if RocksDB's thread pools cannot start") {
   scratch_directory const here;
-  CHECK(outcome_in(here, [] { return new without_pools; }) == outcome::opened_again);
+  bool const has_failed = GENERATE(false, true);
+  CHECK(outcome_in(here, [=] { return new without_pools{has_failed}; }) == outcome::opened_again);
 }
 
 // RocksDB starts its timer's thread when it has stored its options.

@@ -8,6 +8,7 @@
 #include <rocksdb/env.h>
 #include <rocksdb/status.h>
 
+#include <initializer_list>
 #include <thread>
 
 #include "synod/base/abi.hpp"
@@ -18,8 +19,11 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// below it. The thread pools of `env` start first, so a failure there is the caller's exception.
 template <class Open>
 ::rocksdb::Status without_unwinding(::rocksdb::Env& env, Open const& open) {
-  env.IncBackgroundThreadsIfNeeded(1, ::rocksdb::Env::LOW);
-  env.IncBackgroundThreadsIfNeeded(1, ::rocksdb::Env::HIGH);
+  for (auto const pool : {::rocksdb::Env::LOW, ::rocksdb::Env::HIGH}) {
+    env.IncBackgroundThreadsIfNeeded(1, pool);
+    // A pool whose thread has once failed to start tries again only when it gets a job.
+    env.Schedule([](void*) {}, nullptr, pool);
+  }
   ::rocksdb::Status status;
   std::thread{[&] { status = open(); }}.join();
   return status;
