@@ -132,15 +132,15 @@ add_test(NAME format
 set_tests_properties(format PROPERTIES TIMEOUT 300 SKIP_REGULAR_EXPRESSION "SKIPPED: ")
 
 # Every tests/must_not_compile/*.cpp, see the README there.
-file(GLOB refused CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/must_not_compile/*.cpp")
+if(Python3_FOUND)
+  file(GLOB refused CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/must_not_compile/*.cpp")
+else()
+  message(STATUS "synod: leaving out tests/must_not_compile; missing: Python3")
+endif()
 foreach(file IN LISTS refused)
   cmake_path(GET file STEM name)
   add_test(NAME must_not_compile.${name}
-    COMMAND "${CMAKE_COMMAND}"
-      "-DFILE=${file}"
-      "-DLAUNCHER=${CMAKE_CXX_COMPILER_LAUNCHER}"
-      "-DCOMPILER=${CMAKE_CXX_COMPILER}"
-      "-DINCLUDES=$<TARGET_PROPERTY:synod-two-units,INCLUDE_DIRECTORIES>"
-      -P "${CMAKE_CURRENT_SOURCE_DIR}/must_not_compile/check.cmake")
-  set_tests_properties(must_not_compile.${name} PROPERTIES TIMEOUT 120 LABELS must_not_compile)
+    COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/must_not_compile/check.py" "${file}"
+      "--cxx=${CMAKE_CXX_COMPILER}" "--includes=$<TARGET_PROPERTY:synod-two-units,INCLUDE_DIRECTORIES>")
+  set_tests_properties(must_not_compile.${name} PROPERTIES TIMEOUT 600 LABELS must_not_compile)
 endforeach()
