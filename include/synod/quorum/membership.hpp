@@ -212,9 +212,8 @@ struct basic_membership {
     }
     return nullptr;
   }
-  SYNOD_DANGLES constexpr group_member const* find(node_id node) const&& noexcept {
-    return find(node);
-  }
+  group_member const* find(node_id) const&& noexcept
+      SYNOD_DELETED("the result refers to a temporary: store the membership in a variable first");
 
   /// Returns the node's index in `members`, or `members.size()` for a non-member.
   constexpr std::size_t place_of(node_id node) const noexcept {
