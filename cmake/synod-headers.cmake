@@ -40,6 +40,8 @@ set(SYNOD_HEADERS
   synod/base/contract.hpp
   synod/base/detail/backoff.hpp
   synod/base/detail/escape_text.hpp
+  synod/base/detail/hook_list.hpp
+  synod/base/detail/hook_probe.hpp
   synod/base/detail/or_else_abandon.hpp
   synod/base/detail/owning_span.hpp
   synod/base/detail/portable_integers.hpp

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: BSL-1.0
+// The list of all members that synod looks for in a user's type, by the role of that type.
+// hook_probe.hpp shows how a role is checked.
+//
+// An enumerator is the name of a member. One that begins with `bad_` stands for another mistake,
+// such as a mandatory member that is missing.
+#pragma once
+
+#include "synod/base/abi.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+// --- rings and balancers ---
+
+// --- quorums, reflection, resilience and the history checker ---
+
+// --- cores ---
+
+/// The sink of a `core_host`.
+struct sink_hook {
+  enum id { none, decided, stepped, may_campaign, may_commit };
+};
+
+// --- state machines ---
+
+}  // namespace synod::inline SYNOD_ABI::detail

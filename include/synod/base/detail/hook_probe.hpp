@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: BSL-1.0
+// Finds a member that has a hook's name and cannot be used as that hook.
+//
+//     template <class Sink>
+//     inline constexpr auto wrong_sink_hook =
+//         first_wrong(SYNOD_MISTYPED(sink_hook, Sink, stepped, has_stepped<Sink>), ...);
+//
+//     template <sink_hook::id Wrong, class Sink>
+//     struct sink_report {
+//       static_assert(is_not(Wrong, sink_hook::stepped), "sink: write `void stepped()`");
+//     };
+//
+//     static_assert(sizeof(sink_report<wrong_sink_hook<Sink>, Sink>) != 0);  // at the entry point
+//
+// Finding never fails to compile. The entry point instantiates the report, so that there is one
+// error with a short backtrace, and instantiates nothing else unless the result is `none`.
+#pragma once
+
+#include <type_traits>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/detail/hook_list.hpp"
+
+/// Whether `Type` has a function or a data member `name`, which must be in the list `Hooks`. It may
+/// be private, inherited, overloaded or a template. In a final class, only public members are
+/// found. A nested type is no hook. False without looking if `skip` is true.
+#define SYNOD_HAS_MEMBER(Hooks, Type, name, skip)                                          \
+  ((                                                                                       \
+       !requires { ::synod::detail::name_probe<Type, Hooks, (skip)>::name; } &&            \
+       !requires { typename Type::name; } && !requires { sizeof(struct Type::name*); }) || \
+   requires(::synod::detail::if_final<Type, (skip)>& synod_one,                            \
+            ::synod::detail::any_argument synod_any) {                                     \
+     requires std::is_final_v<::synod::detail::if_final<Type, (skip)>>;                    \
+     requires requires { &Type::name; } || requires { synod_one.name(); } ||               \
+                  requires { synod_one.name(synod_any); } ||                               \
+                  requires { synod_one.name(synod_any, synod_any); } ||                    \
+                  requires { synod_one.name(synod_any, synod_any, synod_any); };           \
+   })
+
+/// `Hooks::name` if `Type` has such a member although `is_usable` is false, or else `Hooks::none`.
+#define SYNOD_MISTYPED(Hooks, Type, name, is_usable) \
+  (SYNOD_HAS_MEMBER(Hooks, Type, name, is_usable) ? Hooks::name : Hooks::none)
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// A name of `Hooks` is ambiguous here if `Type` has it too.
+template <class Type, class Hooks, bool Skip,
+          bool = !Skip && std::is_class_v<Type> && !std::is_final_v<Type>>
+struct name_probe : Hooks {};
+template <class Type, class Hooks>
+struct name_probe<Type, Hooks, false, true> : Type, Hooks {};
+
+struct any_argument {
+  template <class T>
+  operator T&() const noexcept;  // NOLINT(google-explicit-constructor)
+};
+
+template <class Type, bool Skip>
+using if_final = std::conditional_t<!Skip && std::is_final_v<Type>, Type, any_argument>;
+
+/// Unlike `!=`, this adds no note to a failed `static_assert`.
+constexpr bool is_not(int wrong, int hook) noexcept { return wrong != hook; }
+
+/// The first that is not `none`.
+template <class Id, class... Ids>
+constexpr Id first_wrong(Id first, Ids... others) noexcept {
+  ((first = first != Id{} ? first : others), ...);
+  return first;
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
