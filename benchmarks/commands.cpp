@@ -151,7 +151,8 @@ class cluster {
     if (memory == MAP_FAILED) throw std::bad_alloc{};
     shared_ = new (memory) mailbox;
     std::vector<std::string> unused;
-    synod::service_options options{.peers = ::bench::draw_addresses(unused), .events = {}};
+    synod::service_options options{
+        .peers = ::bench::draw_addresses(unused), .data = synod::in_memory, .events = {}};
     for (pid_t& node : nodes_) {
       ++options.id;
       if (!directory.empty()) options.data = directory + "/" + std::to_string(options.id);

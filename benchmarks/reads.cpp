@@ -44,8 +44,10 @@ void measure(char const* name, auto const& read) {
 void run(synod::duration lease) {
   std::vector<std::unique_ptr<synod::service<counter>>> nodes;
   for (std::uint64_t id = 1; id <= 3; ++id) {
-    synod::service_options options{
-        .id = id, .peers = "1=127.0.0.1:24411,2=127.0.0.1:24412,3=127.0.0.1:24413", .events = {}};
+    synod::service_options options{.id = id,
+                                   .peers = "1=127.0.0.1:24411,2=127.0.0.1:24412,3=127.0.0.1:24413",
+                                   .data = synod::in_memory,
+                                   .events = {}};
     options.peer_listen = "127.0.0.1:" + std::to_string(24400 + id);
     options.call_timeout = synod::seconds(60);
     options.read_lease = lease;

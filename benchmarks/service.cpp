@@ -287,7 +287,7 @@ void on_disk(std::string const& directory, int rounds) {
 }
 
 /// Four threads with 64 calls under way each, at the leader.
-void in_memory() {
+void run_in_memory() {
   std::vector<std::string> clients;
   std::string const peers = draw_addresses(clients);
   std::vector<std::unique_ptr<service<store>>> nodes;
@@ -295,6 +295,7 @@ void in_memory() {
     service_options options;
     options.id = id;
     options.peers = peers;
+    options.data = in_memory;
     options.events = {};
     nodes.push_back(std::make_unique<service<store>>(options));
   }
@@ -349,5 +350,5 @@ int main(int argc, char** argv) {
   std::filesystem::create_directories(directory);
   on_disk(directory, argc > 2 ? std::atoi(argv[2]) : 40);
   std::filesystem::remove_all(directory);
-  in_memory();
+  run_in_memory();
 }

@@ -64,6 +64,7 @@ class nodes {
       options.clients = clients_at_[id - 1];
       options.events = {};
       std::string const name = "node-" + std::to_string(id);
+      options.data = in_memory;
       if (!directory.empty()) options.data = directory + (ca == nullptr ? "/plain-" : "/") + name;
       if (ca != nullptr) options.tls = ca->sign(name);
       processes_.push_back(fork());

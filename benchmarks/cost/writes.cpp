@@ -113,6 +113,7 @@ std::vector<std::unique_ptr<Node>> start_nodes(boost::asio::io_context& loop, Op
                                                std::string const& directory) {
   std::vector<std::string> unused;
   options.peers = bench::draw_addresses(unused);
+  options.data = synod::in_memory;
   options.events = {};
   std::vector<std::unique_ptr<Node>> nodes;
   for (options.id = 1; options.id <= 3; ++options.id) {

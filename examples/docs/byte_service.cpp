@@ -47,7 +47,7 @@ struct counting final : synod::adapters::loop_caller {
 
 int main() {
   // begin calls
-  synod::service<machine::kv> keys{{.id = 1, .peers = "1=127.0.0.1:0"}};
+  synod::service<machine::kv> keys{{.id = 1, .peers = "1=127.0.0.1:0", .data = synod::in_memory}};
   keys.call(synod::byte_command{bytes_of(machine::kv_add{visits, 5})}).value();
   std::vector<std::byte> const response =
       *keys.call(synod::byte_question{bytes_of(machine::kv_count{})});
@@ -56,7 +56,8 @@ int main() {
 
   // begin attach
   boost::asio::io_context loop;
-  synod::service<machine::kv> in_loop{loop, {.id = 1, .peers = "1=127.0.0.1:0"}};
+  synod::service<machine::kv> in_loop{
+      loop, {.id = 1, .peers = "1=127.0.0.1:0", .data = synod::in_memory}};
   counting caller{in_loop.node()};
   while (caller.done + caller.failed < 100) loop.run_one();
   in_loop.stop();  // before its caller is gone
@@ -64,7 +65,8 @@ int main() {
   if (caller.failed != 0) return 2;
 
   // Limits under which calls would wait in vain are refused.
-  synod::service_options const outside{.id = 1, .peers = "1=127.0.0.1:0", .clients = "127.0.0.1:0"};
+  synod::service_options const outside{
+      .id = 1, .peers = "1=127.0.0.1:0", .data = synod::in_memory, .clients = "127.0.0.1:0"};
   for (auto const& wrong : {synod::service_tuning{.limits = {}},
                             synod::service_tuning{.limits = {}, .sessions = {.window = 16}},
                             synod::service_tuning{.limits = {1, 64, 1, synod::seconds(1)}},

@@ -23,7 +23,8 @@ void report_once(std::string const& servers) {  // "10.0.0.1:8379,10.0.0.2:8379,
 int main(int count, char** arguments) {
   if (count == 2) return report_once(arguments[1]), 0;
   // begin node
-  synod::service<co::machine> cluster{{.id = 1, .peers = "1=127.0.0.1:0"}};
+  synod::service<co::machine> cluster{
+      {.id = 1, .peers = "1=127.0.0.1:0", .data = synod::in_memory}};
   // end node
   co::queue{cluster}.produce({"orders", "42", "two chairs"}).value();
 

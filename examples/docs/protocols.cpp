@@ -91,9 +91,9 @@ int main() {
   synod::memory_log log;
   if (!found(log)) return 1;
   // begin run
-  paxos_counter machine{{.id = 1, .peers = "1=127.0.0.1:0"}};  // one node, in memory
+  paxos_counter machine{{.id = 1, .peers = "1=127.0.0.1:0", .data = synod::in_memory}};
   std::cout << machine.call(add{3}) << '\n';
   // end run
-  counter_by_votes alone{{.id = 1, .peers = "1=127.0.0.1:0"}};
+  counter_by_votes alone{{.id = 1, .peers = "1=127.0.0.1:0", .data = synod::in_memory}};
   return machine.call(add{4}).value() == 7 && alone.call(add{5}).value() == 5 ? 0 : 1;
 }

@@ -97,7 +97,7 @@ void lead_when_elected(synod::replicated<election>& group, std::string const& na
 // end lead
 
 int main() {
-  synod::service_options const alone{.id = 1, .peers = "1=127.0.0.1:0"};
+  synod::service_options const alone{.id = 1, .peers = "1=127.0.0.1:0", .data = synod::in_memory};
   synod::service<lock> guard{alone};
   only_one_at_a_time(guard);
 

@@ -102,7 +102,7 @@ boost::asio::awaitable<void> count(synod::replicated<counter>& machine, bool& is
 // Those that need other machines are compiled, and not called.
 int main() {
   // begin alone
-  synod::service<counter> machine{{.id = 1, .peers = "1=127.0.0.1:0"}};  // one node, in memory
+  synod::service<counter> machine{{.id = 1, .peers = "1=127.0.0.1:0", .data = synod::in_memory}};
   // end alone
 
   // begin threads
@@ -156,7 +156,8 @@ int main() {
 
   // begin loop
   boost::asio::io_context loop;
-  synod::service<counter> other{loop, {.id = 1, .peers = "1=127.0.0.1:0"}};
+  synod::service<counter> other{loop,
+                                {.id = 1, .peers = "1=127.0.0.1:0", .data = synod::in_memory}};
   bool is_over = false;
   boost::asio::co_spawn(loop, count(other, is_over), boost::asio::detached);
   while (!is_over) loop.run_one();

@@ -21,6 +21,7 @@ int main() {
   synod::service<counter> machine{
       {.id = 1,
        .peers = "1=127.0.0.1:7379",
+       .data = synod::in_memory,
        .clients = "127.0.0.1:8379",
        .tls =
            synod::tls{.certificate = "node-1.pem", .key = "node-1.key", .authorities = "ca.pem"}}};

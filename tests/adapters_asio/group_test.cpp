@@ -15,8 +15,8 @@ namespace {
 
 using namespace peers;
 
-struct in_memory : raft::with<option::storage<memory_log>> {};
-using core = raft::core<in_memory>;
+struct on_memory_log : raft::with<option::storage<memory_log>> {};
+using core = raft::core<on_memory_log>;
 
 // What comes from the other nodes; it goes to the replica, which is there only later.
 struct mailbox {

@@ -79,6 +79,7 @@ class rig {
     if (options_.contains(id)) return options_[id];
     options_type& made = options_[id];
     made.id = id;
+    made.data = synod::in_memory;
     made.joins = id > initial_;
     made.peers = entry(1);
     for (std::uint64_t other = 2; other <= initial_; ++other) made.peers += "," + entry(other);

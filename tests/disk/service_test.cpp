@@ -119,9 +119,11 @@ TEST_CASE("a database that does not fit the log stops the start, and nothing is 
 
   copy("log", "log1");
   CHECK(at.start(1)->call(append{"a", "x"}).value() == 3);
-  CHECK_THROWS_AS(
-      (service<file_store>{{.id = 1, .peers = at.addresses[0]}, file_store{at.database(2)}}),
-      service_error);
+  for (std::string const& data : {std::string{}, std::string{in_memory}}) {
+    CHECK_THROWS_WITH((service<file_store>{{.id = 1, .peers = at.addresses[0], .data = data},
+                                           file_store{at.database(2)}}),
+                      "data: a state machine on disk needs a data directory for its log");
+  }
 }
 
 TEST_CASE("an old copy of a database catches up from a log that has all its entries") {

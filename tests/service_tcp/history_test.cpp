@@ -205,7 +205,10 @@ TEST_CASE("a follower whose disk went back in time is reported and fenced") {
 }
 
 TEST_CASE("peer_listen is bound instead of the advertised address") {
-  service_options options{.id = 1, .peers = "1=192.0.2.1:7379", .events = {}};  // never dialed
+  service_options options{.id = 1,
+                          .peers = "1=192.0.2.1:7379",  // never dialed
+                          .data = in_memory,
+                          .events = {}};
   CHECK(start_error(options).starts_with("peers: cannot listen"));
   options.peer_listen = "127.0.0.1:0";
   CHECK(start_error(options).empty());

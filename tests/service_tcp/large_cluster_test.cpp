@@ -35,7 +35,11 @@ struct many_nodes {
     return text;
   }
   service_options options(std::size_t id, std::size_t voters, std::size_t all) {
-    return {.id = id, .peers = list(voters, all), .call_timeout = test::hang_guard(), .events = {}};
+    return {.id = id,
+            .peers = list(voters, all),
+            .data = in_memory,
+            .call_timeout = test::hang_guard(),
+            .events = {}};
   }
   service<counter>& start(service_options const& chosen) {
     return *(running[chosen.id] = std::make_unique<service<counter>>(chosen));
@@ -75,6 +79,7 @@ TEST_CASE("a node whose log holds seven members stops in a group of eight") {
   for (std::size_t id = 1; id <= 7; ++id) cluster.start(cluster.options(id, 1, 7));
   REQUIRE(cluster.running[1]->call(add{5}));
   service_options small = cluster.options(8, 1, 8);
+  small.data.clear();
   small.open_log = [](log_opening const&, std::string&) {
     return any_log{std::make_shared<memory_disk>(8)};
   };

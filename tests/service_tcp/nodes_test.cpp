@@ -55,7 +55,7 @@ class changing_service {
     o.clients = address(client_addresses_, id);
     o.joins = joins;
     o.replaces = replaces;
-    if (!data.empty()) o.data = directory(id);
+    o.data = data.empty() ? in_memory : directory(id);
     o.call_timeout = test::hang_guard();
     o.election_timeout = election_timeout;
     o.snapshot_entries = 500;

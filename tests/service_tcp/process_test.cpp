@@ -41,6 +41,7 @@ struct embedded {
   service_options options{
       .id = 1,
       .peers = "1=127.0.0.1:0",
+      .data = in_memory,
       .clients = "127.0.0.1:" + std::to_string(port),
       .events = [this](std::string_view event) { events.append(event) += '\n'; }};
 

@@ -80,6 +80,7 @@ struct three_banks : test::three_nodes {
 service_options alone() {
   return {.id = 1,
           .peers = "1=127.0.0.1:0",
+          .data = in_memory,
           .call_timeout = test::hang_guard(),
           .election_timeout = milliseconds(10),
           .events = {}};
@@ -89,6 +90,7 @@ service_options lonely() {
   auto const nobody = [] { return "127.0.0.1:" + std::to_string(peers::free_port()); };
   return {.id = 1,
           .peers = "1=" + nobody() + ",2=" + nobody() + ",3=" + nobody(),
+          .data = in_memory,
           .call_timeout = milliseconds(100),
           .events = {}};
 }
@@ -248,6 +250,7 @@ TEST_CASE("an option that is wrong is named") {
   begins(with([](auto& o) { o.snapshot_entries = 0; }), "snapshot_entries: ");
   begins(with([](auto& o) { o.data = "/dev/null/bank"; }), "data: ");
   begins(with([](auto& o) {
+           o.data.clear();
            o.open_log = [](log_opening const&, std::string& why) { return why = "no", any_log{}; };
          }),
          "open_log: no");
@@ -263,10 +266,28 @@ TEST_CASE("an option that is wrong is named") {
 
   auto const disk = std::make_shared<memory_disk>(1);
   service_options other = alone();
+  other.data.clear();
   other.open_log = [&](log_opening const&, std::string&) { return any_log{disk}; };
   CHECK(refusal_of(other) == "it started");
   other.peers = "1=127.0.0.1:1,2=127.0.0.1:2";
   begins(other, "peers: they name nodes 1, 2; this node's log has nodes 1");
+}
+
+TEST_CASE("a node runs in memory only if that is chosen by name") {
+  service_options o = alone();
+  SECTION("with peers") { o = lonely(); }
+  SECTION("joining") { o = lonely(), o.joins = true; }
+  SECTION("alone, with clients") { o.clients = "127.0.0.1:0"; }
+  CHECK(refusal_of(o) == "it started");
+
+  o.data += "/log";
+  CHECK(refusal_of(o).starts_with("data: contains a null character"));
+  o.data = "";
+  CHECK(refusal_of(o).starts_with(
+      "data: is not set: name this node's directory, or write `.data = synod::in_memory`"));
+  o.data = in_memory;
+  o.open_log = [](log_opening const&, std::string&) { return any_log{}; };
+  CHECK(refusal_of(o) == "open_log: cannot be combined with `data`");
 }
 
 TEST_CASE("what cannot be done says so") {
@@ -322,6 +343,7 @@ TEST_CASE("an exception that leaves a callback in the thread of the service ends
 TEST_CASE("a disk that fails ends the service, which says why") {
   auto const disk = std::make_shared<failing_disk>(1);
   service_options o = alone();
+  o.data.clear();
   o.open_log = [&](log_opening const&, std::string&) { return any_log{disk}; };
   bank one{o};
   CHECK(one.call(transfer{"a", "b", 1}).done());
@@ -585,7 +607,7 @@ TEST_CASE("clients from outside: strangers are turned away, and nobody else noti
 }
 
 TEST_CASE("a client that was at rest keeps its connection") {
-  service_options o{.id = 1, .peers = "1=127.0.0.1:0", .events = {}};
+  service_options o{.id = 1, .peers = "1=127.0.0.1:0", .data = in_memory, .events = {}};
   o.clients = "127.0.0.1:" + std::to_string(peers::free_port());
   bank const one{o};
   std::mutex mutex;

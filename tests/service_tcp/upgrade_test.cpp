@@ -112,6 +112,7 @@ TEST_CASE("an upgrade waits for the nodes of the log, whatever `peers` says", "[
   joining.joins = true;
   joining.clients.clear();
   joining.open_log = {};
+  joining.data = in_memory;
   service<second_program> four{joining};
   REQUIRE(test::eventually([&] { return to_text(four.metrics().members) == "voters 1 2 3 4"; }));
   REQUIRE(four.call(multiply{2}).status() == call_status::not_understood);

@@ -143,6 +143,7 @@ TEST_CASE("sharded tcp: an error at the start names the option") {
   };
   rejects("id", &sharded_options::id, 2U);
   rejects("peers", &sharded_options::peers, "1=nowhere");
+  rejects("data", &sharded_options::data, "");
   rejects("shards", &sharded_options::shards, 0U);
   rejects("replicas", &sharded_options::replicas, 7U);
   rejects("clients", &sharded_options::clients, "8379");
@@ -153,7 +154,7 @@ TEST_CASE("sharded tcp: an error at the start names the option") {
   rejects("peers", &sharded_options::replicas, 3U);
   rejects("bootstrap", &sharded_options::bootstrap, bootstrap_policy::never);
   bank.start(1);
-  rejects("peers", &sharded_options::data, "");
+  rejects("peers", &sharded_options::data, in_memory);
   rejects("data", &sharded_options::peer_listen, free_address());
   bank[1].stop();
   rejects("shards", &sharded_options::shards, 9U);
@@ -176,7 +177,7 @@ TEST_CASE("sharded tcp: status pages") {
 
 TEST_CASE("sharded tcp: in the caller's loop, a callback may throw or destroy the service") {
   tcp_bank bank{1};
-  bank.options(1).data.clear();
+  bank.options(1).data = in_memory;
   boost::asio::io_context loop;
   auto node = std::make_unique<bank_node>(loop, bank.options(1));
   call_status last = call_status::done;

@@ -94,6 +94,7 @@ void in_four_threads(std::function<void(std::uint32_t)> const& each,
 service_options alone() {
   return {.id = 1,
           .peers = "1=127.0.0.1:0",
+          .data = synod::in_memory,
           .call_timeout = minutes(1),
           .election_timeout = milliseconds(50),
           .events = {}};
@@ -111,7 +112,7 @@ void bad_clients() {
   o.clients = "127.0.0.1:" + std::to_string(port);
   bank one{o};
   check(refusal_of(o).starts_with("clients: cannot listen"));
-  check(refusal_of({.id = 1, .peers = "1=" + o.clients, .events = {}})
+  check(refusal_of({.id = 1, .peers = "1=" + o.clients, .data = synod::in_memory, .events = {}})
             .starts_with("peers: cannot listen"));
   check(synod::client<newer_accounts>{o.clients}.call(audit{}).status() ==
         call_status::not_understood);

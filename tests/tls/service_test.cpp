@@ -76,6 +76,7 @@ struct one_node {
     service_options o;
     o.id = 1;
     o.peers = "1=127.0.0.1:0";
+    o.data = in_memory;
     o.clients = clients;
     o.tls = std::move(by);
     o.election_timeout = milliseconds(10);
@@ -90,7 +91,8 @@ struct one_node {
 
 std::string refusal_of(tls const& files) {
   try {
-    service_options o{.id = 1, .peers = "1=127.0.0.1:0", .tls = files, .events = {}};
+    service_options o{
+        .id = 1, .peers = "1=127.0.0.1:0", .data = in_memory, .tls = files, .events = {}};
     service<counter> const started{o};
   } catch (service_error const& why) {
     return why.what();
@@ -264,6 +266,7 @@ TEST_CASE("a node tells when its certificate expires, and is not ready afterward
       one = std::make_unique<service<counter>>(
           service_options{.id = 1,
                           .peers = "1=127.0.0.1:0",
+                          .data = in_memory,
                           .status = "127.0.0.1:" + std::to_string(port),
                           .tls = files,
                           .events = {}});

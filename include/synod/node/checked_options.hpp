@@ -51,8 +51,20 @@ inline void check_calls(std::string const& cluster, duration call_timeout, std::
 /// Whether the node comes to a service that runs.
 inline bool joins(service_options const& o) noexcept { return o.joins || o.replaces != 0; }
 
+inline bool is_directory(std::string const& data) { return !data.empty() && data != in_memory; }
+
+/// For the hosts that open `data`; simulated nodes are given their storage. Throws `service_error`.
+inline void require_data(std::string const& data) {
+  if (!data.empty()) return;
+  refuse("data",
+         "is not set: name this node's directory, or write `.data = synod::in_memory` for a node "
+         "that loses everything when it stops");
+}
+
 /// What `service_options` and `sharded_options` have in common. Throws `service_error`.
 void check_node_options(auto const& o) {
+  if (is_directory(o.data) && o.data.find('\0') != o.data.npos)
+    refuse("data", "contains a null character; `synod::in_memory` cannot be part of a path");
   if (!o.administrators.empty() && !o.tls)
     refuse("administrators", "clients are identified by their certificates, so this needs `tls`");
   check_calls(o.cluster, o.call_timeout, o.max_calls);

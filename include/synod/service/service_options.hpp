@@ -49,6 +49,16 @@ enum class bootstrap_policy : std::uint8_t {
   never,     ///< fail to start
 };
 
+/// `.data = synod::in_memory`: the node stores nothing. What it has acknowledged is lost when it
+/// stops, and it must not restart under the same ID.
+inline constexpr struct in_memory_t {
+  /// No path, command-line argument or environment variable can hold this text.
+  operator std::string() const { return {"\0in memory", 10}; }
+  friend bool operator==(std::string const& data, in_memory_t memory) {
+    return data == memory.operator std::string();
+  }
+} in_memory;
+
 struct service_options {
   /// Of this node, as in `peers`; not 0. For all time: a node that lost its disk needs a new one.
   std::uint64_t id = 0;
@@ -57,8 +67,8 @@ struct service_options {
   /// called, the log tells the others. "/learner" behind an address: that node has the state and
   /// serves calls, but does not vote. "/priority=1" (up to 9): the highest leads while it runs.
   std::string peers;
-  /// The directory of this node; made where there is none. Empty: everything is in memory, and a
-  /// node that ends must not come back under its id.
+  /// The directory of this node, which is created if necessary, or `in_memory`. Required, unless
+  /// there is an `open_log`.
   std::string data = {};
   /// For a node that comes to a service which runs: it asks those in `peers` to take it in, and
   /// they fill its log. Without effect at later starts.

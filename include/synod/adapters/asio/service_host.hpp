@@ -82,6 +82,7 @@ class service_host final : public service_node<Machine>,
   /// Opens the log and takes part. Throws `service_error`.
   void start(Machine initial) {
     auto machine = group_.make_machine(std::move(initial));
+    if (!options_.open_log) detail::require_data(options_.data);
     if (SYNOD_MUTANT(founds_before_listening, true, false))
       shell_.probe(node_.listen_address(), group_.listen_option());
     std::optional<detail::startup_pages> early_pages;
@@ -177,7 +178,7 @@ class service_host final : public service_node<Machine>,
     any_log log;
     if (options_.open_log) {
       log = options_.open_log(by, why);
-    } else if (options_.data.empty()) {
+    } else if (options_.data == in_memory) {
       log = any_log{std::make_shared<sized_memory_disk<largest_group_size>>(by.entropy)};
     } else {
       log = open_data(options_.data, by, why);
@@ -312,7 +313,7 @@ class service_host final : public service_node<Machine>,
   }
   /// The next start has less to do, and may be of a program that has retired calls in the log.
   void close() noexcept override {
-    if (!group_.has_failed() && !options_.data.empty() && group_.take_snapshot())
+    if (!group_.has_failed() && detail::is_directory(options_.data) && group_.take_snapshot())
       inform("shutting down: writing a snapshot");
     node_.close();
   }

@@ -59,7 +59,7 @@ inline backup_info restore_backup(std::string const& path, service_options const
   auto const nodes = checked::check(options);
   if (nodes.size() != 1)
     checked::refuse("peers", "a restore creates one node; the others join it afterwards");
-  if (options.data.empty() || options.open_log)
+  if (!checked::is_directory(options.data))
     checked::refuse("data", "a restore needs a directory, and no `open_log`");
   backup_info const verified = verify_backup(path);
   if (std::string const& source = verified.program; !source.empty() && source != program) {

@@ -51,6 +51,7 @@ class sharded_node_host final : public sharded_node_base, private status_source 
 
   void start(sharding::local_program const& machine, sharding::state_factory const& make_state) {
     sharding::node_addresses const at = sharding::check_options(options_);
+    require_data(options_.data);
     shell_.probe(at.listen, at.listen_option);
     shell_.listen(*this);
     open_storage();
@@ -89,7 +90,7 @@ class sharded_node_host final : public sharded_node_base, private status_source 
   }
 
   void open_storage() {
-    if (options_.data.empty()) {
+    if (options_.data == in_memory) {
       storage_ = std::make_unique<sharding::memory_storage>(random_bits());
       return;
     }

@@ -84,7 +84,7 @@ class replica_group {
         node_(host, node_options(std::move(tls)), events_) {
     node_.set_space_limits(options_.quota_bytes, options_.disk_reserve_bytes);
     node_.settings().memory_bytes = options_.memory_bytes;
-    node_.settings().has_disk = !options_.data.empty() || options_.open_log;
+    node_.settings().has_disk = has_disk();
     node_.admission = &admission_;
   }
 
@@ -98,7 +98,7 @@ class replica_group {
     auto made = sessions::make(limits, std::move(initial));
     if (!made) refuse("limits", made.error().what);
     check_tuning();
-    if (synod::detail::disk_of(*made) && options_.data.empty() && !options_.open_log)
+    if (synod::detail::disk_of(*made) && !has_disk())
       refuse("data", "a state machine on disk needs a data directory for its log");
     return std::move(made).value();
   }
@@ -110,7 +110,7 @@ class replica_group {
   void open(any_log log, std::string const& directory = {}) {
     auto const founded = node_.open(std::move(log));
     if (!founded) refuse(log_option(), node_.in_words(founded.error()), failure_kind::data);
-    if (options_.data.empty() && !options_.open_log) {
+    if (!has_disk()) {
       inform("no data directory: all state is lost when this node exits");
     } else if (*founded) {
       inform("created a new, empty log" + (directory.empty() ? "" : " in " + directory));
@@ -202,6 +202,8 @@ class replica_group {
   char const* log_option() const noexcept { return options_.open_log ? "open_log" : "data"; }
 
  private:
+  bool has_disk() const { return is_directory(options_.data) || options_.open_log; }
+
   /// A typed machine, whose nodes agree on its version.
   static constexpr bool is_versioned = requires(Machine const& state) { state.has_agreed(); };
 
@@ -243,7 +245,7 @@ class replica_group {
         plan.lowered(chosen.replica.max_waiting_bytes, memory_plan::waiting_calls);
     chosen.replica.max_keyed_bytes = options_.max_keyed_bytes;
     chosen.replica.snapshot_entries = options_.snapshot_entries;
-    chosen.replica.batching = !options_.data.empty() || options_.open_log;  // memory needs no time
+    chosen.replica.batching = has_disk();  // memory needs no time
     chosen.reports = [this](report_level level, std::string_view what) {
       observer_.report(level, what);
     };

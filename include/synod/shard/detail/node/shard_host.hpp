@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/node/checked_options.hpp"
 #include "synod/node/detail/alarm_queue.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
 #include "synod/service/outstanding_calls.hpp"
@@ -58,7 +59,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
                options.max_log_bytes,
                2,  // the shared log takes twice the size of its entries
                options.memory_bytes,
-               !options.data.empty()}),
+               adapters::detail::is_directory(options.data)}),
         transfers_(options.max_snapshot_transfers) {}
 
   /// Starts the stored replicas. Until then, all messages are dropped.
