@@ -696,6 +696,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/calls/admin_requests.hpp
   synod/shard/detail/backup/backup_records.hpp
   synod/shard/detail/node/bootstrap_replicas.hpp
+  synod/shard/detail/calls/call_keys.hpp
   synod/shard/detail/calls/call_observer.hpp
   synod/shard/detail/node/checked_options.hpp
   synod/shard/detail/machine/request_adapter.hpp

@@ -4,6 +4,7 @@
 #include <map>
 #include <numeric>
 #include <string>
+#include <string_view>
 #include <thread>
 
 #include "synod/sharded_client.hpp"
@@ -13,6 +14,7 @@
 struct add {
   std::string who;
   std::int64_t amount;
+  std::string_view shard_key() const { return who; }
 };
 struct total {};
 
@@ -42,7 +44,7 @@ struct accounts {
 // begin calls
 auto transfer(synod::sharded<accounts>& bank, std::string const& from, std::string const& to,
               std::int64_t amount) {
-  return bank.transact(synod::on(from, add{from, -amount}), synod::on(to, add{to, amount}));
+  return bank.transact(add{from, -amount}, add{to, amount});
 }
 
 std::int64_t audit(synod::sharded<accounts>& bank) {
@@ -54,7 +56,7 @@ std::int64_t audit(synod::sharded<accounts>& bank) {
 // begin test
 bool survives_a_lost_node() {
   synod::sharded_cluster<accounts> bank{{.nodes = 3, .shards = 8}};
-  bank.call("ann", add{"ann", 100}).value();
+  bank.call(add{"ann", 100}).value();
   bank.kill(2);
   transfer(bank, "ann", "bob", 30).value();
   bank.replace_node(2, bank.start_joining(4)).value();
@@ -77,7 +79,7 @@ int main(int argc, char** argv) try {
   }
   if (argc == 2) {
     synod::sharded_client<accounts> bank{argv[1]};
-    bank.call("ann", add{"ann", 100}).value();
+    bank.call(add{"ann", 100}).value();
     std::cout << transfer(bank, "ann", "bob", 30).what() << ", total " << audit(bank) << '\n';
     return 0;
   }

@@ -10,6 +10,9 @@
 #include <string>
 #include <utility>
 
+// First, so that an error in a call has a short include trace.
+#include "synod/shard/detail/calls/call_keys.hpp"
+
 #include "synod/adapters/asio/detail/sharded_host.hpp"
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/base/abi.hpp"
@@ -25,7 +28,7 @@ namespace synod::inline SYNOD_ABI {
 /// Needs the `clients` address of one running node, and learns the others from it.
 ///
 ///     synod::sharded_client<accounts> bank{"10.0.0.1:8379,10.0.0.2:8379"};
-///     auto const balance = bank.call("ann", deposit{"ann", 100});
+///     auto const balance = bank.call(deposit{"ann", 100});
 template <class Machine>
 class sharded_client : private adapters::detail::host_runner, public sharded<Machine> {
  public:

@@ -22,6 +22,7 @@
 #include "synod/base/any_duration.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/reflect/time_types.hpp"
+#include "synod/shard/detail/calls/call_keys.hpp"
 #include "synod/shard/detail/machine/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"
 #include "synod/sim/detail/key_check.hpp"
@@ -46,8 +47,8 @@ struct sharded_cluster_options {
   /// Changes other options of all nodes, such as `call_timeout`, or `events`, which starts empty.
   std::function<void(sharded_options&)> configure{};
   /// `call` and `transact` throw `service_error` if a response depends on the calls of another key.
-  /// This keeps a copy of the state machine for each key.
-  bool checks_keys = false;
+  /// This keeps all commands, and a copy of the state machine for each key.
+  bool checks_keys = true;
 };
 
 namespace detail::sharding {
@@ -88,14 +89,12 @@ class cluster_parts {
 /// then, and must not kill or start anything.
 ///
 ///     synod::sharded_cluster<accounts> bank{{.nodes = 3, .shards = 8}};
-///     bank.call("ann", deposit{"ann", 100}).value();
+///     bank.call(deposit{"ann", 100}).value();
 ///     bank.kill(2);
 ///     bank.replace_node(2, bank.start_joining(4)).value();
 ///     bank.wait_until_balanced().value();
 template <class Machine>
 class sharded_cluster : private detail::sharding::cluster_parts, public sharded<Machine> {
-  static_assert(!detail::is_disk_machine<Machine>, "shards cannot have a disk_machine");
-
   using caller = std::source_location;
 
  public:
@@ -143,7 +142,7 @@ class sharded_cluster : private detail::sharding::cluster_parts, public sharded<
   }
 
   /// Another client, with its own connections and sessions. It lives as long as the cluster.
-  sharded<Machine>& new_client() {
+  sharded<Machine>& new_client() & {
     return clients_.emplace_back(hosts_.start_client(), keys_.get());
   }
   /// Crashes a client from `new_client`, so that it releases no lock and renews no lease. Its calls
@@ -183,13 +182,15 @@ class sharded_cluster : private detail::sharding::cluster_parts, public sharded<
     return hosts_.is_asleep(valid(shard, by));
   }
   /// One replica's state, valid until time passes. It may lag, and shows the effects of `prepare`.
-  Machine const& state(std::uint64_t id, std::uint32_t shard, caller by = caller::current()) const {
+  Machine const& state(std::uint64_t id, std::uint32_t shard,
+                       caller by = caller::current()) const& {
     auto const& groups = hosts_.at(running(id, by)).groups();
     SYNOD_EXPECTS_OF(by, groups.replica_of(valid(shard, by)) != node_id{},
                      "sharded_cluster: this node has no replica of that shard");
     return static_cast<detail::sharding::shard_state const&>(groups.state(shard))
         .template value<Machine>();
   }
+  Machine const& state(std::uint64_t, std::uint32_t) const&& = delete;  // name the cluster first
 
  private:
   struct further_client : sharded<Machine> {

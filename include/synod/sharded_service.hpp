@@ -10,6 +10,9 @@
 #include <string>
 #include <utility>
 
+// First, so that an error in a call has a short include trace.
+#include "synod/shard/detail/calls/call_keys.hpp"
+
 #include "synod/adapters/asio/detail/sharded_host.hpp"
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/base/abi.hpp"
@@ -25,11 +28,9 @@ namespace synod::inline SYNOD_ABI {
 /// Hosts this node's replicas, and routes calls to any shard.
 ///
 ///     synod::sharded_service<accounts> bank{{.id = 1, .peers = "1=a:7379,2=…", .data = "bank"}};
-///     auto const balance = bank.call("ann", deposit{"ann", 100});
+///     auto const balance = bank.call(deposit{"ann", 100});
 template <class Machine>
 class sharded_service : private adapters::detail::host_runner, public sharded<Machine> {
-  static_assert(!detail::is_disk_machine<Machine>, "shards cannot have a disk_machine");
-
  public:
   /// Runs in its own thread. Each shard of a new service starts as a copy of its first leader's
   /// `initial`, so pass the same on all nodes. Throws `service_error`.

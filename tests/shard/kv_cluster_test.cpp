@@ -17,6 +17,23 @@ struct store_on_nodes {
   std::string b = fake_store::key(1);
 };
 
+TEST_CASE_METHOD(store_on_nodes, "sharded store: a request is rejected under another key") {
+  // The keys share their shard's revision, which is no alarm.
+  std::string const next_to_a = fake_store::key(0, "next");
+  std::int64_t const first = cluster.call(a, op::put{a, "1"}).value().revision;
+  CHECK(cluster.call(next_to_a, op::put{next_to_a, "2"}).value().revision == first + 1);
+
+  CHECK(cluster.call(a, op::put{next_to_a, "lost"}).status() == call_status::wrong_shard);
+  op::txn const nested{.otherwise = {op::txn{.then = {op::erase{{b}}}}}};
+  CHECK(cluster.transact(synod::on(a, nested)).status() == call_status::wrong_shard);
+  co::store const one_shard{cluster.at(a)};
+  CHECK(one_shard.put(b, "lost").status() == call_status::wrong_shard);
+  CHECK(one_shard.get(b).status() == call_status::wrong_shard);
+  CHECK(one_shard.put(next_to_a, "3").done());
+  CHECK((values_of(one_shard.scan(co::prefix(""))) == values{{a, "1"}, {next_to_a, "3"}}));
+  CHECK(values_of(db.scan(co::prefix(""))).size() == 2);
+}
+
 TEST_CASE_METHOD(store_on_nodes, "sharded store: a crash, a backup and a restore to other nodes") {
   auto const lease = cluster.at(a).call(synod::grant_lease{synod::seconds(30)}).value();
   std::string const leased = fake_store::key(0, "leased"), large(300'000, 'x');

@@ -63,7 +63,7 @@ auto pay(synod::sharded<accounts>& bank, std::int64_t amount) {
 }
 
 TEST_CASE("prepare_result: an overdraft aborts, and a payment yields the responses") {
-  synod::sharded_cluster<accounts> bank{{.nodes = 1, .checks_keys = true}};
+  synod::sharded_cluster<accounts> bank{{.nodes = 1}};
   bank.call("ann", change{"ann", 100}).value();
   auto const [paid, received] = pay(bank, 30).value();
   CHECK(paid.left == 70);
@@ -74,8 +74,7 @@ TEST_CASE("prepare_result: an overdraft aborts, and a payment yields the respons
 }
 
 TEST_CASE("checks_keys: names the call that touches another key, wherever the keys are placed") {
-  synod::sharded_cluster<accounts> bank{
-      {.nodes = 1, .shards = GENERATE(1U, 8U), .checks_keys = true}};
+  synod::sharded_cluster<accounts> bank{{.nodes = 1, .shards = GENERATE(1U, 8U)}};
   for (char const* const who : {"ann", "bob", "eve"}) bank.call(who, change{who, 100}).value();
   bank.new_client().call("ann", transfer{"ann", "bob", 30}).value();
   bank.call("eve", change{"eve", 1}).value();

@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <compare>
+#include <concepts>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -219,6 +220,31 @@ struct watch_page {
   std::int64_t compact_revision = 0;  ///< nonzero: `from` is compacted, and the watch has failed
   std::int64_t previous_after = 0;    ///< events up to this compacted revision have no `previous`
 };
+
+// For shards: these call `visit` for each single key of a request. A range has keys in any shard.
+void synod_visit_keys(put const& call, auto const& visit) { visit(call.key); }
+template <class Call>
+  requires std::same_as<Call, range> || std::same_as<Call, erase> || std::same_as<Call, compare> ||
+           std::same_as<Call, watch>
+void synod_visit_keys(Call const& call, auto const& visit) {
+  if (call.keys.end.empty()) visit(call.keys.key);
+}
+void synod_visit_keys(changed_since const& call, auto const& visit) {
+  for (std::string const& key : call.keys) visit(key);
+}
+void synod_visit_keys(txn const& call, auto const& visit) {
+  for (compare const& each : call.compares) synod_visit_keys(each, visit);
+  for (auto const* branch : {&call.then, &call.otherwise}) {
+    for (operation const& each : *branch)
+      std::visit([&](auto const& one) { synod_visit_keys(one, visit); }, each);
+  }
+}
+void synod_visit_keys(read_txn const& call, auto const& visit) {
+  synod_visit_keys(call.request, visit);
+}
+void synod_visit_keys(erase_txn const& call, auto const& visit) {
+  synod_visit_keys(call.request, visit);
+}
 
 }  // namespace store_calls
 

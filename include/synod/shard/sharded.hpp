@@ -11,15 +11,18 @@
 #include <memory>
 #include <mutex>
 #include <source_location>
+#include <span>
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/service/operation.hpp"
+#include "synod/shard/detail/calls/call_keys.hpp"
 #include "synod/shard/detail/calls/shard_limits.hpp"
 #include "synod/shard/detail/calls/shard_target.hpp"
 #include "synod/shard/detail/transactions/typed_participants.hpp"
@@ -45,78 +48,98 @@ transaction_runner runner_of(sharded<Machine> const& from) {
 /// they are given a callback or a completion token.
 template <class Machine>
 class sharded : public shard_admin {
+  static_assert(!detail::is_disk_machine<Machine>, "shards cannot have a disk_machine");
+
+  using key_view = detail::sharding::key_view;
+  using key_source = detail::sharding::key_source;
+
  public:
   sharded(sharded const&) = delete;
   sharded& operator=(sharded const&) = delete;
 
-  /// Executes a command exactly once, or a query, on the key's shard.
+  /// Executes a command exactly once, or a query, on the shard of the key that it declares with a
+  /// member `std::string_view shard_key() const`.
   template <class Call, class Token = use_blocking>
-  auto call(std::string_view key, Call request, call_options const& options = {},
+    requires(!detail::sharding::meant_as_key<Call>)
+  auto call(Call request, call_options const& options = {}, Token&& token = {}) const {
+    constexpr bool is_listed = call_of<Call, Machine>;
+    static_assert(is_listed, "the machine does not name this in its list of `calls`");
+    if constexpr (is_listed) {
+      static_assert(sizeof(detail::sharding::key_report<Call, key_source::call>) != 0);
+      return send(detail::sharding::with_own_key(std::move(request)), options,
+                  std::forward<Token>(token));
+    } else {
+      return reply<void>{call_status::not_understood};
+    }
+  }
+  /// For a call that declares no key.
+  template <class Request, class Token = use_blocking>
+  auto call(key_view key, Request&& request, call_options const& options = {},
             Token&& token = {}) const {
-    static_assert(call_of<Call, Machine>, "the machine does not name this in its list of `calls`");
-    using response = answer_of<Machine, Call>;
-    keyed_call<Call> keyed = synod::on(key, std::move(request));
-    observe(keyed);
-    return start<response>(
-        options, std::forward<Token>(token),
-        [one = std::move(keyed)](runner const& to, call_options const& rest,
-                                 detail::completion<response> then) {
-          to.call(
-              detail::sharding::keyed_participant<Machine>(one, to.calls().shards(), action::apply),
-              rest,
-              [done = std::move(then)](call_status status, detail::sharding::byte_view bytes) {
-                status == call_status::done ? done(read_reply<Machine, Call>(bytes)) : done(status);
-              });
-        });
+    using type = std::remove_cvref_t<Request>;
+    constexpr bool is_listed = call_of<type, Machine>;
+    static_assert(is_listed, "the machine does not name this in its list of `calls`");
+    if constexpr (is_listed) {
+      static_assert(sizeof(detail::sharding::key_report<type, key_source::argument>) != 0);
+      return send(detail::sharding::with_key(key, std::forward<Request>(request)), options,
+                  std::forward<Token>(token));
+    } else {
+      return reply<void>{call_status::not_understood};
+    }
   }
 
   /// The key's shard, for leases, locks, queues and calls that touch several keys. Its calls are
-  /// isolated from all transactions on that shard. Valid as long as `*this`.
-  replicated<Machine>& at(std::string_view key) const {
+  /// isolated from all transactions on that shard. One that declares a key of another shard is
+  /// `wrong_shard`. Valid as long as `*this`.
+  replicated<Machine>& at(key_view key) const& {
+    std::span const readers = detail::sharding::key_readers<detail::all_calls<Machine>>::all;
     std::uint32_t const shards = shard_count_;
     std::lock_guard const lock(mutex_);
-    auto& handle = shards == 0 ? early_handles_[std::string{key}]
-                               : handles_[detail::sharding::shard_of(key, shards)];
-    if (!handle) handle = std::make_unique<shard_handle>(runner_, key, shard_count_);
+    auto& handle = shards == 0 ? early_handles_[std::string{key.text}]
+                               : handles_[detail::sharding::shard_of(key.text, shards)];
+    if (!handle) handle = std::make_unique<shard_handle>(runner_, readers, key.text, shard_count_);
     return handle->machine;
   }
+  replicated<Machine>& at(key_view) const&& = delete;  // name the service or client first
 
-  /// Executes all participants or none. Each is `synod::on(key, call)` or a vector of those. Yields
-  /// a tuple with a response, or a vector of responses, for each. Queries see the state before the
-  /// transaction; a command's response comes from its `prepare`.
-  template <detail::sharding::keyed_calls... Each, class Token = use_blocking>
+  /// Executes all participants or none. Each is a call that declares its key,
+  /// `synod::on(key, call)`, or a vector of either. Yields a tuple with a response, or a vector of
+  /// responses, for each. Queries see the state before the transaction; a command's response comes
+  /// from its `prepare`.
+  template <class... Each, class Token = use_blocking>
   auto transact(std::tuple<Each...> all, call_options const& options = {},
                 Token&& token = {}) const {
-    return run(std::move(all), options, std::forward<Token>(token));
+    return run<Each...>(std::move(all), options, std::forward<Token>(token));
   }
   /// A single argument yields its response without a tuple.
-  template <detail::sharding::keyed_calls A, class Token = use_blocking>
+  template <class A, class Token = use_blocking>
   auto transact(A a, call_options const& options = {}, Token&& token = {}) const {
-    return run(std::move(a), options, std::forward<Token>(token));
+    return run<A>(std::move(a), options, std::forward<Token>(token));
   }
-  template <detail::sharding::keyed_calls A, detail::sharding::keyed_calls B,
-            class Token = use_blocking>
+  template <class A, detail::sharding::calls_to<Machine> B, class Token = use_blocking>
   auto transact(A a, B b, call_options const& options = {}, Token&& token = {}) const {
-    return run(std::tuple{std::move(a), std::move(b)}, options, std::forward<Token>(token));
+    return run<A, B>(std::tuple{std::move(a), std::move(b)}, options, std::forward<Token>(token));
   }
-  template <detail::sharding::keyed_calls A, detail::sharding::keyed_calls B,
-            detail::sharding::keyed_calls C, class Token = use_blocking>
+  template <class A, detail::sharding::calls_to<Machine> B, detail::sharding::calls_to<Machine> C,
+            class Token = use_blocking>
   auto transact(A a, B b, C c, call_options const& options = {}, Token&& token = {}) const {
-    return run(std::tuple{std::move(a), std::move(b), std::move(c)}, options,
-               std::forward<Token>(token));
+    return run<A, B, C>(std::tuple{std::move(a), std::move(b), std::move(c)}, options,
+                        std::forward<Token>(token));
   }
   /// To add options or a token to more than three arguments, pass those as a `std::tuple`.
-  template <detail::sharding::keyed_calls... Each>
+  template <detail::sharding::calls_to<Machine>... Each>
     requires(sizeof...(Each) > 3)
   auto transact(Each... each) const {
-    return run(std::tuple{std::move(each)...}, {}, use_blocking{});
+    return run<Each...>(std::tuple{std::move(each)...}, {}, use_blocking{});
   }
 
   /// Runs a query on every shard at one instant. Yields the responses in the order of the shards.
   template <class Query, class Token = use_blocking>
   auto query_all(Query const& query, call_options const& options = {}, Token&& token = {}) const {
-    static_assert(call_of<Query, Machine> && question_of<Query, Machine>,
-                  "query_all: this is not one of the machine's queries");
+    constexpr bool is_query = call_of<Query, Machine> && question_of<Query, Machine>;
+    static_assert(is_query, "query_all: this is not one of the machine's queries");
+    if constexpr (is_query)
+      static_assert(sizeof(detail::sharding::key_report<Query, key_source::nowhere>) != 0);
     using response = std::vector<detail::sharding::participant_response<Machine, Query>>;
     return start<response>(
         options, std::forward<Token>(token),
@@ -133,25 +156,31 @@ class sharded : public shard_admin {
   }
 
   // The same with a token and default options.
-  template <class Call, detail::sharding::operation_token Token>
-  auto call(std::string_view key, Call request, Token&& token) const {
-    return call(key, std::move(request), call_options{}, std::forward<Token>(token));
+  template <class Call, detail::sharding::operation_token<Machine> Token>
+    requires(!detail::sharding::meant_as_key<Call>)
+  auto call(Call request, Token&& token) const {
+    return call(std::move(request), call_options{}, std::forward<Token>(token));
   }
-  template <class A, detail::sharding::operation_token Token>
+  template <class Request, detail::sharding::operation_token<Machine> Token>
+  auto call(key_view key, Request&& request, Token&& token) const {
+    return call(key, std::forward<Request>(request), call_options{}, std::forward<Token>(token));
+  }
+  template <class A, detail::sharding::operation_token<Machine> Token>
   auto transact(A a, Token&& token) const {
     return transact(std::move(a), call_options{}, std::forward<Token>(token));
   }
-  template <class A, detail::sharding::keyed_calls B, detail::sharding::operation_token Token>
+  template <class A, detail::sharding::calls_to<Machine> B,
+            detail::sharding::operation_token<Machine> Token>
   auto transact(A a, B b, Token&& token) const {
     return transact(std::tuple{std::move(a), std::move(b)}, std::forward<Token>(token));
   }
-  template <class A, class B, detail::sharding::keyed_calls C,
-            detail::sharding::operation_token Token>
+  template <class A, class B, detail::sharding::calls_to<Machine> C,
+            detail::sharding::operation_token<Machine> Token>
   auto transact(A a, B b, C c, Token&& token) const {
     return transact(std::tuple{std::move(a), std::move(b), std::move(c)},
                     std::forward<Token>(token));
   }
-  template <class Query, detail::sharding::operation_token Token>
+  template <class Query, detail::sharding::operation_token<Machine> Token>
   auto query_all(Query const& query, Token&& token) const {
     return query_all(query, call_options{}, std::forward<Token>(token));
   }
@@ -173,8 +202,9 @@ class sharded : public shard_admin {
     struct view final : replicated<Machine> {
       explicit view(detail::call_target& target) : replicated<Machine>(target) {}
     };
-    shard_handle(runner const& to, std::string_view key, std::atomic<std::uint32_t>& shards)
-        : shard_target(to, detail::call_types<Machine, detail::all_calls<Machine>>,
+    shard_handle(runner const& to, std::span<detail::sharding::key_reader const> readers,
+                 std::string_view key, std::atomic<std::uint32_t>& shards)
+        : shard_target(to, detail::call_types<Machine, detail::all_calls<Machine>>, readers,
                        std::string{key}, shards) {}
     view machine{*this};
   };
@@ -197,16 +227,39 @@ class sharded : public shard_admin {
           });
         });
   }
-  template <class Arguments, class Token>
-  auto run(Arguments arguments, call_options const& options, Token&& token) const {
+  template <class Call, class Token>
+  auto send(keyed_call<Call>&& keyed, call_options const& options, Token&& token) const {
+    using response = answer_of<Machine, Call>;
+    observe(keyed);
+    return start<response>(
+        options, std::forward<Token>(token),
+        [one = std::move(keyed)](runner const& to, call_options const& rest,
+                                 detail::completion<response> then) {
+          if constexpr (detail::sharding::lists_keys<Call>) {
+            if (!detail::sharding::has_own_key(one)) return then(call_status::wrong_shard);
+          }
+          to.call(
+              detail::sharding::keyed_participant<Machine>(one, to.calls().shards(), action::apply),
+              rest,
+              [done = std::move(then)](call_status status, detail::sharding::byte_view bytes) {
+                status == call_status::done ? done(read_reply<Machine, Call>(bytes)) : done(status);
+              });
+        });
+  }
+  /// `given` is one of `Each`, or a tuple of them.
+  template <class... Each>
+  auto run(auto given, call_options const& options, auto&& token) const {
+    static_assert(((sizeof(detail::sharding::participant_report<Machine, Each>) != 0) && ...));
+    auto arguments = detail::sharding::keyed_arguments(std::move(given));
     using response = decltype(std::declval<decoder&>().take(arguments));
     observe(arguments);
     return start<response>(
-        options, std::forward<Token>(token),
-        [all = std::make_shared<Arguments>(std::move(arguments))](
+        options, std::forward<decltype(token)>(token),
+        [all = std::make_shared<decltype(arguments)>(std::move(arguments))](
             runner const& to, call_options const& rest, detail::completion<response> then) {
           detail::sharding::participant_encoder<Machine> encoder{to.calls().shards()};
           detail::sharding::add_each(encoder, *all);
+          if (encoder.has_wrong_key) return then(call_status::wrong_shard);
           to.run(std::move(encoder.work), rest,
                  decoding(std::move(then), [all](decoder& from) { return from.take(*all); }));
         });

@@ -12,6 +12,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/coordination/store.hpp"
+#include "synod/shard/detail/calls/call_keys.hpp"
 #include "synod/shard/detail/store/store_transaction.hpp"
 #include "synod/shard/sharded.hpp"
 
@@ -27,6 +28,8 @@ class sharded_store {
       : link_(synod::detail::sharding::store_link::to<Machine>(
             synod::detail::sharding::runner_of(service))),
         limits_(limits) {}
+  template <class Machine>
+  explicit sharded_store(sharded<Machine> const&&, transact_options = {}) = delete;
 
   /// The store of this key's shard. Its ranges cover that shard only, and it rejects a key of
   /// another shard as `wrong_shard`.

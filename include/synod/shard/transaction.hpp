@@ -16,6 +16,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/time.hpp"
 #include "synod/machine/fallible.hpp"
+#include "synod/shard/detail/calls/call_keys.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -28,24 +29,49 @@ struct transaction {
   friend constexpr auto operator<=>(transaction, transaction) = default;
 };
 
+/// If the call declares another key than `key`, the transaction ends as `wrong_shard`.
 template <class Call>
 struct keyed_call {
   std::string key;
   Call call;
 };
 
-/// A participant of `sharded::transact`. The key selects the shard and the lock.
+namespace detail::sharding {
+/// Copies the key before it moves the call, into which the key may point.
 template <class Call>
-keyed_call<Call> on(std::string_view key, Call call) {
-  return {std::string{key}, std::move(call)};
+keyed_call<std::remove_cvref_t<Call>> with_key(key_view key, Call&& call) {
+  return {std::string{key.text}, std::forward<Call>(call)};
+}
+template <class Call>
+keyed_call<std::remove_cvref_t<Call>> with_own_key(Call&& call) {
+  if constexpr (declares_key<std::remove_cvref_t<Call>>) {
+    return sharding::with_key(std::as_const(call).shard_key(), std::forward<Call>(call));
+  } else {  // the caller has reported it
+    return sharding::with_key({}, std::forward<Call>(call));
+  }
 }
 
-namespace detail::sharding {
 template <class T>
 struct acceptance {
   T response;
 };
 }  // namespace detail::sharding
+
+/// A participant of `sharded::transact`. The key selects the shard and the lock.
+template <class Call>
+[[nodiscard]] keyed_call<std::remove_cvref_t<Call>> on(detail::sharding::key_view key,
+                                                       Call&& call) {
+  using detail::sharding::key_report, detail::sharding::key_source;
+  static_assert(sizeof(key_report<std::remove_cvref_t<Call>, key_source::argument>) != 0);
+  return detail::sharding::with_key(key, std::forward<Call>(call));
+}
+/// For a call that declares its key with a member `std::string_view shard_key() const`.
+template <class Call>
+[[nodiscard]] keyed_call<std::remove_cvref_t<Call>> on(Call&& call) {
+  using detail::sharding::key_report, detail::sharding::key_source;
+  static_assert(sizeof(key_report<std::remove_cvref_t<Call>, key_source::call>) != 0);
+  return detail::sharding::with_own_key(std::forward<Call>(call));
+}
 
 /// What a `prepare` with a response returns: `accept_with(response)`, or a status that rejects the
 /// transaction. A bare response does not convert, because it may itself describe a failure.

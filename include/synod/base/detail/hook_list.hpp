@@ -23,4 +23,11 @@ struct sink_hook {
 
 // --- state machines ---
 
+// --- shards ---
+
+/// A call to a sharded service.
+struct sharded_call_hook {
+  enum id { none, shard_key, bad_no_key, bad_second_key, bad_query_all };
+};
+
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -37,7 +37,8 @@ class key_check final : public call_observer {
     std::size_t const last = history_.size() - 1;
     any_typed_machine& own = by_key_.try_emplace(history_.back().key, initial_).first->second;
     std::vector<std::byte> const alone = run(own, last);
-    if (run(all_, last) != alone) {
+    // The keys of synod's own machines share revisions, versions and IDs by design.
+    if (run(all_, last) != alone && !one.type.starts_with("synod::")) {
       throw service_error{text_of(history_[first_influence(alone)]) + " changes the response to " +
                           text_of(history_.back()) +
                           ", so one of them touches another key's state. Use transact, with one "

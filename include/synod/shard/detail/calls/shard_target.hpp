@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <deque>
@@ -13,24 +14,55 @@
 #include <source_location>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/session_commands.hpp"
 #include "synod/service/call_type.hpp"
+#include "synod/shard/detail/calls/call_keys.hpp"
 #include "synod/shard/detail/calls/shard_key.hpp"
 #include "synod/shard/detail/machine/group_state.hpp"
 #include "synod/shard/detail/transactions/transaction_runner.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
-/// Its calls name no key, so each locks the whole shard. It must outlive them.
+/// Appends the keys of a call.
+using key_reader = void (*)(void const* call, std::vector<std::string>& to);
+
+template <class Call>
+consteval key_reader key_reader_of() {
+  if constexpr (has_keys<Call>) {
+    return [](void const* call, std::vector<std::string>& to) {
+      sharding::visit_keys(*static_cast<Call const*>(call),
+                           [&](std::string_view key) { to.emplace_back(key); });
+    };
+  } else {
+    return nullptr;
+  }
+}
+template <class List>
+struct key_readers;
+template <class... Calls>
+struct key_readers<calls<Calls...>> {
+  static_assert(((sizeof(key_report<Calls, key_source::either>) != 0) && ...));
+  static constexpr std::array<key_reader, sizeof...(Calls)> all{key_reader_of<Calls>()...};
+};
+
+/// Each call locks the whole shard. One that names a key of another shard is `wrong_shard`. The
+/// target must outlive its calls.
 class shard_target : public call_target {
  public:
   /// `key` is any key of the shard. The first call stores the number of shards in `shards`.
-  shard_target(transaction_runner runner, std::span<call_type const> types, std::string key,
+  shard_target(transaction_runner runner, std::span<call_type const> types,
+               std::span<key_reader const> readers, std::string key,
                std::atomic<std::uint32_t>& shards)
-      : runner_(std::move(runner)), types_(types), key_(std::move(key)), shards_(&shards) {}
+      : runner_(std::move(runner)),
+        types_(types),
+        key_readers_(readers),
+        key_(std::move(key)),
+        shards_(&shards) {}
 
   void call(untyped_call const& request, call_listener listener, std::source_location by) override {
     auto const start = [&](completion<void> then) { post(request, listener, std::move(then)); };
@@ -61,6 +93,7 @@ class shard_target : public call_target {
     call_listener listener;
     completion<void> unblock;
     std::uint64_t order;
+    std::vector<std::string> keys{};
     std::uint64_t scope = 0;
     std::optional<cancellation> cancel{};
     instant deadline{};
@@ -80,6 +113,8 @@ class shard_target : public call_target {
     auto const one = std::make_shared<pending_call>(pending_call{
         &type, byte_string(type.size(request.call)), listener, std::move(unblock), request.order});
     type.write(request.call, one->bytes);
+    if (!is_entry(type.how()) && key_readers_[request.number] != nullptr)
+      key_readers_[request.number](request.call, one->keys);
     if (request.scope != nullptr) enter(*request.scope, *one);
     runner_.post({request.timeout, one->cancel},
                  [this, one](call_status status, call_options const& rest) {
@@ -96,7 +131,11 @@ class shard_target : public call_target {
   }
 
   void admit(call_pointer const& one, call_options const& options) {
-    *shards_ = runner_.calls().shards();
+    std::uint32_t const shards = *shards_ = runner_.calls().shards();
+    for (std::string const& key : one->keys) {
+      if (shard_of(key, shards) != shard_of(key_, shards))
+        return finish(*one, call_status::wrong_shard);
+    }
     one->deadline = timers()->now() + options.timeout.value_or(runner_.calls().default_timeout());
     if (one->order == 0) return send(one);
     // A call may have to queue for a lock, so an order has only one in flight.
@@ -159,6 +198,7 @@ class shard_target : public call_target {
 
   transaction_runner runner_;
   std::span<call_type const> types_;
+  std::span<key_reader const> key_readers_;
   std::string key_;
   std::atomic<std::uint32_t>* shards_;
   std::atomic<std::uint64_t> last_id_ = 0;

@@ -4,14 +4,15 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <algorithm>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 
 #include "synod/base/abi.hpp"
 #include "synod/coordination/detail/store_txn.hpp"
+#include "synod/shard/detail/calls/call_keys.hpp"
 #include "synod/shard/detail/store/store_link.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -57,26 +58,6 @@ class shard_store final : public mvcc::store_backend {
   }
 
  private:
-  struct ownership {
-    group_id shard;
-    std::uint32_t shards;
-
-    bool operator()(store_calls::put const& call) const {
-      return shard_of(call.key, shards) == shard;
-    }
-    bool operator()(store_calls::operation const& call) const { return std::visit(*this, call); }
-    bool operator()(store_calls::read_txn const& call) const { return (*this)(call.request); }
-    bool operator()(store_calls::txn const& call) const {
-      return std::ranges::all_of(call.compares, *this) && std::ranges::all_of(call.then, *this) &&
-             std::ranges::all_of(call.otherwise, *this);
-    }
-    bool operator()([[maybe_unused]] auto const& call) const {
-      if constexpr (requires { call.keys; })
-        return !call.keys.end.empty() || shard_of(call.keys.key, shards) == shard;
-      return true;
-    }
-  };
-
   template <class Call, class Response>
   void submit(Call const& call, call_options const& options, completion<Response> then) const {
     post_step(link_.runner(), options, std::move(then),
@@ -85,7 +66,10 @@ class shard_store final : public mvcc::store_backend {
                 auto const* const key = std::get_if<std::string>(&which);
                 group_id const shard =
                     key != nullptr ? to.shard_for(*key) : std::get<group_id>(which);
-                if (shard >= to.shards() || !ownership{shard, to.shards()}(call))
+                auto const is_owned = [&](std::string_view each) {
+                  return shard_of(each, to.shards()) == shard;
+                };
+                if (shard >= to.shards() || !sharding::all_keys(call, is_owned))
                   return done(call_status::wrong_shard);
                 to.send(shard, call, rest, done);
               });

@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -15,6 +16,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/detail/type_name.hpp"
+#include "synod/shard/detail/calls/call_keys.hpp"
 #include "synod/shard/detail/calls/call_observer.hpp"
 #include "synod/shard/detail/calls/shard_key.hpp"
 #include "synod/shard/detail/transactions/transaction_hooks.hpp"
@@ -22,17 +24,66 @@
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
+/// An argument of `transact`: a call, the result of `synod::on`, or a vector of either.
 template <class T>
-inline constexpr bool is_keyed = false;
+struct argument {
+  using call = T;
+  static constexpr key_source source = key_source::call;
+  static keyed_call<T> keyed(T&& one) { return sharding::with_own_key(std::move(one)); }
+};
 template <class Call>
-inline constexpr bool is_keyed<keyed_call<Call>> = true;
+struct argument<keyed_call<Call>> {
+  using call = Call;
+  static constexpr key_source source = key_source::either;
+  static keyed_call<Call> keyed(keyed_call<Call>&& one) { return std::move(one); }
+};
+template <class T>
+struct argument<std::vector<T>> : argument<T> {
+  static auto keyed(std::vector<T>&& all) {
+    if constexpr (argument<T>::source == key_source::either) {
+      return std::move(all);
+    } else {
+      std::vector<keyed_call<T>> converted;
+      converted.reserve(all.size());
+      for (T& one : all) converted.push_back(argument<T>::keyed(std::move(one)));
+      return converted;
+    }
+  }
+};
+template <class T>
+auto keyed_arguments(T one) {
+  return argument<T>::keyed(std::move(one));
+}
+template <class... Each>
+auto keyed_arguments(std::tuple<Each...> all) {
+  return std::apply(
+      [](Each&... each) { return std::make_tuple(argument<Each>::keyed(std::move(each))...); },
+      all);
+}
+
+/// Tells the arguments of `transact` from its options and its token.
+template <class T, class Machine>
+concept calls_to =
+    !std::same_as<typename argument<T>::call, T> || declares_key<T> || call_of<T, Machine>;
+template <class T, class Machine>
+concept operation_token =
+    !std::is_convertible_v<T, call_options> && !calls_to<std::decay_t<T>, Machine>;
+
+template <class Machine, class Argument, class Call = typename argument<Argument>::call>
+struct participant_report
+    : key_report<Call, call_of<Call, Machine> ? argument<Argument>::source : key_source::either> {
+  static constexpr bool is_listed = call_of<Call, Machine>;
+  static_assert(is_listed, "the machine does not name this in its list of `calls`");
+  static_assert(!is_listed || question_of<Call, Machine> || transactional<Call, Machine>,
+                "transact: a command needs the members prepare, commit and abort, each taking "
+                "(synod::transaction, Command const&)");
+};
+
+/// False if the call names a key that `one.key` does not lock.
 template <class Call>
-inline constexpr bool is_keyed<std::vector<keyed_call<Call>>> = true;
-/// The result of `synod::on`, or a vector of those.
-template <class T>
-concept keyed_calls = is_keyed<T>;
-template <class T>
-concept operation_token = !is_keyed<std::decay_t<T>> && !std::is_convertible_v<T, call_options>;
+bool has_own_key(keyed_call<Call> const& one) {
+  return sharding::all_keys(one.call, [&](std::string_view key) { return key == one.key; });
+}
 
 template <class Machine, class Call>
 participant keyed_participant(keyed_call<Call> const& one, std::uint32_t shards, action command) {
@@ -61,14 +112,11 @@ template <class Machine>
 struct participant_encoder {
   std::uint32_t shards;
   std::vector<participant> work{};
+  bool has_wrong_key = false;
 
   template <class Call>
   void add(keyed_call<Call> const& one) {
-    static_assert(call_of<Call, Machine>, "the machine does not name this in its list of `calls`");
-    static_assert(
-        !call_of<Call, Machine> || question_of<Call, Machine> || transactional<Call, Machine>,
-        "transact: a command needs the members prepare, commit and abort, each taking "
-        "(synod::transaction, Command const&)");
+    if constexpr (has_keys<Call>) has_wrong_key = has_wrong_key || !sharding::has_own_key(one);
     if constexpr (call_of<Call, Machine>)
       work.push_back(sharding::keyed_participant<Machine>(one, shards, action::prepare));
   }
@@ -81,6 +129,7 @@ struct call_reporter {
   template <class Call>
   void add(keyed_call<Call> const& one) {
     if constexpr (call_of<Call, Machine>) {
+      if (!sharding::has_own_key(one)) return;  // it will be rejected
       to.on_call({one.key, qualified_type_name<Call>(), question_of<Call, Machine>,
                   sharding::call_bytes<Machine>(one.call)});
     }
