@@ -131,13 +131,13 @@ set(SYNOD_HEADERS
   synod/ring/bucket.hpp
   synod/ring/bucket_placement.hpp
   synod/ring/copies.hpp
-  synod/ring/detail/ambiguous_key.hpp
   synod/ring/detail/anchor_table.hpp
   synod/ring/detail/any_placement.hpp
   synod/ring/detail/bucket_cursor.hpp
   synod/ring/detail/crc32_hash.hpp
   synod/ring/detail/flat_points.hpp
   synod/ring/detail/ieee_double.hpp
+  synod/ring/detail/key_check.hpp
   synod/ring/detail/line.hpp
   synod/ring/detail/line_batch.hpp
   synod/ring/detail/line_cursor.hpp

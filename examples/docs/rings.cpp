@@ -118,7 +118,9 @@ int main() {
   // end plan
 
   // begin copies
-  for (auto [interval, from, to] : copies(ring, grown, 2)) {
+  constexpr synod::replication rule{2, synod::spread::zones};  // for lookups and for plans
+  std::cout << "stored on " << ring.replicas("user:42", rule) << '\n';
+  for (auto [interval, from, to] : copies(ring, grown, rule)) {
     // `to` fetches every key whose hash is in the interval; `from` may drop them once nobody
     // looks up the old ring any more.
     if (to != "cache-4" || from.empty()) return 1;

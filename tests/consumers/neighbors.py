@@ -90,30 +90,5 @@ class Neighbors(unittest.TestCase):
             }""", "-lfmt")
         self.assertEqual(said, "1 node: {a} 100.00 %|{a} (1 too few)|  won|ring: duplicate node name|{a}")
 
-    def test_warnings_reach_users_of_a_system_header(self):
-        lines = {
-            "typed.owner(bytes);": "as_bytes", "typed.hash_of(bytes);": "as_bytes",
-            "typed.replicas(std::span<char const>{}, 2);": "as_bytes",
-            "synod::ring_holder{typed}.reader().owner(bytes);": "as_bytes",
-            "pool.owner(42);": "to_string", "pool.owner_index(42);": "to_string", "pool.replicas(42, 2);": "to_string",
-            'ring.with("a")->owner(1);': "dangle", "synod::hash_ring{}.owner_of(1);": "temporary",
-            'servers{}.find("a");': "temporary", "servers{}[0];": "temporary",
-            "synod::hash_ring{}.replicas(1, std::span<std::string_view>{});": "temporary",
-            "typed.owner(std::as_bytes(std::span{bytes})), typed.owner(synod::hash_members(bytes));": None,
-            'ring.owner(42), pool.owner("42"), synod::hash_ring{}.owner(1);': None,
-        }
-        source = "".join(f"#include <synod/ring/{name}.hpp>\n" for name in ("holder", "twemproxy_ring", "typed_ring")) + """
-            struct server { char const* host; };
-            using servers = synod::typed_ring<server, &server::host>;
-            void f(servers& typed, synod::hash_ring& ring, synod::twemproxy_ring<>& pool, std::vector<unsigned char> bytes) {
-            #line 1
-            """ + "\n".join(lines) + "}"
-        said = subprocess.run([*COMPILER, "-isystem", INCLUDE, "-Wno-error", "-fsyntax-only", "-xc++", "-"],
-                              input=source, text=True, capture_output=True, check=True).stderr
-        warnings = dict(re.findall(r"<stdin>:(\d+):\d+: warning: .* is deprecated: (.*)", said))
-        for number, (line, word) in enumerate(lines.items(), 1):
-            with self.subTest(line):
-                self.assertIn(word or "no warning", warnings.get(str(number), "no warning"))
-
 
 unittest.main()

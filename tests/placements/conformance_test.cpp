@@ -75,7 +75,7 @@ std::string conform() {
   if constexpr (interval_placement<names>) {
     auto const sums = totals(plan(P{two}, two.with(more).value())).value();  // outlives the rings
     holds(sums.nodes().back().name == "d" && sums.share().fraction() > 0.3, "totals");
-    seen += to_text(sums) + to_text(totals(copies(P{two}, P{four}, 2)).value());
+    seen += to_text(sums) + to_text(totals(copies(P{two}, P{four}, 2, spread::nodes)).value());
   }
   if constexpr (requires { typename names::given_node; }) {
     holds(load_ring<hash_ring>(save_ring(four)).value().size() == 4, "loading a static ring");

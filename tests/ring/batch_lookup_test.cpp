@@ -96,11 +96,23 @@ void compare_keys(P const& from, std::vector<Key> const& keys) {
   REQUIRE(portable == expected);
 }
 
+/// The numbers, or their digits for a layout that takes no integers.
+template <class P>
+auto as_keys(hash_list const& numbers) {
+  if constexpr (synod::detail::has_text_keys<P>) {
+    std::vector<std::string> digits;
+    for (std::uint64_t const each : numbers) digits.push_back(std::to_string(each));
+    return digits;
+  } else {
+    return numbers;
+  }
+}
+
 template <class P>
 void compare_lengths(P const& from) {
   for (std::size_t const count : {0u, 1u, 7u, 8u, 9u, 10u, 11u, 12u, 13u, 14u, 255u, 256u, 521u}) {
     compare_hashes(from, seeded_hashes(count, count));
-    compare_keys(from, seeded_hashes(count, count));
+    compare_keys(from, as_keys<P>(seeded_hashes(count, count)));
   }
   compare_hashes(P{}, seeded_hashes(9, 0));
 }
@@ -115,8 +127,8 @@ TEST_CASE("batched lookup: every placement and tail length", "[ring][batch]") {
   compare_lengths(synod::ketama_ring<synod::ketama::libmemcached>::make(nodes).value());
   auto const few = named_nodes(3);
   auto const hashes = seeded_hashes(99, 1);
-  compare_keys(synod::ketama_ring<synod::ketama::libmemcached_unweighted>::make(few).value(),
-               hashes);
+  using unweighted = synod::ketama_ring<synod::ketama::libmemcached_unweighted>;
+  compare_keys(unweighted::make(few).value(), as_keys<unweighted>(hashes));
   compare_hashes(synod::maglev::make(few).value(), hashes);
   compare_hashes(synod::envoy_ring::make(few).value(), hashes);
   compare_hashes(synod::token_ring::make(few).value(), hashes);
@@ -206,7 +218,6 @@ TEST_CASE("batched lookup: MD5 keys of every length and type", "[ring][batch]") 
   compare_keys(ring, keys);
   compare_keys(ring, std::vector<std::string_view>(3));
   compare_keys(ring, std::vector<char const*>{"a", "", "user:42"});
-  compare_keys(ring, std::vector<short>{-1, 0, 7});
   compare_keys(ring, std::vector<std::vector<std::byte>>{{}, {std::byte{0x80}, std::byte{}}});
 }
 
@@ -234,7 +245,9 @@ TEST_CASE("batched lookup: a user's placement, bucket functions and misuse", "[r
   out.pop_back();
   CHECK(violation_of([&] { synod::owners_of(own, hashes, out); }).ends_with("too small"));
   CHECK(violation_of([&] { synod::owners(own, hashes, out); }).ends_with("too small"));
-  for (auto* const find : {&synod::jump_buckets_of, &synod::jump_back_buckets_of}) {
+  using finder = void (*)(std::span<std::uint64_t const>, std::uint32_t, std::span<std::uint32_t>,
+                          std::source_location);
+  for (finder const find : {finder{synod::jump_buckets_of}, finder{synod::jump_back_buckets_of}}) {
     CHECK(violation_of([&] { find(hashes, 5, out, {}); }).ends_with("too small"));
     CHECK(violation_of([&] { find({}, 0, out, {}); }).ends_with("2^31 - 1"));
     CHECK(violation_of([&] { find({}, 1u << 31, out, {}); }).ends_with("2^31 - 1"));

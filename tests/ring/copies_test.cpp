@@ -121,9 +121,9 @@ TEST_CASE("with one replica copies are the plan", "[ring][copies]") {
   for (int round = 0; round < 40; ++round) {
     auto const before = hash_ring::make(some_nodes(random)).value();
     auto const after = hash_ring::make(some_nodes(random)).value();
-    CHECK(listed(copies(before, after, 1)) == listed(plan(before, after)));
-    CHECK(listed(copies(hash_ring{}, after, 1)) == listed(plan(hash_ring{}, after)));
-    CHECK((copies(before, after, 1).share() == plan(before, after).share()));
+    CHECK(listed(copies(before, after, 1, spread::nodes)) == listed(plan(before, after)));
+    CHECK(listed(copies(hash_ring{}, after, 1, spread::nodes)) == listed(plan(hash_ring{}, after)));
+    CHECK((copies(before, after, 1, spread::nodes).share() == plan(before, after).share()));
   }
 }
 
@@ -134,24 +134,25 @@ TEST_CASE("a node that comes takes over the last copy, around zero too", "[ring]
           .value();
   auto const after = before.with({"d:150", weight_of(1)}).value();
   // Sets of two: up to 100 (a b), to 200 (b c), to 300 (c a), beyond (a b).
-  CHECK(listed(copies(before, after, 2)) == std::vector<ring_move>{
-                                                {{0, 100}, "b:200", "d:150"},
-                                                {{101, 150}, "c:300", "d:150"},
-                                                {{301, max}, "b:200", "d:150"},
-                                            });
+  CHECK(listed(copies(before, after, 2, spread::nodes)) == std::vector<ring_move>{
+                                                               {{0, 100}, "b:200", "d:150"},
+                                                               {{101, 150}, "c:300", "d:150"},
+                                                               {{301, max}, "b:200", "d:150"},
+                                                           });
   // And back, the same the other way.
-  CHECK(listed(copies(after, before, 2)).front() == ring_move{{0, 100}, "d:150", "b:200"});
+  CHECK(listed(copies(after, before, 2, spread::nodes)).front() ==
+        ring_move{{0, 100}, "d:150", "b:200"});
 }
 
 TEST_CASE("where nodes are wanting, the other name is empty", "[ring][copies]") {
   auto const one = hash_ring::make({{"a"}}).value();
   auto const two = one.with({"b"}).value();
-  CHECK(listed(copies(one, two, 3)) == std::vector<ring_move>{{{0, max}, "", "b"}});
-  CHECK(listed(copies(two, one, 3)) == std::vector<ring_move>{{{0, max}, "b", ""}});
-  CHECK(listed(copies(one, one, 3)).empty());
-  CHECK(listed(copies(one, two, 0)).empty());
-  CHECK(listed(copies(hash_ring{}, hash_ring{}, 3)).empty());
-  CHECK(listed(copies(hash_ring{}, two, 3)).size() == 2);
+  CHECK(listed(copies(one, two, 3, spread::nodes)) == std::vector<ring_move>{{{0, max}, "", "b"}});
+  CHECK(listed(copies(two, one, 3, spread::nodes)) == std::vector<ring_move>{{{0, max}, "b", ""}});
+  CHECK(listed(copies(one, one, 3, spread::nodes)).empty());
+  CHECK(listed(copies(one, two, 0, spread::nodes)).empty());
+  CHECK(listed(copies(hash_ring{}, hash_ring{}, 3, spread::nodes)).empty());
+  CHECK(listed(copies(hash_ring{}, two, 3, spread::nodes)).size() == 2);
 
   auto const zoned = hash_ring::make({{"a", 1, "x"}, {"b", 1, "x"}}).value();
   auto const apart = zoned.with({"c", 1, "y"}).value();
@@ -162,7 +163,7 @@ TEST_CASE("where nodes are wanting, the other name is empty", "[ring][copies]") 
 TEST_CASE("copies in sum", "[ring][copies][totals]") {
   auto const before = hash_ring::make({{"a"}, {"b"}, {"c"}, {"d"}}).value();
   auto const after = before.without("d").value();
-  auto const moved = copies(before, after, 3);
+  auto const moved = copies(before, after, 3, spread::nodes);
   auto const sums = totals(moved).value();
   CHECK((sums.share() == moved.share()));
   // Three copies on three nodes: all that d had goes to who had none.

@@ -178,7 +178,7 @@ TEST_CASE("a server of too small a weight has no point, and comes last", "[ring]
   for (int key = 0; key < 200; ++key) {
     CHECK(ring.owner(std::to_string(key)) != "tiny");
     std::array<std::string_view, 4> names;
-    auto const [found, shortfall] = ring.replicas(key, names);
+    auto const [found, shortfall] = ring.replicas(std::to_string(key), names);
     CHECK(found == 3);
     CHECK(shortfall == 1);
     CHECK(names[2] == "tiny");

@@ -50,7 +50,8 @@ void check_against() {
   for (server const& each : servers()) names.push_back(describe(each));
   auto const added = describe({"0"});
   Placement const plain = Placement::make(names).value().with(added).value();
-  for (int key = 0; key < 100; ++key) {
+  for (int i = 0; i < 100; ++i) {
+    std::string const key = std::to_string(i);
     REQUIRE(describe(ring.owner(key)).name == plain.owner(key));
     auto expected = plain.replicas(key, 5, synod::spread::zones).begin();
     auto const replicas = ring.replicas(key, 5, synod::spread::zones);
@@ -118,7 +119,7 @@ TEST_CASE("typed plans yield the nodes of both rings, even temporary ones") {
   }
   CHECK((expected == plain.end() && moves.share() == plain.share()));
 
-  auto const growth = copies(before, after, 4);
+  auto const growth = copies(before, after, 4, synod::spread::nodes);
   CHECK(growth.share() == synod::ring_share::whole());
   for (auto const each : growth) CHECK((each.from == nullptr && each.to->host == "d"));
 }

@@ -41,13 +41,6 @@ static_assert(can_be_looked_up<unsigned short>);
 static_assert(!can_be_looked_up<double>);
 static_assert(!can_be_looked_up<char>);
 
-// A walk is a walk of a ring that stays.
-template <class Ring>
-concept can_be_walked = requires(Ring&& ring) { std::forward<Ring>(ring).replicas("k", 2); };
-static_assert(can_be_walked<hash_ring&>);
-static_assert(can_be_walked<hash_ring const&>);
-static_assert(!can_be_walked<hash_ring>);
-
 using walk_iterator = decltype(std::declval<synod::replica_walk_of<synod::hash_ring>>().begin());
 static_assert(std::forward_iterator<walk_iterator>);
 static_assert(!std::bidirectional_iterator<walk_iterator>);

@@ -136,6 +136,12 @@ class hash_balancer {
 
  public:
   using permit = call_permit<calls>;
+  /// What `->` of a temporary `result` points to.
+  template <class Base>
+  struct as_temporary : Base {
+    using Base::Base;
+    SYNOD_CALL_ON_RVALUE(placement)
+  };
 
   /// All nodes are healthy at first. `outliers` are as in `load_balancer_options`. Errors:
   /// `bad_option`, `exhausted`.
@@ -152,7 +158,9 @@ class hash_balancer {
   }
 
   /// For a request with a key. Without a backend only where no healthy one is there.
-  permit pick(detail::key_for<Placement> auto const& key) noexcept {
+  template <detail::key_for<Placement> Key>
+  permit pick(Key const& key) noexcept {
+    static_assert(detail::key_check<detail::untyped_t<Placement>, Key>::passed);
     return pick_hash(Placement::hash_of(key));
   }
   permit pick_hash(std::uint64_t hash) noexcept { return calls_ ? calls_->pick(hash) : permit{}; }

@@ -10,6 +10,7 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/contract.hpp"
 #include "synod/base/min_max.hpp"
 #include "synod/base/mutant.hpp"
 
@@ -68,6 +69,7 @@ constexpr void divide_load(std::span<zone_load> out, Part part, std::uint64_t wh
 /// all.
 constexpr void share_zones(std::span<zone_backends const> zones, zone_rules rules,
                            std::span<zone_load> out) noexcept {
+  SYNOD_EXPECTS(out.size() == zones.size(), "share_zones: the output needs one element per zone");
   auto const health = [&](std::size_t i) {
     if (zones[i].all == 0) return std::uint32_t{0};
     std::uint64_t const part = std::uint64_t{rules.overprovision_percent} * zones[i].healthy;

@@ -98,11 +98,6 @@
 
 #endif
 
-// On the overload for a temporary, where deleting it would stop programs that use the result in
-// time.
-#define SYNOD_DANGLES \
-  [[deprecated("the result refers to a temporary: store that in a variable first")]]
-
 // A definition that the linker merges with its copies. It has no standard form.
 #if defined(__GNUC__)
 #define SYNOD_WEAK [[gnu::weak]]

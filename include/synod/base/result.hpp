@@ -6,6 +6,7 @@
 #include <concepts>
 #include <optional>
 #include <source_location>
+#include <type_traits>
 #include <utility>
 
 #include "synod/base/abi.hpp"
@@ -29,25 +30,61 @@ struct dereferenced {
   std::source_location caller;
 };
 
+/// After `->`, an object cannot see that it is a temporary. A type that returns references into
+/// itself therefore declares the class that `->` of a temporary result points to:
+///
+///     template <class Base>
+///     struct as_temporary : Base {
+///       using Base::Base;
+///       SYNOD_CALL_ON_RVALUE(names)  // its rvalue overload returns a copy
+///       member const* find(node_id) const SYNOD_DELETED("store it in a variable first");
+///     };
+///
+/// All other members remain usable. `Base` is `derivable<T>`.
 template <class T>
-concept lends_references = requires { typename T::lends_references; };
+struct derivable : T {
+  constexpr explicit derivable(T const& value) : T(value) {}
+  constexpr explicit derivable(T&& value) : T(std::move(value)) {}
+};
+#define SYNOD_CALL_ON_RVALUE(name)                              \
+  constexpr auto name(auto const&... arguments) const {         \
+    return static_cast<Base const&&>(*this).name(arguments...); \
+  }
+
+template <class T>
+struct stored_as {
+  using type = T;
+};
+template <class T>
+  requires requires { typename T::template as_temporary<derivable<T>>; } && (!std::is_final_v<T>)
+struct stored_as<T> {
+  using type = typename T::template as_temporary<derivable<T>>;
+};
 }  // namespace detail
 
 /// A value of T or an error. Taking the value of an error ends the program with that error and the
 /// line that took it (`->` cannot tell the line).
 template <class T>
 class [[nodiscard]] result {
+  using stored = typename detail::stored_as<T>::type;
+
  public:
   using value_type = T;
 
-  constexpr result(T const& value) : value_(value) {}
-  constexpr result(T&& value) : value_(std::move(value)) {}
+  constexpr result(T const& value) : value_(std::in_place, value) {}
+  constexpr result(T&& value) : value_(std::in_place, std::move(value)) {}
   constexpr result(synod::error failure) : error_(failure) {}
 
   constexpr explicit operator bool() const noexcept { return value_.has_value(); }
   constexpr bool has_value() const noexcept { return value_.has_value(); }
-  constexpr T value_or(T other) const& { return value_.value_or(std::move(other)); }
-  constexpr T value_or(T other) && { return std::move(value_).value_or(std::move(other)); }
+  constexpr T value_or(T other) const& {
+    if (value_) return value();
+    return other;
+  }
+  constexpr T value_or(T other) && {
+    if (value_) return std::move(value());
+    return other;
+  }
 
   constexpr T& value(std::source_location by = std::source_location::current()) & {
     return expects_value(by), *value_;
@@ -57,7 +94,10 @@ class [[nodiscard]] result {
   }
   /// Of a result that is about to vanish the value itself, which may be kept by reference.
   constexpr T value(std::source_location by = std::source_location::current()) && {
-    return expects_value(by), std::move(*value_);
+    return std::move(value(by));
+  }
+  constexpr T value(std::source_location by = std::source_location::current()) const&& {
+    return value(by);
   }
 
   friend constexpr T& operator*(detail::dereferenced<result&> it) {
@@ -71,14 +111,8 @@ class [[nodiscard]] result {
   }
   constexpr T* operator->() & { return expects_value({}), &*value_; }
   constexpr T const* operator->() const& { return expects_value({}), &*value_; }
-  constexpr T* operator->() && { return operator->(); }
-  /// Behind `->`, a ring cannot tell that it is a temporary.
-  [[deprecated("what this temporary returns may dangle: write .value(). instead of ->")]]
-  constexpr T* operator->() &&
-    requires detail::lends_references<T>
-  {
-    return operator->();
-  }
+  constexpr stored* operator->() && { return expects_value({}), &*value_; }
+  constexpr stored const* operator->() const&& { return expects_value({}), &*value_; }
 
   /// `errc::ok` where there is a value.
   constexpr synod::error const& error() const& noexcept { return error_; }
@@ -88,7 +122,7 @@ class [[nodiscard]] result {
   template <text_stream Stream>
     requires requires(Stream& out, T const& value) { out << value; }
   friend Stream& operator<<(Stream& out, result const& one) {
-    if (one) return out << *one.value_, out;
+    if (one) return out << one.value(), out;
     return out << one.error_;
   }
 
@@ -97,7 +131,7 @@ class [[nodiscard]] result {
     SYNOD_EXPECTS_OF(by, value_.has_value(), error_);
   }
 
-  std::optional<T> value_;
+  std::optional<stored> value_;
   synod::error error_;
 };
 

@@ -77,7 +77,12 @@ class quorum_expression {
   /// The members by slot.
   std::span<std::string const> names() const& noexcept { return names_; }
   auto names() const&& { return detail::owning_span_of(names_); }
-  using lends_references = void;  ///< see `result::operator->`
+  /// What `->` of a temporary `result` points to.
+  template <class Base>
+  struct as_temporary : Base {
+    using Base::Base;
+    SYNOD_CALL_ON_RVALUE(names)
+  };
   /// The slot of the member of this name, which there must be; `find` is for names from outside.
   std::size_t slot_of(std::string_view name,
                       std::source_location by = std::source_location::current()) const noexcept {

@@ -94,7 +94,13 @@ class read_write_quorums {
   auto reads() const&& { return detail::owning_span_of(reads_.choices); }
   std::span<voter_set const> writes() const& noexcept { return writes_.choices; }
   auto writes() const&& { return detail::owning_span_of(writes_.choices); }
-  using lends_references = void;  ///< see `result::operator->`
+  /// What `->` of a temporary `result` points to.
+  template <class Base>
+  struct as_temporary : Base {
+    using Base::Base;
+    SYNOD_CALL_ON_RVALUE(reads)
+    SYNOD_CALL_ON_RVALUE(writes)
+  };
   /// How many sets have to be looked at to know the latencies of all choices.
   std::size_t latency_cost() const noexcept {
     return reads_.latency_cost() + writes_.latency_cost();

@@ -118,9 +118,10 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
   }
 
   /// The nodes for a hash, the owner first.
-  detail::anchor_cursor candidates_of(std::uint64_t hash) const noexcept {
+  detail::anchor_cursor candidates_of(std::uint64_t hash) const& noexcept {
     return {table_.view(), hash};
   }
+  void candidates_of(std::uint64_t) const&& = delete;
 
   /// The nodes in order of their buckets.
   std::span<node const> nodes() const& noexcept { return nodes_.nodes(); }
@@ -130,7 +131,8 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
   /// Number of zones; a node that names none is a zone of its own.
   std::size_t zone_count() const noexcept { return nodes_.zones().count(); }
   /// For each node the number of its zone; null where no two nodes share one.
-  std::uint32_t const* zone_numbers() const noexcept { return nodes_.zones().data(); }
+  std::uint32_t const* zone_numbers() const& noexcept { return nodes_.zones().data(); }
+  void zone_numbers() const&& = delete;
 
   /// Number of buckets, working and removed.
   std::size_t bucket_count() const noexcept { return table_.count(); }

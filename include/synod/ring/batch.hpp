@@ -32,6 +32,7 @@ concept owner_lookup = hash_policy<typename P::hasher> && requires(P const& p, s
 template <owner_lookup P>
 void owners_of(P const& from, std::span<std::uint64_t const> hashes, std::span<std::uint32_t> out,
                std::source_location by = std::source_location::current()) {
+  static_assert(sizeof(detail::lookup_report<detail::wrong_owners_of<P>, P>) != 0);
   SYNOD_EXPECTS_OF(by, out.size() >= hashes.size(),
                    "ring: owners_of: the output span is too small");
   detail::batch_lookup{}.by_hash(from, hashes, out.data());
@@ -42,6 +43,9 @@ template <owner_lookup P, std::ranges::sized_range Keys>
   requires detail::key_for<std::remove_cvref_t<std::ranges::range_reference_t<Keys>>, P>
 void owners(P const& from, Keys&& keys, std::span<std::uint32_t> out,
             std::source_location by = std::source_location::current()) {
+  using key = std::remove_cvref_t<std::ranges::range_reference_t<Keys>>;
+  static_assert(detail::key_check<detail::untyped_t<P>, key>::passed);
+  static_assert(sizeof(detail::lookup_report<detail::wrong_lookup_hook<P, key>, P>) != 0);
   SYNOD_EXPECTS_OF(by, out.size() >= static_cast<std::uint64_t>(std::ranges::size(keys)),
                    "ring: owners: the output span is too small");
   detail::batch_lookup const lookup;
@@ -69,6 +73,16 @@ inline void jump_back_buckets_of(
   SYNOD_EXPECTS_OF(by, out.size() >= hashes.size(), "jump_back: the output span is too small");
   detail::batch_lookup{}.buckets<detail::jump_back_rule>(hashes, buckets, out.data());
 }
+
+/// Arrays and spans of a fixed size are checked when compiling.
+template <owner_lookup P, class In, detail::shorter_than<In> Out>
+void owners_of(P const&, In&&, Out&&) SYNOD_OUTPUT_TOO_SMALL;
+template <owner_lookup P, class In, detail::shorter_than<In> Out>
+void owners(P const&, In&&, Out&&) SYNOD_OUTPUT_TOO_SMALL;
+template <class In, detail::shorter_than<In> Out>
+void jump_buckets_of(In&&, std::uint32_t, Out&&) SYNOD_OUTPUT_TOO_SMALL;
+template <class In, detail::shorter_than<In> Out>
+void jump_back_buckets_of(In&&, std::uint32_t, Out&&) SYNOD_OUTPUT_TOO_SMALL;
 
 }  // namespace synod::inline SYNOD_ABI
 

@@ -99,6 +99,7 @@ class owners_view : public std::ranges::view_base, public ::ranges::view_base {
  public:
   owners_view() = default;
   owners_view(Base base, Placement const& from) : base_(std::move(base)), from_(&from) {}
+  owners_view(Base, Placement const&&) = delete;  // store the ring in a variable first
 
   auto begin() { return cursor<Base>{base_, from_}; }
   auto begin() const
@@ -134,6 +135,13 @@ struct owners_adaptor {
                           Hashed>
   friend auto operator|(Range&& input, owners_adaptor self) {
     using plain = std::remove_cvref_t<Range>;
+    using key = std::remove_cvref_t<std::ranges::range_reference_t<Range>>;
+    if constexpr (Hashed) {
+      static_assert(sizeof(lookup_report<wrong_owners_of<Placement>, Placement>) != 0);
+    } else {
+      static_assert(key_check<untyped_t<Placement>, key>::passed);
+      static_assert(sizeof(lookup_report<wrong_lookup_hook<Placement, key>, Placement>) != 0);
+    }
     if constexpr (!std::is_reference_v<Range> || std::ranges::view<plain> ||
                   ::ranges::view_<plain>) {
       return owners_view<plain, Placement, Hashed>{std::forward<Range>(input), *self.from};

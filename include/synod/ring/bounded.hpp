@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
@@ -36,6 +37,12 @@ struct node_load {
   std::uint32_t weight = 0;
   std::uint32_t index = no_node;
 };
+
+/// Unique in the process, so that a place never counts in another `bounded_loads` than its own.
+SYNOD_SHARED inline std::uint64_t next_life() noexcept {
+  alignas(8) static std::uint64_t last = 0;
+  return SYNOD_REFCOUNT_INCREMENT(last);
+}
 }  // namespace detail
 
 /// An item's place on a node, from `assign` to `release`. It can be moved and not copied: whoever
@@ -82,6 +89,13 @@ class bounded_loads {
  public:
   using placement_type = Placement;
   using name_type = decltype(detail::untyped_t<Placement>::node::name);
+  /// What `->` of a temporary `result` points to.
+  template <class Base>
+  struct as_temporary : Base {
+    using Base::Base;
+    SYNOD_CALL_ON_RVALUE(node_of)
+    SYNOD_CALL_ON_RVALUE(placement)
+  };
 
   /// Over this placement, without items. Errors: `exhausted`.
   static result<bounded_loads> make(Placement placement, load_factor factor = {}) noexcept {
@@ -95,7 +109,9 @@ class bounded_loads {
   /// Puts an item of that key, or hash, on a node; nowhere only if there are no open nodes. As many
   /// candidates are passed, or look-ups made, as it takes to find room: few unless the factor is
   /// close to 1, at worst O(all candidates).
-  load_place assign(detail::key_for<Placement> auto const& key) noexcept {
+  template <detail::key_for<Placement> Key>
+  load_place assign(Key const& key) noexcept {
+    static_assert(detail::key_check<detail::untyped_t<Placement>, Key>::passed);
     return assign_hash(Placement::hash_of(key));
   }
   load_place assign_hash(std::uint64_t hash) noexcept {
@@ -111,7 +127,7 @@ class bounded_loads {
   }
 
   /// Takes an item off its node and empties the place. True where it counted; false for an empty
-  /// place, and for one on a node that left: its items went with it. O(1).
+  /// place, one of another object, and one on a node that left: its items went with it. O(1).
   bool release(load_place&& place) noexcept {
     load_place const gone{std::move(place)};
     if (!is_here(gone)) return false;
@@ -125,9 +141,7 @@ class bounded_loads {
   std::uint32_t index_of(load_place const& place) const noexcept {
     return is_here(place) ? loads_[place.slot_].index : no_node;
   }
-  SYNOD_DANGLES name_type node_of(load_place const& place) const&& noexcept {
-    return node_of(place);
-  }
+  detail::owned_name<name_type> node_of(load_place const& place) const&& { return node_of(place); }
   name_type node_of(load_place const& place) const& noexcept {
     std::uint32_t const index = index_of(place);
     return index == no_node ? name_type{} : detail::untyped(placement_).nodes()[index].name;
@@ -136,12 +150,12 @@ class bounded_loads {
   /// Whether the node at an index of `placement().nodes()` gets items; all do until told otherwise.
   /// One that is closed keeps those it has, and capacities are parts of the others' weight. O(1).
   void set_open(std::uint32_t node, bool open) noexcept {
-    detail::node_load& load = load_of(node);
     if (is_open(node) == open) return;
+    detail::node_load& load = load_of(node);
     load.open = open;
     weight_ += open ? load.weight : std::uint64_t{0} - load.weight;
   }
-  bool is_open(std::uint32_t node) const noexcept { return load_of(node).open != 0; }
+  bool is_open(std::uint32_t node) const noexcept { return load_of(checked(node)).open != 0; }
 
   /// The placement from now on, for one or many nodes that join, leave or get other weights. Nodes
   /// are the same if they bear the same name: they keep their items. The items of those that left
@@ -169,7 +183,7 @@ class bounded_loads {
       if (slots[i] == no_node) {
         while (loads[free].life != 0) ++free;
         slots[i] = free;
-        loads[free].life = ++lives_;
+        loads[free].life = detail::next_life();
       }
       loads[slots[i]].weight = weights.of(nodes[i].weight);
       loads[slots[i]].index = i;
@@ -190,7 +204,7 @@ class bounded_loads {
   load_factor factor() const noexcept { return factor_; }
   /// Items on all nodes together, and on the node at an index of `placement().nodes()`.
   std::uint64_t items() const noexcept { return items_; }
-  std::uint64_t items_on(std::uint32_t node) const noexcept { return load_of(node).items; }
+  std::uint64_t items_on(std::uint32_t node) const noexcept { return load_of(checked(node)).items; }
   /// What a node may have once the next item is there; 0 while it is closed.
   std::uint64_t capacity_of(std::uint32_t node) const noexcept {
     if (!is_open(node)) return 0;
@@ -219,10 +233,13 @@ class bounded_loads {
     std::swap(slots_, other.slots_);
     std::swap(factor_, other.factor_);
     std::swap(items_, other.items_);
-    std::swap(lives_, other.lives_);
     std::swap(weight_, other.weight_);
   }
 
+  std::uint32_t checked(std::uint32_t node) const noexcept {
+    SYNOD_EXPECTS(node < slots_.size(), "bounded loads: no node has this index");
+    return node;
+  }
   detail::node_load& load_of(std::uint32_t node) noexcept { return loads_[slots_[node]]; }
   detail::node_load const& load_of(std::uint32_t node) const noexcept {
     return loads_[slots_[node]];
@@ -245,7 +262,6 @@ class bounded_loads {
   detail::shared_array<std::uint32_t> slots_;      // of each node, its place in loads_
   load_factor factor_;
   std::uint64_t items_ = 0;
-  std::uint64_t lives_ = 0;  // the last one given
   std::uint64_t weight_ = 0;
 };
 

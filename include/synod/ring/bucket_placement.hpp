@@ -92,9 +92,10 @@ class bucket_placement
   }
 
   /// The nodes for a hash, the owner first.
-  detail::bucket_cursor<Rule> candidates_of(std::uint64_t hash) const noexcept {
+  detail::bucket_cursor<Rule> candidates_of(std::uint64_t hash) const& noexcept {
     return {hash, static_cast<std::uint32_t>(this->size())};
   }
+  void candidates_of(std::uint64_t) const&& = delete;
 
   /// The nodes in order of their buckets.
   std::span<node const> nodes() const& noexcept { return nodes_.nodes(); }
@@ -104,7 +105,8 @@ class bucket_placement
   /// Number of zones; a node that names none is a zone of its own.
   std::size_t zone_count() const noexcept { return nodes_.zones().count(); }
   /// For each node the number of its zone; null where no two nodes share one.
-  std::uint32_t const* zone_numbers() const noexcept { return nodes_.zones().data(); }
+  std::uint32_t const* zone_numbers() const& noexcept { return nodes_.zones().data(); }
+  void zone_numbers() const&& = delete;
 
   /// The same nodes in the same order.
   friend bool operator==(bucket_placement const& a, bucket_placement const& b) noexcept {

@@ -38,6 +38,7 @@ class copy_plan {
 
  public:
   using move_type = basic_ring_move<detail::name_of_t<before_ring>>;
+  static constexpr bool owns_a_ring = !std::is_reference_v<Before> || !std::is_reference_v<After>;
 
   class iterator {
    public:
@@ -202,11 +203,9 @@ class copy_plan {
         count_(count),
         how_(how) {}
 
-  SYNOD_DANGLES iterator begin() const&& noexcept
-    requires(!std::is_reference_v<Before> || !std::is_reference_v<After>)
-  {
-    return begin();
-  }
+  iterator begin() const&&
+    requires owns_a_ring
+  = delete;  // store the plan in a variable first
   iterator begin() const& noexcept {
     before_ring const* const before = before_.get();
     after_ring const* const after = after_.get();
@@ -225,14 +224,15 @@ class copy_plan {
   spread how_ = spread::nodes;
 };
 
-/// What to copy where, when every key has `count` replicas, as `replicas(key, count, how)` names
-/// them, and the placement changes:
+/// What to copy where, when every key has the replicas that `replicas(key, rule)` names, and the
+/// placement changes:
 ///
-///     for (auto [interval, from, to] : copies(ring, next, 3, spread::zones)) ...
+///     constexpr replication rule{3, spread::zones};
+///     for (auto [interval, from, to] : copies(ring, next, rule)) ...
 ///
 /// `to` needs what is in the interval and `from` may drop it then; `from` is empty where a set
 /// grows, `to` where it shrinks. If `from` is dead or empty, read a key from any other node of
-/// `ring.replicas(key, 3, spread::zones)`: until the change they all have it.
+/// `ring.replicas(key, rule)`: until the change they all have it.
 ///
 /// With one replica this is `plan`. At most `max_copies` replicas, or it is a contract violation.
 /// Reading all of it takes two replica sets for every point of both.
@@ -240,11 +240,27 @@ template <class Before, class After>
   requires interval_placement<std::remove_cvref_t<Before>> &&
            interval_placement<std::remove_cvref_t<After>> &&
            detail::comparable_placements<std::remove_cvref_t<Before>, std::remove_cvref_t<After>>
-copy_plan<Before, After> copies(Before&& before, After&& after, std::size_t count,
-                                spread how = spread::nodes,
+copy_plan<Before, After> copies(Before&& before, After&& after, replication rule,
                                 std::source_location by = std::source_location::current()) {
-  SYNOD_EXPECTS_OF(by, count <= max_copies, "ring: copies: more than 16 replicas");
-  return {std::forward<Before>(before), std::forward<After>(after), count, how};
+  SYNOD_EXPECTS_OF(by, rule.count <= max_copies, "ring: copies: more than 16 replicas");
+  return {std::forward<Before>(before), std::forward<After>(after), rule.count, rule.how};
+}
+/// The same with the rule's members, also between typed rings.
+template <class Before, class After>
+auto copies(Before&& before, After&& after, std::size_t count, spread how,
+            std::source_location by = std::source_location::current())
+    -> decltype(copies(std::declval<Before>(), std::declval<After>(), replication{count, how})) {
+  return copies(std::forward<Before>(before), std::forward<After>(after), replication{count, how},
+                by);
+}
+/// The spread has no default: a plan for another spread than that of the replicas misses keys.
+template <class Before, class After>
+auto copies(Before&& before, After&& after, std::size_t count)
+    -> decltype(copies(std::declval<Before>(), std::declval<After>(), count, spread::nodes)) {
+  static_assert(sizeof(Before) == 0,
+                "copies: pass the same replication{count, spread} as to replicas(); "
+                "spread::nodes if that call has no spread");
+  return copies(std::forward<Before>(before), std::forward<After>(after), count, spread::nodes);
 }
 
 }  // namespace synod::inline SYNOD_ABI

@@ -77,6 +77,9 @@ struct envoy_layout {
   }
 };
 
+template <class Hash>
+inline constexpr bool has_text_keys<basic_layout_ring<envoy_layout<Hash>>> = true;
+
 }  // namespace detail
 
 /// A ring as Envoy lays it out for these hosts in this order: every hash has the owner it has
@@ -114,9 +117,8 @@ std::string_view envoy_retry_owner(basic_envoy_ring<Hash> const& ring, std::uint
   return ring.nodes()[ring.point((first + attempt) % ring.point_count()).node].name;
 }
 template <class Hash>
-SYNOD_DANGLES std::string_view envoy_retry_owner(basic_envoy_ring<Hash> const&& ring,
-                                                 std::uint64_t hash,
-                                                 std::uint32_t attempt) noexcept {
+node_text envoy_retry_owner(basic_envoy_ring<Hash> const&& ring, std::uint64_t hash,
+                            std::uint32_t attempt) {
   return envoy_retry_owner(ring, hash, attempt);
 }
 

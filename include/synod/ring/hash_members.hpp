@@ -16,7 +16,7 @@
 #include "synod/hash/xxh3.hpp"
 #include "synod/reflect/members.hpp"
 #include "synod/reflect/shape.hpp"
-#include "synod/ring/detail/ambiguous_key.hpp"
+#include "synod/ring/detail/key_check.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -46,6 +46,7 @@ concept miscounted = std::is_aggregate_v<T> && !described<T> && count_members<T>
 
 template <class T>
 constexpr std::uint64_t hash_member(T const& member, std::uint64_t seed) noexcept {
+  static_assert(key_check<void, T>::passed);
   if constexpr (hashable_key<T>) {
     return hash_key<xxh3>(member, seed);
   } else if constexpr (has_key_hook<T>) {

@@ -125,10 +125,10 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   /// This ring with another weight for one node, whose points come or go at the end of their
   /// sequence: heavier, it only gains keys; lighter, it only loses. Errors: no such node
   /// (`unknown`), and as of `make`. In place where `with` is.
-  result<basic_hash_ring> reweighted(Name name, double weight) const& noexcept {
+  result<basic_hash_ring> reweighted(detail::given_name<Name> name, double weight) const& noexcept {
     return next([&](basic_hash_ring& ring) { return ring.reweight(name, weight); });
   }
-  result<basic_hash_ring> reweighted(Name name, double weight) && noexcept {
+  result<basic_hash_ring> reweighted(detail::given_name<Name> name, double weight) && noexcept {
     return std::move(*this).next(
         [&](basic_hash_ring& ring) { return ring.reweight(name, weight); });
   }
@@ -147,6 +147,8 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
                      "ring: owners_of: the output span is too small");
     points_.owners(hashes.data(), hashes.size(), out.data());
   }
+  template <class In, detail::shorter_than<In const> Out>
+  void owners_of(In const&, Out&&) const SYNOD_OUTPUT_TOO_SMALL;
   /// The same for keys, in anything contiguous.
   template <class Keys>
     requires requires(Keys const& given) {
@@ -155,6 +157,8 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   void owners(Keys const& given, std::span<std::uint32_t> out,
               std::source_location by = std::source_location::current()) const noexcept {
     std::span const keys{given};
+    using key = typename decltype(keys)::value_type;
+    static_assert(detail::key_check<basic_hash_ring, key>::passed);
     SYNOD_EXPECTS_OF(by, out.size() >= keys.size(), "ring: owners: the output span is too small");
     constexpr std::size_t block = 64;
     std::uint64_t hashes[block];
@@ -167,11 +171,14 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
       points_.owners(hashes, here, out.data() + i);
     }
   }
+  template <class In, detail::shorter_than<In const> Out>
+  void owners(In const&, Out&&) const SYNOD_OUTPUT_TOO_SMALL;
 
   /// The owners of the points from a hash on, once round the ring.
-  detail::line_cursor candidates_of(std::uint64_t hash) const noexcept {
+  detail::line_cursor candidates_of(std::uint64_t hash) const& noexcept {
     return points_.cursor_from(hash);
   }
+  void candidates_of(std::uint64_t) const&& = delete;
 
   /// The nodes in order of their names. Indices are places in here; they belong to this ring alone.
   std::span<node const> nodes() const& noexcept { return nodes_.nodes(); }
@@ -181,7 +188,8 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   /// Number of zones; a node that names none is a zone of its own.
   std::size_t zone_count() const noexcept { return nodes_.zones().count(); }
   /// For each node the number of its zone; null where no two nodes share one.
-  std::uint32_t const* zone_numbers() const noexcept { return nodes_.zones().data(); }
+  std::uint32_t const* zone_numbers() const& noexcept { return nodes_.zones().data(); }
+  void zone_numbers() const&& = delete;
 
   /// Every node with its exact share of the hash space, in order of names. Counted when the ring
   /// was made: O(1) here. The shares add up to `ring_share::whole()`.

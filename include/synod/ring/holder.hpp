@@ -9,7 +9,6 @@
 #include <memory>
 #include <source_location>
 #include <string_view>
-#include <tuple>
 #include <type_traits>
 #include <utility>
 
@@ -99,18 +98,11 @@ class ring_reader {
   /// A copy of the owner's name in the latest ring: a `node_text`, or the node's number. Names over
   /// 15 bytes allocate; `pin` avoids the copy. Of a `typed_ring`, a copy of the node.
   template <class Key>
-    requires(!detail::ambiguous_key<Key> || !detail::typed_placement<P>) &&
-            (hashable_key<Key> || requires(Key const& key) { P::hash_of(key); })
+    requires hashable_key<Key> || requires(Key const& key) { P::hash_of(key); }
   auto owner(Key const& key) {
+    static_assert(detail::key_check<detail::untyped_t<P>, Key>::passed);
     P const* const ring = latest();
-    using name = decltype(ring->owner(key));
-    using owned = std::conditional_t<std::same_as<name, std::string_view>, node_text, name>;
-    return static_cast<owned>(ring->owner(key));
-  }
-  template <detail::ambiguous_key Key>
-    requires detail::typed_placement<P>
-  SYNOD_AMBIGUOUS_KEY auto owner(Key const& key) {
-    return owner(std::tie(key));  // a tuple is hashed as its members
+    return static_cast<detail::owned_name<decltype(ring->owner(key))>>(ring->owner(key));
   }
 
  private:

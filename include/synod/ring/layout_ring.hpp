@@ -112,6 +112,8 @@ class basic_layout_ring
                      "ring: owners_of: the output span is too small");
     points_.owners(hashes.data(), hashes.size(), out.data());
   }
+  template <class In, detail::shorter_than<In const> Out>
+  void owners_of(In const&, Out&&) const SYNOD_OUTPUT_TOO_SMALL;
 
   /// The owners of the points from a hash on, once round the ring; then all nodes, for those that
   /// have no point.
@@ -132,9 +134,10 @@ class basic_layout_ring
     std::uint32_t node_ = 0;
     std::uint32_t nodes_ = 0;
   };
-  candidate_walk candidates_of(std::uint64_t hash) const noexcept {
+  candidate_walk candidates_of(std::uint64_t hash) const& noexcept {
     return {points_.cursor_from(hash), static_cast<std::uint32_t>(this->size())};
   }
+  void candidates_of(std::uint64_t) const&& = delete;
 
   /// The nodes in the order in which they were given.
   std::span<ring_node_view const> nodes() const& noexcept { return nodes_.nodes(); }
@@ -142,7 +145,8 @@ class basic_layout_ring
   /// Index of a node, or `no_node`. O(log nodes).
   std::uint32_t index_of(std::string_view name) const noexcept { return nodes_.index_of(name); }
   std::size_t zone_count() const noexcept { return nodes_.zones().count(); }
-  std::uint32_t const* zone_numbers() const noexcept { return nodes_.zones().data(); }
+  std::uint32_t const* zone_numbers() const& noexcept { return nodes_.zones().data(); }
+  void zone_numbers() const&& = delete;
   /// What the whole ring was made with.
   options const& made_with() const& noexcept { return options_; }
   options made_with() const&& noexcept { return options_; }

@@ -260,10 +260,11 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
   }
 
   /// The owners of the slots from the hash's on, once round the table.
-  detail::slot_cursor candidates_of(std::uint64_t hash) const noexcept {
+  detail::slot_cursor candidates_of(std::uint64_t hash) const& noexcept {
     if (this->empty()) return {};
     return {narrow_.data(), wide_.data(), options_.slots, modulus_.rest(hash)};
   }
+  void candidates_of(std::uint64_t) const&& = delete;
 
   /// The nodes in order of their names. Indices are places in here; they belong to this table
   /// alone.
@@ -272,7 +273,8 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
   /// Index of a node, or `no_node`. O(log nodes).
   std::uint32_t index_of(Name name) const noexcept { return nodes_.index_of(name); }
   std::size_t zone_count() const noexcept { return nodes_.zones().count(); }
-  std::uint32_t const* zone_numbers() const noexcept { return nodes_.zones().data(); }
+  std::uint32_t const* zone_numbers() const& noexcept { return nodes_.zones().data(); }
+  void zone_numbers() const&& = delete;
   /// What it was made with.
   maglev_options const& made_with() const& noexcept { return options_; }
   maglev_options made_with() const&& noexcept { return options_; }
@@ -346,6 +348,8 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
 using maglev = basic_maglev<>;
 /// Envoy's table, where slots is its `table_size`. `owner_of` takes the hash of a request.
 using envoy_maglev = basic_maglev<xxh64>;
+template <>
+inline constexpr bool detail::has_text_keys<envoy_maglev> = true;
 
 /// Where Envoy turns for a hash when its host predicate has refused so many hosts. Not always
 /// another node. O(1).
@@ -355,9 +359,8 @@ Name envoy_retry_owner(basic_maglev<Hash, Name> const& table, std::uint64_t hash
   return table.owner_of(hash ^ (std::uint64_t{0} - attempt));
 }
 template <class Hash>
-SYNOD_DANGLES std::string_view envoy_retry_owner(basic_maglev<Hash> const&& table,
-                                                 std::uint64_t hash,
-                                                 std::uint32_t attempt) noexcept {
+node_text envoy_retry_owner(basic_maglev<Hash> const&& table, std::uint64_t hash,
+                            std::uint32_t attempt) {
   return envoy_retry_owner(table, hash, attempt);
 }
 

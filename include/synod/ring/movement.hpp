@@ -68,6 +68,9 @@ template <detail::any_placement Before, detail::any_placement After, class Hashe
   requires detail::comparable_placements<detail::untyped_t<Before>, detail::untyped_t<After>>
 constexpr key_movement movement(Before const& before, After const& after, Hashes const& hashes,
                                 OnMove on_move = {}) {
+  using hash_type = std::remove_cvref_t<decltype(*std::begin(hashes))>;
+  static_assert(std::is_unsigned_v<hash_type> && sizeof(hash_type) == 8,
+                "movement takes 64-bit hashes: for keys, call movement_of_keys");
   auto const as_it_is = [](std::uint64_t hash) { return hash; };
   return detail::movement_over(before, after, hashes, as_it_is, on_move);
 }
@@ -78,6 +81,8 @@ template <detail::any_placement Before, detail::any_placement After, class Keys,
   requires detail::comparable_placements<detail::untyped_t<Before>, detail::untyped_t<After>>
 constexpr key_movement movement_of_keys(Before const& before, After const& after, Keys const& keys,
                                         OnMove on_move = {}) {
+  using key_type = std::remove_cvref_t<decltype(*std::begin(keys))>;
+  static_assert(detail::key_check<detail::untyped_t<Before>, key_type>::passed);
   auto const hashed = [](auto const& key) { return Before::hash_of(key); };
   return detail::movement_over(before, after, keys, hashed, on_move);
 }

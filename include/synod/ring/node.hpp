@@ -46,6 +46,11 @@ struct basic_ring_node {
       std::is_nothrow_convertible_v<Text, OtherText>) {
     return {std::move(name), weight, std::move(zone)};
   }
+  /// A view of a temporary node's texts would dangle.
+  template <class OtherName, class OtherText>
+    requires(std::convertible_to<Text const&, OtherText> &&
+             !std::convertible_to<Text const, OtherText>)
+  operator basic_ring_node<OtherName, OtherText>() const&& = delete;  // store the node first
 
   template <class OtherName, class OtherText>
   friend constexpr bool operator==(basic_ring_node const& a,

@@ -17,6 +17,7 @@
 #include "synod/base/compiler.hpp"
 #include "synod/base/result.hpp"
 #include "synod/hash/policy.hpp"
+#include "synod/ring/detail/key_check.hpp"
 #include "synod/ring/detail/node_changes.hpp"
 #include "synod/ring/detail/node_list.hpp"
 #include "synod/ring/node.hpp"
@@ -64,11 +65,46 @@ namespace detail {
 struct takes_a_list_of_names_or_nodes;
 struct takes_a_key_of_text_bytes_or_an_integer;
 
-/// An integer for the layout of another system, which would be sent its digits.
-template <class Key, class Hash>
-concept misread_integer = hashable_key<Key> && integer_key<Key> && Hash::has_text_keys;
-#define SYNOD_MISREAD_INTEGER \
-  [[deprecated("this layout's original hashes text: pass std::to_string(key), or its bytes")]]
+/// What a temporary returns in place of a name that refers to it.
+template <class Name>
+using owned_name = std::conditional_t<std::same_as<Name, std::string_view>, node_text, Name>;
+
+struct unused_argument {
+  unused_argument(auto const&);
+};
+
+/// What `->` of a temporary `result` points to, if that holds a placement or a typed ring.
+template <class Base, class Name>
+struct temporary_ring : Base {
+  using Base::Base;
+  using any = unused_argument;
+
+  SYNOD_CALL_ON_RVALUE(owner)
+  SYNOD_CALL_ON_RVALUE(made_with)
+  constexpr auto owner_of(std::uint64_t hash) const {
+    return static_cast<Base const&&>(*this).owner_of(hash);
+  }
+  template <class Out>
+    requires std::convertible_to<Out, std::span<std::uint32_t>> ||
+             std::convertible_to<Out, std::span<node_id>>
+  constexpr replica_count replicas(auto const& key, Out&& out, spread how = spread::nodes) const {
+    return Base::replicas(key, out, how);
+  }
+  template <class Out>
+    requires std::convertible_to<Out, std::span<std::uint32_t>> ||
+             std::convertible_to<Out, std::span<node_id>>
+  constexpr replica_count replicas_of(std::uint64_t hash, Out&& out,
+                                      spread how = spread::nodes) const {
+    return Base::replicas_of(hash, out, how);
+  }
+  std::span<Name const> replicas(any, any, any = 0) const SYNOD_STORE_THE_RING;
+  std::span<Name const> replicas_of(any, any, any = 0) const SYNOD_STORE_THE_RING;
+  std::span<typename Base::node const> nodes() const SYNOD_STORE_THE_RING;
+  void balance() const = delete;           // store the ring in a variable first
+  void points() const = delete;            // store the ring in a variable first
+  void zone_numbers() const = delete;      // store the ring in a variable first
+  void candidates_of(any) const = delete;  // store the ring in a variable first
+};
 
 /// A friend of the placements that have options.
 struct placement_options {
@@ -91,40 +127,53 @@ class placement_base {
                 "ring: hash policy lacks: "
                 "static std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept "
                 "(or it is not an empty type)");
+  using listed_name = given_name<Name>;
+  using listed_node = basic_ring_node<listed_name, given_text>;
 
  public:
   using hasher = Hash;
-  using lends_references = void;  ///< see `result::operator->`
+  template <class Base>
+  using as_temporary = temporary_ring<Base, Name>;
   /// A node as it is kept and handed out.
   using node = basic_ring_node<Name>;
 
   /// `make` of a braced list; of nodes in any container; of names alone, each of weight 1.
   /// Where `make` takes something besides the nodes (`make_option`), so do these.
-  static result<Placement> make(std::initializer_list<node> nodes) noexcept {
-    return Placement::make(std::span{nodes.begin(), nodes.size()});
+  static result<Placement> make(std::initializer_list<listed_node> nodes) noexcept {
+    return make(std::span{nodes.begin(), nodes.size()});
   }
   template <node_list<Name> Nodes>
   static result<Placement> make(Nodes const& nodes) noexcept {
     return use_kept<Name>(nodes, [](std::span<node const> all) { return Placement::make(all); });
   }
   template <class P = Placement>
-  static result<P> make(std::initializer_list<node> nodes,
+  static result<P> make(std::initializer_list<listed_node> nodes,
                         typename P::make_option const& option) noexcept {
-    return P::make(std::span{nodes.begin(), nodes.size()}, option);
+    return make(std::span{nodes.begin(), nodes.size()}, option);
   }
   template <node_list<Name> Nodes, class P = Placement>
   static result<P> make(Nodes const& nodes, typename P::make_option const& option) noexcept {
     return use_kept<Name>(nodes, [&](std::span<node const> all) { return P::make(all, option); });
   }
 
-  template <name_for<Name> Given>
+  template <number_for<Name> Given>
   static result<Placement> make(std::initializer_list<Given> names) noexcept {
     return make(std::span{names.begin(), names.size()});
   }
-  template <name_for<Name> Given, class P = Placement>
+  template <number_for<Name> Given, class P = Placement>
   static result<P> make(std::initializer_list<Given> names,
                         typename P::make_option const& option) noexcept {
     return make(std::span{names.begin(), names.size()}, option);
+  }
+  // In an `initializer_list` of a deduced type, arrays of characters would become pointers.
+  template <std::size_t N>
+  static result<Placement> make(given_text const (&&names)[N]) noexcept {
+    return make(names);
+  }
+  template <std::size_t N, class P = Placement>
+  static result<P> make(given_text const (&&names)[N],
+                        typename P::make_option const& option) noexcept {
+    return make(names, option);
   }
 
   template <class Wrong>
@@ -132,17 +181,23 @@ class placement_base {
   static takes_a_list_of_names_or_nodes make(Wrong const&) = delete;
 
   /// `with` of one node, and of such lists; of a name or several.
-  result<Placement> with(node const& added) const& noexcept {
-    return self().with(std::span<node const>{&added, 1});
+  template <class = void>  // so that `two_integers` takes precedence
+  result<Placement> with(listed_node const& added) const& noexcept {
+    node const one = added;
+    return self().with(std::span{&one, 1});
   }
-  result<Placement> with(node const& added) && noexcept {
-    return static_cast<Placement&&>(*this).with(std::span<node const>{&added, 1});
+  template <class = void>
+  result<Placement> with(listed_node const& added) && noexcept {
+    node const one = added;
+    return static_cast<Placement&&>(*this).with(std::span{&one, 1});
   }
-  result<Placement> with(std::initializer_list<node> added) const& noexcept {
-    return self().with(std::span{added.begin(), added.size()});
+  result<Placement> with(two_integers<Name>) const& SYNOD_TWO_INTEGERS;
+  result<Placement> with(two_integers<Name>) && SYNOD_TWO_INTEGERS;
+  result<Placement> with(std::initializer_list<listed_node> added) const& noexcept {
+    return with(std::span{added.begin(), added.size()});
   }
-  result<Placement> with(std::initializer_list<node> added) && noexcept {
-    return static_cast<Placement&&>(*this).with(std::span{added.begin(), added.size()});
+  result<Placement> with(std::initializer_list<listed_node> added) && noexcept {
+    return std::move(*this).with(std::span{added.begin(), added.size()});
   }
   result<Placement> with(name_for<Name> auto const& name) const& noexcept {
     return with(kept_node<Name>(name));
@@ -150,15 +205,15 @@ class placement_base {
   result<Placement> with(name_for<Name> auto const& name) && noexcept {
     return std::move(*this).with(kept_node<Name>(name));
   }
-  template <std::convertible_to<std::string_view> Text>
-    requires std::same_as<Name, std::string_view>
-  result<Placement> with(std::initializer_list<Text> names) const& noexcept {
-    return with(std::span{names.begin(), names.size()});
+  template <std::size_t N>
+    requires(N > 1)
+  result<Placement> with(given_text const (&&names)[N]) const& noexcept {
+    return with(names);
   }
-  template <std::convertible_to<std::string_view> Text>
-    requires std::same_as<Name, std::string_view>
-  result<Placement> with(std::initializer_list<Text> names) && noexcept {
-    return std::move(*this).with(std::span{names.begin(), names.size()});
+  template <std::size_t N>
+    requires(N > 1)
+  result<Placement> with(given_text const (&&names)[N]) && noexcept {
+    return std::move(*this).with(names);
   }
   template <node_list<Name> Nodes>
   result<Placement> with(Nodes const& added) const& noexcept {
@@ -188,10 +243,12 @@ class placement_base {
   result<Placement> with(Given const& name, double weight) && noexcept {
     return std::move(*this).with(node{as_name<Name>(name), weight});
   }
+  result<Placement> with(number_for<Name> auto, integer_key auto) const& SYNOD_TWO_INTEGERS;
+  result<Placement> with(number_for<Name> auto, integer_key auto) && SYNOD_TWO_INTEGERS;
 
   /// `without` of several nodes, in this order: all, or none and the error of the first that cannot
   /// go, with its index in the list.
-  result<Placement> without(std::initializer_list<Name> names) const noexcept {
+  result<Placement> without(std::initializer_list<listed_name> names) const noexcept {
     return without(std::span{names.begin(), names.size()});
   }
   template <class Names>
@@ -222,7 +279,7 @@ class placement_base {
     if (size() == 1 && self().index_of(name) == 0) return placement_options::without_nodes(self());
     return self().without(name);
   }
-  template <class Names = std::initializer_list<Name>>
+  template <class Names = std::initializer_list<listed_name>>
     requires(!std::convertible_to<Names const&, Name> &&
              requires(Names const& names) { as_name<Name>(*std::begin(names)); })
   result<Placement> without(Names const& names, allow_empty_t) const noexcept {
@@ -231,18 +288,23 @@ class placement_base {
 
   /// Where a key is in the hash space. Text is hashed as its characters, bytes as they are,
   /// integers as eight little-endian bytes (hash/policy.hpp).
-  static constexpr std::uint64_t hash_of(hashable_key auto const& key) noexcept {
+  template <hashable_key Key>
+  static constexpr std::uint64_t hash_of(Key const& key) noexcept {
+    static_assert(key_check<Placement, Key>::passed);
     return hash_key<Hash>(key, 0);
   }
 
   /// The name of the node that a key, or a hash, belongs to; where there are no nodes, `Name{}`.
-  constexpr Name owner(hashable_key auto const& key) const& noexcept {
+  template <hashable_key Key>
+  constexpr Name owner(Key const& key) const& noexcept {
+    static_assert(key_check<Placement, Key>::passed);
     return owner_of(hash_key<Hash>(key));
   }
   /// Of a placement that is about to vanish: a text of its own.
-  constexpr auto owner(hashable_key auto const& key) const&& {
-    return std::conditional_t<std::same_as<Name, std::string_view>, node_text, Name>{
-        owner_of(hash_key<Hash>(key))};
+  template <hashable_key Key>
+  constexpr owned_name<Name> owner(Key const& key) const&& {
+    static_assert(key_check<Placement, Key>::passed);
+    return owner(key);
   }
   template <class Wrong>
     requires(!hashable_key<Wrong>)
@@ -251,21 +313,29 @@ class placement_base {
     std::uint32_t const index = self().owner_index_of(hash);
     return index == no_node ? Name{} : self().nodes()[index].name;
   }
-  SYNOD_DANGLES constexpr Name owner_of(std::uint64_t hash) const&& noexcept
-    requires std::same_as<Name, std::string_view>
-  {
-    return owner_of(hash);
-  }
+  constexpr owned_name<Name> owner_of(std::uint64_t hash) const&& { return owner_of(hash); }
   /// Its index in `nodes()`, for tables of the caller's own beside them.
-  constexpr std::uint32_t owner_index(hashable_key auto const& key) const noexcept {
+  template <hashable_key Key>
+  constexpr std::uint32_t owner_index(Key const& key) const noexcept {
+    static_assert(key_check<Placement, Key>::passed);
     return self().owner_index_of(hash_key<Hash>(key));
   }
 
   /// The replica set of a key, lazily: `count` nodes, the owner first. Where there are too few
   /// nodes (or zones), all there can be and a shortfall. Not for a placement about to vanish.
-  constexpr auto replicas(hashable_key auto const& key, std::size_t count,
+  template <hashable_key Key>
+  constexpr auto replicas(Key const& key, std::size_t count,
                           spread how = spread::nodes) const& noexcept {
+    static_assert(key_check<Placement, Key>::passed);
     return replicas_of(hash_key<Hash>(key), count, how);
+  }
+  template <hashable_key Key>
+  constexpr auto replicas(Key const& key, replication rule) const& noexcept {
+    static_assert(key_check<Placement, Key>::passed);
+    return replicas_of(hash_key<Hash>(key), rule);
+  }
+  constexpr auto replicas_of(std::uint64_t hash, replication rule) const& noexcept {
+    return replicas_of(hash, rule.count, rule.how);
   }
   constexpr auto replicas_of(std::uint64_t hash, std::size_t count,
                              spread how = spread::nodes) const& noexcept {
@@ -273,19 +343,25 @@ class placement_base {
     return replica_walk<std::remove_const_t<decltype(from)>, Name>{
         picker(from, how), self().nodes().data(), available(count, how)};
   }
-  void replicas(hashable_key auto const& key, std::size_t count,
-                spread how = spread::nodes) const&& = delete;
-  void replicas_of(std::uint64_t hash, std::size_t count,
-                   spread how = spread::nodes) const&& = delete;
+  std::span<Name const> replicas(auto const&, std::size_t,
+                                 spread = {}) const&& SYNOD_STORE_THE_RING;
+  std::span<Name const> replicas(auto const&, replication) const&& SYNOD_STORE_THE_RING;
+  std::span<Name const> replicas_of(std::uint64_t, std::size_t,
+                                    spread = {}) const&& SYNOD_STORE_THE_RING;
+  std::span<Name const> replicas_of(std::uint64_t, replication) const&& SYNOD_STORE_THE_RING;
 
   /// The same into a span, as names or as indices in `nodes()`: fills its first `found` elements
   /// and leaves the rest alone.
-  constexpr replica_count replicas(hashable_key auto const& key, std::span<Name> out,
+  template <hashable_key Key>
+  constexpr replica_count replicas(Key const& key, std::span<Name> out,
                                    spread how = spread::nodes) const& noexcept {
+    static_assert(key_check<Placement, Key>::passed);
     return replicas_of(hash_key<Hash>(key), out, how);
   }
-  constexpr replica_count replicas(hashable_key auto const& key, std::span<std::uint32_t> out,
+  template <hashable_key Key>
+  constexpr replica_count replicas(Key const& key, std::span<std::uint32_t> out,
                                    spread how = spread::nodes) const noexcept {
+    static_assert(key_check<Placement, Key>::passed);
     return replicas_of(hash_key<Hash>(key), out, how);
   }
   constexpr replica_count replicas_of(std::uint64_t hash, std::span<Name> out,
@@ -302,34 +378,10 @@ class placement_base {
     return count;
   }
 
-  SYNOD_DANGLES constexpr replica_count replicas(hashable_key auto const& key,
-                                                 std::span<std::string_view> out,
-                                                 spread how = spread::nodes) const&& noexcept {
-    return replicas_of(hash_key<Hash>(key), out, how);
-  }
-  SYNOD_DANGLES constexpr replica_count replicas_of(std::uint64_t hash,
-                                                    std::span<std::string_view> out,
-                                                    spread how = spread::nodes) const&& noexcept {
-    return replicas_of(hash, out, how);
-  }
-
-  template <misread_integer<Hash> Key>
-  SYNOD_MISREAD_INTEGER static std::uint64_t hash_of(Key const& key) noexcept {
-    return hash_key<Hash>(key);
-  }
-  template <misread_integer<Hash> Key>
-  SYNOD_MISREAD_INTEGER Name owner(Key const& key) const& noexcept {
-    return owner_of(hash_key<Hash>(key));
-  }
-  template <misread_integer<Hash> Key>
-  SYNOD_MISREAD_INTEGER std::uint32_t owner_index(Key const& key) const noexcept {
-    return self().owner_index_of(hash_key<Hash>(key));
-  }
-  template <misread_integer<Hash> Key>
-  SYNOD_MISREAD_INTEGER auto replicas(Key const& key, std::size_t count,
-                                      spread how = spread::nodes) const& noexcept {
-    return replicas_of(hash_key<Hash>(key), count, how);
-  }
+  replica_count replicas(auto const&, std::span<std::string_view>,
+                         spread = {}) const&& SYNOD_STORE_THE_RING;
+  replica_count replicas_of(std::uint64_t, std::span<std::string_view>,
+                            spread = {}) const&& SYNOD_STORE_THE_RING;
 
   /// Number of nodes.
   constexpr std::size_t size() const noexcept { return self().nodes().size(); }

@@ -160,6 +160,7 @@ class ring_plan {
 
  public:
   using move_type = basic_ring_move<detail::name_of_t<before_ring>>;
+  static constexpr bool owns_a_ring = !std::is_reference_v<Before> || !std::is_reference_v<After>;
 
   class iterator {
    public:
@@ -245,11 +246,9 @@ class ring_plan {
   ring_plan(Before&& before, After&& after)
       : before_(std::forward<Before>(before)), after_(std::forward<After>(after)) {}
 
-  SYNOD_DANGLES iterator begin() const&& noexcept
-    requires(!std::is_reference_v<Before> || !std::is_reference_v<After>)
-  {
-    return begin();
-  }
+  iterator begin() const&&
+    requires owns_a_ring
+  = delete;  // store the plan in a variable first
   iterator begin() const& noexcept {
     before_ring const* const before = before_.get();
     after_ring const* const after = after_.get();

@@ -50,7 +50,13 @@ class basic_plan_totals {
   using owned = detail::owning_span<T, basic_plan_totals>;
 
  public:
-  using lends_references = void;  ///< see `result::operator->`
+  /// What `->` of a temporary `result` points to.
+  template <class Base>
+  struct as_temporary : Base {
+    using Base::Base;
+    SYNOD_CALL_ON_RVALUE(moves)
+    SYNOD_CALL_ON_RVALUE(nodes)
+  };
 
   /// The pairs of nodes between which keys move, in order of (from, to).
   std::span<basic_move_total<Name> const> moves() const& noexcept {
@@ -145,8 +151,8 @@ struct plan_of_names {
 };
 }  // namespace detail
 
-/// The sums of a plan: `totals(plan(before, after))`, `totals(copies(before, after, 3))`. Errors:
-/// `exhausted`.
+/// The sums of a plan: `totals(plan(before, after))`, `totals(copies(before, after, rule))`.
+/// Errors: `exhausted`.
 template <class Plan>
 auto totals(Plan const& plan) noexcept
     -> result<basic_plan_totals<decltype(Plan::move_type::from)>> {

@@ -68,9 +68,10 @@ class basic_rendezvous : public detail::remade_placement<basic_rendezvous<Hash, 
   }
 
   /// All nodes by falling score, each once. O(nodes) for every four of them.
-  detail::rendezvous_cursor candidates_of(std::uint64_t hash) const noexcept {
+  detail::rendezvous_cursor candidates_of(std::uint64_t hash) const& noexcept {
     return {scores(), hash};
   }
+  void candidates_of(std::uint64_t) const&& = delete;
 
   /// The nodes in order of their names.
   std::span<node const> nodes() const& noexcept { return nodes_.nodes(); }
@@ -80,7 +81,8 @@ class basic_rendezvous : public detail::remade_placement<basic_rendezvous<Hash, 
   /// Number of zones; a node that names none is a zone of its own.
   std::size_t zone_count() const noexcept { return nodes_.zones().count(); }
   /// For each node the number of its zone; null where no two nodes share one.
-  std::uint32_t const* zone_numbers() const noexcept { return nodes_.zones().data(); }
+  std::uint32_t const* zone_numbers() const& noexcept { return nodes_.zones().data(); }
+  void zone_numbers() const&& = delete;
 
   /// Equal nodes with equal weights and zones, hence equal placement of everything.
   friend bool operator==(basic_rendezvous const& a, basic_rendezvous const& b) noexcept {

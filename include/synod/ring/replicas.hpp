@@ -30,6 +30,16 @@ constexpr char const* name_of(spread how) noexcept {
   return names[static_cast<int>(how)];
 }
 
+/// How many replicas a key has, and how they are spread. Define it once, and pass it both to
+/// `replicas` and to `copies`.
+struct replication {
+  constexpr replication(std::size_t replicas, spread apart) noexcept
+      : count(replicas), how(apart) {}
+
+  std::size_t count;
+  spread how;
+};
+
 /// How many replicas there are, and how many of those asked for cannot be.
 struct replica_count {
   std::size_t found = 0;

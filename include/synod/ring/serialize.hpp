@@ -43,8 +43,9 @@ result<P> load_ring(std::span<std::byte const> bytes) {
   return detail::ring_state::restore<P>(std::move(record).value());
 }
 
-/// Takes the object of each saved name from `nodes`, and ignores the others. Weights and zones are
-/// the saved ones. Further errors: `unknown`, with the saved node's index; `duplicate`.
+/// Takes the object of each saved name from `nodes`, and ignores the others. Further errors:
+/// `unknown`, with the saved node's index; with the index in `nodes`, `duplicate`, and `bad_input`
+/// if the projection gives another weight or zone than the saved one.
 template <detail::typed_placement P, class Nodes>
 result<P> load_ring(std::span<std::byte const> bytes, Nodes&& nodes) {
   auto const names = load_ring<typename P::placement_type>(bytes);

@@ -166,6 +166,8 @@ class basic_static_ring
     wrong.place = wrong.place < size_ ? 0 : wrong.place - size_;
     return wrong;
   }
+  result<basic_static_ring> with(detail::two_integers<Name>) const SYNOD_TWO_INTEGERS;
+  template <class = void>  // so that `two_integers` takes precedence
   constexpr result<basic_static_ring> with(given_node const& added) const noexcept {
     node const one = added;
     return with(std::span<node const>{&one, 1});
@@ -188,7 +190,8 @@ class basic_static_ring
 
   /// This ring with another weight for one node. Errors: no such node (`unknown`), and as of
   /// `make`.
-  constexpr result<basic_static_ring> reweighted(Name name, double weight) const noexcept {
+  constexpr result<basic_static_ring> reweighted(detail::given_name<Name> name,
+                                                 double weight) const noexcept {
     std::uint32_t const changed = index_of(name);
     if (changed == no_node) return detail::ring_unknown_node;
     std::array<node, Nodes> all = nodes_;
@@ -207,10 +210,11 @@ class basic_static_ring
   }
 
   /// The owners of the points from a hash on, once round the ring.
-  constexpr detail::owner_cursor candidates_of(std::uint64_t hash) const noexcept {
+  constexpr detail::owner_cursor candidates_of(std::uint64_t hash) const& noexcept {
     if (size_ == 0) return {};
     return {owners_.data(), count_, find(hash)};
   }
+  void candidates_of(std::uint64_t) const&& = delete;
 
   /// The nodes in order of their names. Indices are places in here; they belong to this ring alone.
   constexpr std::span<node const> nodes() const& noexcept { return {nodes_.data(), size_}; }
@@ -226,9 +230,10 @@ class basic_static_ring
   /// Number of zones; a node that names none is a zone of its own.
   constexpr std::size_t zone_count() const noexcept { return zones_; }
   /// For each node the number of its zone; null where no two nodes share one.
-  constexpr std::uint32_t const* zone_numbers() const noexcept {
+  constexpr std::uint32_t const* zone_numbers() const& noexcept {
     return zones_ == size_ ? nullptr : zone_of_.data();
   }
+  void zone_numbers() const&& = delete;
 
   /// Every node with its exact share of the hash space, in order of names. O(1).
   constexpr std::span<basic_node_share<Name> const> balance() const& noexcept {

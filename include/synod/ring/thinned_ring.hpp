@@ -102,9 +102,10 @@ class basic_thinned_ring
   }
 
   /// The owners of the points from a hash on: of those that the key sees, then of the others.
-  detail::thinned_cursor<OneIn> candidates_of(std::uint64_t hash) const noexcept {
+  detail::thinned_cursor<OneIn> candidates_of(std::uint64_t hash) const& noexcept {
     return {points_, marks_, hash};
   }
+  void candidates_of(std::uint64_t) const&& = delete;
 
   /// The nodes in order of their names.
   std::span<node const> nodes() const& noexcept { return nodes_.nodes(); }
@@ -112,7 +113,8 @@ class basic_thinned_ring
   /// Index of a node, or `no_node`. O(log nodes).
   std::uint32_t index_of(Name name) const noexcept { return nodes_.index_of(name); }
   std::size_t zone_count() const noexcept { return nodes_.zones().count(); }
-  std::uint32_t const* zone_numbers() const noexcept { return nodes_.zones().data(); }
+  std::uint32_t const* zone_numbers() const& noexcept { return nodes_.zones().data(); }
+  void zone_numbers() const&& = delete;
 
   /// Every node with the share that it may expect, in order of names. O(1).
   std::span<basic_expected_share<Name> const> balance() const& noexcept {

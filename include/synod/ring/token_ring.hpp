@@ -171,7 +171,7 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
 
   /// This ring with another weight for one node: heavier, it only gains keys; lighter, it only
   /// loses. Errors: no such node (`unknown`), and as of `make`.
-  result<basic_token_ring> reweighted(Name name, double weight) const noexcept {
+  result<basic_token_ring> reweighted(detail::given_name<Name> name, double weight) const noexcept {
     std::uint32_t const i = index_of(name);
     return detail::make_reweighted(nodes(), i, weight, [&](std::span<node const> all) {
       return changed(all, all.subspan(i, 1));
@@ -188,10 +188,13 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
                      "ring: owners_of: the output span is too small");
     points_.owners(hashes.data(), hashes.size(), out.data());
   }
+  template <class In, detail::shorter_than<In const> Out>
+  void owners_of(In const&, Out&&) const SYNOD_OUTPUT_TOO_SMALL;
   /// The owners of the tokens from a hash on, once round the ring.
-  detail::line_cursor candidates_of(std::uint64_t hash) const noexcept {
+  detail::line_cursor candidates_of(std::uint64_t hash) const& noexcept {
     return points_.cursor_from(hash);
   }
+  void candidates_of(std::uint64_t) const&& = delete;
 
   /// The nodes in order of their names.
   std::span<node const> nodes() const& noexcept { return nodes_.nodes(); }
@@ -199,7 +202,8 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
   /// Index of a node, or `no_node`. O(log nodes).
   std::uint32_t index_of(Name name) const noexcept { return nodes_.index_of(name); }
   std::size_t zone_count() const noexcept { return nodes_.zones().count(); }
-  std::uint32_t const* zone_numbers() const noexcept { return nodes_.zones().data(); }
+  std::uint32_t const* zone_numbers() const& noexcept { return nodes_.zones().data(); }
+  void zone_numbers() const&& = delete;
 
   /// Every node with its exact share of the hash space, in order of names. O(1).
   std::span<basic_node_share<Name> const> balance() const& noexcept {

@@ -58,7 +58,7 @@ auto plan(typed_ring<Node, ProjectBefore, Before> const& before,
           typed_ring<Node, ProjectAfter, After> const& after,
           std::source_location by = std::source_location::current()) {
   SYNOD_EXPECTS_OF(by, !before.empty() && !after.empty(),
-                   "typed_ring: no nodes; use copies(before, after, 1)");
+                   "typed_ring: no nodes; use copies(before, after, 1, spread::nodes)");
   using mapper = detail::move_mapper<typed_ring<Node, ProjectBefore, Before>,
                                      typed_ring<Node, ProjectAfter, After>, false>;
   return detail::mapped_walk{plan(Before{before.placement()}, After{after.placement()}),
@@ -69,13 +69,12 @@ auto plan(typed_ring<Node, ProjectBefore, Before> const& before,
 template <class Node, auto ProjectBefore, interval_placement Before, auto ProjectAfter,
           interval_placement After>
 auto copies(typed_ring<Node, ProjectBefore, Before> const& before,
-            typed_ring<Node, ProjectAfter, After> const& after, std::size_t count,
-            spread how = spread::nodes, std::source_location by = std::source_location::current()) {
+            typed_ring<Node, ProjectAfter, After> const& after, replication rule,
+            std::source_location by = std::source_location::current()) {
   using mapper = detail::move_mapper<typed_ring<Node, ProjectBefore, Before>,
                                      typed_ring<Node, ProjectAfter, After>, true>;
-  return detail::mapped_walk{
-      copies(Before{before.placement()}, After{after.placement()}, count, how, by),
-      mapper{before, after}};
+  return detail::mapped_walk{copies(Before{before.placement()}, After{after.placement()}, rule, by),
+                             mapper{before, after}};
 }
 
 }  // namespace synod::inline SYNOD_ABI

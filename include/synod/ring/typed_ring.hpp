@@ -71,7 +71,16 @@ class typed_ring {
   using name_type = decltype(Placement::node::name);
   using placement_type = Placement;
   using hasher = typename Placement::hasher;
-  using lends_references = void;  ///< see `result::operator->`
+  /// What `->` of a temporary `result` points to.
+  template <class Base>
+  struct as_temporary : detail::temporary_ring<Base, Node> {
+    using as_temporary::temporary_ring::temporary_ring;
+    SYNOD_CALL_ON_RVALUE(placement)
+    Node const& owner(detail::unused_argument) const SYNOD_STORE_THE_RING;
+    Node const& owner_of(detail::unused_argument) const SYNOD_STORE_THE_RING;
+    Node const* find(detail::unused_argument) const SYNOD_STORE_THE_RING;
+    Node const& operator[](std::size_t) const SYNOD_STORE_THE_RING;
+  };
 
   /// Has no nodes, so looking up an owner is a contract violation.
   typed_ring() = default;
@@ -114,7 +123,7 @@ class typed_ring {
   result<typed_ring> without(name_type name) const {
     return successor(placement_.without(name), {});
   }
-  template <class Names = std::initializer_list<name_type>, class... AllowEmpty>
+  template <class Names = std::initializer_list<detail::given_name<name_type>>, class... AllowEmpty>
   result<typed_ring> without(Names const& names, AllowEmpty... empty) const
     requires requires(Placement const& from) { from.without(names, empty...); }
   {
@@ -125,17 +134,18 @@ class typed_ring {
     return without(std::span{names.begin(), names.size()}, empty...);
   }
 
-  /// Replaces the node of the same name, and applies its weight. Errors: `unknown`; `bad_input` for
-  /// another zone, or for another weight in a placement without weights.
+  /// Replaces the node of the same name, and applies its weight if `Projection` gives one. Errors:
+  /// `unknown`; `bad_input` for another zone, or for another weight in a placement without weights.
   result<typed_ring> replaced(Node changed) const {
     description const wanted = describe(changed);
     std::uint32_t const index = placement_.index_of(wanted.name);
     if (index == no_node) return detail::ring_unknown_node;
     node_view const old = placement_.nodes()[index];
-    if (old.zone != wanted.zone)
+    if (has_weights && old.zone != wanted.zone)
       return error{errc::bad_input, "typed_ring: to change a zone, remove the node and add it", 0};
     entry_ptr const one = std::make_shared<entry const>(std::move(changed), *table_.get()[index]);
-    if (old.weight == wanted.weight) return successor(result<Placement>{placement_}, {&one, 1});
+    if (!has_weights || old.weight == wanted.weight)
+      return successor(result<Placement>{placement_}, {&one, 1});
     if constexpr (weighted_placement<Placement>) {
       return successor(placement_.reweighted(old.name, wanted.weight), {&one, 1});
     } else {
@@ -146,14 +156,19 @@ class typed_ring {
   /// `key` is text, bytes, an integer, or what `hash_members` takes.
   template <class Key>
   static constexpr std::uint64_t hash_of(Key const& key) noexcept {
+    static_assert(detail::key_check<Placement, Key>::passed);
     if constexpr (hashable_key<Key>) {
       return hash_key<hasher>(key);
+    } else if constexpr (detail::has_mistyped_key_hook<Key>) {
+      return 0;  // reported above
     } else {
       return hash_key<hasher>(hash_members(key));
     }
   }
-  Node const& owner(auto const& key,
+  template <class Key>
+  Node const& owner(Key const& key,
                     std::source_location by = std::source_location::current()) const& noexcept {
+    static_assert(detail::key_check<Placement, Key>::passed);
     return owner_of(hash_of(key), by);
   }
   Node const& owner_of(std::uint64_t hash,
@@ -163,8 +178,18 @@ class typed_ring {
     return table_.get()[index]->value;
   }
   /// A lazy range of `Node const&`, the owner first, with `size()` and `shortfall()`.
-  auto replicas(auto const& key, std::size_t count, spread how = spread::nodes) const& noexcept {
+  template <class Key>
+  auto replicas(Key const& key, std::size_t count, spread how = spread::nodes) const& noexcept {
+    static_assert(detail::key_check<Placement, Key>::passed);
     return replicas_of(hash_of(key), count, how);
+  }
+  template <class Key>
+  auto replicas(Key const& key, replication rule) const& noexcept {
+    static_assert(detail::key_check<Placement, Key>::passed);
+    return replicas_of(hash_of(key), rule);
+  }
+  auto replicas_of(std::uint64_t hash, replication rule) const& noexcept {
+    return replicas_of(hash, rule.count, rule.how);
   }
   auto replicas_of(std::uint64_t hash, std::size_t count,
                    spread how = spread::nodes) const& noexcept {
@@ -172,7 +197,9 @@ class typed_ring {
   }
 
   /// Indices for `operator[]`; `no_node` if there is none.
-  std::uint32_t owner_index(detail::key_for<typed_ring> auto const& key) const noexcept {
+  template <class Key>
+  std::uint32_t owner_index(Key const& key) const noexcept {
+    static_assert(detail::key_check<Placement, Key>::passed);
     return owner_index_of(hash_of(key));
   }
   std::uint32_t owner_index_of(std::uint64_t hash) const noexcept {
@@ -182,8 +209,10 @@ class typed_ring {
   std::uint32_t index_of(Given const& name) const noexcept {
     return placement_.index_of(name);
   }
-  replica_count replicas(detail::key_for<typed_ring> auto const& key, std::span<std::uint32_t> out,
+  template <class Key>
+  replica_count replicas(Key const& key, std::span<std::uint32_t> out,
                          spread how = spread::nodes) const noexcept {
+    static_assert(detail::key_check<Placement, Key>::passed);
     return placement_.replicas_of(hash_of(key), out, how);
   }
   replica_count replicas_of(std::uint64_t hash, std::span<std::uint32_t> out,
@@ -197,46 +226,24 @@ class typed_ring {
     return placement_.balance();
   }
 
-  template <detail::misread_integer<hasher> Key>
-  SYNOD_MISREAD_INTEGER Node const& owner(
-      Key const& key, std::source_location by = std::source_location::current()) const& noexcept {
-    return owner_of(hash_of(key), by);
-  }
-  template <detail::ambiguous_key Key>
-  SYNOD_AMBIGUOUS_KEY static constexpr std::uint64_t hash_of(Key const& key) noexcept {
-    return hash_of(hash_members(key));
-  }
-  template <detail::ambiguous_key Key>
-  SYNOD_AMBIGUOUS_KEY Node const& owner(
-      Key const& key, std::source_location by = std::source_location::current()) const& noexcept {
-    return owner(hash_members(key), by);
-  }
-  template <detail::ambiguous_key Key>
-  SYNOD_AMBIGUOUS_KEY auto replicas(Key const& key, std::size_t count,
-                                    spread how = spread::nodes) const& noexcept {
-    return replicas(hash_members(key), count, how);
-  }
-
   /// A range of `Node const&`, in the order of `placement().nodes()`.
   auto nodes() const& noexcept {
     return detail::mapped_walk{std::span<entry_ptr const>{table_.get(), size()}, at_entry{}};
   }
   /// The results of a temporary ring would dangle.
-  void owner(auto const& key) const&& = delete;
-  void owner_of(std::uint64_t hash) const&& = delete;
-  void replicas(auto const& key, std::size_t count, spread how = spread::nodes) const&& = delete;
-  void replicas_of(std::uint64_t hash, std::size_t count,
-                   spread how = spread::nodes) const&& = delete;
-  void nodes() const&& = delete;
+  Node const& owner(auto const&) const&& SYNOD_STORE_THE_RING;
+  Node const& owner_of(std::uint64_t) const&& SYNOD_STORE_THE_RING;
+  std::span<Node const> replicas(auto const&, std::size_t,
+                                 spread = {}) const&& SYNOD_STORE_THE_RING;
+  std::span<Node const> replicas(auto const&, replication) const&& SYNOD_STORE_THE_RING;
+  std::span<Node const> replicas_of(std::uint64_t, std::size_t,
+                                    spread = {}) const&& SYNOD_STORE_THE_RING;
+  std::span<Node const> replicas_of(std::uint64_t, replication) const&& SYNOD_STORE_THE_RING;
+  std::span<Node const> nodes() const&& SYNOD_STORE_THE_RING;
   void balance() const&& = delete;
-  SYNOD_DANGLES Node const* find(name_type name) const&& noexcept { return find(name); }
-  SYNOD_DANGLES Node const& operator[](std::size_t index) const&& noexcept {
-    return (*this)[index];
-  }
-  template <detail::raw_name<name_type> Given>
-  SYNOD_DANGLES Node const* find(Given const& name) const&& noexcept {
-    return find(name);
-  }
+  Node const* find(name_type) const&& SYNOD_STORE_THE_RING;
+  Node const* find(detail::raw_name<name_type> auto const&) const&& SYNOD_STORE_THE_RING;
+  Node const& operator[](std::size_t) const&& SYNOD_STORE_THE_RING;
 
   /// Null if no node has this name.
   Node const* find(name_type name) const& noexcept {
@@ -298,11 +305,15 @@ class typed_ring {
     Node const& operator()(auto const& at) const noexcept { return (*at)->value; }
   };
 
+  using projected = detail::projected_type<Node, Projection>;
+  /// Whether `Projection` gives weights and zones. If not, a loaded ring may still have them.
+  static constexpr bool has_weights =
+      !integer_key<projected> && !text_key<projected> && !std::same_as<projected, node_id>;
+
   static description describe(Node const& one) {
-    using projected = detail::projected_type<Node, Projection>;
     if constexpr (integer_key<projected>) {
       return {detail::as_name<node_id>(std::invoke(Projection, one))};
-    } else if constexpr (text_key<projected> || std::same_as<projected, node_id>) {
+    } else if constexpr (!has_weights) {
       return {std::invoke(Projection, one)};
     } else {
       return std::invoke(Projection, one);

@@ -41,7 +41,10 @@ class walk_view : public std::ranges::view_interface<walk_view<Walk>>, public ::
   walk_view() = default;
   explicit walk_view(Walk walk) : walk_(std::move(walk)) {}
 
-  auto begin() const noexcept { return walk_.begin(); }
+  auto begin() const& noexcept { return walk_.begin(); }
+  void begin() const&&
+    requires(!requires { std::declval<Walk>().begin(); })
+  = delete;  // store the view in a variable first
   auto end() const noexcept { return walk_.end(); }
   auto size() const noexcept
     requires requires(Walk const& walk) { walk.size(); }

@@ -12,6 +12,15 @@ namespace synod::inline SYNOD_ABI::detail {
 
 // --- rings and balancers ---
 
+/// A user's placement in a batched lookup.
+struct lookup_hook {
+  enum id { none, hash_of, owners_of };
+};
+/// A key. Its hook is a friend or a free function, never a member.
+struct key_hook {
+  enum id { none, synod_key };
+};
+
 // --- quorums, reflection, resilience and the history checker ---
 
 // --- cores ---

@@ -8,7 +8,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/hash/policy.hpp"
-#include "synod/ring/detail/ambiguous_key.hpp"
+#include "synod/ring/detail/key_check.hpp"
 #include "synod/ring/placement.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -32,7 +32,7 @@ template <class P>
 using untyped_t = std::remove_cvref_t<decltype(untyped(std::declval<P const&>()))>;
 
 template <class Key, class P>
-concept key_for = hashable_key<Key> || (typed_placement<P> && !ambiguous_key<Key>);
+concept key_for = hashable_key<Key> || typed_placement<P>;
 
 }  // namespace synod::inline SYNOD_ABI::detail
 

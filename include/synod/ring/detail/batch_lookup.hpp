@@ -11,6 +11,7 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/hook_probe.hpp"
 #include "synod/hash/policy.hpp"
 #include "synod/ring/anchor.hpp"
 #include "synod/ring/detail/any_placement.hpp"
@@ -27,6 +28,27 @@ template <class P>
 inline constexpr bool has_md5_keys = false;
 template <ketama Client>
 inline constexpr bool has_md5_keys<ketama_ring<Client>> = ketama_layout<Client>::md5_keys;
+
+template <class P>
+concept has_owners_of = requires(P const& from, std::span<std::uint64_t const> hashes,
+                                 std::span<std::uint32_t> out) { from.owners_of(hashes, out); };
+template <class P, class Key>
+concept has_hash_of = requires(P const& from, Key const& key) { from.hash_of(key); };
+
+template <class P>
+inline constexpr auto wrong_owners_of = SYNOD_MISTYPED(lookup_hook, P, owners_of, has_owners_of<P>);
+template <class P, class Key>
+inline constexpr auto wrong_lookup_hook =
+    first_wrong(SYNOD_MISTYPED(lookup_hook, P, hash_of, (has_hash_of<P, Key>)), wrong_owners_of<P>);
+
+template <lookup_hook::id Wrong, class P>
+struct lookup_report {
+  static_assert(is_not(Wrong, lookup_hook::hash_of),
+                "placement: write `std::uint64_t hash_of(Key const&) const` for these keys");
+  static_assert(is_not(Wrong, lookup_hook::owners_of),
+                "placement: write `void owners_of(std::span<std::uint64_t const>, "
+                "std::span<std::uint32_t>) const`");
+};
 
 /// Batched lookups on one code path. Callers have checked that `out` is large enough.
 struct batch_lookup {
@@ -45,7 +67,7 @@ struct batch_lookup {
   void by_hash(P const& from, hash_span hashes, std::uint32_t* out) const {
     if constexpr (typed_placement<P>) {
       by_hash(from.placement(), hashes, out);
-    } else if constexpr (requires { from.owners_of(hashes, std::span{out, hashes.size()}); }) {
+    } else if constexpr (has_owners_of<P>) {
       from.owners_of(hashes, std::span{out, hashes.size()});
     } else {
       one_by_one(from, hashes, out);
@@ -125,10 +147,7 @@ struct batch_lookup {
     }
 #endif
     for (; count < hashes.size() && next != end; ++next) {
-      // The warning about such an integer would not reach the caller from here.
-      constexpr bool is_misread =
-          misread_integer<std::remove_cvref_t<decltype(*next)>, typename P::hasher>;
-      if constexpr (!is_misread && requires { from.hash_of(*next); }) {
+      if constexpr (has_hash_of<P, std::remove_cvref_t<decltype(*next)>>) {
         hashes[count++] = from.hash_of(*next);
       } else {
         hashes[count++] = hash_key<typename P::hasher>(*next);

@@ -51,7 +51,10 @@ class mapped_walk {
   mapped_walk() = default;
   mapped_walk(Walk walk, Map map) noexcept : walk_(std::move(walk)), map_(std::move(map)) {}
 
-  iterator begin() const noexcept { return {walk_.begin(), map_}; }
+  iterator begin() const& noexcept { return {walk_.begin(), map_}; }
+  iterator begin() const&&
+    requires(!requires { std::declval<Walk>().begin(); })
+  = delete;  // store the plan in a variable first
   iterator end() const noexcept { return {walk_.end(), {}}; }
   Walk const& unmapped() const noexcept { return walk_; }
   bool empty() const noexcept { return walk_.begin() == walk_.end(); }

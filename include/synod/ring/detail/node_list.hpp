@@ -25,6 +25,42 @@ inline constexpr error ring_unknown_node{errc::unknown, "ring: no node of that n
 inline constexpr error ring_last_node{errc::empty, "ring: no nodes would be left; pass allow_empty",
                                       0};
 
+/// A parameter for a name or a zone. Unlike `std::string_view`, it never reads beyond the end of an
+/// array of characters.
+class given_text {
+ public:
+  constexpr given_text() = default;
+  constexpr given_text(text_key auto const& text) noexcept : text_(text_of_key(text)) {}
+  constexpr operator std::string_view() const noexcept { return text_; }
+
+ private:
+  std::string_view text_;
+};
+template <class Name>
+using given_name = std::conditional_t<std::same_as<Name, node_id>, node_id, given_text>;
+
+/// The parameter that `{7, 8}` initializes: two numbered nodes, or one with a weight?
+template <class Name>
+struct two_integers {
+  two_integers(integer_key auto, integer_key auto)
+    requires std::same_as<Name, node_id>;
+};
+#define SYNOD_TWO_INTEGERS                                                                  \
+  SYNOD_DELETED(                                                                            \
+      "two integers are ambiguous: write with({synod::node_id{7}, 8}) to keep node 7 with " \
+      "weight 8, or with(std::array{7, 8}) for two nodes")
+
+/// Whether the types show that `Out` has fewer elements than `In`.
+template <class Out, class In>
+concept shorter_than = requires(Out& out, In& in) {
+  requires decltype(std::span{in})::extent != std::dynamic_extent;
+  requires decltype(std::span{out})::extent < decltype(std::span{in})::extent;
+};
+#define SYNOD_OUTPUT_TOO_SMALL SYNOD_DELETED("the output needs one element for each key or hash")
+
+#define SYNOD_STORE_THE_RING \
+  SYNOD_DELETED("the result refers to a temporary: store the ring in a variable first")
+
 template <class Given, class Name>
 concept number_for = integer_key<Given> && std::same_as<Name, node_id>;
 /// What `as_name` converts better than the language does.

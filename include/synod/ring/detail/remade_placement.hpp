@@ -34,8 +34,8 @@ class remade_placement : public placement_base<Placement, Hash, Name> {
 
   /// This placement with another weight for one node. Errors: no such node (`unknown`), and as of
   /// `make`.
-  result<Placement> reweighted(Name name, double weight) const noexcept {
-    return make_reweighted(self().nodes(), self().index_of(name), weight, remake());
+  result<Placement> reweighted(given_name<Name> name, double weight) const noexcept {
+    return make_reweighted(self().nodes(), self().index_of(Name{name}), weight, remake());
   }
 
  private:

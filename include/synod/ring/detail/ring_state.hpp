@@ -66,6 +66,9 @@ struct ring_state {
       std::uint32_t const index = names.index_of(all[i]->view().name);
       if (index == no_node) continue;
       if (is_given[index]) return error{errc::duplicate, "ring: duplicate node name", i};
+      if (Typed::has_weights && all[i]->view() != names.nodes()[index])
+        return error{errc::bad_input, "load_ring: an object's weight or zone is not the saved one",
+                     i};
       is_given[index] = true;
     }
     for (std::size_t i = 0; i < names.size(); ++i) {
