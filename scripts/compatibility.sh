@@ -40,8 +40,8 @@ cmd_compatibility() {
   for check in "$@"; do
     case $check in
       sources)
-        need tests backends synod-etcd pkg-config python git
-        python3 -B tests/compatibility/released_sources.py --programs
+        need tests backends synod-etcd python git
+        python3 -B tests/compatibility/released_sources.py
         ;;
       data)
         need server rocksdb python
