@@ -13,10 +13,11 @@ from pathlib import Path
 from coordinator_fixtures import write_coordinator
 from etcd_fixtures import write_etcd
 from output_fixtures import record_output
+from payment_fixtures import write_payments
 from record_handshakes import record_handshakes
-from release_build import FIXTURES, Release, ReleaseWithApps, ReleaseWithCoordinator
-from server_fixtures import write_cluster, write_node, write_restored, write_with_batches
-from server_process import free_ports
+from release_build import FIXTURES, Release, ReleaseWithApps, ReleaseWithCoordinator, ReleaseWithSchemas, unpack
+from server_fixtures import write_at_protocol_0, write_cluster, write_node, write_restored, write_with_batches
+from server_process import free_addresses, free_ports
 
 
 def peer_entries(count: int) -> list[str]:
@@ -45,11 +46,31 @@ def write_forced(release: ReleaseWithCoordinator, out: Path) -> None:
         shutil.rmtree(out / name)
 
 
-def writers_of(release: ReleaseWithCoordinator) -> dict[str, Callable[[Path], None]]:
+def write_recovery(release: ReleaseWithSchemas, out: Path) -> None:
+    """From the release's archive `sharded`: a plan for nodes 1 and 4, and node 1 after a recovery on its own."""
+
+    def recover(*words: str | Path) -> None:
+        subprocess.run([release.program("synodctl"), "--yes", "recover", *words], cwd=out, check=True)
+
+    with tempfile.TemporaryDirectory() as scratch:
+        nodes = Path(scratch)
+        unpack(f"{release.root.name}-sharded", nodes)
+        for node in ("1", "4"):
+            recover("collect", nodes / node, f"report-{node}")
+        recover("plan", "plan", "report-1", "report-4", "--lost", "2,3")
+        recover("apply", shutil.copytree(nodes / "1", out / "pending"), "plan")
+
+        recover("plan", nodes / "plan", "report-1", "--lost", "2,3,4")
+        recover("apply", nodes / "1", nodes / "plan")
+        release.run("write_sharded", nodes, ",".join(peer_entries(4)), "recover")
+        shutil.move(nodes / "1", out / "recovered")
+
+
+def writers_of(release: ReleaseWithCoordinator, protocol: int) -> dict[str, Callable[[Path], None]]:
     """The archives of 1a226ec5 or a later release, without the commit in their names."""
 
     def handshakes(kind: str, out: Path) -> None:
-        record_handshakes(release.writer("handshake_roles"), kind, out, protocol=9)
+        record_handshakes(release.writer("handshake_roles"), kind, out, protocol)
 
     def coordinator(out: Path) -> None:
         programs = release.program("synod-coordinator"), release.program("synodctl")
@@ -72,7 +93,20 @@ def writers_of(release: ReleaseWithCoordinator) -> dict[str, Callable[[Path], No
         "diverged": lambda out: release.run("write_diverged", out, ",".join(peer_entries(3))),
         "handshakes": lambda out: handshakes("plain", out),
         "sharded-handshakes": lambda out: handshakes("sharded", out),
-        "output": lambda out: record_output(release.program, out),  # starts from `coordinator`
+    }
+
+
+def later_writers_of(release: ReleaseWithSchemas) -> dict[str, Callable[[Path], None]]:
+    """The same for 32f306fa."""
+    return writers_of(release, protocol=10) | {
+        "protocol-0-server": lambda out: write_at_protocol_0(release.server(), out),
+        "protocol-0-handshakes": lambda out: record_handshakes(release.writer("handshake_roles"), "plain", out, 10, absent=1),
+        "disk-migration": lambda out: release.run("write_migration", out),
+        "payments": lambda out: write_payments(release.writer("payment_roles"), release.program("synod-log"), out),
+        "owners": lambda out: release.run("write_owners", out, *free_addresses(1)),
+        "recovery": lambda out: write_recovery(release, out),
+        "rings": lambda out: release.run("write_rings", out),
+        "output": lambda out: record_output(release.program, out),  # starts from `coordinator` and `sharded`
     }
 
 
@@ -116,8 +150,9 @@ def main() -> None:
         "cf587d5-handshakes": lambda out: record_handshakes(third.writer("handshake_roles"), "plain", out),
         "cf587d5-sharded-handshakes": lambda out: record_handshakes(third.writer("handshake_roles"), "sharded", out),
     }
-    fourth = ReleaseWithCoordinator(work, "1a226ec5")
-    writers |= {f"1a226ec5-{name}": write for name, write in writers_of(fourth).items()}
+    fourth, fifth = ReleaseWithCoordinator(work, "1a226ec5"), ReleaseWithSchemas(work, "32f306fa")
+    writers |= {f"1a226ec5-{name}": write for name, write in writers_of(fourth, protocol=9).items()}
+    writers |= {f"32f306fa-{name}": write for name, write in later_writers_of(fifth).items()}
     for name, write in writers.items():
         target = FIXTURES / f"{name}.tar.gz"
         if target.exists():

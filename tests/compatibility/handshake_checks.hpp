@@ -3,13 +3,13 @@
 #pragma once
 
 #include <atomic>
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <iterator>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "synod/service/service_options.hpp"
 #include "tests/compatibility/transcript.hpp"
@@ -17,9 +17,16 @@
 
 namespace synod::test::released {
 
-/// Call it from a test case, which then runs once for each release.
-inline release each_release() {
-  return releases[GENERATE(range(std::size_t{0}, std::size(releases)))];
+/// The start of its archives' names.
+inline std::string name_of(release recorded) {
+  return std::string{recorded.commit} + (recorded.lacks_node_3 ? "-protocol-0" : "");
+}
+
+/// Call it from a test case, which then runs once for each recording of that kind.
+inline release each_release(service_kind kind) {
+  std::vector<release> all{std::begin(releases), std::end(releases)};
+  if (kind == service_kind::sharded) std::erase_if(all, std::mem_fn(&release::lacks_node_3));
+  return GENERATE_COPY(from_range(all));
 }
 
 /// `Service` mirrors one kind in fixtures/handshake_roles.cpp. It has `kind`, `archive` (what
@@ -47,8 +54,14 @@ class handshake_checks {
 
   /// Includes the response to the recorded client's query.
   void check_client_port() {
-    auto options = node_options(1, 1, "single");
+    auto options = node_options(1, 1, release_.lacks_node_3 ? "pair-1" : "single");
     options.peers = "1=" + loopback_address(free_port());
+    std::optional<typename Service::node> second;
+    if (release_.lacks_node_3) {
+      auto other = node_options(2, 2, "pair-2");
+      other.peers = options.peers += ",2=" + loopback_address(free_port()) + absent_node();
+      second.emplace(other);
+    }
     options.clients = loopback_address(port_);
     typename Service::node node{options};
     REQUIRE(Service::command(node));
@@ -121,8 +134,11 @@ class handshake_checks {
     auto options = node_options(id, 2, "pair-" + std::to_string(id));
     std::uint16_t const other = tested == side::dialer ? listener_port_ : free_port();
     options.peers = "1=" + loopback_address(id == 1 ? port_ : other) +
-                    ",2=" + loopback_address(id == 2 ? port_ : other);
+                    ",2=" + loopback_address(id == 2 ? port_ : other) + absent_node();
     return options;
+  }
+  std::string absent_node() const {
+    return release_.lacks_node_3 ? ",3=" + loopback_address(free_port()) : "";
   }
   synod::client_options client_options() {
     return {.servers = loopback_address(listener_port_),
@@ -137,7 +153,7 @@ class handshake_checks {
   }
 
   release release_;
-  stored_fixture stored_{std::string{release_.commit} + Service::archive};
+  stored_fixture stored_{name_of(release_) + Service::archive};
   std::uint16_t port_ = free_port();  // of the tested node
   std::uint16_t listener_port_ = free_port();
   frame_socket listener_ = frame_socket::listening(listener_port_);

@@ -2,7 +2,7 @@
 """Collects `/metrics` and the output of `synodctl --json`, from a release's programs or from today's.
 
 Each scenario yields file names and their contents. A name that ends in .json has one JSON value.
-It uses only what every release since 1a226ec5 has.
+It uses only what the last release has.
 """
 
 import subprocess
@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
 
-from release_build import FIXTURES
+from release_build import LAST_RELEASE, unpack
 from server_process import TIMEOUT_SECONDS, Node, cluster, free_addresses, http_text, start_daemon, wait_until
 
 Outputs = Iterator[tuple[str, str]]
@@ -96,7 +96,7 @@ def proxy(site: Site) -> Outputs:
 
 def coordinator(site: Site) -> Outputs:
     """On stored data, so that every table has rows."""
-    subprocess.run(["tar", "-xzf", FIXTURES / "1a226ec5-coordinator.tar.gz"], cwd=site.folder, check=True)
+    unpack(f"{LAST_RELEASE}-coordinator", site.folder)
     status = site.daemon("synod-coordinator", cluster_name="synod")[1]
     commands = {
         "status": "status",
@@ -112,7 +112,13 @@ def coordinator(site: Site) -> Outputs:
         "queues-replay": "queues replay log workers",
         "queues-produce": "queues produce log body",
         "queues-purge": "queues purge log",
+        "queues-discard": "queues discard log/retried workers",
+        "queues-configure": "queues configure log --backoff 2s",
+        "queues-create-group": "queues create-group log/later other",
+        "queues-delete-group": "queues delete-group log/later other",
+        "queues-delete": "queues delete log/later",
         "store-put": "store put key value",
+        "store-list": "store list log/",
         "store-get": "store get key",
         "store-get-prefix": "store get --prefix log/",
         "store-delete": "store delete key",
@@ -146,7 +152,11 @@ def service(site: Site, kind: str) -> Outputs:
         "limits-set": "limits set queues.max_names 5",
         "backup": "backup file",
     }
-    commands |= {"leader": "leader 2"} if kind == "plain" else {"shards": "shards", "leader": "leader 2 --shard 0"}
+    if kind == "plain":
+        commands |= {"leader": "leader 2", "members-set": "members set 2/priority=1"}
+    else:
+        commands |= {"shards": "shards", "leader": "leader 2 --shard 0", "members-set": "members set 2/weight=2"}
+        commands |= {"backup-partial": "backup --partial partial"}
     yield from site.outputs(commands)
     yield from site.outputs(
         {
@@ -158,6 +168,21 @@ def service(site: Site, kind: str) -> Outputs:
     if kind == "sharded":
         nodes[2].kill()
         yield "degraded-metrics", metrics(status[0], awaited="synod_node_down{")
+        yield from recovery(site)
+
+
+def recovery(site: Site) -> Outputs:
+    """On the directories of a stopped service."""
+    (site.folder / "stored").mkdir()
+    unpack(f"{LAST_RELEASE}-sharded", site.folder / "stored")
+    commands = {
+        "recover-collect": "recover collect stored/1 report",
+        "recover-plan": "recover plan plan report --lost 2,3,4",
+        "recover-show": "recover show plan",
+        "recover-apply": "recover apply stored/1 plan",
+        "recover-cancel": "recover cancel stored/1",
+    }
+    yield from site.outputs(commands)
 
 
 SCENARIOS: dict[str, Callable[[Site], Outputs]] = {

@@ -10,6 +10,8 @@ from pathlib import Path
 
 from server_process import free_addresses, http_text, wait_until
 
+POISON_REPORT = r"poison.*`synod-log reject DIRECTORY (\S+)`"
+
 
 def ask(process, line):
     print(line, file=process.stdin, flush=True)

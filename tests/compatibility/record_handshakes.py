@@ -3,6 +3,7 @@
 
 Each transcript starts from the stored directories `pair-1`, `pair-2` and `single`. It has one
 frame per line, in the order of arrival: `dialer` or `acceptor`, and the whole frame in hex.
+If the pair has a further member that never starts, clients connect to the pair instead of `single`.
 """
 
 import select
@@ -20,7 +21,8 @@ from server_process import TIMEOUT_SECONDS, free_ports
 HEADER_BYTES, ALIVE = 24, 4
 Process = subprocess.Popen[str]
 # The frames that the dialer and the acceptor send: in a handshake, with a client's first query.
-PEER_FRAMES = {("plain", 8): (3, 2), ("sharded", 8): (2, 2), ("plain", 9): (3, 2), ("sharded", 9): (3, 3)}
+PEER_FRAMES = {"plain": (3, 2), "sharded": (3, 3)}
+SHARDED_PEER_FRAMES_OF_PROTOCOL_8 = (2, 2)
 CLIENT_FRAMES = {"plain": (2, 2), "sharded": (3, 4)}
 REJECTION_FRAMES = (1, 1)
 
@@ -60,8 +62,11 @@ def relay(listener: socket.socket, port: int, counts: tuple[int, int]) -> str:
 
 
 class Recorder:
-    def __init__(self, program: Path, kind: str, out: Path, protocol: int) -> None:
-        self.program, self.kind, self.out, self.protocol = program, kind, out, protocol
+    def __init__(self, program: Path, kind: str, out: Path, protocol: int, absent: int) -> None:
+        self.program, self.kind, self.out = program, kind, out
+        self.peer_frames = SHARDED_PEER_FRAMES_OF_PROTOCOL_8 if (kind, protocol) == ("sharded", 8) else PEER_FRAMES[kind]
+        self.absent = dict(enumerate(free_ports(absent), 3))
+        self.servers = ("pair-1", "pair-2") if absent else ("single",)
 
     @contextmanager
     def process(self, cluster: str, *words: object) -> Iterator[Process]:
@@ -77,7 +82,7 @@ class Recorder:
     def node(
         self, number: int, peers: dict[int, int], data: Path, clients: str = "", cluster: str = "fixture"
     ) -> Iterator[Process]:
-        with self.process(cluster, "node", number, peer_list(peers), clients, data) as process:
+        with self.process(cluster, "node", number, peer_list(peers | self.absent), clients, data) as process:
             expect_line(process, "started")
             yield process
 
@@ -109,16 +114,15 @@ class Recorder:
                 with self.node(dialer, peers, first.with_name("empty"), cluster="stranger"):
                     return relay(listener, theirs, REJECTION_FRAMES)
             with self.node(dialer, peers, first):
-                return relay(listener, theirs, PEER_FRAMES[self.kind, self.protocol])
+                return relay(listener, theirs, self.peer_frames)
 
     def client(self, cluster: str, counts: tuple[int, int]) -> str:
-        peers, clients = free_ports(2)
-        with (
-            socket.create_server(("127.0.0.1", 0)) as listener,
-            self.copy_of("single") as data,
-            self.node(1, {1: peers}, data, address(clients)) as node,
-        ):
-            execute_command(node)
+        clients, *ports = free_ports(1 + len(self.servers))
+        peers = dict(enumerate(ports, 1))
+        with socket.create_server(("127.0.0.1", 0)) as listener, ExitStack() as stack:
+            copies = {n: stack.enter_context(self.copy_of(name)) for n, name in enumerate(self.servers, 1)}
+            nodes = [stack.enter_context(self.node(n, peers, copies[n], address(clients) if n == 1 else "")) for n in peers]
+            execute_command(nodes[0])
             with self.process(cluster, "client", address(listener.getsockname()[1])):
                 return relay(listener, clients, counts)
 
@@ -134,11 +138,12 @@ def execute_command(node: Process) -> None:
     expect_line(node, "done")
 
 
-def record_handshakes(program: Path, kind: str, out: Path, protocol: int = 8) -> None:
-    """`protocol` is the program's."""
-    recorder = Recorder(program, kind, out, protocol)
+def record_handshakes(program: Path, kind: str, out: Path, protocol: int = 8, absent: int = 0) -> None:
+    """`protocol` is the program's. `absent` members never start, which keeps a plain cluster at protocol 0."""
+    recorder = Recorder(program, kind, out, protocol, absent)
     recorder.bootstrap("pair-1", "pair-2")
-    recorder.bootstrap("single")
+    if not absent:
+        recorder.bootstrap("single")
     transcripts = {
         "1-dials-2": recorder.peers(1, 2),
         "rejected-peer": recorder.peers(1, 2, is_stranger=True),

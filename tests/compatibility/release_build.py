@@ -15,8 +15,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 FIXTURES = Path(__file__).resolve().parent / "fixtures"
-LIBRARIES = ("-pthread", "-lrocksdb", "-lssl", "-lcrypto", "-lcrypt")
-LAST_RELEASE = "1a226ec5"
+TLS_LIBRARIES = ("-pthread", "-lssl", "-lcrypto")
+LIBRARIES = (*TLS_LIBRARIES, "-lrocksdb", "-lcrypt")
+LAST_RELEASE = "32f306fa"
+
+
+def unpack(archive: str, into: Path) -> None:
+    subprocess.run(["tar", "-xzf", FIXTURES / f"{archive}.tar.gz"], cwd=into, check=True)
 
 
 def in_parallel(*jobs: Callable[[], Path]) -> list[Path]:
@@ -120,7 +125,7 @@ class ReleaseWithApps(Release):
         return self.compile(f"{name}.o", "-c", FIXTURES / f"{name}.cpp", self.separate)
 
     def writer(self, name: str) -> Path:
-        return self.compile(name, *in_parallel(self.nodes, lambda: self.writer_main(name)), "-pthread")
+        return self.compile(name, *in_parallel(self.nodes, lambda: self.writer_main(name)), *TLS_LIBRARIES)
 
     def small_server(self) -> Path:
         """Without RocksDB, Paxos and Zab, and in one translation unit, so that it compiles sooner."""
@@ -157,3 +162,9 @@ class ReleaseWithCoordinator(ReleaseWithApps):
         )
         # With clang, synod/admin.hpp of 1a226ec5 repeats a vtable of the implementation headers.
         return self.compile(name, *parts, *LIBRARIES, "-Wl,--allow-multiple-definition")
+
+
+class ReleaseWithSchemas(ReleaseWithCoordinator):
+    """32f306fa or later: it has schemas, migrations on disk, permissions and recovery plans."""
+
+    folders = (*ReleaseWithCoordinator.folders, "tests/disk/changing_stores.hpp", "tests/tls/authority.hpp")

@@ -20,8 +20,10 @@ enum class side : std::uint8_t { dialer, acceptor };
 struct release {
   char const* commit;
   std::uint64_t protocol;
+  bool lacks_node_3 = false;  ///< it has never started, so the cluster has agreed on no protocol
 };
-inline constexpr release releases[] = {{"cf587d5", 8}, {"1a226ec5", 9}};
+inline constexpr release releases[] = {
+    {"cf587d5", 8}, {"1a226ec5", 9}, {"32f306fa", 10}, {"32f306fa", 10, true}};
 
 /// Describes what a release depends on in a frame. It omits random values and whatever the release
 /// lets later versions vary: protocol numbers within its range, and trailing bytes where it skips
@@ -62,8 +64,8 @@ class frame_summary {
     std::uint64_t const node = show("node", 8);
     show("boot", 8);
     show("disk", 8);
-    number(8);  // process
-    text();     // about
+    protocol_ >= 10 && node == 0 ? show("schemas", 8) : number(8);  // or a node's process
+    text();                                                         // about
     add("founders=" + text());
     std::string const protocol = text();
     add("protocol=" + protocol);
@@ -84,7 +86,11 @@ class frame_summary {
 
   void ready(side sender) {
     add("ready");
-    if (sender == side::acceptor && !rest_.empty()) add("holds queries");
+    if (sender != side::acceptor || rest_.empty()) return;
+    add("holds queries");
+    if (protocol_ < 10) return;
+    require(number(4) >= protocol_, "its own protocol or a later one");
+    show("schemas", 8);
   }
   void history_claim() {
     show("cluster-id", 8);
@@ -143,10 +149,11 @@ class frame_summary {
     show("max-sessions", 4);
     show_bytes("transaction-limits", take(28));
     show("bootstrapped", 1);
+    if (protocol_ >= 10) show_bytes("recovery", take(25));
   }
   void notice() {
     std::uint64_t const type = number(1);
-    require(type <= (protocol_ >= 9 ? 7U : 4U), "a known notice");
+    require(type <= (protocol_ >= 10 ? 8U : protocol_ == 9 ? 7U : 4U), "a known notice");
     switch (type) {
       case 0: introduction(); break;
       case 1: add("progress"), take(16); break;
@@ -155,7 +162,8 @@ class frame_summary {
       case 4: directory(); break;
       case 5: add("space"), take(16); break;
       case 6: machine_notice(); break;
-      default: add("bootstrap"), take(17);
+      case 7: add("bootstrap"), take(17); break;
+      default: show_bytes("recovery", take(rest_.size()));
     }
     end();
   }

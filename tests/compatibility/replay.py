@@ -10,8 +10,8 @@ import sys
 import unittest
 from pathlib import Path
 
-from payment_cluster import PaymentCluster, ProcessCase, ask
-from release_build import FIXTURES
+from payment_cluster import POISON_REPORT, PaymentCluster, ProcessCase, ask
+from release_build import unpack
 
 MISMATCH = r"member 2 of call 0 \(.*pay<.*\) is uint32 here, but int32 in the cluster"
 
@@ -57,7 +57,7 @@ class Plain(ProcessCase):
         self.assertEqual(ask(client, "pay ann 1"), "1 1")
         cluster.wait_until_ready()
         print(line, file=client.stdin, flush=True)
-        command = self.wait_for_output(r"poison.*`synod-log reject DIRECTORY (\S+)`")[1]
+        command = self.wait_for_output(POISON_REPORT)[1]
         cluster.kill()
         if stops_caller:
             client.kill()
@@ -80,7 +80,13 @@ class Plain(ProcessCase):
         self.assertIn("operator has rejected", self.recover_from("pay apply 100"))
 
     def test_stored_schema_and_rejection(self):
-        subprocess.run(["tar", "-xzf", FIXTURES / "protocol-10.tar.gz"], cwd=self.folder, check=True)
+        self.check_stored("protocol-10")
+
+    def test_released_schema_and_rejection(self):
+        self.check_stored("32f306fa-payments")
+
+    def check_stored(self, archive):
+        unpack(archive, self.folder)
         cluster = PaymentCluster(self, self.kind, 1)
         cluster.start(self.roles, UNSIGNED="1")
         self.wait_for_output(MISMATCH)

@@ -14,10 +14,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from payment_cluster import PaymentCluster, ProcessCase, ask
-from release_build import FIXTURES, LAST_RELEASE, ReleaseWithApps, ReleaseWithCoordinator
+from release_build import FIXTURES, LAST_RELEASE, ReleaseWithApps, ReleaseWithSchemas
 from server_process import cluster, free_addresses, http_text, start_all, wait_until
 
-RELEASES = {"cf587d5": ReleaseWithApps, "1a226ec5": ReleaseWithCoordinator}
+RELEASES = {"cf587d5": ReleaseWithApps, LAST_RELEASE: ReleaseWithSchemas}
 STEPS = [(0, "new"), (0, "old"), (0, "new"), (1, "new"), (2, "new")]  # with one rollback
 WRITES_PER_STEP = 50
 # The protocol from which limits can be set, and a deleted topic continues its offsets.
@@ -103,8 +103,7 @@ class Upgrade(ProcessCase):
                 progress()
                 wait_for_protocol("old")
                 if had_limits:
-                    # An upgraded leader rejects it until the last node is upgraded (docs/compatibility.md).
-                    wait_until(lambda: re.search("^done$|some node does not know", ask(admin, "limit 4")), "a leader")
+                    wait_for_limits()
                     offset += 1
                 else:
                     self.assertIn("some node does not know", ask(admin, "limit 9"))
@@ -164,38 +163,30 @@ class Upgrade(ProcessCase):
 
 
 class PaymentUpgrade(ProcessCase):
-    """From 0.2.0, whose callers leave out a member that has its default value."""
+    """The releases have different default values, which must decide nothing."""
 
     roles: dict[str, Path]
 
     def upgrade(self, kind, verb="pay"):
         cluster = PaymentCluster(self, kind)
-        cluster.start(self.roles["old"], FEE="5")
-        old, new = (cluster.client(self.roles[version], FEE="5") for version in ("old", "new"))
+        fees = {"old": "5", "new": "7"}
+        cluster.start(self.roles["old"], FEE=fees["old"])
+        old, new = (cluster.client(self.roles[version], FEE=fee) for version, fee in fees.items())
         line = f"{verb} ann 5"
         local = []
         with load(lambda: ask(old, line), lambda: ask(new, line)) as (results, progress):
             for n, version in STEPS:
                 progress()
-                cluster.start(self.roles[version], n, FEE="5")
+                cluster.start(self.roles[version], n, FEE=fees[version])
                 local += [ask(node, line) for node in cluster.nodes.values()]
                 cluster.wait_until_ready()
             progress()
         receipts = local + results[0] + results[1]
         total = 5 * len(receipts)
         self.assertCountEqual(receipts, [f"{n + 5} 5" for n in range(0, total, 5)])
-        other = cluster.client(self.roles["new"], FEE="9")
-
-        def has_whole_response():
-            receipts.append(ask(other, line))
-            return receipts[-1].endswith(" 5")
-
-        wait_until(has_whole_response, "the end of the upgrade")
-        receipts += [ask(old, line) for _ in range(WRITES_PER_STEP)]
-        for fee in ("5", "7"):  # by the second start, snapshots cover what 0.2.0 has logged
-            cluster.start(self.roles["new"], FEE=fee)
-            cluster.wait_until_ready()
-            self.assertEqual(cluster.totals(), {str(5 * len(receipts))})
+        cluster.start(self.roles["new"], FEE="11")
+        cluster.wait_until_ready()
+        self.assertEqual(cluster.totals(), {str(total)})
         cluster.start(self.roles["new"], 0, UNSIGNED="1")
         self.wait_for_output("is uint32 here, but int32")
 
@@ -220,6 +211,19 @@ class PaymentUpgrade(ProcessCase):
                 self.assertEqual(cluster.totals(), {"1"})
             cluster.kill()
 
+    def test_from_protocol_0(self):
+        """A plain cluster of 0.3.0 stays there until all its nodes have started."""
+        cluster = PaymentCluster(self, "plain")
+        cluster.start(self.roles["old"], 0, 1)
+        old = cluster.client(self.roles["old"])
+        self.assertEqual(ask(old, "pay ann 1"), "1 1")
+        self.assertIn("\nsynod_protocol_version 0\n", http_text(cluster.status[0], "/metrics"))
+        for total, n in enumerate((1, 0, 2), 2):
+            cluster.start(self.roles["new"], n)
+            cluster.wait_until_ready()
+            self.assertEqual(ask(old, "pay ann 1"), f"{total} 1")
+            self.assertEqual(cluster.totals(), {str(total)})
+
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
@@ -236,7 +240,7 @@ def main():
     Upgrade.roles, Upgrade.servers = {"old": old_roles, "new": roles}, {"old": old_server, "new": server}
     Upgrade.protocols = {"old": protocol_of(release.root), "new": protocol_of(FIXTURES.parents[2])}
     cases = ["Upgrade"]
-    if isinstance(release, ReleaseWithCoordinator):
+    if isinstance(release, ReleaseWithSchemas):
         PaymentUpgrade.roles = {"old": release.writer("payment_roles"), "new": roles.with_name("synod-payment-roles")}
         cases.append("PaymentUpgrade")
     unittest.main(argv=[sys.argv[0], *rest], defaultTest=cases)

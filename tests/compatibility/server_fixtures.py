@@ -53,7 +53,7 @@ def write_node(server: Path, out: Path, store: str | None = None) -> None:
         write_keys(node, "log")
         if store:
             write_later_commands(node)
-            wait_until(lambda: int(node.status("protocol_version")) >= 7, "protocol 7")
+            wait_until(lambda: node.has_protocol(7), "protocol 7")
 
 
 def write_cluster(server: Path, out: Path) -> None:
@@ -69,6 +69,19 @@ def write_cluster(server: Path, out: Path) -> None:
         write_keys(nodes[0], "log")
         for node in nodes[:2]:
             node.stop()
+
+
+def write_at_protocol_0(server: Path, out: Path) -> None:
+    """Two nodes that are killed. They have agreed on no protocol, because the third has never started."""
+    with cluster(server, out, 3) as nodes:
+        first, second, _ = nodes
+        start_all([first, second], "--keep-entries", "2")
+        write_keys(first, "snapshot")
+        first.take_snapshot()  # node 2 keeps everything in its log
+        write_keys(first, "log")
+        write_later_commands(first)
+        if first.has_protocol(1) or second.has_protocol(1):
+            raise RuntimeError("this release agrees on a protocol without the third node")
 
 
 def write_batches(node: Node, prefix: str) -> None:

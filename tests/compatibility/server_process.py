@@ -112,6 +112,10 @@ class Node:
         lines = str(self.call("SYNOD", "STATUS")).splitlines()
         return dict(line.split(":", 1) for line in lines)[name]
 
+    def has_protocol(self, version: int) -> bool:
+        """Whether the cluster has agreed on that version or a later one."""
+        return int(self.status("protocol_version")) >= version
+
     def log(self) -> str:
         """The output of all its starts. Raises an error if it has exited."""
         if self.process and self.process.poll() is not None:

@@ -4,20 +4,22 @@
 
 import argparse
 import hashlib
+import itertools
 import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 
+from release_build import unpack
 from server_fixtures import YEAR_9999
 from server_process import Node, Reply, cluster, start_all, wait_until
 
-FIXTURES = Path(__file__).resolve().parent / "fixtures"
 FAST_ELECTIONS = ("--election-timeout-ms", "400", "--heartbeat-ms", "40", "--request-timeout-ms", "60000")
-RELEASES = ("cf587d5", "1a226ec5")  # those whose archives have the same contents
+RELEASES = ("cf587d5", "1a226ec5", "32f306fa")  # those whose archives have the same contents
 EXIT_COMMAND_LINE, EXIT_DATA = 2, 3
 VALUES: dict[str, Reply] = {
     "binary": "".join(map(chr, range(256))),
@@ -50,7 +52,7 @@ class FixtureCase(unittest.TestCase):
         stack = ExitStack()
         self.addCleanup(stack.close)
         root = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        subprocess.run(["tar", "-xzf", FIXTURES / f"{name}.tar.gz"], cwd=root, check=True)
+        unpack(name, root)
         return stack.enter_context(cluster(self.programs / "synod-server", root / inside, size))
 
     def check_keys(self, node: Node, prefix: str) -> None:
@@ -130,12 +132,27 @@ class EveryBuild(FixtureCase):
                 self.check_with_batches(self.unpack(f"{release}-server", 3))
 
     def test_paxos_and_zab(self) -> None:
-        for protocol in ("paxos", "zab"):
-            with self.subTest(protocol):
-                self.check_with_batches(self.unpack(f"1a226ec5-server-{protocol}"), "--protocol", protocol)
+        for release, protocol in itertools.product(RELEASES[1:], ("paxos", "zab")):
+            with self.subTest(release, protocol=protocol):
+                self.check_with_batches(self.unpack(f"{release}-server-{protocol}"), "--protocol", protocol)
+
+    def test_cluster_at_protocol_0(self) -> None:
+        self.check_opens(self.unpack("32f306fa-protocol-0-server", 3)[:2], later_commands=True)
+
+    def test_cluster_at_protocol_0_gets_its_last_node(self) -> None:
+        nodes = self.unpack("32f306fa-protocol-0-server", 3)
+        self.check_opens(nodes, later_commands=True)
+        start_all(nodes, *FAST_ELECTIONS)
+        for node in nodes:
+            wait_until(partial(node.has_protocol, 10), "protocol 10")
+            self.assertEqual(node.call("EVAL", "return redis.call('GET', 'log:text')", 0), "second")
 
     def test_era_and_joined_node(self) -> None:
-        nodes = self.unpack("1a226ec5-server-restored", 2)
+        for release in RELEASES[1:]:
+            with self.subTest(release):
+                self.check_era_and_joined_node(self.unpack(f"{release}-server-restored", 2))
+
+    def check_era_and_joined_node(self, nodes: list[Node]) -> None:
         for start in (1, 2):
             start_all(nodes, *FAST_ELECTIONS)
             self.assertEqual(nodes[1].call("INCR", "starts"), start)
@@ -211,7 +228,7 @@ class WithRocksDB(FixtureCase):
     def test_format_1_cluster_can_change_members(self) -> None:
         nodes = self.unpack("cluster-rocksdb-1", 3)
         start_all(nodes, *FAST_ELECTIONS)
-        wait_until(lambda: int(nodes[2].status("protocol_version")) >= 7, "protocol 7")
+        wait_until(lambda: nodes[2].has_protocol(7), "protocol 7")
         follower = 2 if nodes[2].status("leader") == "1" else 1
         self.assertEqual(nodes[2].call("SYNOD", "REMOVE", follower), "OK")
         wait_until(lambda: str(follower) not in nodes[2].status("members"), "the removal")

@@ -111,7 +111,8 @@ TEST_CASE("a program without the finished migrations gets their result when it j
 }
 
 TEST_CASE("an adopted database of format 2 continues its migration") {
-  stored_fixture const stored{"disk-machine-2"};
+  stored_fixture const stored{
+      GENERATE(as<char const*>{}, "disk-machine-2", "32f306fa-disk-migration")};
   service<migrating_store> node{
       {.id = 1, .peers = "1=127.0.0.1:0", .data = stored / "log", .events = {}},
       migrating_store{stored / "database"}};

@@ -30,7 +30,8 @@ void check_records(synod::service<file_store>& node, std::string const& place) {
 }  // namespace
 
 TEST_CASE("a released machine on disk continues, and applies what its database lacks") {
-  synod::test::stored_fixture const stored{"1a226ec5-disk-machine"};
+  synod::test::stored_fixture const stored{
+      GENERATE(as<char const*>{}, "1a226ec5-disk-machine", "32f306fa-disk-machine")};
   std::string const database = stored / GENERATE(as<char const*>{}, "database", "older-database");
   std::string history = "snapshot;log;";
   for (int start = 0; start < 2; ++start) {
@@ -44,7 +45,8 @@ TEST_CASE("a released machine on disk continues, and applies what its database l
 }
 
 TEST_CASE("the backup of a released machine on disk is restored") {
-  synod::test::stored_fixture const stored{"1a226ec5-disk-machine"};
+  synod::test::stored_fixture const stored{
+      GENERATE(as<char const*>{}, "1a226ec5-disk-machine", "32f306fa-disk-machine")};
   synod::service_options const options = options_in(stored / "new-log");
   synod::restore_backup(stored / "disk.backup", options);
   synod::service<file_store> node{options, file_store{stored / "new-database"}};

@@ -24,7 +24,8 @@ auto recover_register(std::string const& path) {
 }  // namespace
 
 TEST_CASE("registers of an earlier release keep their value") {
-  stored_fixture const here(GENERATE(as<char const*>{}, "register-1", "1a226ec5-register"));
+  stored_fixture const here(
+      GENERATE(as<char const*>{}, "register-1", "1a226ec5-register", "32f306fa-register"));
   CHECK(recover_register(here / "without-epoch").value().record.held.index() == 1);
   CHECK(recover_register(here / "with-epoch").value().record.held.index() == 2);
   for (std::string const name : {"without-epoch", "with-epoch"}) {

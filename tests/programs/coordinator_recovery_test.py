@@ -73,10 +73,12 @@ class Runbook(CoordinatorTest):
 
 
 class Files(CoordinatorTest):
+    nodes, files = "cf587d5-sharded", "recovery-1"
+
     def setUp(self):
         super().setUp()
         (self.folder / "other").mkdir()
-        for name, where in (("cf587d5-sharded", "."), ("recovery-1", "."), ("1a226ec5-sharded", "other")):
+        for name, where in ((self.nodes, "."), (self.files, "."), ("1a226ec5-sharded", "other")):
             subprocess.run(["tar", "-xzf", ROOT / f"tests/compatibility/fixtures/{name}.tar.gz"], cwd=self.folder / where, check=True)
 
     def rejects(self, message, *words):
@@ -104,6 +106,10 @@ class Files(CoordinatorTest):
         self.rejects("another cluster", "apply", "other/1", "plan")
         self.rejects("does not keep node 2", "apply", "2", "plan")
         self.rejects("holds no log", "collect", "other", "new")
+
+
+class FilesOf32f306fa(Files):
+    nodes, files = "32f306fa-sharded", "32f306fa-recovery"
 
 
 class PlainMembers(CoordinatorTest):

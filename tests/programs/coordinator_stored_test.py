@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSL-1.0
-"""The directory and the backup that 1a226ec5 wrote in tests/compatibility/coordinator_fixtures.py."""
+"""The directories and the backups that releases wrote in tests/compatibility/coordinator_fixtures.py."""
 
 import subprocess
 
@@ -7,12 +7,16 @@ from coordinator_support import BIN, CoordinatorTest
 from server_support import PATIENCE, ROOT
 
 PLACES = ("snapshot", "log")
+HOUR_MS = 3_600_000
 
 
 class Stored(CoordinatorTest):
+    release = "1a226ec5"
+    cause = "unknown"  # of a dead letter
+
     def setUp(self):
         super().setUp()
-        archive = ROOT / "tests/compatibility/fixtures/1a226ec5-coordinator.tar.gz"
+        archive = ROOT / f"tests/compatibility/fixtures/{self.release}-coordinator.tar.gz"
         subprocess.run(["tar", "-xzf", archive], cwd=self.folder, check=True)
 
     def rows(self, command, columns):
@@ -63,7 +67,7 @@ class Stored(CoordinatorTest):
         (self.folder / "node-1").rename(self.folder / "1")
         self.start()
         place = PLACES[0]
-        self.assertEqual(self.rows(f"queues dead-letters {place} workers", "time cause reason"), [("", "unknown", "")])
+        self.assertEqual(self.rows(f"queues dead-letters {place} workers", "time cause reason"), [("", self.cause, "")])
         self.ctl("queues", "discard", place, "workers", 1, code=1)
         self.assertEqual(self.json("queues", "discard", place, "workers"), {"discarded": 1})
         self.assertEqual(self.json("queues", "dead-letters", place, "workers"), [])
@@ -99,3 +103,27 @@ class Stored(CoordinatorTest):
         self.start()
         self.check_contents()
         self.assertGreater(self.json("store", "put", "written", "value")["revision"], 17)
+
+
+class StoredBy32f306fa(Stored):
+    """It also has version 2 of the queues."""
+
+    release = "32f306fa"
+    cause = "given_up"
+
+    def check_queues(self, place):
+        super().check_queues(place)
+        topic = f"{place}/retried"
+        self.assertEqual(self.rows(f"queues list {topic}", "backlog delayed dead_letters"), [(1, 1, 1)])
+        settings = self.json("queues", "configure", topic)
+        self.assertEqual((settings["backoff_ms"], settings["max_backoff_ms"]), (500 * HOUR_MS, 900 * HOUR_MS))
+        [letter] = self.json("queues", "dead-letters", topic, "workers")
+        self.assertEqual((letter["body"], letter["cause"], letter["reason"]), ("dead", "given_up", "no such user"))
+        self.assertRegex(letter["time"], "^2023-11-14.22:13:2")
+
+    def test_retention_spares_messages_that_are_not_due(self):
+        (self.folder / "node-1").rename(self.folder / "1")
+        self.start()
+        for place in PLACES:
+            self.ctl("queues", "produce", f"{place}/due", "body")
+            self.assertEqual(self.offsets(f"{place}/due"), [1, 3])

@@ -30,7 +30,7 @@ def stored_keys(node: Member, revision: int = 0) -> dict[str, tuple[object, ...]
 
 
 class Stored(EtcdTest):
-    release = "1a226ec5"
+    release = "32f306fa"
 
     def unpack(self) -> Member:
         archive = ROOT / f"tests/compatibility/fixtures/{self.release}-etcd.tar.gz"
@@ -76,6 +76,10 @@ class Stored(EtcdTest):
         node.start()
         self.check_contents(node)
         self.assertGreater(int(node.put("written", "value")["header"]["revision"]), REVISION)
+
+
+class StoredBy1a226ec5(Stored):
+    release = "1a226ec5"
 
 
 class StoredByCf587d5(Stored):

@@ -29,26 +29,26 @@ using plain_checks = released::handshake_checks<plain_service>;
 }  // namespace
 
 TEST_CASE("a node dials and accepts a released peer") {
-  auto const release = released::each_release();
-  INFO(release.commit);
+  auto const release = released::each_release(plain_service::kind);
+  INFO(name_of(release));
   plain_checks{release}.check_peer(1, 2, GENERATE(side::dialer, side::acceptor));
 }
 
 TEST_CASE("a node and a released peer understand each other's rejection") {
-  auto const release = released::each_release();
-  INFO(release.commit);
+  auto const release = released::each_release(plain_service::kind);
+  INFO(name_of(release));
   plain_checks{release}.check_rejected_peer(GENERATE(side::dialer, side::acceptor));
 }
 
 TEST_CASE("a node rejects and serves released clients") {
-  auto const release = released::each_release();
-  INFO(release.commit);
+  auto const release = released::each_release(plain_service::kind);
+  INFO(name_of(release));
   plain_checks{release}.check_client_port();
 }
 
 TEST_CASE("a client queries a released node, and reports its rejection") {
-  auto const release = released::each_release();
-  INFO(release.commit);
+  auto const release = released::each_release(plain_service::kind);
+  INFO(name_of(release));
   plain_checks{release}.check_client();
   plain_checks{release}.check_rejected_client();
 }

@@ -38,28 +38,28 @@ using sharded_checks = released::handshake_checks<sharded_store_service>;
 }  // namespace
 
 TEST_CASE("a sharded node dials and accepts a released peer") {
-  auto const release = released::each_release();
-  INFO(release.commit);
+  auto const release = released::each_release(sharded_store_service::kind);
+  INFO(name_of(release));
   side const tested = GENERATE(side::dialer, side::acceptor);
   sharded_checks{release}.check_peer(1, 2, tested);
   sharded_checks{release}.check_peer(2, 1, tested);
 }
 
 TEST_CASE("a sharded node and a released peer understand each other's rejection") {
-  auto const release = released::each_release();
-  INFO(release.commit);
+  auto const release = released::each_release(sharded_store_service::kind);
+  INFO(name_of(release));
   sharded_checks{release}.check_rejected_peer(GENERATE(side::dialer, side::acceptor));
 }
 
 TEST_CASE("a sharded node rejects and serves released clients") {
-  auto const release = released::each_release();
-  INFO(release.commit);
+  auto const release = released::each_release(sharded_store_service::kind);
+  INFO(name_of(release));
   sharded_checks{release}.check_client_port();
 }
 
 TEST_CASE("a sharded client queries a released node, and reports its rejection") {
-  auto const release = released::each_release();
-  INFO(release.commit);
+  auto const release = released::each_release(sharded_store_service::kind);
+  INFO(name_of(release));
   sharded_checks{release}.check_client();
   sharded_checks{release}.check_rejected_client();
 }

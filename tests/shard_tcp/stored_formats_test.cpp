@@ -35,6 +35,11 @@ descriptions stored_keys() {
           "3 log/1 new 4 5 2",      "3 log/3 new 4 5 2",       "3 snapshot/1 new 2 3 2",
           "3 snapshot/5 new 2 3 2"};
 }
+descriptions stored_keys_without(std::uint32_t shard) {
+  descriptions keys = stored_keys();
+  std::erase_if(keys, [&](std::string const& each) { return std::stoul(each) == shard; });
+  return keys;
+}
 constexpr std::int64_t stored_revisions[shard_count] = {7, 8, 7, 5};
 
 std::string description_of(std::uint32_t shard, co::key_value const& item) {
@@ -45,9 +50,10 @@ std::string description_of(std::uint32_t shard, co::key_value const& item) {
   return text;
 }
 
-descriptions keys_of(store_node& node) {
+descriptions keys_of(store_node& node, std::uint32_t except_shard = shard_count) {
   descriptions found;
   for (std::uint32_t shard = 0; shard < shard_count; ++shard) {
+    if (shard == except_shard) continue;
     for (co::key_value const& item : co::sharded_store{node}.shard(shard).scan(co::prefix(""))) {
       if (!item.key.starts_with("written/")) found.push_back(description_of(shard, item));
     }
@@ -117,8 +123,9 @@ synod::sharded_options node_options(std::uint64_t id, std::string const& peers,
 }  // namespace
 
 TEST_CASE("a sharded cluster continues from its directories") {
-  synod::test::stored_fixture const stored{
-      GENERATE(as<char const*>{}, "cf587d5-sharded", "sharded-protocol-9", "1a226ec5-sharded")};
+  synod::test::stored_fixture const stored{GENERATE(as<char const*>{}, "cf587d5-sharded",
+                                                    "sharded-protocol-9", "1a226ec5-sharded",
+                                                    "32f306fa-sharded")};
   REQUIRE(std::filesystem::exists(stored / "1/group-snapshot-1"));
   std::string const peers = peer_list(4);
   // Without node 1, shards 1 and 3 need the replicas that were moved to node 4.
@@ -140,8 +147,9 @@ TEST_CASE("a sharded cluster continues from its directories") {
 }
 
 TEST_CASE("a stored sharded backup is restored") {
-  synod::test::stored_fixture const stored{
-      GENERATE(as<char const*>{}, "cf587d5-sharded", "sharded-protocol-9", "1a226ec5-sharded")};
+  synod::test::stored_fixture const stored{GENERATE(as<char const*>{}, "cf587d5-sharded",
+                                                    "sharded-protocol-9", "1a226ec5-sharded",
+                                                    "32f306fa-sharded")};
   synod::sharded_options options = node_options(1, peer_list(1), stored / "restored");
   options.replicas = 1;
   for (int const start : {1, 2}) {
@@ -155,10 +163,9 @@ TEST_CASE("a stored sharded backup is restored") {
 }
 
 TEST_CASE("a stored partial backup is restored, and a node that has restored it continues") {
-  synod::test::stored_fixture const stored{"1a226ec5-sharded"};
+  synod::test::stored_fixture const stored{
+      GENERATE(as<char const*>{}, "1a226ec5-sharded", "32f306fa-sharded")};
   constexpr std::uint32_t missing = 2;
-  descriptions expected = stored_keys();
-  std::erase_if(expected, [](std::string const& each) { return each.starts_with("2 "); });
   for (std::string const data : {"restored", "from-partial"}) {
     synod::sharded_options options = node_options(1, peer_list(1), stored / data);
     options.replicas = 1;
@@ -166,14 +173,15 @@ TEST_CASE("a stored partial backup is restored, and a node that has restored it 
     if (data == "restored") {
       CHECK(synod::restore(node, stored / "partial.backup").missing_shards == std::vector{missing});
     }
-    CHECK(keys_of(node) == expected);
+    CHECK(keys_of(node) == stored_keys_without(missing));
     write_everywhere(node, 1);
     CHECK(revision_of(node, missing) > 1'000'000'000'000'000);  // in an era
   }
 }
 
 TEST_CASE("a node continues after a stored forced recovery, and rejects a node that it gave up") {
-  synod::test::stored_fixture const stored{"1a226ec5-sharded-forced"};
+  synod::test::stored_fixture const stored{
+      GENERATE(as<char const*>{}, "1a226ec5-sharded-forced", "32f306fa-sharded-forced")};
   std::string const peers = peer_list(4);
   store_node survivor{node_options(2, peers, stored / "2")};
   CHECK(keys_of(survivor) == stored_keys());
@@ -186,8 +194,22 @@ TEST_CASE("a node continues after a stored forced recovery, and rejects a node t
   CHECK(survivor.failure().empty());
 }
 
+TEST_CASE("a node continues after a stored recovery plan, and its lost shard stays lost") {
+  synod::test::stored_fixture const stored{"32f306fa-recovery"};
+  constexpr std::uint32_t lost = 2;
+  store_node survivor{node_options(1, peer_list(4), stored / "recovered")};
+  descriptions expected = stored_keys_without(lost);
+  expected.erase(expected.begin());  // `large` was erased after the recovery
+  CHECK(keys_of(survivor, lost) == expected);
+  CHECK(revision_of(survivor, 0) > 1'000'000'000'000'000);  // in an era
+  auto const rejected = co::sharded_store{survivor}.put("log/6", "in the lost shard");
+  INFO(rejected.what());
+  CHECK(rejected.status() == synod::call_status::shard_unavailable);
+}
+
 TEST_CASE("a stored node whose state has diverged does not serve") {
-  synod::test::stored_fixture const stored{"1a226ec5-diverged"};
+  synod::test::stored_fixture const stored{
+      GENERATE(as<char const*>{}, "1a226ec5-diverged", "32f306fa-diverged")};
   auto const check = [&]<class Node>(std::string const& kind, auto options) {
     options.peers = peer_list(3);
     options.events = {};

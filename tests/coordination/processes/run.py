@@ -146,6 +146,9 @@ class Coordination(unittest.TestCase):
     def test_a_cluster_of_1a226ec5_continues(self):
         self.check_cluster("1a226ec5")
 
+    def test_a_cluster_of_32f306fa_continues(self):
+        self.check_cluster("32f306fa")
+
     def check_cluster(self, release):
         self.unpack(f"{release}-coordination")
         self.start_cluster()
@@ -169,6 +172,9 @@ class Coordination(unittest.TestCase):
     def test_the_numbers_of_1a226ec5_continue(self):
         self.check_numbers("1a226ec5")
 
+    def test_the_numbers_of_32f306fa_continue(self):
+        self.check_numbers("32f306fa")
+
     def check_numbers(self, release):
         self.unpack(f"{release}-coordination")
         self.start_cluster()
@@ -179,6 +185,9 @@ class Coordination(unittest.TestCase):
 
     def test_a_backup_of_1a226ec5_is_restored(self):
         self.check_backup("1a226ec5")
+
+    def test_a_backup_of_32f306fa_is_restored(self):
+        self.check_backup("32f306fa")
 
     def check_backup(self, release):
         self.unpack(f"{release}-coordination")
