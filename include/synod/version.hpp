@@ -3,7 +3,7 @@
 #pragma once
 
 #define SYNOD_VERSION_MAJOR 0
-#define SYNOD_VERSION_MINOR 3
+#define SYNOD_VERSION_MINOR 4
 #define SYNOD_VERSION_PATCH 0
 
 #define SYNOD_DETAIL_TEXT(x) #x
