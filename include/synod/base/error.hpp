@@ -47,16 +47,9 @@ constexpr char const* name_of(errc code) noexcept {
   return names[static_cast<int>(code)];
 }
 
-// Optional, because a new warning stops a program that is built with -Werror.
-#if defined(SYNOD_NODISCARD_ERRORS)
-#define SYNOD_CHECKED_ERROR [[nodiscard]]
-#else
-#define SYNOD_CHECKED_ERROR
-#endif
-
 /// An error and its place: the offset of a byte, the number of an element, an index of the log;
 /// which one, `what` says.
-struct SYNOD_CHECKED_ERROR error {
+struct [[nodiscard]] error {
   errc code = errc::ok;
   char const* what = "";
   std::uint64_t place = 0;
