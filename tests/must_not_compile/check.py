@@ -46,10 +46,11 @@ def run(command):
 
 def precompiled(compiler, text, folder):
     """The options that precompile the includes before the first line of code."""
-    start = re.match(r"(?:(?://.*|#include .*|)\n)*", text).group()
+    start = re.match(r"(?:(?://.*|#include .*|#define SYNOD_.*|)\n)*", text).group()
     header = Path(folder, "includes.hpp")
     header.write_text(start)
-    done = run([*compiler, "-xc++-header", header, "-o", f"{header}.gch"])
+    eagerly = ["-fpch-instantiate-templates"] if "clang" in run([compiler[0], "--version"]).stdout else []
+    done = run([*compiler, *eagerly, "-xc++-header", header, "-o", f"{header}.gch"])
     if done.returncode:
         sys.exit(f"the includes do not compile:\n{done.stderr}")
     return ["-include", header]
@@ -68,37 +69,41 @@ def fault_of(slip, done):
     return None
 
 
+def passes(file, compiler, only):
+    text = file.read_text()
+    slips = [slip for slip in slips_in(text) if only in (None, slip.number)]
+    if not slips:
+        sys.exit(f"{file}: no such slip")
+    faults = []
+    with tempfile.TemporaryDirectory() as folder:
+        includes = precompiled(compiler, text, folder) if len(slips) > 1 else []
+        command = [*compiler, *includes, "-fsyntax-only", file]
+        if only is None and (valid := run([*command, "-DSYNOD_VALID"])).returncode:
+            print(f"{file.name}: FAILED: the code without slips does not compile:\n{valid.stderr}")
+            return False
+        for slip in slips:
+            done = run([*command, f"-DSLIP={slip.number}"])
+            fault = fault_of(slip, done)
+            faults.append(fault)
+            print(f"{file.name}: slip {slip.number}: {len(done.stderr.splitlines())} lines", f"FAILED: {fault}" if fault else "")
+            if fault or only:
+                print(done.stderr)
+    return not any(faults)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("file", type=Path)
+    parser.add_argument("files", type=Path, nargs="+")
     parser.add_argument("--cxx", default=os.environ.get("CXX", "c++"))
     parser.add_argument("--includes", default="", help="folders of the dependencies, separated by semicolons")
     parser.add_argument("--slip", type=int, help="check only this one, and show its output")
     parser.add_argument("--plain", action="store_true", help="include synod with -I instead of -isystem")
     options = parser.parse_args()
-    text = options.file.read_text()
-    slips = [slip for slip in slips_in(text) if options.slip in (None, slip.number)]
-    if not slips:
-        sys.exit(f"{options.file}: no such slip")
-
     synod = ROOT / "include"
     others = [f"-I{folder}" for folder in options.includes.split(";") if folder and Path(folder).resolve() != synod]
     compiler = [options.cxx, "-std=c++20", "-w", "-I" if options.plain else "-isystem", synod, *others]
-    failed = False
-    with tempfile.TemporaryDirectory() as folder:
-        if len(slips) > 1:
-            compiler += precompiled(compiler, text, folder)
-        compiler += ["-fsyntax-only", options.file]
-        if options.slip is None and (valid := run([*compiler, "-DSYNOD_VALID"])).returncode:
-            sys.exit(f"the code without slips does not compile:\n{valid.stderr}")
-        for slip in slips:
-            done = run([*compiler, f"-DSLIP={slip.number}"])
-            fault = fault_of(slip, done)
-            print(f"slip {slip.number}: {len(done.stderr.splitlines())} lines", f"FAILED: {fault}" if fault else "")
-            if fault or options.slip:
-                print(done.stderr)
-            failed |= fault is not None
-    return int(failed)
+    failed = [file for file in options.files if not passes(file, compiler, options.slip)]
+    return 1 if failed else 0
 
 
 if __name__ == "__main__":
