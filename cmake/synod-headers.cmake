@@ -52,6 +52,7 @@ set(SYNOD_HEADERS
   synod/base/detail/timer_queue.hpp
   synod/base/detail/type_name.hpp
   synod/base/detail/uint128.hpp
+  synod/base/detail/temporaries.hpp
   synod/base/error.hpp
   synod/base/fixed_vector.hpp
   synod/base/heap_array.hpp
@@ -608,6 +609,7 @@ set(SYNOD_HEADERS
   synod/coordination/detail/named_lock.hpp
   synod/coordination/detail/named_lock.ipp
   synod/coordination/detail/queue_administration.ipp
+  synod/coordination/detail/queue_changes.hpp
   synod/coordination/detail/queue_client.hpp
   synod/coordination/detail/queue_client.ipp
   synod/coordination/detail/queue_details.hpp

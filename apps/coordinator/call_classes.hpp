@@ -127,18 +127,21 @@ inline void classify(call_class& to, co::atomic const& c) {
   classify(to, c.compares, c.writes);
 }
 inline void classify(call_class& to, queue::configure_topic const& c) {
-  to.on(administer, topics, c.topic)
-      .counting("max_messages", c.settings.max_messages)
-      .counting("max_bytes", c.settings.max_bytes)
-      .counting("max_deliveries", c.settings.max_deliveries)
-      .counting("drop_oldest", int{c.settings.drop_oldest})
-      .counting("min_age_ms", c.settings.min_age.count())
-      .counting("max_age_ms", c.settings.max_age.count());
+  to.on(administer, topics, c.topic);
+  auto const given = [&](int member, char const* name, auto value) {
+    if ((c.unchanged >> member & 1) == 0) to.counting(name, value);
+  };
+  given(0, "max_messages", c.settings.max_messages);
+  given(1, "max_bytes", c.settings.max_bytes);
+  given(3, "max_deliveries", c.settings.max_deliveries);
+  given(4, "drop_oldest", int{c.settings.drop_oldest});
+  given(5, "min_age_ms", c.settings.min_age.count());
+  given(6, "max_age_ms", c.settings.max_age.count());
 }
 inline void classify(call_class& to, queue::set_backoff const& c) {
-  to.on(administer, topics, c.topic)
-      .counting("initial_ms", c.backoff.initial.count())
-      .counting("max_ms", c.backoff.max.count());
+  to.on(administer, topics, c.topic);
+  if ((c.unchanged & 1) == 0) to.counting("initial_ms", c.backoff.initial.count());
+  if ((c.unchanged & 2) == 0) to.counting("max_ms", c.backoff.max.count());
 }
 inline void classify(call_class& to, queue::resolve_dead_letters const& c) {
   to.on(administer, topics, c.topic).noting("group", c.group);

@@ -69,6 +69,16 @@ void check_options(topic_options const& all) {
     throw failure{"--max-backoff: it must be at least --backoff", 2};
 }
 
+/// The members that a command leaves unchanged, so that it cannot undo a concurrent one.
+template <class Settings>
+std::uint32_t equal_members(Settings next, Settings const& before) {
+  std::uint32_t mask = 0;
+  synod::detail::visit_settings(next, before, [&](auto bit, auto const& a, auto const& b) {
+    if (a == b) mask |= bit;
+  });
+  return mask;
+}
+
 void configure(session& in, topic_arguments const& given) {
   using synod::call_status;
   co::queue const topics{in.cluster()};
@@ -92,10 +102,16 @@ void configure(session& in, topic_arguments const& given) {
     in.confirm("This can drop messages of " + given.subject() + " (" +
                std::to_string(found->messages) + " stored). Continue?");
   }
-  if (is_new || !synod::equal(next.settings, before.settings))
-    need(topics.configure(given.topic, next.settings), given.subject());
-  if (next.backoff != before.backoff)
-    need(topics.set_backoff(given.topic, next.backoff), "the backoff of " + given.subject());
+  if (is_new || !synod::equal(next.settings, before.settings)) {
+    need(in.cluster().call(co::queue_calls::configure_topic{
+             given.topic, next.settings, equal_members(next.settings, before.settings)}),
+         given.subject());
+  }
+  if (next.backoff != before.backoff) {
+    need(in.cluster().call(co::queue_calls::set_backoff{
+             given.topic, next.backoff, equal_members(next.backoff, before.backoff)}),
+         "the backoff of " + given.subject());
+  }
   show_options(in, next);
 }
 

@@ -202,7 +202,7 @@ measurement idle_workers(clients& all) {
     });
   };
   auto const all_idle = [&] {
-    return queue.statistics("idle")->groups.at("workers").waiters == all.options.size;
+    return queue.statistics("idle").value().groups.at("workers").waiters == all.options.size;
   };
   queue.create_group("idle", "workers").value();
   for (std::size_t i = 0; i < all.options.size; ++i) work();
@@ -213,7 +213,8 @@ measurement idle_workers(clients& all) {
     queue.produce({"idle", "", padded(0)}, {}, checked([] {}));
   });
   wait_until(all_idle, "a worker has failed");
-  expect(queue.statistics("idle")->groups.at("workers").acknowledged == jobs, "jobs were lost");
+  expect(queue.statistics("idle").value().groups.at("workers").acknowledged == jobs,
+         "jobs were lost");
   pause_for_driver();
   return {jobs};
 }

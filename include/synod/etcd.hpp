@@ -40,6 +40,10 @@ namespace synod::inline SYNOD_ABI {
 /// response is lost is `unknown`. Handles may outlive the client; their calls are `not_running`.
 class etcd_client {
  public:
+  /// @cond
+  static constexpr bool synod_ends_calls = true;  // see `temporary_client`
+  /// @endcond
+
   /// Connects on first use. Throws `service_error` for an invalid option.
   explicit etcd_client(etcd_options options) {
     adapters::detail::blocked_signals const inherited;

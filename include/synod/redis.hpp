@@ -27,6 +27,10 @@ namespace synod::inline SYNOD_ABI {
 ///     synod::coordination::mutex nightly{redis, "nightly-report"};
 class redis_client {
  public:
+  /// @cond
+  static constexpr bool synod_ends_calls = true;  // see `temporary_client`
+  /// @endcond
+
   /// Throws `service_error` if an option is invalid.
   explicit redis_client(redis_options const& options)
       : engine_(std::make_shared<adapters::detail::redis_engine>(options, validated(options))) {}

@@ -15,6 +15,7 @@
 
 #include "apps/coordinator/access_policy.hpp"
 #include "tests/admin/rig.hpp"
+#include "tests/support/named.hpp"
 #include "tests/tls/authority.hpp"
 
 namespace admin_test {
@@ -188,7 +189,7 @@ TEST_CASE("permissions: no call hides a name or another client's lease", "[lease
   CHECK(two.call(co::atomic{.holding = {{"b", 1}}}).status() == not_permitted);
   CHECK(two.call(co::queue_calls::settle{{}, {{"a/x"}, {"b"}}}).status() == not_permitted);
   CHECK(node.audit.count({"action=queue.settle", "needs=\"write topics b\""}) == 1);
-  CHECK(co::mutex{two, "b"}.lock().status() == not_permitted);
+  CHECK(synod::test::named(co::mutex{two, "b"}.lock()).status() == not_permitted);
   CHECK(co::queue{two}.consumer("b", "g").receive().status() == not_permitted);
 
   auto const lease = one.lease(600s).value();
@@ -247,18 +248,19 @@ TEST_CASE("permissions: without them, only an administrator shortens the life of
   guarded_node node{std::nullopt};
   coordinator_client app{node.as("app")}, root{node.as("root")};
   co::queue const jobs{app};
-  co::topic_settings const usual{.max_messages = 9, .min_age = 1min, .max_age = 1h};
+  co::topic_changes const usual{.max_messages = 9, .min_age = 1min, .max_age = 1h};
   REQUIRE(jobs.configure("t", usual));
   REQUIRE(jobs.produce({"t"}));
   CHECK(jobs.configure("t", usual));
   CHECK(jobs.configure("t", {.max_messages = 9, .min_age = 1min, .max_age = 1min}).status() ==
         not_permitted);
-  CHECK(jobs.configure("t", {.max_messages = 9, .max_age = 1h}).status() == not_permitted);
+  CHECK(jobs.configure("t", {.min_age = 0s}).status() == not_permitted);
   CHECK(jobs.configure("t", {.drop_oldest = true, .min_age = 1min}).status() == not_permitted);
   CHECK(node.audit.count({"access=denied action=queue.configure_topic topic=\"t\""}) == 3);
+  CHECK(jobs.configure("t", {.max_messages = 6}));  // which keeps min_age
   CHECK(jobs.configure("t", {.max_messages = 5, .min_age = 2min}));
   CHECK(jobs.statistics("t")->messages == 1);
-  CHECK(co::queue{root}.configure("t", {.max_age = 1ms}));
+  CHECK(co::queue{root}.configure("t", {.min_age = 0s, .max_age = 1ms}));
 }
 
 }  // namespace admin_test

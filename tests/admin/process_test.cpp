@@ -7,6 +7,7 @@
 
 #include "tests/admin/rig.hpp"
 #include "tests/support/forked.hpp"
+#include "tests/support/named.hpp"
 
 namespace admin_test {
 using namespace ::admin_test;  // the linter nests this file in another namespace
@@ -56,7 +57,7 @@ TEST_CASE("a client that exits leaves no lease behind", "[exit_keeps_leases]") {
   }
   CHECK(!outlives->is_held());
   CHECK(waited == call_status::not_running);
-  CHECK(service.call(synod::list_leases{})->items.empty());
+  CHECK(service.call(synod::list_leases{}).value().items.empty());
 }
 
 TEST_CASE("a client in the user's loop sends its revocations when it stops") {
@@ -69,7 +70,8 @@ TEST_CASE("a client in the user's loop sends its revocations when it stops") {
       {}, [&](synod::reply<co::lock_guard> got) { guard.emplace(std::move(got)); });
   while (!guard) loop.run_one();
   cluster.stop();
-  CHECK(eventually([&] { return nodes.nodes[1]->call(synod::list_leases{})->items.empty(); }));
+  CHECK(
+      eventually([&] { return nodes.nodes[1]->call(synod::list_leases{}).value().items.empty(); }));
 }
 
 TEST_CASE("after a fork, calls fail at once and the parent keeps its lock") {
@@ -81,7 +83,8 @@ TEST_CASE("after a fork, calls fail at once and the parent keeps its lock") {
   std::optional guard = co::mutex{*cluster, "m"}.lock().value();
   auto const in_child = [&] {
     bool const fails =
-        !guard->is_held() && co::mutex{*cluster, "n"}.lock().status() == call_status::not_running &&
+        !guard->is_held() &&
+        synod::test::named(co::mutex{*cluster, "n"}.lock()).status() == call_status::not_running &&
         co::queue{*cluster}.consumer("t", "g").receive().status() == call_status::not_running &&
         co::store{*cluster}.watch({"k"}).status() == call_status::not_running &&
         cluster->call(co::counter_calls::get{"c"}).status() == call_status::not_running &&

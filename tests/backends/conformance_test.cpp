@@ -5,6 +5,7 @@
 #include "tests/backends/staleness.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
+#include "tests/support/named.hpp"
 
 namespace {
 
@@ -72,6 +73,8 @@ TEST_CASE("synod, etcd and Redis store any name", "[conformance]") {
     engine const server = start_engine(backend);
     engine_client const client = server.connect();
     for (std::string const& name : arguments{"a/", std::string("a\0\xff", 3)})
-      CHECK(synod::coordination::mutex{client.locks, name}.try_lock({hang_guard()}).done());
+      CHECK(synod::test::named(
+                synod::coordination::mutex{client.locks, name}.try_lock({hang_guard()}))
+                .done());
   }
 }

@@ -12,6 +12,7 @@
 #include "synod/coordination/live_ring.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
+#include "tests/support/named.hpp"
 
 namespace {
 
@@ -204,7 +205,7 @@ TEST_CASE("a backend can shorten a TTL, and report a loss between renewals") {
   database db;
   with_terms::loss() = {};
   auto const at = connect<with_terms>(db);
-  CHECK(at.lease(50s)->ttl() == synod::seconds(50));
+  CHECK(synod::test::named(at.lease(50s))->ttl() == synod::seconds(50));
   auto const held = co::mutex{at, "job", {.ttl = 1000s}}.lock().value();
   CHECK(held.remaining() <= synod::seconds(90));
   std::atomic<bool> is_notified{false};
@@ -212,7 +213,7 @@ TEST_CASE("a backend can shorten a TTL, and report a loss between renewals") {
   with_terms::loss().cancel();
   CHECK((is_notified && !held.is_held()));
   auto const other = connect(db);
-  CHECK(co::mutex{other, "job"}.lock({synod::test::hang_guard()}).done());
+  CHECK(synod::test::named(co::mutex{other, "job"}.lock({synod::test::hang_guard()})).done());
 }
 
 TEST_CASE("an instance feed drives a ring and a balancer") {

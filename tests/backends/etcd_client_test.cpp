@@ -12,6 +12,7 @@
 #include "tests/backends/servers.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
+#include "tests/support/named.hpp"
 #include "tests/tls/authority.hpp"
 
 namespace etcd_client_test {
@@ -103,7 +104,7 @@ TEST_CASE("etcd_client may be destroyed before its handles") {
   std::promise<call_status> ended;
   changes.next({},
                [&](synod::reply<co::watch_batch> const& one) { ended.set_value(one.status()); });
-  db.execute(op::put{"leased", "", at->lease(60s)->id()}).value();
+  db.execute(op::put{"leased", "", synod::test::named(at->lease(60s))->id()}).value();
   db.get("key", {}, [&](synod::reply<std::optional<co::key_value>> const&) { at.reset(); });
   CHECK(ended.get_future().get() == call_status::not_running);
   CHECK_FALSE(kept.is_held());
@@ -358,7 +359,7 @@ TEST_CASE("etcd_client ends its watches after a restore", "[restore][etcd_ignore
     CHECK(db.watch({"k"}, {.start_revision = 4})->next().status() == call_status::compacted);
   auto const again = db.watch({"k"}).value();
   db.put("k", "last").value();
-  CHECK(again.next()->events.at(0).item.value == "last");
+  CHECK(again.next().value().events.at(0).item.value == "last");
 }
 
 TEST_CASE("etcd_client gives up leases that a restore has kept", "[restore]") {
@@ -372,7 +373,7 @@ TEST_CASE("etcd_client gives up leases that a restore has kept", "[restore]") {
       primary.observe([&](synod::reply<co::leader_info> const& now) { has_leader = now.done(); });
   auto const plain = at.client.at.lease(3s).value();
   auto const guard = released.lock().value();
-  CHECK(primary.campaign("first")->resign().done());
+  CHECK(primary.campaign("first").value().resign().done());
   auto const saved = caches.add({"a:1"}).value();
   at.servers.save_snapshot();
   CHECK(guard.unlock().done());
@@ -385,8 +386,8 @@ TEST_CASE("etcd_client gives up leases that a restore has kept", "[restore]") {
   at.reconnect();
   REQUIRE_FALSE(term.is_held());
   CHECK(eventually([&] { return !has_leader; }));
-  CHECK(eventually([&] { return released.try_lock().done(); }));
-  CHECK(eventually([&] { return caches.list()->instances.size() == 2; }));
+  CHECK(eventually([&] { return synod::test::named(released.try_lock()).done(); }));
+  CHECK(eventually([&] { return caches.list().value().instances.size() == 2; }));
   CHECK(eventually([&] { return !plain.is_held(); }));
   auto const next = primary.campaign("third").value();
   CHECK(eventually([&] { return has_leader.load(); }));
@@ -396,7 +397,7 @@ TEST_CASE("etcd_client checks its locks when a compaction hides a restore", "[re
   if (etcd_cluster::is_synod()) return;
   restorable at;
   co::mutex const lock{at.client.at, "job", {.ttl = 1h}};
-  CHECK(lock.lock().done());
+  CHECK(synod::test::named(lock.lock()).done());
   auto const saved = co::mutex{at.client.at, "saved", {.ttl = 1h}}.lock().value();
   at.servers.save_snapshot();
   auto const unsaved = lock.lock().value();

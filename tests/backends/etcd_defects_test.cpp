@@ -8,6 +8,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
 #include "tests/support/forked.hpp"
+#include "tests/support/named.hpp"
 
 namespace {
 
@@ -31,9 +32,9 @@ TEST_CASE("etcd_client rejects locks on a full etcd, and leaves no key") {
   auto const lease = client.lease(60s).value();
   auto const held = co::mutex{client, "held", {.lease = lease}}.lock().value();
   REQUIRE(eventually([&] { return !store.put("big", std::string(500'000, 'v')).done(); }));
-  CHECK(co::mutex{client, "job", {.lease = lease}}.lock({hang_guard()}).status() ==
-        call_status::over_quota);
-  CHECK(co::registry{client, "job", {.lease = lease}}.add({"a:1"}).status() ==
+  CHECK(synod::test::named(co::mutex{client, "job", {.lease = lease}}.lock({hang_guard()}))
+            .status() == call_status::over_quota);
+  CHECK(synod::test::named(co::registry{client, "job", {.lease = lease}}.add({"a:1"})).status() ==
         call_status::over_quota);
   CHECK(store.execute(co::store_calls::range{co::prefix("job")})->count == 0);
   CHECK(held.is_held());
@@ -59,7 +60,7 @@ TEST_CASE("etcd_client loses no deletion at the revision of a compaction") {
     CHECK(batch.status() == call_status::compacted);
     auto const again =
         store.watch(co::prefix("w/"), {.start_revision = changes.compact_revision()}).value();
-    CHECK(again.next({hang_guard()})->events.at(0).item.key == "w/new");
+    CHECK(again.next({hang_guard()}).value().events.at(0).item.key == "w/new");
   }
 }
 
@@ -70,12 +71,12 @@ TEST_CASE("etcd_client holds nothing in a forked child, or after it has stopped"
   co::mutex const lock{*client, "job", {.ttl = 600s}};
   auto const held = lock.lock({hang_guard()}).value();
   auto const in_child = [&] {
-    bool const is_inert = !held.is_held() && lock.try_lock().not_done();
+    bool const is_inert = !held.is_held() && synod::test::named(lock.try_lock()).not_done();
     client.reset();
     return is_inert;
   };
   CHECK(synod::test::holds_after_fork(in_child));
-  CHECK(co::mutex{other, "job"}.try_lock().status() == call_status::busy);
+  CHECK(synod::test::named(co::mutex{other, "job"}.try_lock()).status() == call_status::busy);
   client.reset();
-  CHECK(co::mutex{other, "job"}.lock({hang_guard()}).done());
+  CHECK(synod::test::named(co::mutex{other, "job"}.lock({hang_guard()})).done());
 }

@@ -7,6 +7,7 @@
 #include "tests/backends/engine.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
+#include "tests/support/named.hpp"
 
 namespace {
 
@@ -26,7 +27,7 @@ struct on_etcd {
     co::store_calls::range const all{.keys = co::prefix(start),
                                      .sort_by = co::store_calls::sort_target::create_revision};
     REQUIRE(eventually([&] { return store.execute(all)->count == count; }));
-    return store.execute(all)->items;
+    return store.execute(all).value().items;
   }
 };
 
@@ -56,7 +57,8 @@ TEST_CASE("recipes: an election and etcdctl elect see each other's leaders", "[r
   child_process const first{at.servers.etcdctl_command({"elect", "primary", "first-tool"})};
   REQUIRE(eventually([&] { return first.has_printed("first-tool"); }));
   CHECK(primary.leader()->value == "first-tool");
-  CHECK(primary.campaign("early", {.timeout = 100ms}).status() == call_status::timed_out);
+  CHECK(synod::test::named(primary.campaign("early", {.timeout = 100ms})).status() ==
+        call_status::timed_out);
   first.interrupt();
   auto const term = primary.campaign("campaigned", {.timeout = 20s}).value();
   child_process const second{at.servers.etcdctl_command({"elect", "primary", "second-tool"})};
@@ -91,7 +93,7 @@ TEST_CASE("recipes: an operator deletes keys and revokes leases",
   CHECK(third.token().value > second.token().value);
   at.servers.etcdctl({"lease", "revoke", co::detail::lease_in_hex(queue[1].lease)});
   CHECK(third.unlock().status() == call_status::lease_expired);
-  CHECK(lock.try_lock().done());
+  CHECK(synod::test::named(lock.try_lock()).done());
 }
 
 TEST_CASE("recipes: stored formats, foreign values and unsupported settings", "[recipes]") {
@@ -111,12 +113,13 @@ TEST_CASE("recipes: stored formats, foreign values and unsupported settings", "[
   CHECK(at.keys("cache.synod/instances/", 1)[0].value ==
         "\1\3\0\0\0a:1\0\0\0\0\0\0\0@\1\0\0\0z\1\0\0\0m"s);
   CHECK(at.store.put("cache.synod/instances/1", "garbage").done());
-  CHECK(caches.list()->instances.size() == 1);
+  CHECK(caches.list().value().instances.size() == 1);
 
-  CHECK(co::shared_mutex{at.client.locks, "x"}.lock_shared().status() ==
+  CHECK(synod::test::named(co::shared_mutex{at.client.locks, "x"}.lock_shared()).status() ==
         call_status::not_supported);
-  CHECK(co::semaphore{at.client.locks, "x", 3}.acquire(3).status() == call_status::not_supported);
-  CHECK(co::mutex{at.client.locks, "x", {.lock_delay = 1s}}.lock().status() ==
+  CHECK(synod::test::named(co::semaphore{at.client.locks, "x", 3}.acquire(3)).status() ==
+        call_status::not_supported);
+  CHECK(synod::test::named(co::mutex{at.client.locks, "x", {.lock_delay = 1s}}.lock()).status() ==
         call_status::not_supported);
 }
 

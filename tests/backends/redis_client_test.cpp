@@ -14,6 +14,7 @@
 #include "tests/backends/servers.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
+#include "tests/support/named.hpp"
 
 namespace {
 
@@ -74,12 +75,12 @@ TEST_CASE("redis: invalid options and unsupported locks") {
     CHECK_THROWS_AS(redis_client{quick(endpoint)}, synod::service_error);
   volatile_redis const server;
   redis_client const client{quick(server.endpoint())}, other{quick(server.endpoint())};
-  CHECK(synod::coordination::shared_mutex{client, "m"}.lock_shared().status() ==
+  CHECK(synod::test::named(synod::coordination::shared_mutex{client, "m"}.lock_shared()).status() ==
         call_status::not_supported);
-  CHECK(mutex{client, "m", {.lock_delay = seconds(1)}}.lock().status() ==
+  CHECK(synod::test::named(mutex{client, "m", {.lock_delay = seconds(1)}}.lock()).status() ==
         call_status::not_supported);
-  CHECK(mutex{client, "m", {.lease = *other.lease(seconds(10))}}.lock().status() ==
-        call_status::invalid_argument);
+  CHECK(synod::test::named(mutex{client, "m", {.lease = *other.lease(seconds(10))}}.lock())
+            .status() == call_status::invalid_argument);
 }
 
 TEST_CASE("redis: users, databases and prefixes") {
@@ -122,7 +123,7 @@ TEST_CASE("redis: eviction and foreign keys are rejected") {
       arguments{"HSET", "synod:state", "format", "2"}));
   std::string const before = server.run({"KEYS", "*"});
   redis_client const client{quick(server.endpoint())};
-  CHECK(mutex{client, "m"}.lock().status() == call_status::not_supported);
+  CHECK(synod::test::named(mutex{client, "m"}.lock()).status() == call_status::not_supported);
   CHECK(server.run({"KEYS", "*"}) == before);
 }
 
@@ -139,12 +140,12 @@ TEST_CASE("redis: stored format 1") {
     redis.call('HSET', 'synod:counters', 'vhits', '-41', 'nhits', '7'))",
               "0"});
   redis_client const client{quick(server.endpoint())};
-  CHECK(mutex{client, "m"}.try_lock().status() == call_status::busy);
+  CHECK(synod::test::named(mutex{client, "m"}.try_lock()).status() == call_status::busy);
   auto const added = counter{client, "hits"}.compare_and_add(7, 1);
   CHECK(added->value == -40);
   CHECK(added->version > 8'000'000'000'000'000U);
   server.run({"FLUSHALL"});  // the clock is now far behind the numbers issued
-  CHECK(mutex{client, "m"}.try_lock()->token().value > added->version);
+  CHECK(synod::test::named(mutex{client, "m"}.try_lock())->token().value > added->version);
 }
 
 TEST_CASE("redis: rejected requests are not done") {
@@ -226,12 +227,12 @@ TEST_CASE("redis: a holder keeps its lock when data is lost", "[redis_never_recl
   } else {
     server.run(loss == "flush" ? arguments{"FLUSHALL"} : arguments{"DEL", "synod:" + loss});
   }
-  REQUIRE(theirs.try_lock().status() == call_status::busy);
+  REQUIRE(synod::test::named(theirs.try_lock()).status() == call_status::busy);
   round_trip(holder);
   server.end_recovery();
-  CHECK(theirs.try_lock().status() == call_status::busy);
+  CHECK(synod::test::named(theirs.try_lock()).status() == call_status::busy);
   CHECK(held->unlock().done());
-  CHECK(theirs.try_lock()->token().value > held->token().value);
+  CHECK(synod::test::named(theirs.try_lock())->token().value > held->token().value);
 }
 
 TEST_CASE("redis: a holder that misses the recovery learns of its loss") {
@@ -247,7 +248,7 @@ TEST_CASE("redis: a holder that misses the recovery learns of its loss") {
   CHECK(taken->token().value > held->token().value);
   relay.set_partitioned(false);
   CHECK(eventually([&] { return !held->is_held(); }));
-  CHECK(mine.try_lock().status() == call_status::busy);
+  CHECK(synod::test::named(mine.try_lock()).status() == call_status::busy);
 }
 
 TEST_CASE("redis: a waiter that gives up leaves the queue", "[redis_waiter_never_withdraws]") {
@@ -255,7 +256,7 @@ TEST_CASE("redis: a waiter that gives up leaves the queue", "[redis_waiter_never
   redis_client const client{quick(server.endpoint())};
   mutex const lock{client, "m"};
   auto const held = lock.lock();
-  CHECK(lock.lock({milliseconds(30)}).status() == call_status::timed_out);
+  CHECK(synod::test::named(lock.lock({milliseconds(30)})).status() == call_status::timed_out);
   CHECK(held->unlock().done());
   CHECK(lock.try_lock());
   round_trip(client);
@@ -301,5 +302,5 @@ TEST_CASE("redis: guards and waiters outlive the client") {
   client.reset();
   CHECK(waiter.get() == call_status::not_running);
   CHECK_FALSE(held->is_held());
-  CHECK(lock.lock().status() == call_status::not_running);
+  CHECK(synod::test::named(lock.lock()).status() == call_status::not_running);
 }

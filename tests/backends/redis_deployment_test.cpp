@@ -9,6 +9,7 @@
 #include "tests/backends/servers.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
+#include "tests/support/named.hpp"
 #include "tests/tls/authority.hpp"
 
 namespace {
@@ -57,7 +58,8 @@ TEST_CASE("redis: a failback within one process begins a recovery") {
   relay.set_partitioned(true);
   replicated_redis::follow(servers.a, servers.b);
   servers.a.run({"REPLICAOF", "NO", "ONE"});
-  CHECK(co::mutex{other, "job"}.try_lock({hang_guard()}).status() == call_status::busy);
+  CHECK(synod::test::named(co::mutex{other, "job"}.try_lock({hang_guard()})).status() ==
+        call_status::busy);
   relay.set_partitioned(false);
   CHECK(held.unlock({hang_guard()}).done());
 }
@@ -120,7 +122,7 @@ TEST_CASE("redis: a missing permission is named, and nothing is half done") {
       {"+@read", "+@write", "+@scripting", "+info", "+time", "+publish", "+subscribe", "+select"});
   redis_client const client{options};
   CHECK(co::counter{client, "n"}.add()->value == 1);
-  CHECK(co::mutex{client, "m"}.lock({hang_guard()}).done());
+  CHECK(synod::test::named(co::mutex{client, "m"}.lock({hang_guard()})).done());
 }
 
 TEST_CASE("redis: no error repeats the password") {
@@ -147,7 +149,7 @@ TEST_CASE("redis: TLS verifies the server and presents a certificate") {
                                 .tls = synod::redis_tls(tls)};
   };
   redis_client const client{with({mine.certificate, mine.key, ours.file(), "localhost"})};
-  CHECK(co::mutex{client, std::string(1000, 'm')}.lock({hang_guard()}).done());
+  CHECK(synod::test::named(co::mutex{client, std::string(1000, 'm')}.lock({hang_guard()})).done());
   CHECK(status_with(with({mine.certificate, mine.key, foreign.file(), "localhost"})) ==
         call_status::permission_denied);
   CHECK(status_with(with({mine.certificate, mine.key, ours.file()})) ==

@@ -12,6 +12,7 @@
 #include "tests/backends/servers.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
+#include "tests/support/named.hpp"
 #include "tests/tls/authority.hpp"
 
 namespace {
@@ -37,14 +38,15 @@ std::string blamed(Options const& options) {
 template <class Client>
 void check_without_server(Client& client) {
   co::mutex const lock{client, "job"};
-  CHECK(lock.try_lock({300ms}).status() == call_status::timed_out);
+  CHECK(synod::test::named(lock.try_lock({300ms})).status() == call_status::timed_out);
   CHECK(eventually([&] {
-    return lock.try_lock({300ms}).not_done() && remote::mentions(client.last_error(), "127.0.0.1");
+    return synod::test::named(lock.try_lock({300ms})).not_done() &&
+           remote::mentions(client.last_error(), "127.0.0.1");
   }));
   CHECK(co::election{client, "a//b"}.leader().status() == call_status::invalid_argument);
-  CHECK(client.lease(999ms).status() == call_status::invalid_ttl);
+  CHECK(synod::test::named(client.lease(999ms)).status() == call_status::invalid_ttl);
   client.stop();
-  CHECK(lock.lock().status() == call_status::not_running);
+  CHECK(synod::test::named(lock.lock()).status() == call_status::not_running);
 }
 
 }  // namespace
@@ -75,8 +77,9 @@ TEST_CASE("remote clients time out at a wrong address, and stop") {
   synod::kubernetes_client kubernetes{{.endpoints = nobody, .events = {}}};
   CHECK(co::counter{zookeeper, "n"}.add(1, {100ms}).status() == call_status::timed_out);
   CHECK(co::counter{consul, "n"}.add(1, {100ms}).status() == call_status::timed_out);
-  CHECK(co::registry{kubernetes, "cache"}.add({"a:1"}).status() == call_status::not_supported);
-  CHECK(consul.lease(1h)->ttl() == synod::seconds(60));
+  CHECK(synod::test::named(co::registry{kubernetes, "cache"}.add({"a:1"})).status() ==
+        call_status::not_supported);
+  CHECK(synod::test::named(consul.lease(1h))->ttl() == synod::seconds(60));
   check_without_server(zookeeper);
   check_without_server(consul);
   check_without_server(kubernetes);
@@ -136,8 +139,8 @@ TEST_CASE("EndpointSlices list each ready pod once") {
       {"addressType": "IPv4", "ports": [{"name": "web", "port": 80}],
        "endpoints": [{"addresses": ["10.0.0.1"], "zone": "east", "targetRef": {"name": "one"}},
                      {"addresses": ["10.0.0.3"], "conditions": {"ready": false}}]}])");
-  CHECK((remote::read_endpoint_slices(slices, "web")->instances ==
+  CHECK((remote::read_endpoint_slices(slices, "web").value().instances ==
          std::vector<co::instance>{{"10.0.0.1:80", 1, "east", "one"}, {"[fd00::2]:80"}}));
   CHECK(remote::read_endpoint_slices(slices, "").status() == call_status::invalid_argument);
-  CHECK(remote::read_endpoint_slices(slices, "none")->instances.empty());
+  CHECK(remote::read_endpoint_slices(slices, "none").value().instances.empty());
 }

@@ -10,6 +10,7 @@
 #include "tests/backends/scripted_http.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
+#include "tests/support/named.hpp"
 
 namespace {
 
@@ -78,7 +79,8 @@ class api_server {
 };
 
 bool shows(co::service_view const& view, char const* address) {
-  return eventually([&] { return view.current()->instances.at(0).address == address; });
+  return eventually(
+      [&] { return synod::test::named(view.current())->instances.at(0).address == address; });
 }
 
 }  // namespace
@@ -87,12 +89,13 @@ TEST_CASE("kubernetes: only a server that was just down gets time to load its ro
   api_server server;
   server.interfere([](request const&) { return response{403}; });
   synod::kubernetes_client const client{server.options()};
-  CHECK(co::mutex{client, "job"}.lock({hang_guard()}).status() == call_status::permission_denied);
+  CHECK(synod::test::named(co::mutex{client, "job"}.lock({hang_guard()})).status() ==
+        call_status::permission_denied);
   server.interfere([count = 0](request const&) mutable -> verdict {
     if (++count > 4) return std::nullopt;
     return response{count <= 2 ? scripted_http::closes : 403};
   });
-  CHECK(co::mutex{client, "job"}.lock({hang_guard()}).done());
+  CHECK(synod::test::named(co::mutex{client, "job"}.lock({hang_guard()})).done());
 }
 
 TEST_CASE("kubernetes: a candidate that may only read does not wait") {
@@ -102,7 +105,8 @@ TEST_CASE("kubernetes: a candidate that may only read does not wait") {
     return asked.method != "GET" ? verdict{response{403}} : std::nullopt;
   });
   synod::kubernetes_client const client{server.options()};
-  CHECK(co::mutex{client, "job"}.lock({hang_guard()}).status() == call_status::permission_denied);
+  CHECK(synod::test::named(co::mutex{client, "job"}.lock({hang_guard()})).status() ==
+        call_status::permission_denied);
 }
 
 TEST_CASE("kubernetes: a holder's watch and its release outlast a denial") {
@@ -144,7 +148,7 @@ TEST_CASE("kubernetes: a view polls while its watch must wait, and is stale whil
   server.interfere(
       [&](request const& asked) { return is_for_slices(asked) ? verdict{busy} : std::nullopt; });
   CHECK(eventually([&] { return view.is_stale(); }));
-  CHECK(co::mutex{client, "job"}.try_lock({hang_guard()}).done());
+  CHECK(synod::test::named(co::mutex{client, "job"}.try_lock({hang_guard()})).done());
   CHECK(view.is_stale());
 }
 

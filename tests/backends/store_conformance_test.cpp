@@ -41,7 +41,7 @@ void store_keeps_revisions(setup& at) {
   CHECK(!store.execute(swap)->succeeded);
   CHECK((store.get("k/1").value() == co::key_value{"k/1", "new", first, first + 1, 2}));
   calls::range const past{.keys = co::prefix("k/"), .revision = first};
-  CHECK(store.execute(past)->items.at(0).value == "old");
+  CHECK(store.execute(past).value().items.at(0).value == "old");
   std::string values;
   for (co::key_value const& each : store.scan(co::prefix("k/"))) values += each.value;
   CHECK(values == "newtwo");

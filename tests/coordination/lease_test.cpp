@@ -7,6 +7,7 @@
 #include "synod/local_cluster.hpp"
 #include "synod/service/leased.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/named.hpp"
 
 namespace {
 
@@ -49,7 +50,7 @@ TEST_CASE("lease: dead waiters cost one TTL in all, and stay dead",
     REQUIRE(cluster.call(rooms::enter{dead, 1}).done());
   }
   synod::instant const start = cluster.now();
-  REQUIRE(cluster.lease(1s)->call(rooms::enter{}));
+  REQUIRE(synod::test::named(cluster.lease(1s))->call(rooms::enter{}));
   CHECK(cluster.now() - start > synod::milliseconds(2900));
   CHECK(cluster.now() - start < synod::milliseconds(3200));
   CHECK(cluster.call(synod::renew_lease{dead}).status() == call_status::lease_expired);
@@ -124,10 +125,10 @@ TEST_CASE("lease: limits, and a client that stops first") {
   std::optional<synod::lease> survivor;
   {
     room_cluster cluster{1, {.leases = {{.max_leases = 1, .max_ttl = synod::seconds(60)}}}};
-    CHECK(cluster.lease(0s).status() == call_status::invalid_ttl);
-    CHECK(cluster.lease(61s).status() == call_status::invalid_ttl);
+    CHECK(synod::test::named(cluster.lease(0s)).status() == call_status::invalid_ttl);
+    CHECK(synod::test::named(cluster.lease(61s)).status() == call_status::invalid_ttl);
     survivor = cluster.lease(60s).value();
-    CHECK(cluster.lease(1s).status() == call_status::too_many_leases);
+    CHECK(synod::test::named(cluster.lease(1s)).status() == call_status::too_many_leases);
     CHECK(cluster.call(synod::grant_lease{synod::seconds(1), survivor->id()}).status() ==
           call_status::already_exists);
   }

@@ -103,7 +103,7 @@ TEST_CASE("data stays usable with every limit at its minimum") {
     CHECK(cluster.call(co::counter_calls::add{name})->value == 2);
     CHECK(co::store{cluster}.get(name)->value().value == "value");
     CHECK(cluster.call(co::lock_calls::get_holder{name})->has_value());
-    CHECK(cluster.call(co::registry_calls::list{name})->instances.size() == 1);
+    CHECK(cluster.call(co::registry_calls::list{name}).value().instances.size() == 1);
   }
 }
 

@@ -16,6 +16,7 @@
 #include "synod/local_cluster.hpp"
 #include "synod/service/leased.hpp"
 #include "tests/coordination/locks_fixture.hpp"
+#include "tests/support/named.hpp"
 
 namespace locks_test {
 using namespace ::locks_test;  // the linter nests this file in another namespace
@@ -37,19 +38,21 @@ TEST_CASE("mutex: excludes its own handle, and is free when the guard's scope en
   co::mutex const one{cluster, "a"};
   {
     auto const guard = one.lock().value();
-    CHECK(one.try_lock().status() == call_status::busy);
-    CHECK(one.lock({.timeout = 30s}).status() == call_status::timed_out);
+    CHECK(synod::test::named(one.try_lock()).status() == call_status::busy);
+    CHECK(synod::test::named(one.lock({.timeout = 30s})).status() == call_status::timed_out);
     CHECK(cluster.state(1).leases->live.size() == 1);
-    CHECK(co::mutex{cluster.within(1s), "a"}.lock().status() == call_status::timed_out);
+    CHECK(synod::test::named(co::mutex{cluster.within(1s), "a"}.lock()).status() ==
+          call_status::timed_out);
     CHECK(guard.is_held());
   }
   CHECK(cluster.state(1).locks->claims.empty());
   auto guard = one.try_lock().value();
   guard = co::mutex{cluster, "b"}.lock().value();
-  CHECK(one.try_lock().done());
+  CHECK(synod::test::named(one.try_lock()).done());
   CHECK(guard.unlock());
   CHECK(guard.unlock().status() == call_status::stale_token);
-  CHECK(co::mutex{cluster, "a", {.ttl = 0s}}.lock().status() == call_status::invalid_ttl);
+  CHECK(synod::test::named(co::mutex{cluster, "a", {.ttl = 0s}}.lock()).status() ==
+        call_status::invalid_ttl);
 }
 
 TEST_CASE("mutex: loss is reported and final; only an automatic lease is replaced",
@@ -73,20 +76,20 @@ TEST_CASE("mutex: loss is reported and final; only an automatic lease is replace
   CHECK(!lost.is_held());
   CHECK(lost.unlock().status() == call_status::lease_expired);
   CHECK(settled(cluster).locks->is_current(next.token()));
-  CHECK(given.lock().status() == call_status::lease_expired);
-  CHECK(given.try_lock().status() == call_status::lease_expired);
+  CHECK(synod::test::named(given.lock()).status() == call_status::lease_expired);
+  CHECK(synod::test::named(given.try_lock()).status() == call_status::lease_expired);
 }
 
 TEST_CASE("mutex: failed calls leave no claim behind",
           "[failed_unlock_is_forgotten][unknown_claim_is_kept]") {
   test_cluster cluster{3};
   co::mutex const one{cluster, "a", {.ttl = 60s}};
-  CHECK(one.lock()->unlock({.timeout = 0s}).status() == call_status::timed_out);
+  CHECK(synod::test::named(one.lock())->unlock({.timeout = 0s}).status() == call_status::timed_out);
   REQUIRE(settled(cluster).locks->claims.empty());
   synod::cancellation const stop;  // cancelled right after the command is sent
   synod::detail::channel<co::lock_machine>{cluster}.clock().start_timer(
       cluster.now(), [&](bool) { stop.cancel(); });
-  CHECK(one.try_lock({.cancel = stop}).status() == call_status::cancelled);
+  CHECK(synod::test::named(one.try_lock({.cancel = stop})).status() == call_status::cancelled);
   CHECK(settled(cluster).locks->last_token == 2);
   CHECK(settled(cluster).locks->claims.empty());
 }
@@ -105,7 +108,7 @@ TEST_CASE("mutex: a guard may end in a callback, or after its client") {
     REQUIRE(mine.revoke());
     CHECK(!survivor.has_value());
     co::mutex const one{cluster, "a"};
-    CHECK(one.lock({.timeout = 1s}).status() == call_status::timed_out);
+    CHECK(synod::test::named(one.lock({.timeout = 1s})).status() == call_status::timed_out);
     survivor = one.lock();
     one.lock({}, store_in(waiter));
     cluster.pass(1s);
@@ -124,17 +127,17 @@ TEST_CASE("shared_mutex and semaphore: holders share, and nobody overtakes") {
   synod::cancellation const stop;
   table.lock({.cancel = stop}, store_in(writer));
   cluster.pass(1s);
-  CHECK(table.try_lock_shared().status() == call_status::busy);
+  CHECK(synod::test::named(table.try_lock_shared()).status() == call_status::busy);
   stop.cancel();
-  CHECK(table.lock_shared().done());
+  CHECK(synod::test::named(table.lock_shared()).done());
   cluster.pass(1s);
   CHECK(writer.value().status() == call_status::cancelled);
 
   co::semaphore const pool{cluster, "pool", 3};
   auto const two = pool.acquire(2).value();
-  CHECK(pool.try_acquire(2).status() == call_status::busy);
+  CHECK(synod::test::named(pool.try_acquire(2)).status() == call_status::busy);
   auto const third = pool.lock().value();
-  CHECK(pool.try_lock().status() == call_status::busy);
+  CHECK(synod::test::named(pool.try_lock()).status() == call_status::busy);
 }
 
 TEST_CASE("election: observers follow terms and values across a failover") {
@@ -208,16 +211,16 @@ TEST_CASE("registry: instances end with their lease; automatic ones return",
   cluster->pass(1s);
   cluster->kill(1);
   cluster->pass(30s);
-  CHECK(view.current()->instances.size() == 3);
+  CHECK(synod::test::named(view.current())->instances.size() == 3);
   CHECK(!a.is_registered());
   CHECK(c.remove().status() == call_status::lease_expired);
   cluster->start(1);
   cluster->pass(20s);
   CHECK(a.is_registered());
   CHECK(!b.is_registered());
-  CHECK(automatic.list()->instances == std::vector<co::instance>{{"a"}});
+  CHECK(automatic.list().value().instances == std::vector<co::instance>{{"a"}});
   cluster.reset();
-  CHECK(view.current()->instances.size() == 1);
+  CHECK(synod::test::named(view.current())->instances.size() == 1);
   CHECK(view.status() == call_status::not_running);
 }
 

@@ -75,7 +75,7 @@ class history {
     for (worker& each : workers_) each.process->resumes = {UINT64_MAX};
     cluster_.pass(8s);
     CHECK(settled(cluster_).locks->claims.empty());
-    CHECK(services_.list()->instances.empty());
+    CHECK(services_.list().value().instances.empty());
     check_order();
     check_counter();
   }

@@ -196,7 +196,7 @@ TEST_CASE_METHOD(rig, "process keeps a message while its handler runs") {
   REQUIRE(jobs.configure("t", {.visibility_timeout = 1s}));
   REQUIRE(cluster.call(co::atomic{.produce = {{"t", "", "job"}}, .delay = 5s}));
   auto const worker = jobs.consumer("t", "g", {.max_processing_time = 60s});
-  auto const group = [&] { return jobs.statistics("t")->groups.at("g"); };
+  auto const group = [&] { return jobs.statistics("t").value().groups.at("g"); };
   CHECK(worker.process([](co::message const&) {}, {.timeout = 2s}).status() ==
         call_status::timed_out);
   CHECK_THROWS_AS(worker.process([](co::message const&) { throw std::runtime_error{"no"}; }),

@@ -25,6 +25,49 @@ using synod::reply;
 using queue_cluster = synod::local_cluster<synod::with_leases<co::queue_machine>>;
 using batch = std::vector<co::message>;
 
+TEST_CASE("queue: configure and set_backoff change only what they are given") {
+  queue_cluster cluster{3};
+  co::queue const jobs{cluster};
+  auto const settings = [&](char const* topic) { return jobs.statistics(topic).value().settings; };
+  co::topic_settings expected{11, 12'000, 13s, 14, true, 15min, 16h};
+  REQUIRE(jobs.configure("t", {11, 12'000, 13s, 14, true, 15min, 16h}));
+  REQUIRE(jobs.produce({"t", "", "kept"}));
+  REQUIRE(jobs.consumer("t", "first").process([](co::message const&) {}));
+
+  auto const check = [&](co::topic_changes const& changes, auto& member, auto value) {
+    REQUIRE(jobs.configure("t", changes));
+    member = value;
+    CHECK(synod::equal(settings("t"), expected));
+  };
+  check({.max_messages = 21}, expected.max_messages, 21U);
+  check({.max_bytes = 22'000}, expected.max_bytes, 22'000U);
+  check({.visibility_timeout = 23s}, expected.visibility_timeout, 23s);
+  check({.max_deliveries = 0}, expected.max_deliveries, 0U);
+  check({.drop_oldest = false}, expected.drop_oldest, false);
+  check({.min_age = 25min}, expected.min_age, 25min);
+  check({.max_age = 0s}, expected.max_age, 0s);
+  CHECK(jobs.configure("t", {.max_age = 1min}).status() == call_status::invalid_argument);
+  cluster.pass(10s);
+  CHECK(jobs.consumer("t", "late").receive({1s}).value().body == "kept");
+
+  REQUIRE(synod::set_limit(cluster, "queues.defaults.max_deliveries", 4));
+  REQUIRE(jobs.configure("new", {.max_messages = 5}));
+  CHECK(synod::equal(settings("new"), co::topic_settings{.max_messages = 5, .max_deliveries = 4}));
+
+  REQUIRE(jobs.set_backoff("t", {.initial = 0s}));
+  REQUIRE(jobs.set_backoff("t", {.max = 1h}));
+  CHECK(jobs.backoff("t").value() == co::retry_backoff{0s, 1h});
+}
+
+TEST_CASE("queue: a lease of another cluster is rejected, although its ID exists here too") {
+  queue_cluster cluster{1}, other{1};
+  auto const own = cluster.lease(1h).value(), foreign = other.lease(1h).value();
+  REQUIRE(own.id() == foreign.id());
+  co::queue const jobs{cluster, {.lease = foreign}};
+  REQUIRE(jobs.produce({"t"}));
+  CHECK(jobs.consumer("t", "g").receive().status() == call_status::invalid_argument);
+}
+
 TEST_CASE("queue: a waiting receive ends for the right reason, and leaves nothing behind") {
   std::optional<call_status> status;
   call_status expected = call_status::done;
@@ -37,7 +80,7 @@ TEST_CASE("queue: a waiting receive ends for the right reason, and leaves nothin
         {.timeout = 12s, .cancel = stop},
         [&](reply<co::message> const& got) { status = got.status(); });
     cluster.pass(200ms);
-    REQUIRE(jobs.statistics("t")->groups.at("g").waiters == 1);
+    REQUIRE(jobs.statistics("t").value().groups.at("g").waiters == 1);
     SECTION("a message, after an outage that outlasts the lease") {
       cluster.kill(1);
       cluster.kill(2);
@@ -96,7 +139,7 @@ TEST_CASE("queue: the largest message, a supplied lease, and administration") {
   CHECK(worker.receive({.timeout = 2s}).status() == call_status::timed_out);
   REQUIRE(mine.revoke());
   CHECK(worker.receive().status() == call_status::lease_expired);
-  CHECK(jobs.statistics("t")->groups.at("g").ready == 1);
+  CHECK(jobs.statistics("t").value().groups.at("g").ready == 1);
   CHECK(jobs.topics()->size() == 1);
   CHECK(jobs.delete_producer("p"));
   CHECK(jobs.delete_topic("t"));

@@ -164,7 +164,7 @@ TEST_CASE("queue: peek, lag and purge") {
   CHECK(seen.items.at(0).offset == 2);
   CHECK(seen.items.at(0).deliveries == 1);
   CHECK(seen.next == 1002);
-  CHECK(q.machine.query(calls::peek{"t"})->items.at(0).offset == 1);
+  CHECK(q.machine.query(calls::peek{"t"}).value().items.at(0).offset == 1);
   CHECK(q.rejects(call_status::not_found, calls::purge{"t", "nobody"}));
 
   std::string const group = GENERATE("", "g");

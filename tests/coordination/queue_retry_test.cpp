@@ -35,7 +35,7 @@ TEST_CASE("queue: retries back off, however a delivery fails", "[queue_retries_a
     q.pass(1ms);
   }
   fail();
-  auto const dead = q.machine.query(calls::describe_dead_letters{"t", "g"})->items;
+  auto const dead = q.machine.query(calls::describe_dead_letters{"t", "g"}).value().items;
   REQUIRE(dead.size() == 1);
   CHECK(dead[0].message.deliveries == 10);
   CHECK(dead[0].failure.cause == cause);
@@ -72,7 +72,7 @@ TEST_CASE("queue: the rules of version 1 last until the upgrade") {
   REQUIRE(q.run(calls::settle{{}, {{"t"}}, synod::seconds(60)}));
   CHECK(q.machine.details.empty());
   q.in.version = 2;
-  CHECK(q.machine.query(calls::describe_dead_letters{"t", "g"})->items.at(0).failure.cause ==
+  CHECK(q.machine.query(calls::describe_dead_letters{"t", "g"}).value().items.at(0).failure.cause ==
         failure_cause::unknown);
   q.pass(60s);
   CHECK(offsets_of(q.take()) == offsets{2});
@@ -126,7 +126,8 @@ TEST_CASE("queue: a dead letter is dated by its consumer's clock, and stored so"
   auto const got = **q.run(calls::receive{{1}, 1, "t", "g", 1, {}, false, true, 5000});
   q.pass(2s);
   REQUIRE(q.run(calls::nack{{got[0].receipt}, {}, true, std::string(255, 'x') + "\xc3\xa9"}));
-  auto const failure = q.machine.query(calls::describe_dead_letters{"t", "g"})->items.at(0).failure;
+  auto const failure =
+      q.machine.query(calls::describe_dead_letters{"t", "g"}).value().items.at(0).failure;
   CHECK(failure.unix_ms == 7000);
   CHECK(failure.reason == std::string(255, 'x'));
   REQUIRE(q.run(calls::settle{{}, {{"t"}}, synod::seconds(60)}));
@@ -146,7 +147,7 @@ TEST_CASE("queue: an outage buries nothing, and an exception is the reason of a 
     REQUIRE(
         worker.process([&](message const&) { return cluster.now() > began + 4min && ++done != 0; },
                        {.timeout = 5min}));
-  CHECK(jobs.statistics("t")->groups.at("g").acknowledged == 2);
+  CHECK(jobs.statistics("t").value().groups.at("g").acknowledged == 2);
   REQUIRE(jobs.delete_topic("t"));
 
   REQUIRE(jobs.configure("t", {.max_deliveries = 3}));

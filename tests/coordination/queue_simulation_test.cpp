@@ -92,7 +92,8 @@ struct random_call {
         return run(calls::configure_topic{
             topic,
             {12, 2000, milliseconds(300), random.below(4), coin,
-             milliseconds(100 * random.below(2)), milliseconds(900 * random.below(2))}});
+             milliseconds(100 * random.below(2)), milliseconds(900 * random.below(2))},
+            static_cast<std::uint32_t>(coin ? 0 : random.below(128))});
     }
   }
   std::uint64_t any() {

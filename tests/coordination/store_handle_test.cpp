@@ -67,9 +67,9 @@ TEST_CASE("store: results and revisions may exceed a response") {
   auto const changes = db.watch(co::prefix(""), {.start_revision = 5, .prev_kv = true}).value();
   std::string const largest(static_cast<std::size_t>(co::store_machine{}.max_value_bytes - 1), 'v');
   put_each(db, "abca", largest);
-  CHECK(changes.next({5s})->events.size() == 1);
-  CHECK(keys_of(db.execute(op::erase{co::prefix(""), true})->items) == "abc");
-  CHECK(changes.next({5s})->events.size() == 3);
+  CHECK(changes.next({5s}).value().events.size() == 1);
+  CHECK(keys_of(db.execute(op::erase{co::prefix(""), true}).value().items) == "abc");
+  CHECK(changes.next({5s}).value().events.size() == 3);
 }
 
 TEST_CASE("store: a scan shows one revision, and reports a failed page") {
@@ -105,8 +105,8 @@ TEST_CASE("store: retention ends a slow watcher, but not an idle one",
   cluster.pass(6s);
   CHECK(db.status()->history_events <= 6);
   put_each(db, "i");
-  CHECK(idle.next({1s})->events.at(0).item.key == "i");
-  CHECK(slow.next({1s})->events.at(0).item.version == 1);
+  CHECK(idle.next({1s}).value().events.at(0).item.key == "i");
+  CHECK(slow.next({1s}).value().events.at(0).item.version == 1);
   CHECK(slow.next({1s}).status() == call_status::compacted);
 }
 
@@ -185,7 +185,7 @@ TEST_CASE("store: a watcher's progress, timeouts and end") {
     stop.cancel();
     put_each(db, "a");
     CHECK(pending == call_status::cancelled);
-    CHECK(changes->next({1s})->events.size() == 1);
+    CHECK(changes->next({1s}).value().events.size() == 1);
   }
   SECTION("the watcher is destroyed") {
     changes.reset();

@@ -149,7 +149,7 @@ TEST_CASE("store: an inclusive compaction frees the latest revision, and ends no
   CHECK(db.status()->history_events == 0);
   CHECK(cluster.call(all).status() == call_status::compacted);
   CHECK(db.put("a", "2")->revision == written + 2);
-  CHECK(changes->next()->events.at(0).item.value == "2");
+  CHECK(changes->next().value().events.at(0).item.value == "2");
 }
 TEST_CASE("store: passes the simulator") { check_simulation(3); }
 TEST_CASE("store: model and simulator, many seeds", "[.search]") {

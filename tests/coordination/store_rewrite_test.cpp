@@ -19,7 +19,7 @@ TEST_CASE("store: a key that changes twice in a revision has two events",
             .status() == call_status::not_found);
   REQUIRE(db.execute(op::txn{{}, {puts, erases}}));
 
-  auto const events = [&] { return cluster.call(op::watch{{"a"}, {3}, {}, true})->events; };
+  auto const events = [&] { return cluster.call(op::watch{{"a"}, {3}, {}, true}).value().events; };
   co::key_value const old{"a", "old", 2, 2, 1};
   std::vector<co::watch_event> wanted{{{"a", "new", 2, 3, 2}, old}, {{"a", "", 0, 3}, old}};
   CHECK(events() == wanted);
@@ -56,7 +56,7 @@ TEST_CASE("store: an import is served once it is finished, without history") {
   CHECK(state.apply({}, op::put{"a"}).status() == call_status::busy);
   state.finish_import({}, 9);
   CHECK(state.apply({}, op::put{"a"})->revision == 10);
-  CHECK(state.query(op::range{{"a"}, 0, 9})->items.at(0) == item);
+  CHECK(state.query(op::range{{"a"}, 0, 9}).value().items.at(0) == item);
   CHECK(state.query(op::range{{"a"}, 0, 8}).status() == call_status::compacted);
   CHECK((*state.query(op::watch{{"a"}, {9}}).answer())->compact_revision == 10);
   CHECK((*state.query(op::watch{{"a"}, {10}, {}, true}).answer())->events.at(0).previous == item);
@@ -68,10 +68,10 @@ TEST_CASE("store: leases can be listed, and report their remaining time") {
   REQUIRE(cluster.call(synod::grant_lease{synod::seconds(10), id}));
   cluster.pass(synod::milliseconds(3500));
   CHECK(cluster.call(synod::remaining_ttl{id})->ns / synod::seconds(1).ns == 6);
-  CHECK(cluster.call(synod::list_leases{})->items.at(0).first == id);
+  CHECK(cluster.call(synod::list_leases{}).value().items.at(0).first == id);
   cluster.pass(synod::seconds(7));
   CHECK(cluster.call(synod::remaining_ttl{id}).status() == call_status::lease_expired);
-  CHECK(cluster.call(synod::list_leases{})->items.empty());
+  CHECK(cluster.call(synod::list_leases{}).value().items.empty());
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
 #include "tests/support/free_port.hpp"
+#include "tests/support/named.hpp"
 #include "tests/support/stored_fixture.hpp"
 
 namespace {
@@ -104,7 +105,7 @@ TEST_CASE("transfers between shards are atomic, without a node and after a resta
 TEST_CASE("a lock, a queue and the store outlast their leader") {
   cluster<synod::service<co::machine>> nodes;
   synod::client<co::machine> client{nodes.client()};
-  auto const first = co::mutex{client, "billing"}.lock().value().token();
+  auto const first = synod::test::named(co::mutex{client, "billing"}.lock().value()).token();
   REQUIRE(co::queue{client}.produce({"orders", "42", "two chairs"}));
   nodes.stop_leader();
 

@@ -53,7 +53,7 @@ TEST_CASE_METHOD(store_on_nodes, "sharded store: a crash, a backup and a restore
   cluster.pass(synod::seconds(10));
   CHECK(moved == 8);
   CHECK(db.get(b).value()->value == "9");
-  CHECK(changes.next()->events.at(0).item.value == "1");
+  CHECK(changes.next().value().events.at(0).item.value == "1");
 
   synod::sharded_cluster<machine> target{{.nodes = 4, .shards = fake_store::shards}};
   target.pass(synod::seconds(40));

@@ -161,8 +161,8 @@ TEST_CASE_METHOD(fake_store, "sharded store: watches and leases belong to one sh
   };
   CHECK(attach(key(1)));
   CHECK(attach(key(2)).status() == call_status::lease_expired);
-  CHECK(changes.next()->events.at(0).item.value == "leased");
-  CHECK(changes.next()->events.at(0).is_delete());
+  CHECK(changes.next().value().events.at(0).item.value == "leased");
+  CHECK(changes.next().value().events.at(0).is_delete());
   CHECK(contents() == values{{key(0), key(1)}});
 
   CHECK(db.watch(co::prefix("k")).status() == call_status::not_supported);
@@ -182,7 +182,7 @@ TEST_CASE("sharded store: a prepared write commits although its lease has ended"
   CHECK(store.prepare({}, 1, op::txn{.then = {request}}).status() == call_status::not_supported);
   synod::detail::lease_scope const no_leases{state};
   store.commit({}, 1, request);
-  CHECK(values_of(store.query(op::range{co::prefix("")})->items) == values{{"b", ""}});
+  CHECK(values_of(store.query(op::range{co::prefix("")}).value().items) == values{{"b", ""}});
   CHECK(store.query(op::changed_since{{"a"}, 1}));  // although it is missing, as it was then
   CHECK(!store.query(op::changed_since{{"b", "c"}, 2}));
 }

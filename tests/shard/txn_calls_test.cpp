@@ -105,6 +105,14 @@ struct seat {
   }
 };
 
+TEST_CASE("txn: a lease belongs to the shard that granted it") {
+  shard_test::fake_sharded<synod::with_leases<seat>> hall{shard_count};
+  auto const mine = hall.at(ann).lease(seconds(2)).value();
+  auto const& keeper = synod::detail::lease_access::keeper_of(mine);
+  CHECK(keeper.belongs_to(*synod::detail::leases_on(hall.at(ann))));
+  CHECK_FALSE(keeper.belongs_to(*synod::detail::leases_on(hall.at(bob))));
+}
+
 TEST_CASE("txn: parts, leases and blocking queries respect locks", "[txn_expiry_ignores_locks]") {
   shard_test::fake_sharded<synod::with_leases<seat>> hall{shard_count};
   auto const mine = hall.at(ann).lease(seconds(2)).value();

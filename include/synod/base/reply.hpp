@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "synod/base/contract.hpp"
+#include "synod/base/detail/temporaries.hpp"
 #include "synod/base/error.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -205,10 +206,34 @@ namespace detail {
 namespace detail {
 template <class T>
 concept may_be_empty = requires(T const& value) { value.has_value(); };
+
+/// One of synod's responses that contain a list.
+template <class T>
+concept has_lists = requires { typename T::synod_has_lists; };
+
+/// The name appears in the error for any other use.
+struct write_value_instead_of_arrow {
+  write_value_instead_of_arrow(write_value_instead_of_arrow const&) = delete;
+  int const* begin() const
+      SYNOD_DELETED("the reply is destroyed before the loop runs; write .value(). instead of ->");
+  int const* end() const;
+};
+
+/// What `->` on a temporary reply yields. A range-based `for` extends the lifetime of a member of
+/// `value()`, but not of one behind `->`.
+template <class Response>
+struct without_lists : Response {
+  without_lists const* operator->() const noexcept { return this; }
+
+  static write_value_instead_of_arrow const events, groups, instances, items, offsets, results;
+};
 }  // namespace detail
 
 /// The three things that can become of a call: done, with what the machine said; not done, and then
 /// it never will be, so that asking again is safe; or unknown.
+///
+/// A reply that holds a lock, a lease or a registration can be tested only once it is in a
+/// variable.
 template <class T>
 class [[nodiscard]] reply {
  public:
@@ -218,7 +243,7 @@ class [[nodiscard]] reply {
   /// Whether there is a value. Not where the value itself says yes or no, or may be empty, which
   /// would be mistaken for it.
   template <class Value = T>
-  explicit operator bool() const noexcept {
+  explicit operator bool() const& noexcept {
     static_assert(!std::same_as<Value, bool>,
                   "reply<bool>: conversion to bool is ambiguous. Use done() for the call's status, "
                   "or * for the response");
@@ -227,13 +252,13 @@ class [[nodiscard]] reply {
                   "call's status, or * for the response");
     return value_.has_value();
   }
-  bool done() const noexcept {
+  bool done() const& noexcept {
     return status_ == call_status::done || status_ == call_status::response_too_large ||
            status_ == call_status::answer_unreadable;
   }
-  bool not_done() const noexcept { return !done() && !unknown(); }
+  bool not_done() const& noexcept { return !done() && !unknown(); }
   bool unknown() const noexcept { return status_ == call_status::unknown; }
-  call_status status() const noexcept { return status_; }
+  call_status status() const& noexcept { return status_; }
   /// The status in words.
   char const* what() const noexcept { return name_of(status_); }
 
@@ -248,7 +273,24 @@ class [[nodiscard]] reply {
   }
   T const& operator*() const& { return value({}); }
   T operator*() && { return std::move(*this).value({}); }
-  T const* operator->() const { return &value({}); }
+  T const* operator->() const& { return &value({}); }
+  template <detail::has_lists Value = T>
+  detail::without_lists<Value> operator->() && {
+    return {std::move(*this).value({})};
+  }
+
+  /// @cond
+  template <detail::guard = T>
+  explicit operator bool() const&& SYNOD_NAME_THE_GUARD;
+  template <detail::guard = T>
+  bool done() const&& SYNOD_NAME_THE_GUARD;
+  template <detail::guard = T>
+  bool not_done() const&& SYNOD_NAME_THE_GUARD;
+  template <detail::guard = T>
+  call_status status() const&& SYNOD_NAME_THE_GUARD;
+  template <detail::guard = T>
+  T const* operator->() const&& SYNOD_NAME_THE_GUARD;
+  /// @endcond
 
   /// The value, or what became of the call.
   template <text_stream Stream>

@@ -11,6 +11,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/base/detail/temporaries.hpp"
 #include "synod/base/error.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -75,7 +76,7 @@ class [[nodiscard]] result {
   constexpr result(T&& value) : value_(std::in_place, std::move(value)) {}
   constexpr result(synod::error failure) : error_(failure) {}
 
-  constexpr explicit operator bool() const noexcept { return value_.has_value(); }
+  constexpr explicit operator bool() const& noexcept { return value_.has_value(); }
   constexpr bool has_value() const noexcept { return value_.has_value(); }
   constexpr T value_or(T other) const& {
     if (value_) return value();
@@ -111,8 +112,20 @@ class [[nodiscard]] result {
   }
   constexpr T* operator->() & { return expects_value({}), &*value_; }
   constexpr T const* operator->() const& { return expects_value({}), &*value_; }
-  constexpr stored* operator->() && { return expects_value({}), &*value_; }
-  constexpr stored const* operator->() const&& { return expects_value({}), &*value_; }
+  constexpr stored* operator->() &&
+      requires(!detail::guard<T>) {
+        return expects_value({}), &*value_;
+      } constexpr stored const* operator-> () const&&
+        requires(!detail::guard<T>)
+  {
+    return expects_value({}), &*value_;
+  }
+  /// @cond
+  template <detail::guard = T>
+  explicit operator bool() const&& SYNOD_NAME_THE_GUARD;
+  template <detail::guard = T>
+  T const* operator->() const&& SYNOD_NAME_THE_GUARD;
+  /// @endcond
 
   /// `errc::ok` where there is a value.
   constexpr synod::error const& error() const& noexcept { return error_; }

@@ -27,10 +27,14 @@ class admin {
   /// `options` apply to each call that an operation makes.
   explicit admin(replicated<Machine> const& cluster, call_options options = {})
       : cluster_(cluster), options_(std::move(options)) {}
+  /// @cond
+  template <synod::detail::temporary_client Client>
+  explicit admin(Client&&, call_options = {}) SYNOD_NAME_THE_CLIENT;
+  /// @endcond
 
   /// The holders and waiters of the locks and elections whose names begin with `prefix`.
   paged_view<claim_info> claims(std::string prefix = {}) const {
-    return synod::pages(cluster_, lock_calls::list_claims{std::move(prefix)}, options_);
+    return synod::detail::pages_on(cluster_, lock_calls::list_claims{std::move(prefix)}, options_);
   }
   /// See `lock_calls::force_release`. Yields how long the lock stays unavailable.
   reply<duration> force_release(fencing_token token, bool hands_over_now = false) const {
@@ -40,13 +44,13 @@ class admin {
   /// The stored messages from an offset on, or those that a group has yet to finish.
   paged_view<message> peek(std::string topic, std::string group = {},
                            std::uint64_t from = 0) const {
-    return synod::pages(cluster_, queue_calls::peek{std::move(topic), std::move(group), from},
-                        options_);
+    return synod::detail::pages_on(
+        cluster_, queue_calls::peek{std::move(topic), std::move(group), from}, options_);
   }
   /// A group's dead letters from an offset on, each with the time and the cause of its failure.
   paged_view<dead_letter_info> dead_letters(std::string topic, std::string group,
                                             std::uint64_t from = 0) const {
-    return synod::pages(
+    return synod::detail::pages_on(
         cluster_, queue_calls::describe_dead_letters{std::move(topic), std::move(group), from},
         options_);
   }
@@ -76,7 +80,7 @@ class admin {
 
   /// The names in the registry that have instances.
   paged_view<std::string> services() const {
-    return synod::pages(cluster_, registry_calls::list_services{}, options_);
+    return synod::detail::pages_on(cluster_, registry_calls::list_services{}, options_);
   }
 
  private:
@@ -97,11 +101,10 @@ class admin {
   }
   template <class Call>
   reply<answer_of<Machine, Call>> call(Call request) const {
-    return synod::detail::channel<Machine>{cluster_}.run(std::move(request), options_,
-                                                         use_blocking{});
+    return cluster_.run(std::move(request), options_, use_blocking{});
   }
 
-  replicated<Machine> const& cluster_;
+  synod::detail::channel<Machine> cluster_;
   call_options options_;
 };
 

@@ -35,6 +35,7 @@ struct atomic {
   std::chrono::milliseconds delay{0};  ///< before the new messages can be received
 };
 struct atomic_result {
+  using synod_has_lists = void;
   std::int64_t revision = 0;             ///< of the store afterwards
   std::vector<std::uint64_t> offsets{};  ///< of the produced messages
 };

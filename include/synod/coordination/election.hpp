@@ -28,7 +28,7 @@ class [[nodiscard]] leadership : public lock_guard {
   /// Publishes a new value, and keeps the token. Rejected like `unlock` once the term has ended.
   template <class Token = use_blocking>
   auto proclaim(std::string value, call_options const& options = {},
-                Token&& completion = {}) const {
+                Token&& completion = {}) const& {
     auto const held = claim();
     lock_calls::proclaim const call{held->owner.id(), token(), std::move(value)};
     return detail::run_operation<void>(
@@ -42,6 +42,10 @@ class [[nodiscard]] leadership : public lock_guard {
           });
         });
   }
+  /// @cond
+  reply<void> proclaim(std::string, call_options const& = {},
+                       auto&&...) const&& SYNOD_NAME_THE_GUARD;
+  /// @endcond
   /// The same as `unlock`.
   template <class Token = use_blocking>
   auto resign(call_options const& options = {}, Token&& completion = {}) const {

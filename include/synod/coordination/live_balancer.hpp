@@ -25,6 +25,7 @@ template <balancing_policy Policy>
 class live_balancer {
  public:
   struct choice {
+    using synod_is_guard = void;
     std::shared_ptr<instance const> target;
     typename load_balancer<Policy>::permit permit;  ///< `finish` it with the request's outcome
   };

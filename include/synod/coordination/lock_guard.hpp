@@ -31,6 +31,8 @@ struct lock_options {
 /// cluster for at most 10 s; in the client's own thread it does not wait.
 class [[nodiscard]] lock_guard {
  public:
+  using synod_is_guard = void;
+
   lock_guard(fencing_token granted, std::shared_ptr<detail::held_claim> held)
       : token_(std::move(granted)), claim_(std::move(held)) {}
   lock_guard(lock_guard&&) noexcept = default;
@@ -45,16 +47,16 @@ class [[nodiscard]] lock_guard {
   }
 
   /// Pass it to the protected resource. Without that check the lock is only advisory.
-  fencing_token const& token() const noexcept { return token_; }
+  fencing_token const& token() const& noexcept { return token_; }
   /// False after `unlock`, and once the lease may have expired by the local clock. That is final.
-  bool is_held() const {
+  bool is_held() const& {
     return claim_ && SYNOD_MUTANT(guard_ignores_loss, claim_->is_held(), true);
   }
   /// How long the lock lasts at least if no renewal succeeds; zero once `is_held` is false.
-  duration remaining() const { return is_held() ? claim_->owner.remaining() : duration{}; }
+  duration remaining() const& { return is_held() ? claim_->owner.remaining() : duration{}; }
   /// `callback` runs once if the lock may be lost before `unlock`: usually in the client's thread,
   /// or immediately if it is lost already. It must not block.
-  [[nodiscard]] subscription on_lost(std::function<void()> callback) const {
+  [[nodiscard]] subscription on_lost(std::function<void()> callback) const& {
     return claim()->lost.subscribe(std::move(callback));
   }
   /// Gives up the lock whatever the result: a failed release is retried in the background.
@@ -65,6 +67,13 @@ class [[nodiscard]] lock_guard {
     return detail::run_operation<void>(held->clock(), options, std::forward<Token>(completion),
                                        std::bind_front(&detail::held_claim::release, held));
   }
+
+  /// @cond
+  fencing_token const& token() const&& SYNOD_NAME_THE_GUARD;
+  bool is_held() const&& SYNOD_NAME_THE_GUARD;
+  duration remaining() const&& SYNOD_NAME_THE_GUARD;
+  subscription on_lost(std::function<void()>) const&& SYNOD_NAME_THE_GUARD;
+  /// @endcond
 
  protected:
   std::shared_ptr<detail::held_claim> claim() const {

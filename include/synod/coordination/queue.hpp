@@ -267,6 +267,10 @@ class queue {
   explicit queue(replicated<Machine> const& machine, queue_options const& options = {})
       : client_(
             std::make_shared<synod::detail::queue_client>(machine, options.ttl, options.lease)) {}
+  /// @cond
+  template <synod::detail::temporary_client Client>
+  explicit queue(Client&&, queue_options const& = {}) SYNOD_NAME_THE_CLIENT;
+  /// @endcond
 
   /// Yields the offset. Creates the topic if it is missing.
   template <class Token = use_blocking>
@@ -333,20 +337,29 @@ class queue {
         std::forward<Token>(token));
   }
 
-  /// Creates the topic or replaces its settings.
+  /// Atomically changes the settings that are given. Creates the topic if it is missing.
   template <class Token = use_blocking>
-  auto configure(std::string const& topic, topic_settings const& settings,
+  auto configure(std::string const& topic, topic_changes const& changes,
                  call_options const& options = {}, Token&& token = {}) const {
-    return client_->run<void>(queue_calls::configure_topic{topic, settings}, options,
-                              std::forward<Token>(token));
+    return client_->run<void>(
+        synod::detail::command_for<queue_calls::configure_topic>(topic, changes), options,
+        std::forward<Token>(token));
   }
-  /// Creates the topic if it is missing. `configure` leaves the backoff alone.
+  /// Likewise for the backoff.
   template <class Token = use_blocking>
-  auto set_backoff(std::string const& topic, retry_backoff const& wanted,
+  auto set_backoff(std::string const& topic, backoff_changes const& changes,
                    call_options const& options = {}, Token&& token = {}) const {
-    return client_->run<void>(queue_calls::set_backoff{topic, wanted}, options,
-                              std::forward<Token>(token));
+    return client_->run<void>(synod::detail::command_for<queue_calls::set_backoff>(topic, changes),
+                              options, std::forward<Token>(token));
   }
+  /// @cond
+  reply<void> configure(std::string const&, std::same_as<topic_settings> auto const&,
+                        call_options const& = {}, auto&&...) const
+      SYNOD_DELETED("this would reset the settings that you have not set; pass a topic_changes");
+  reply<void> set_backoff(std::string const&, std::same_as<retry_backoff> auto const&,
+                          call_options const& = {}, auto&&...) const
+      SYNOD_DELETED("this would reset the members that you have not set; pass a backoff_changes");
+  /// @endcond
   template <class Token = use_blocking>
   auto backoff(std::string const& topic, call_options const& options = {},
                Token&& token = {}) const {

@@ -72,6 +72,22 @@ struct retry_backoff {
   friend bool operator==(retry_backoff const&, retry_backoff const&) = default;
 };
 
+/// The members of `topic_settings` that `queue::configure` changes.
+struct topic_changes {
+  std::optional<std::uint64_t> max_messages{};
+  std::optional<std::uint64_t> max_bytes{};
+  std::optional<std::chrono::milliseconds> visibility_timeout{};
+  std::optional<std::uint64_t> max_deliveries{};
+  std::optional<bool> drop_oldest{};
+  std::optional<std::chrono::milliseconds> min_age{};
+  std::optional<std::chrono::milliseconds> max_age{};
+};
+/// The members of `retry_backoff` that `queue::set_backoff` changes.
+struct backoff_changes {
+  std::optional<std::chrono::milliseconds> initial{};
+  std::optional<std::chrono::milliseconds> max{};
+};
+
 /// How a delivery failed. `unknown`: a release before 0.3.0 made the dead letter, or
 /// `max_deliveries` was lowered while the message waited.
 enum class failure_cause : std::uint8_t { unknown, given_up, nacked, timed_out, consumer_lost };
@@ -116,6 +132,7 @@ struct group_statistics {
 };
 
 struct topic_statistics {
+  using synod_has_lists = void;
   topic_settings settings{};
   std::uint64_t produced = 0;
   std::uint64_t messages = 0;  ///< currently stored
@@ -237,16 +254,19 @@ struct resolve_dead_letters {
   bool discard = false;
 };
 
-/// Creates the topic or replaces its settings. Administrative if it shortens the retention of
+/// Creates the topic or changes its settings. Administrative if it shortens the retention of
 /// stored messages.
 struct configure_topic {
+  static constexpr std::size_t synod_released_members = 2;
   std::string topic{};
   topic_settings settings{};
+  std::uint32_t unchanged = 0;  ///< bit `i`: the topic keeps its value of member `i` of `settings`
 };
 /// Creates a missing topic. Retries that already wait keep their time.
 struct set_backoff {
   std::string topic{};
   retry_backoff backoff{};
+  std::uint32_t unchanged = 0;  ///< as in `configure_topic`
 };
 struct get_backoff {
   std::string topic{};

@@ -19,6 +19,7 @@
 #include "synod/base/detail/linkage.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/fair_share.hpp"
+#include "synod/coordination/detail/queue_changes.hpp"
 #include "synod/coordination/detail/queue_offsets.hpp"
 #include "synod/coordination/detail/queue_producers.hpp"
 #include "synod/coordination/detail/queue_report.hpp"
@@ -168,6 +169,7 @@ struct queue_machine {
                                            std::string const& name) const;
   SYNOD_LAZY synod::detail::queue_receive const* receive_of(receipt const& one) const;
 
+  SYNOD_LAZY topic_settings settings_after(queue_calls::configure_topic const& call) const;
   SYNOD_LAZY bool shortens_retention(queue_calls::configure_topic const& call) const;
   SYNOD_LAZY fallible<> check_name(std::string const& name) const;
   SYNOD_LAZY fallible<> check_topic(std::string const& name, topic_settings const& with) const;

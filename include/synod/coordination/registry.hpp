@@ -31,6 +31,8 @@ struct registry_options {
 /// Move-only. The destructor removes the instance, and waits as that of `lock_guard` does.
 class [[nodiscard]] registration {
  public:
+  using synod_is_guard = void;
+
   explicit registration(std::shared_ptr<detail::registrar> running)
       : registrar_(std::move(running)) {}
   registration(registration&&) noexcept = default;
@@ -44,7 +46,10 @@ class [[nodiscard]] registration {
   }
 
   /// False after `remove`, and while the lease may be lost.
-  bool is_registered() const;
+  bool is_registered() const&;
+  /// @cond
+  bool is_registered() const&& SYNOD_NAME_THE_GUARD;
+  /// @endcond
   /// Has the results of `lock_guard::unlock`.
   template <class Token = use_blocking>
   auto remove(call_options const& options = {}, Token&& token = {}) const {

@@ -37,6 +37,7 @@ struct instance {
   friend bool operator==(instance const&, instance const&) = default;
 };
 struct instance_list {
+  using synod_has_lists = void;
   std::vector<instance> instances{};  ///< sorted by address
   std::uint64_t version = 0;          ///< equal versions have equal instances
 };

@@ -13,16 +13,29 @@
 #include "synod/coordination/registry_machine.hpp"
 #include "synod/service/cancellation.hpp"
 
+#define SYNOD_NAME_THE_LIST \
+  SYNOD_DELETED("the next update frees this list; write `auto list = view.current();`")
+
 namespace synod::inline SYNOD_ABI::coordination {
 
 /// Made by `registry::follow` or by an `instance_feed`. While the cluster is unreachable
 /// it keeps the last list. Thread-safe; copies share one subscription, and may outlive the client.
 class service_view {
  public:
+  /// A list lasts only as long as a pointer to it, so a temporary cannot be dereferenced.
+  struct list_pointer : std::shared_ptr<instance_list const> {
+    instance_list const* operator->() const& noexcept { return get(); }
+    instance_list const& operator*() const& noexcept { return *get(); }
+    /// @cond
+    instance_list const* operator->() const&& SYNOD_NAME_THE_LIST;
+    instance_list const& operator*() const&& SYNOD_NAME_THE_LIST;
+    /// @endcond
+  };
+
   /// An immutable list; never null. The pointer changes with each update.
-  std::shared_ptr<instance_list const> current() const {
+  list_pointer current() const {
     std::lock_guard const lock(state_->mutex);
-    return state_->latest;
+    return {state_->latest};
   }
   /// `done`, or why updates have ended for good, such as `not_running`.
   call_status status() const {
@@ -59,5 +72,7 @@ class service_view {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
+
+#undef SYNOD_NAME_THE_LIST
 
 #include "synod/base/detail/restore_macros.inc"

@@ -29,6 +29,10 @@ class store {
       : store(synod::detail::mvcc::store_on_synod(machine), limits) {}
   explicit store(synod::detail::mvcc::backend_ptr backend, transact_options limits = {})
       : backend_(std::move(backend)), limits_(limits) {}
+  /// @cond
+  template <synod::detail::temporary_client Client>
+  explicit store(Client&&, transact_options = {}) SYNOD_NAME_THE_CLIENT;
+  /// @endcond
 
   /// Runs a range, put, erase or txn, and yields its whole `store_result`. If a write took effect
   /// but a later page of its result fails, the status is `response_too_large`.

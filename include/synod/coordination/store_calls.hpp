@@ -73,6 +73,7 @@ struct store_position {
 
 /// The response to a range, put, erase or txn.
 struct store_result {
+  using synod_has_lists = void;
   std::int64_t revision = 0;       ///< of the store after the operation
   bool succeeded = true;           ///< false if a txn ran `otherwise`
   std::vector<key_value> items{};  ///< the keys read, or with `prev_kv` those replaced or deleted

@@ -33,6 +33,7 @@ struct watch_options {
 };
 
 struct watch_batch {
+  using synod_has_lists = void;
   std::vector<watch_event> events{};
   std::int64_t revision = 0;  ///< all events up to this revision have now been delivered
 };

@@ -25,6 +25,7 @@ struct events_after {
 /// Its answer: events that follow each other.
 template <class Event>
 struct event_batch {
+  using synod_has_lists = void;
   std::uint64_t first = 0;  ///< the index of the first of them
   std::deque<Event> events;
 };

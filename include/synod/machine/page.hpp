@@ -19,6 +19,7 @@ namespace synod::inline SYNOD_ABI {
 /// (service/pages.hpp). Commands may run between two pages.
 template <class Item, class Cursor>
 struct page {
+  using synod_has_lists = void;
   std::vector<Item> items{};
   std::optional<Cursor> next{};  ///< the `cursor` of the next query; none on the last page
 };

@@ -63,6 +63,8 @@ class call_target {
   virtual log_index last_index() const noexcept { return {}; }
   /// Null if this target supports only single calls.
   virtual scheduler* timers() noexcept { return nullptr; }
+  /// Which of the client's shards it calls. Known once the client has had a response.
+  virtual std::uint64_t shard() const noexcept { return 0; }
 
  protected:
   ~call_target() = default;

@@ -22,20 +22,22 @@ struct lease_access;
 
 /// Thread-safe. Copies share the lease. Destroying the last one revokes it without waiting, and so
 /// does stopping the client.
-class lease {
+class [[nodiscard]] lease {
  public:
+  using synod_is_guard = void;
+
   explicit lease(std::shared_ptr<detail::lease_keeper> const& running);
 
-  lease_id id() const noexcept { return keeper_->id; }
+  lease_id id() const& noexcept { return keeper_->id; }
   duration ttl() const noexcept { return keeper_->ttl; }
   /// How long the lease lasts at least if no renewal succeeds and nobody revokes it. Reads the
   /// local clock, so it is correct immediately after a pause of this process.
-  duration remaining() const;
+  duration remaining() const&;
   /// False once the lease may have expired. It never becomes true again.
-  bool is_held() const;
+  bool is_held() const&;
   /// `callback` runs once, when the lease may be lost or is revoked. It must not block, or destroy
   /// the client.
-  [[nodiscard]] subscription on_lost(std::function<void()> callback) const;
+  [[nodiscard]] subscription on_lost(std::function<void()> callback) const&;
   /// A number that is unique within this lease, from 1 on.
   std::uint64_t next_request() const noexcept { return ++keeper_->requests; }
 
@@ -50,6 +52,13 @@ class lease {
   }
   /// Like `revoke`, but does not wait.
   void abandon() const;
+
+  /// @cond
+  lease_id id() const&& SYNOD_NAME_THE_GUARD;
+  duration remaining() const&& SYNOD_NAME_THE_GUARD;
+  bool is_held() const&& SYNOD_NAME_THE_GUARD;
+  subscription on_lost(std::function<void()>) const&& SYNOD_NAME_THE_GUARD;
+  /// @endcond
 
  private:
   friend detail::lease_access;

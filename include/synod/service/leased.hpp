@@ -18,7 +18,7 @@ namespace synod::inline SYNOD_ABI {
 ///     auto mine = jobs.lease(10s).value();
 ///     auto job = mine.call(take{}, {.timeout = 1min});
 template <class Machine>
-class leased : public lease {
+class [[nodiscard]] leased : public lease {
  public:
   /// Sets the call's member `lease` and sends it.
   ///
@@ -32,7 +32,7 @@ class leased : public lease {
   ///
   /// The caller then gets a `reply<T>`, which is never `unknown`.
   template <class Call, class Token = use_blocking>
-  auto call(Call request, call_options const& options = {}, Token&& token = {}) const {
+  auto call(Call request, call_options const& options = {}, Token&& token = {}) const& {
     static_assert(detail::names_lease<Call>,
                   "lease: the call needs a member `synod::lease_id lease`");
     request.lease = id();
@@ -46,6 +46,11 @@ class leased : public lease {
       return machine_.run(std::move(request), options, std::forward<Token>(token));
     }
   }
+  /// @cond
+  template <class Call>
+  reply<answer_of<Machine, Call>> call(Call, call_options const& = {},
+                                       auto&&...) const&& SYNOD_NAME_THE_GUARD;
+  /// @endcond
 
  private:
   friend replicated<Machine>;

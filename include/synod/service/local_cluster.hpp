@@ -107,9 +107,12 @@ class local_cluster : public replicated<Machine> {
   bool runs(std::size_t id) const noexcept { return nodes_->runs(id); }
   /// What one node holds: it may be behind the others, until a second has passed. The node runs.
   Machine const& state(std::size_t id,
-                       std::source_location by = std::source_location::current()) const {
+                       std::source_location by = std::source_location::current()) const& {
     return nodes_->state(id, by).template value<Machine>();
   }
+  /// @cond
+  Machine const& state(std::size_t) const&& SYNOD_NAME_THE_CLIENT;
+  /// @endcond
 
   /// For each call, in virtual time.
   any_duration call_timeout = seconds(10);

@@ -116,19 +116,31 @@ class paged_view : public std::ranges::view_base {
   detail::page_source<Item> first_;
 };
 
-/// The items of a query that returns a `page`. The timeout applies to each page. The view must not
-/// be used after the service or client is destroyed.
+namespace detail {
+
 template <class Machine, class Query>
-auto pages(replicated<Machine> const& machine, Query query, call_options const& options = {}) {
+auto pages_on(channel<Machine> const& to, Query query, call_options const& options) {
   static_assert(
       requires(answer_of<Machine, Query> found) { query.cursor = *found.next; },
       "pages: the query needs a member `cursor`, and must return a synod::page");
   using item = typename decltype(answer_of<Machine, Query>::items)::value_type;
   return paged_view<item>{detail::follow_cursor<item>(
-      std::move(query), [to = detail::channel<Machine>{machine}, options](Query const& next) {
-        return to.run(next, options, use_blocking{});
-      })};
+      std::move(query),
+      [to, options](Query const& next) { return to.run(next, options, use_blocking{}); })};
 }
+
+}  // namespace detail
+
+/// The items of a query that returns a `page`. The timeout applies to each page. The view must not
+/// be used after the service or client is destroyed.
+template <class Machine, class Query>
+auto pages(replicated<Machine> const& machine, Query query, call_options const& options = {}) {
+  return detail::pages_on<Machine>(machine, std::move(query), options);
+}
+/// @cond
+template <detail::temporary_client Client, class Query>
+paged_view<int> pages(Client&&, Query, call_options const& = {}) SYNOD_NAME_THE_CLIENT;
+/// @endcond
 
 }  // namespace synod::inline SYNOD_ABI
 

@@ -19,6 +19,12 @@
 #include "synod/machine/calls.hpp"
 #include "synod/service/call_target.hpp"
 
+// On the overload for a temporary of what keeps a reference to a service, a client or a cluster.
+#define SYNOD_NAME_THE_CLIENT                                                               \
+  SYNOD_DELETED(                                                                            \
+      "the result would outlive this temporary service, client or cluster; keep that in a " \
+      "variable")
+
 namespace synod::inline SYNOD_ABI {
 
 namespace detail {
@@ -69,6 +75,10 @@ class limit_calls;
 template <class T>
 concept is_complete = requires { sizeof(T); };
 
+/// As deduced from `T&&`: a temporary service, client or cluster, which nothing can refer to.
+template <class T>
+concept temporary_client = T::synod_ends_calls;
+
 }  // namespace detail
 
 template <class Machine>
@@ -93,6 +103,8 @@ class leased;
 template <class Machine>
 class replicated {
  public:
+  static constexpr bool synod_ends_calls = true;  ///< false in a view, which owns nothing
+
   replicated(replicated const&) = delete;
   replicated& operator=(replicated const&) = delete;
 
@@ -144,7 +156,7 @@ class replicated {
   /// call is not sent, and is `timed_out`.
   ///
   ///     auto const next = jobs.within(std::chrono::minutes(10)).call(next_job{});
-  replicated_within<Machine> within(clamped_duration timeout) const {
+  replicated_within<Machine> within(clamped_duration timeout) const& {
     return replicated_within<Machine>{*target_, timeout, scope_, order_, min_index_};
   }
 
@@ -153,7 +165,7 @@ class replicated {
   /// Commands and `ordered` calls are not affected.
   ///
   ///     auto const balance = bank.stale(bank.last_index()).call(balance_of{"ann"});
-  replicated_within<Machine> stale(log_index min_index = {}) const {
+  replicated_within<Machine> stale(log_index min_index = {}) const& {
     return replicated_within<Machine>{*target_, timeout_, scope_, order_, min_index};
   }
 
@@ -163,10 +175,17 @@ class replicated {
   /// Obtains a lease that is renewed in the background: a `reply<leased<Machine>>`. Blocks, unless
   /// it is given a callback or a completion token. Needs synod/service/leased.hpp.
   template <class Leased = leased<Machine>, class... Token>
-  auto lease(clamped_duration ttl, Token&&... token) const {
+  auto lease(clamped_duration ttl, Token&&... token) const& {
     static_assert(detail::is_complete<Leased>, "lease: include synod/service/leased.hpp");
     return Leased::grant(*this, ttl, std::forward<Token>(token)...);
   }
+
+  /// @cond
+  replicated_within<Machine> within(clamped_duration) const&& SYNOD_NAME_THE_CLIENT;
+  replicated_within<Machine> stale(log_index = {}) const&& SYNOD_NAME_THE_CLIENT;
+  template <class Leased = leased<Machine>, class... Token>
+  reply<Leased> lease(clamped_duration, Token&&...) const&& SYNOD_NAME_THE_CLIENT;
+  /// @endcond
 
  protected:
   explicit replicated(detail::call_target& target, std::optional<duration> timeout = {},
@@ -200,11 +219,33 @@ class replicated {
   std::optional<log_index> min_index_;
 };
 
+namespace detail {
+
+/// Refers to a service or a client, so what is made of it may outlive it.
+template <class Machine>
+class replicated_view : public replicated<Machine> {
+ public:
+  static constexpr bool synod_ends_calls = false;
+
+  auto within(clamped_duration timeout) const { return replicated<Machine>::within(timeout); }
+  auto stale(log_index min_index = {}) const { return replicated<Machine>::stale(min_index); }
+  template <class... Token>
+  auto lease(clamped_duration ttl, Token&&... token) const {
+    return replicated<Machine>::lease(ttl, std::forward<Token>(token)...);
+  }
+
+ protected:
+  using replicated<Machine>::replicated;
+  ~replicated_view() = default;
+};
+
+}  // namespace detail
+
 /// What `within` and `stale` give. It must not outlive the service, client or `cancellable`.
 template <class Machine>
-class replicated_within final : public replicated<Machine> {
+class replicated_within final : public detail::replicated_view<Machine> {
   friend replicated<Machine>;
-  using replicated<Machine>::replicated;
+  using detail::replicated_view<Machine>::replicated_view;
 };
 
 /// The same machine, whose calls can be cancelled. It must not outlive the service or client. Its
@@ -223,6 +264,10 @@ class cancellable final : public replicated<Machine> {
                             machine.min_index_) {
     SYNOD_EXPECTS_OF(by, machine.scope_ == nullptr, "cancellable: cannot be nested");
   }
+  /// @cond
+  template <detail::temporary_client Client>
+  explicit cancellable(Client&&) SYNOD_NAME_THE_CLIENT;
+  /// @endcond
 
   /// Ends the calls that were made through this, and all later ones, as `cancelled`. A command that
   /// was sent cannot be taken back, and is `unknown`; what is answered already stays so. From any
@@ -245,12 +290,17 @@ class cancellable final : public replicated<Machine> {
 /// before it, and they for the questions before them. A call that is not done does not hold up
 /// those behind it. One that is unknown was executed in its place, or not at all.
 template <class Machine>
-class ordered final : public replicated<Machine> {
+class ordered final : public detail::replicated_view<Machine> {
  public:
   /// Begins an order; made of what has one, as a copy is, it goes on in that.
   explicit ordered(replicated<Machine> const& machine) noexcept
-      : replicated<Machine>(*machine.target_, machine.timeout_, machine.scope_,
-                            machine.order_ != 0 ? machine.order_ : machine.target_->new_order()) {}
+      : detail::replicated_view<Machine>(
+            *machine.target_, machine.timeout_, machine.scope_,
+            machine.order_ != 0 ? machine.order_ : machine.target_->new_order()) {}
+  /// @cond
+  template <detail::temporary_client Client>
+  explicit ordered(Client&&) SYNOD_NAME_THE_CLIENT;
+  /// @endcond
   ordered(ordered const& other) noexcept
       : ordered(static_cast<replicated<Machine> const&>(other)) {}
   ordered& operator=(ordered const& other) noexcept {

@@ -13,6 +13,7 @@
 #include "tests/backends/servers.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
+#include "tests/support/named.hpp"
 
 namespace synod::test {
 
@@ -33,7 +34,7 @@ inline void check_exclusion(co::mutex const& lock, arguments const& command,
   CHECK(!other.has_printed("HOLDS"));
   CHECK(held.unlock().done());
   REQUIRE(eventually([&] { return other.has_printed("HOLDS"); }));
-  CHECK(lock.try_lock().status() == call_status::busy);
+  CHECK(synod::test::named(lock.try_lock()).status() == call_status::busy);
   pending<co::lock_guard> waiter;
   lock.lock({}, waiter.callback());
   CHECK(waiter.is_waiting(std::chrono::seconds(5)));

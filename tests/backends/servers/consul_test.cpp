@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "tests/backends/servers/common.hpp"
+#include "tests/support/named.hpp"
 #include "tests/tls/authority.hpp"
 
 namespace {
@@ -145,7 +146,7 @@ TEST_CASE("consul: conformance on three servers", "[consul]") {
       {.endpoints = servers.members[0].endpoint(), .token_file = files / "token", .events = {}}};
   co::registry const caches{app, "t-cache", {.ttl = 60s}};
   auto const is_listing = [&](std::size_t count) {
-    return eventually([&] { return caches.list(patient())->instances.size() == count; });
+    return eventually([&] { return caches.list(patient()).value().instances.size() == count; });
   };
   auto const listed = caches.add({"a:1"}, patient()).value();
   CHECK(is_listing(1));
@@ -175,9 +176,11 @@ TEST_CASE("consul: conformance on three servers", "[consul]") {
   REQUIRE(succeeds({"acl", "token", "update", "-id=anonymous", "-policy-name=reader"}));
   consul_client const reader{servers.options()};
   CHECK(eventually([&] {
-    return co::mutex{reader, "t-job"}.try_lock(patient()).status() == call_status::busy;
+    return synod::test::named(co::mutex{reader, "t-job"}.try_lock(patient())).status() ==
+           call_status::busy;
   }));
-  CHECK(co::mutex{reader, "t-job"}.lock(patient()).status() == call_status::permission_denied);
+  CHECK(synod::test::named(co::mutex{reader, "t-job"}.lock(patient())).status() ==
+        call_status::permission_denied);
 
   server_process& leader = servers.leader();
   consul_client const client{{.endpoints = leader.endpoint() + "," + servers.options().endpoints,
@@ -197,7 +200,8 @@ TEST_CASE("consul: consul lock excludes synod, and the reverse", "[consul]") {
                   servers.tool({"lock", "-verbose", "jobs/a", "echo HOLD'S'; exec sleep 60"}),
                   [](child_process const& tool) { return tool.has_printed("Attempting lock"); });
   output_of(servers.tool({"kv", "put", "data/.lock", "other"}));
-  CHECK(co::mutex{client, "data"}.lock(patient()).status() == call_status::conflict);
+  CHECK(synod::test::named(co::mutex{client, "data"}.lock(patient())).status() ==
+        call_status::conflict);
 }
 
 TEST_CASE("consul: the registry is the catalog, with its health", "[consul]") {
@@ -206,7 +210,7 @@ TEST_CASE("consul: the registry is the catalog, with its health", "[consul]") {
   co::registry const caches{client, "cache"};
   auto const view = caches.follow(patient()).value();
   auto const becomes = [&](std::vector<co::instance> const& all) {
-    return eventually([&] { return view.current()->instances == all; });
+    return eventually([&] { return synod::test::named(view.current())->instances == all; });
   };
   co::instance const ours{"10.0.0.1:6379", 0.5, "east", std::string(4096, '\xff')};
   auto const listed = caches.add(ours).value();
@@ -221,7 +225,7 @@ TEST_CASE("consul: the registry is the catalog, with its health", "[consul]") {
   std::string const all = servers.request("GET", "/v1/agent/services");
   servers.request("PUT", "/v1/agent/service/deregister/" + all.substr(all.find("synod-"), 42));
   CHECK(eventually([&] { return has_text(client.last_error(), "no longer on the server"); }));
-  CHECK(eventually([&] { return caches.list()->instances == std::vector{ours}; }));
+  CHECK(eventually([&] { return caches.list().value().instances == std::vector{ours}; }));
 }
 
 TEST_CASE("consul: limits, and an operator's deletion or restore", "[consul]") {
@@ -281,12 +285,15 @@ TEST_CASE("consul: tokens and TLS", "[consul]") {
       .tls = synod::backend_tls{mine.certificate, mine.key, ours.file(), "localhost"},
       .events = {}};
   consul_client const client{options};
-  CHECK(co::mutex{client, "job"}.lock(patient()).status() == call_status::permission_denied);
+  CHECK(synod::test::named(co::mutex{client, "job"}.lock(patient())).status() ==
+        call_status::permission_denied);
   CHECK(co::counter{client, "n"}.add().status() == call_status::permission_denied);
-  CHECK(co::registry{client, "cache"}.add({"a:1"}).status() == call_status::permission_denied);
+  CHECK(synod::test::named(co::registry{client, "cache"}.add({"a:1"})).status() ==
+        call_status::permission_denied);
   CHECK(!has_text(client.last_error(), "hunter2"));
   std::ofstream(files / "token") << "right\n";
-  CHECK(eventually([&] { return co::mutex{client, "job"}.lock(patient()).done(); }));
+  CHECK(eventually(
+      [&] { return synod::test::named(co::mutex{client, "job"}.lock(patient())).done(); }));
 
   for (synod::backend_tls const& wrong :
        std::vector<synod::backend_tls>{{mine.certificate, mine.key, foreign.file(), "localhost"},

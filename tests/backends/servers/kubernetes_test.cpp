@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tests/backends/servers/common.hpp"
+#include "tests/support/named.hpp"
 #include "tests/tls/authority.hpp"
 
 namespace {
@@ -135,18 +136,21 @@ TEST_CASE("kubernetes: client-go excludes synod, and the reverse", "[kubernetes]
   // Each of these clients is new, as those of a periodic job would be.
   CHECK(eventually([&] {
     kubernetes_client const once{at.options()};
-    return co::mutex{once, "primary"}.try_lock().done();
+    return synod::test::named(co::mutex{once, "primary"}.try_lock()).done();
   }));
 }
 
 TEST_CASE("kubernetes: names, limits, a deletion, and EndpointSlices", "[kubernetes]") {
   cluster const at;
   kubernetes_client const client{at.options()}, other{at.options()};
-  CHECK(co::mutex{client, "Jobs:42"}.lock().status() == call_status::invalid_argument);
-  CHECK(co::mutex{client, std::string(254, 'n')}.lock().status() == call_status::name_too_long);
+  CHECK(synod::test::named(co::mutex{client, "Jobs:42"}.lock()).status() ==
+        call_status::invalid_argument);
+  CHECK(synod::test::named(co::mutex{client, std::string(254, 'n')}.lock()).status() ==
+        call_status::name_too_long);
   kubernetes_client const nowhere{
       {.endpoints = loopback(at.proxy_port), .namespace_name = "missing", .events = {}}};
-  CHECK(co::mutex{nowhere, "job"}.lock(patient()).status() == call_status::not_found);
+  CHECK(synod::test::named(co::mutex{nowhere, "job"}.lock(patient())).status() ==
+        call_status::not_found);
   check_removal_is_noticed(client, "removed",
                            [&] { output_of(at.kubectl({"delete", "lease", "removed"})); });
 
@@ -164,15 +168,15 @@ TEST_CASE("kubernetes: names, limits, a deletion, and EndpointSlices", "[kuberne
 
   auto const view = co::registry{client, "cache"}.follow().value();
   auto const becomes = [&](std::vector<co::instance> const& all) {
-    return eventually([&] { return view.current()->instances == all; });
+    return eventually([&] { return synod::test::named(view.current())->instances == all; });
   };
   at.apply(slice("one", R"({"addresses": ["10.0.0.1"], "zone": "east"})"));
   at.apply(slice("two", R"({"addresses": ["10.0.0.2"]})"));
   CHECK(becomes({{"10.0.0.1:6379", 1, "east"}, {"10.0.0.2:6379"}}));
   at.apply(slice("one", R"({"addresses": ["10.0.0.1"], "conditions": {"ready": false}})"));
   CHECK(becomes({{"10.0.0.2:6379"}}));
-  CHECK(co::registry{client, "cache:redis"}.list()->instances.size() == 1);
-  CHECK(co::registry{client, "cache:rdis"}.list()->instances.empty());
+  CHECK(co::registry{client, "cache:redis"}.list().value().instances.size() == 1);
+  CHECK(co::registry{client, "cache:rdis"}.list().value().instances.empty());
   CHECK(has_text(client.last_error(), "no port named rdis"));
   std::string two_ports = slice("three", "");
   at.apply(two_ports.insert(two_ports.find("[{") + 1, R"({"name": "web", "port": 80},)"));
@@ -183,7 +187,8 @@ TEST_CASE("kubernetes: names, limits, a deletion, and EndpointSlices", "[kuberne
 
   for (std::uint64_t round = 0, last = 0; round < 8; ++round) {
     kubernetes_client const fresh{at.options()};
-    std::uint64_t const token = co::mutex{fresh, "brief"}.lock(patient())->token().value;
+    std::uint64_t const token =
+        synod::test::named(co::mutex{fresh, "brief"}.lock(patient()))->token().value;
     CHECK(std::exchange(last, token) < token);
     output_of(at.kubectl({"delete", "lease", "brief"}));
   }
@@ -214,10 +219,10 @@ TEST_CASE("kubernetes: a pod's credentials, and their rotation", "[kubernetes]")
   ::setenv("KUBERNETES_SERVICE_PORT", std::to_string(at.port).c_str(), 1);
   kubernetes_client const client{{.service_account = at.files / "", .events = {}}};
   co::mutex const lock{client, "job"};
-  CHECK(lock.lock().status() == call_status::permission_denied);
+  CHECK(synod::test::named(lock.lock()).status() == call_status::permission_denied);
   CHECK(!has_text(client.last_error(), "expired-token"));
   std::ofstream(at.files / "token") << "pod";
-  CHECK(lock.lock().status() == call_status::permission_denied);
+  CHECK(synod::test::named(lock.lock()).status() == call_status::permission_denied);
   CHECK(has_text(client.last_error(), "forbidden"));
 
   // Without `watch`, a waiter polls.
@@ -225,7 +230,7 @@ TEST_CASE("kubernetes: a pod's credentials, and their rotation", "[kubernetes]")
                         "--resource=leases"}));
   output_of(at.kubectl(
       {"-n", "kube-public", "create", "rolebinding", "locks", "--role=locks", "--user=pod"}));
-  REQUIRE(eventually([&] { return lock.try_lock().done(); }));
+  REQUIRE(eventually([&] { return synod::test::named(lock.try_lock()).done(); }));
   auto const held = lock.lock().value();
   pending<co::lock_guard> waiter;
   lock.lock({}, waiter.callback());

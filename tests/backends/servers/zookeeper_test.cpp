@@ -9,6 +9,7 @@
 #include <fstream>
 
 #include "tests/backends/servers/common.hpp"
+#include "tests/support/named.hpp"
 
 namespace {
 
@@ -147,23 +148,26 @@ TEST_CASE("zookeeper: Curator and kazoo exclude synod, and the reverse", "[zooke
   CHECK(term.resign().done());
   REQUIRE(eventually([&] { return latch.has_printed("HOLDS"); }));
   CHECK(primary.leader()->value == "curator");
-  CHECK(primary.campaign("again", {1s}).status() == call_status::timed_out);
+  CHECK(synod::test::named(primary.campaign("again", {1s})).status() == call_status::timed_out);
   latch.interrupt();
-  CHECK(primary.campaign("again", patient()).done());
+  CHECK(synod::test::named(primary.campaign("again", patient())).done());
 }
 
 TEST_CASE("zookeeper: limits, permissions and an operator's deletion", "[zookeeper]") {
   ensemble const servers;
   zookeeper_client const client{servers.options()};
-  CHECK(client.lease(1h)->ttl() == synod::seconds(40));
-  CHECK(co::mutex{client, "x-lock-0000000001"}.lock().status() == call_status::invalid_argument);
-  CHECK(co::mutex{client, "\xff"}.lock(patient()).status() == call_status::invalid_argument);
+  CHECK(synod::test::named(client.lease(1h))->ttl() == synod::seconds(40));
+  CHECK(synod::test::named(co::mutex{client, "x-lock-0000000001"}.lock()).status() ==
+        call_status::invalid_argument);
+  CHECK(synod::test::named(co::mutex{client, "\xff"}.lock(patient())).status() ==
+        call_status::invalid_argument);
   check_many_locks(client);
   auto const threads = [] {
     return std::distance(std::filesystem::directory_iterator{"/proc/self/task"}, {});
   };
   auto const before = threads();
-  for (std::uint64_t ttl = 1; ttl <= 40; ++ttl) CHECK(client.lease(synod::seconds(ttl)).done());
+  for (std::uint64_t ttl = 1; ttl <= 40; ++ttl)
+    CHECK(synod::test::named(client.lease(synod::seconds(ttl))).done());
   CHECK(threads() - before <= 30);
   zookeeper_client const small{{.endpoints = servers.endpoints(), .max_calls = 20, .events = {}}};
   std::array<pending<co::lock_guard>, 60> burst;
@@ -179,7 +183,8 @@ TEST_CASE("zookeeper: limits, permissions and an operator's deletion", "[zookeep
                                    .password = "wrong",
                                    .events = {}}};
   auto const held = co::mutex{owner, "job"}.lock(patient()).value();
-  CHECK(co::mutex{stranger, "job"}.lock().status() == call_status::permission_denied);
+  CHECK(synod::test::named(co::mutex{stranger, "job"}.lock()).status() ==
+        call_status::permission_denied);
   CHECK(co::counter{stranger, "n"}.add().status() == call_status::permission_denied);
 }
 
@@ -189,7 +194,8 @@ TEST_CASE("zookeeper: a restore ends locks, and the client goes on", "[zookeeper
   std::string const copy = servers.data(0) + ".copy";
   CHECK(co::counter{other, "n"}.add(1, patient()).done());
   std::filesystem::copy(servers.data(0), copy, std::filesystem::copy_options::recursive);
-  for (int i = 0; i < 50; ++i) CHECK(co::mutex{other, "job"}.lock(patient()).done());
+  for (int i = 0; i < 50; ++i)
+    CHECK(synod::test::named(co::mutex{other, "job"}.lock(patient())).done());
   auto const held = co::mutex{holder, "job", {.ttl = 40s}}.lock(patient()).value();
   servers.members[0].kill();
   std::filesystem::remove_all(servers.data(0));

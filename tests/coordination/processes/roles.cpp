@@ -182,11 +182,11 @@ void describe(connection& cluster) {
   co::queue const queues{cluster};
   for (std::string const name : {"snapshot", "log"}) {
     auto const item = co::store{cluster}.get(name)->value();
-    auto const group = queues.statistics(name)->groups.at("group");
+    auto const group = queues.statistics(name).value().groups.at("group");
     print(item.value, cluster.call(synod::describe_lease{item.lease})->ttl,
           cluster.call(co::lock_calls::get_holder{name})->value().token.value,
-          cluster.call(co::registry_calls::list{name})->instances.at(0).address, group.in_flight,
-          group.blocked, queues.producer(name)->next_sequence(),
+          cluster.call(co::registry_calls::list{name}).value().instances.at(0).address,
+          group.in_flight, group.blocked, queues.producer(name)->next_sequence(),
           co::counter{cluster, name}.get()->value);
   }
 }

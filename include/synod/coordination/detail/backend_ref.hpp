@@ -22,6 +22,8 @@ struct backend_ref {
   backend_ref(replicated<Machine> const& machine) : backend(OnSynod::make(machine)) {}
   template <std::convertible_to<std::shared_ptr<Backend const>> Connection>
   backend_ref(Connection const& connection) : backend(converted(connection)) {}
+  template <temporary_client Client>
+  backend_ref(Client&&) SYNOD_NAME_THE_CLIENT;
 
   std::shared_ptr<Backend const> backend;
 

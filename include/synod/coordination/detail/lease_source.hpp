@@ -45,7 +45,10 @@ class lease_source : public std::enable_shared_from_this<lease_source> {
         ttl_(ttl),
         is_automatic_(!given),
         is_in_use_(std::move(is_in_use)),
-        current_(std::move(given)) {}
+        current_(std::move(given)) {
+    if (current_ && !lease_access::keeper_of(*current_).belongs_to(*backend_->leases))
+      current_.reset();
+  }
 
   bool is_automatic() const noexcept { return is_automatic_; }
 
@@ -54,6 +57,7 @@ class lease_source : public std::enable_shared_from_this<lease_source> {
   void with_lease(call_options options, Use const& use, Fail const& fail) {
     if (!options.timeout) options.timeout = backend_->timeout;
     if (auto const ready = usable()) return use(*ready, options);
+    if (!is_automatic_) return fail(call_status::invalid_argument);  // of another client or shard
     start_lease(backend_->leases, ttl_, options,
                 [=, self = shared_from_this(),
                  start = backend_->clock().now()](reply<lease> const& granted) mutable {

@@ -74,13 +74,14 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
 
 SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
                                                   queue_calls::configure_topic const& call) {
-  if (auto const valid = check_topic(call.topic, call.settings); !valid) return valid;
+  topic_settings const next = settings_after(call);
+  if (auto const valid = check_topic(call.topic, next); !valid) return valid;
   topic_state& topic = open_topic(call.topic);
   // Otherwise the next produce would have to drop any number of messages.
-  if (call.settings.drop_oldest &&
-      (topic.records.size() > call.settings.max_messages || topic.bytes > call.settings.max_bytes))
+  if (next.drop_oldest &&
+      (topic.records.size() > next.max_messages || topic.bytes > next.max_bytes))
     return call_status::queue_full;
-  topic.settings = call.settings;
+  topic.settings = next;
   dispatch(in, call.topic);
   return {};
 }
@@ -90,21 +91,29 @@ SYNOD_LAZY_INLINE bool queue_machine::allowed_when_full(
   return topics.contains(call.topic);
 }
 
+SYNOD_LAZY_INLINE topic_settings
+queue_machine::settings_after(queue_calls::configure_topic const& call) const {
+  return synod::detail::merged_settings(call.settings, call.unchanged,
+                                        settings_of(find_topic(call.topic)));
+}
+
 SYNOD_LAZY_INLINE bool queue_machine::shortens_retention(
     queue_calls::configure_topic const& call) const {
   topic_state const* const topic = find_topic(call.topic);
   return topic != nullptr && !topic->records.empty() &&
-         synod::detail::shortens(topic->settings, call.settings);
+         synod::detail::shortens(topic->settings, settings_after(call));
 }
 
 SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
                                                   queue_calls::set_backoff const& call) {
-  if (call.backoff.initial.count() < 0 || call.backoff.max < call.backoff.initial)
-    return call_status::invalid_argument;
+  auto const* const more = details_of(call.topic);
+  retry_backoff const next = synod::detail::merged_settings(
+      call.backoff, call.unchanged, more != nullptr ? more->backoff : retry_backoff{});
+  if (next.initial.count() < 0 || next.max < next.initial) return call_status::invalid_argument;
   if (auto const valid = check_topic(call.topic, settings_of(find_topic(call.topic))); !valid)
     return valid;
   open_topic(call.topic);
-  scope_of(in, call.topic, 2).details->backoff = call.backoff;
+  scope_of(in, call.topic, 2).details->backoff = next;
   dispatch(in, call.topic);
   return {};
 }

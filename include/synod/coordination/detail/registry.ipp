@@ -8,7 +8,7 @@
 
 namespace synod::inline SYNOD_ABI::coordination {
 
-SYNOD_INLINE bool registration::is_registered() const {
+SYNOD_INLINE bool registration::is_registered() const& {
   return registrar_ && registrar_->claim()->is_held();
 }
 

@@ -34,6 +34,7 @@ class channel {
     scheduler const* const timers = target_->timers();
     return timers != nullptr ? timers->cut_off : nullptr;
   }
+  std::uint64_t shard() const noexcept { return target_->shard(); }
   /// Set by `within`.
   std::optional<duration> timeout() const noexcept { return timeout_; }
 

@@ -11,11 +11,11 @@ namespace synod::inline SYNOD_ABI {
 SYNOD_INLINE lease::lease(std::shared_ptr<detail::lease_keeper> const& running)
     : keeper_(running.get(), [running](detail::lease_keeper*) { running->abandon(); }) {}
 
-SYNOD_INLINE duration lease::remaining() const { return keeper_->remaining(); }
+SYNOD_INLINE duration lease::remaining() const& { return keeper_->remaining(); }
 
-SYNOD_INLINE bool lease::is_held() const { return remaining() != duration{}; }
+SYNOD_INLINE bool lease::is_held() const& { return remaining() != duration{}; }
 
-SYNOD_INLINE subscription lease::on_lost(std::function<void()> callback) const {
+SYNOD_INLINE subscription lease::on_lost(std::function<void()> callback) const& {
   return keeper_->lost.subscribe(std::move(callback));
 }
 
@@ -43,6 +43,7 @@ class replicated_leases final : public lease_backend {
     table_.send(revoke_lease{id}, options, std::move(then));
   }
   bool is_cut_off() const override { return cut_off_ && *cut_off_; }
+  std::uint64_t shard() const override { return table_.shard(); }
 
  private:
   channel<lease_table> table_;

@@ -39,6 +39,8 @@ class lease_backend {
   virtual lease_terms terms_of(lease_id) const { return {}; }
   /// From any thread: whether the last attempt to reach the server has failed.
   virtual bool is_cut_off() const { return false; }
+  /// Each shard of a sharded service numbers its leases separately.
+  virtual std::uint64_t shard() const { return 0; }
 };
 
 /// A lease counts as held for 90% of its TTL after the last successful renewal was *sent*. The rest
@@ -58,6 +60,12 @@ class lease_keeper : public std::enable_shared_from_this<lease_keeper> {
   SYNOD_LAZY void abandon();
   /// Ends the lease. A clean stop of the client waits for the outcome.
   SYNOD_LAZY void revoke(call_options const& options, completion<void> const& then);
+
+  /// Whether `id` means this lease to `other`. Elsewhere it may be the ID of another client's
+  /// lease.
+  bool belongs_to(lease_backend const& other) const {
+    return client_ == &other.clock() && shard_ == other.shard();
+  }
 
   /// The server has accepted this lock request as a waiter, so the configuration is right.
   void note_queued(std::uint64_t request) {
@@ -87,6 +95,8 @@ class lease_keeper : public std::enable_shared_from_this<lease_keeper> {
   SYNOD_LAZY void renew();
   SYNOD_LAZY void on_renewal(instant sent, call_status status);
 
+  scheduler const* const client_ = &backend->clock();  // only compared: it may be destroyed
+  std::uint64_t const shard_ = backend->shard();
   mutable std::recursive_mutex mutex_;  // a stopped scheduler calls back inline
   instant valid_until_;                 // written only in the client's thread
   scheduler::timer renewal_;

@@ -149,7 +149,11 @@ inline void registry_lists(harness const& at) {
   auto const view = expect_done(other.follow(at.patient), "follow");
   auto const expect_list = [&](std::vector<co::instance> const& all, std::string const& when) {
     expect(expect_done(other.list(at.patient), "list").instances == all, "the list " + when);
-    expect(at.eventually([&] { return view.current()->instances == all; }), "the view " + when);
+    expect(at.eventually([&] {
+      auto const list = view.current();
+      return list->instances == all;
+    }),
+           "the view " + when);
   };
   co::instance const a{"a:1", 2.5, "east", std::string("\0\xff", 2)}, b{"b:1"}, new_b{"b:1", 3};
   auto const unrelated = co::registry{at.mine, at.name("cache/x")}.add({"c:1"});

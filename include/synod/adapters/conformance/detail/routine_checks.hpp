@@ -56,7 +56,10 @@ class standing_operations {
     if (!listed_) return;
     auto const second =
         expect_done(co::registry{at_.other, at_.name("cache")}.add({"b:1"}, at_.patient), "add");
-    expect(at_.eventually([&] { return view_->current()->instances.size() == 2; }),
+    expect(at_.eventually([&] {
+      auto const list = view_->current();
+      return list->instances.size() == 2;
+    }),
            "a view and a registration go on");
   }
   void expect_a_dead_instance_to_leave() const {
@@ -88,8 +91,10 @@ inline void break_connections(harness const& at) {
 }
 /// A server that is starting may deny new requests.
 inline void await_access(harness const& at) {
-  expect(at.eventually(
-             [&] { return co::mutex{at.other, at.name("probe")}.try_lock(at.patient).done(); }),
+  expect(at.eventually([&] {
+    auto const probe = co::mutex{at.other, at.name("probe")}.try_lock(at.patient);
+    return probe.done();
+  }),
          "the server accepts requests again");
 }
 
@@ -106,16 +111,16 @@ inline void operations_outlast_denial(harness const& at) {
   standing_operations standing{at};
   at.server.set_denied(true);
   bool const is_denied = at.eventually([&] {
-    return co::mutex{at.other, at.name("new")}.lock(at.patient).status() ==
-           call_status::permission_denied;
+    auto const attempt = co::mutex{at.other, at.name("new")}.lock(at.patient);
+    return attempt.status() == call_status::permission_denied;
   });
   break_connections(at);  // an open watch is not checked again
   std::this_thread::sleep_for(std::chrono::seconds(3));
   at.server.set_denied(false);
   expect(is_denied, "a new request without rights is permission_denied");
   await_access(at);
-  expect(co::mutex{at.mine, at.name("free")}.try_lock(at.patient).status() != call_status::busy,
-         "the client takes a free lock afterwards");
+  auto const free_lock = co::mutex{at.mine, at.name("free")}.try_lock(at.patient);
+  expect(free_lock.status() != call_status::busy, "the client takes a free lock afterwards");
   standing.expect_them_to_work();
 }
 

@@ -20,6 +20,10 @@ namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
 class client_base {
  public:
+  /// @cond
+  static constexpr bool synod_ends_calls = true;  // see `temporary_client`
+  /// @endcond
+
   client_base(client_base const&) = delete;
   client_base& operator=(client_base const&) = delete;
 

@@ -82,6 +82,10 @@ class shard_target : public call_target {
   }
   std::uint64_t new_order() noexcept override { return ++last_id_; }
   scheduler* timers() noexcept override { return &runner_.calls().clock(); }
+  std::uint64_t shard() const noexcept override {
+    std::uint32_t const shards = *shards_;
+    return shards == 0 ? 0 : shard_of(key_, shards);
+  }
 
  protected:
   ~shard_target() = default;
