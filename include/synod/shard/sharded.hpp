@@ -52,6 +52,11 @@ class sharded : public shard_admin {
 
   using key_view = detail::sharding::key_view;
   using key_source = detail::sharding::key_source;
+  /// Each `transact` instantiates this itself, which keeps the backtrace of an error short.
+  template <class... Each>
+  using report = detail::sharding::call_report<detail::sharding::participant_mistake<Machine>(
+                                                   std::type_identity<std::tuple<Each...>>{}),
+                                               Each...>;
 
  public:
   sharded(sharded const&) = delete;
@@ -109,28 +114,33 @@ class sharded : public shard_admin {
   template <class... Each, class Token = use_blocking>
   auto transact(std::tuple<Each...> all, call_options const& options = {},
                 Token&& token = {}) const {
-    return run<Each...>(std::move(all), options, std::forward<Token>(token));
+    static_assert(sizeof(report<Each...>) != 0);
+    return run(std::move(all), options, std::forward<Token>(token));
   }
   /// A single argument yields its response without a tuple.
   template <class A, class Token = use_blocking>
   auto transact(A a, call_options const& options = {}, Token&& token = {}) const {
-    return run<A>(std::move(a), options, std::forward<Token>(token));
+    static_assert(sizeof(report<A>) != 0);
+    return run(std::move(a), options, std::forward<Token>(token));
   }
   template <class A, detail::sharding::calls_to<Machine> B, class Token = use_blocking>
   auto transact(A a, B b, call_options const& options = {}, Token&& token = {}) const {
-    return run<A, B>(std::tuple{std::move(a), std::move(b)}, options, std::forward<Token>(token));
+    static_assert(sizeof(report<A, B>) != 0);
+    return run(std::tuple{std::move(a), std::move(b)}, options, std::forward<Token>(token));
   }
   template <class A, detail::sharding::calls_to<Machine> B, detail::sharding::calls_to<Machine> C,
             class Token = use_blocking>
   auto transact(A a, B b, C c, call_options const& options = {}, Token&& token = {}) const {
-    return run<A, B, C>(std::tuple{std::move(a), std::move(b), std::move(c)}, options,
-                        std::forward<Token>(token));
+    static_assert(sizeof(report<A, B, C>) != 0);
+    return run(std::tuple{std::move(a), std::move(b), std::move(c)}, options,
+               std::forward<Token>(token));
   }
   /// To add options or a token to more than three arguments, pass those as a `std::tuple`.
   template <detail::sharding::calls_to<Machine>... Each>
     requires(sizeof...(Each) > 3)
   auto transact(Each... each) const {
-    return run<Each...>(std::tuple{std::move(each)...}, {}, use_blocking{});
+    static_assert(sizeof(report<Each...>) != 0);
+    return run(std::tuple{std::move(each)...}, {}, use_blocking{});
   }
 
   /// Runs a query on every shard at one instant. Yields the responses in the order of the shards.
@@ -167,18 +177,21 @@ class sharded : public shard_admin {
   }
   template <class A, detail::sharding::operation_token<Machine> Token>
   auto transact(A a, Token&& token) const {
-    return transact(std::move(a), call_options{}, std::forward<Token>(token));
+    static_assert(sizeof(report<A>) != 0);
+    return run(std::move(a), {}, std::forward<Token>(token));
   }
   template <class A, detail::sharding::calls_to<Machine> B,
             detail::sharding::operation_token<Machine> Token>
   auto transact(A a, B b, Token&& token) const {
-    return transact(std::tuple{std::move(a), std::move(b)}, std::forward<Token>(token));
+    static_assert(sizeof(report<A, B>) != 0);
+    return run(std::tuple{std::move(a), std::move(b)}, {}, std::forward<Token>(token));
   }
   template <class A, class B, detail::sharding::calls_to<Machine> C,
             detail::sharding::operation_token<Machine> Token>
   auto transact(A a, B b, C c, Token&& token) const {
-    return transact(std::tuple{std::move(a), std::move(b), std::move(c)},
-                    std::forward<Token>(token));
+    static_assert(sizeof(report<A, B, C>) != 0);
+    return run(std::tuple{std::move(a), std::move(b), std::move(c)}, {},
+               std::forward<Token>(token));
   }
   template <class Query, detail::sharding::operation_token<Machine> Token>
   auto query_all(Query const& query, Token&& token) const {
@@ -246,10 +259,7 @@ class sharded : public shard_admin {
               });
         });
   }
-  /// `given` is one of `Each`, or a tuple of them.
-  template <class... Each>
   auto run(auto given, call_options const& options, auto&& token) const {
-    static_assert(((sizeof(detail::sharding::participant_report<Machine, Each>) != 0) && ...));
     auto arguments = detail::sharding::keyed_arguments(std::move(given));
     using response = decltype(std::declval<decoder&>().take(arguments));
     observe(arguments);

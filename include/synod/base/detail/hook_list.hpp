@@ -36,7 +36,15 @@ struct sink_hook {
 
 /// A call to a sharded service.
 struct sharded_call_hook {
-  enum id { none, shard_key, bad_no_key, bad_second_key, bad_query_all };
+  enum id {
+    none,
+    shard_key,
+    bad_no_key,
+    bad_second_key,
+    bad_query_all,
+    bad_unlisted,
+    bad_participant
+  };
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -81,20 +81,26 @@ consteval sharded_call_hook::id key_mistake(key_source source) {
   return source == key_source::nowhere ? hook::bad_query_all : hook::none;
 }
 
-template <class Call, key_source Source>
-struct key_report {
-  static constexpr auto wrong = sharding::key_mistake<Call>(Source);
-  static_assert(is_not(wrong, sharded_call_hook::shard_key),
+template <sharded_call_hook::id Wrong, class... Calls>
+struct call_report {
+  static_assert(is_not(Wrong, sharded_call_hook::bad_unlisted),
+                "the machine does not name this in its list of `calls`");
+  static_assert(is_not(Wrong, sharded_call_hook::bad_participant),
+                "transact: a command needs the members prepare, commit and abort, each taking "
+                "(synod::transaction, Command const&)");
+  static_assert(is_not(Wrong, sharded_call_hook::shard_key),
                 "sharded: write `std::string_view shard_key() const`, which may also return a "
                 "std::string");
-  static_assert(is_not(wrong, sharded_call_hook::bad_no_key),
+  static_assert(is_not(Wrong, sharded_call_hook::bad_no_key),
                 "sharded: this call declares no key. Give it `std::string_view shard_key() const`, "
                 "or write call(key, c) or synod::on(key, c)");
-  static_assert(is_not(wrong, sharded_call_hook::bad_second_key),
+  static_assert(is_not(Wrong, sharded_call_hook::bad_second_key),
                 "sharded: this call declares its key, so give no other: write call(c), "
                 "transact(c, ...) or synod::on(c)");
-  static_assert(is_not(wrong, sharded_call_hook::bad_query_all),
+  static_assert(is_not(Wrong, sharded_call_hook::bad_query_all),
                 "query_all: this query declares a key, which is in one shard: write call(q)");
 };
+template <class Call, key_source Source>
+using key_report = call_report<sharding::key_mistake<Call>(Source), Call>;
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -69,15 +69,22 @@ template <class T, class Machine>
 concept operation_token =
     !std::is_convertible_v<T, call_options> && !calls_to<std::decay_t<T>, Machine>;
 
-template <class Machine, class Argument, class Call = typename argument<Argument>::call>
-struct participant_report
-    : key_report<Call, call_of<Call, Machine> ? argument<Argument>::source : key_source::either> {
-  static constexpr bool is_listed = call_of<Call, Machine>;
-  static_assert(is_listed, "the machine does not name this in its list of `calls`");
-  static_assert(!is_listed || question_of<Call, Machine> || transactional<Call, Machine>,
-                "transact: a command needs the members prepare, commit and abort, each taking "
-                "(synod::transaction, Command const&)");
-};
+template <class Machine, class Argument>
+consteval sharded_call_hook::id participant_mistake(std::type_identity<Argument>) {
+  using call = typename argument<Argument>::call;
+  if constexpr (!call_of<call, Machine>) {
+    return sharded_call_hook::bad_unlisted;
+  } else if constexpr (!question_of<call, Machine> && !transactional<call, Machine>) {
+    return sharded_call_hook::bad_participant;
+  } else {
+    return sharding::key_mistake<call>(argument<Argument>::source);
+  }
+}
+template <class Machine, class... Each>
+consteval sharded_call_hook::id participant_mistake(std::type_identity<std::tuple<Each...>>) {
+  return detail::first_wrong(sharded_call_hook::none,
+                             sharding::participant_mistake<Machine>(std::type_identity<Each>{})...);
+}
 
 /// False if the call names a key that `one.key` does not lock.
 template <class Call>
