@@ -64,7 +64,10 @@ void look_up_batches(benchmark::State& state, Find find) {
   }
 }
 
-template <auto Buckets>
+using bucket_finder = void (*)(std::span<std::uint64_t const>, std::uint32_t,
+                               std::span<std::uint32_t>, std::source_location);
+
+template <bucket_finder Buckets>
 void batched_buckets(benchmark::State& state) {
   auto const count = static_cast<std::uint32_t>(state.range(0));
   look_up_batches(state, [count](auto batch, auto& out) { Buckets(batch, count, out, {}); });

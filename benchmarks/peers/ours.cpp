@@ -107,7 +107,10 @@ struct by_hash {
   static std::uint64_t answer_of(std::uint32_t index) { return index; }
 };
 
-template <class Rule, auto Batched>
+using bucket_finder = void (*)(std::span<std::uint64_t const>, std::uint32_t,
+                               std::span<std::uint32_t>, std::source_location);
+
+template <class Rule, bucket_finder Batched>
 struct by_bucket {
   input const& given;
   std::uint32_t buckets;
@@ -243,7 +246,7 @@ class list {
         });
   }
 
-  template <class Rule, auto Batched>
+  template <class Rule, bucket_finder Batched>
   void add_by_bucket(std::string name, std::string agreement) {
     add(std::move(name), "buckets", {10, 1000, 100'000, 1'000'000}, std::move(agreement),
         [&given = given_](std::int64_t count) {

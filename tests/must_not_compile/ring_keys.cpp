@@ -81,6 +81,9 @@ void look_up(std::vector<std::uint8_t> const& bytes, std::array<int, 4> const& n
 #elif SLIP == 12
   // expect: hash_of.Key const&. const
   synod::owners(own_placement{}, numbers, found);
+#elif SLIP == 13
+  // expect: as_bytes
+  nginx.replicas(bytes, 2);
 #else
   typed.owner(std::as_bytes(std::span{bytes}));
   typed.owner(synod::hash_members(bytes));

@@ -160,7 +160,7 @@ class hash_balancer {
   /// For a request with a key. Without a backend only where no healthy one is there.
   template <detail::key_for<Placement> Key>
   permit pick(Key const& key) noexcept {
-    static_assert(detail::key_check<detail::untyped_t<Placement>, Key>::passed);
+    static_assert(sizeof(detail::key_check<detail::untyped_t<Placement>, Key>) != 0);
     return pick_hash(Placement::hash_of(key));
   }
   permit pick_hash(std::uint64_t hash) noexcept { return calls_ ? calls_->pick(hash) : permit{}; }

@@ -44,7 +44,7 @@ template <owner_lookup P, std::ranges::sized_range Keys>
 void owners(P const& from, Keys&& keys, std::span<std::uint32_t> out,
             std::source_location by = std::source_location::current()) {
   using key = std::remove_cvref_t<std::ranges::range_reference_t<Keys>>;
-  static_assert(detail::key_check<detail::untyped_t<P>, key>::passed);
+  static_assert(sizeof(detail::key_check<detail::untyped_t<P>, key>) != 0);
   static_assert(sizeof(detail::lookup_report<detail::wrong_lookup_hook<P, key>, P>) != 0);
   SYNOD_EXPECTS_OF(by, out.size() >= static_cast<std::uint64_t>(std::ranges::size(keys)),
                    "ring: owners: the output span is too small");

@@ -139,7 +139,7 @@ struct owners_adaptor {
     if constexpr (Hashed) {
       static_assert(sizeof(lookup_report<wrong_owners_of<Placement>, Placement>) != 0);
     } else {
-      static_assert(key_check<untyped_t<Placement>, key>::passed);
+      static_assert(sizeof(key_check<untyped_t<Placement>, key>) != 0);
       static_assert(sizeof(lookup_report<wrong_lookup_hook<Placement, key>, Placement>) != 0);
     }
     if constexpr (!std::is_reference_v<Range> || std::ranges::view<plain> ||

@@ -111,7 +111,7 @@ class bounded_loads {
   /// close to 1, at worst O(all candidates).
   template <detail::key_for<Placement> Key>
   load_place assign(Key const& key) noexcept {
-    static_assert(detail::key_check<detail::untyped_t<Placement>, Key>::passed);
+    static_assert(sizeof(detail::key_check<detail::untyped_t<Placement>, Key>) != 0);
     return assign_hash(Placement::hash_of(key));
   }
   load_place assign_hash(std::uint64_t hash) noexcept {

@@ -46,7 +46,7 @@ concept miscounted = std::is_aggregate_v<T> && !described<T> && count_members<T>
 
 template <class T>
 constexpr std::uint64_t hash_member(T const& member, std::uint64_t seed) noexcept {
-  static_assert(key_check<void, T>::passed);
+  static_assert(sizeof(key_check<void, T>) != 0);
   if constexpr (hashable_key<T>) {
     return hash_key<xxh3>(member, seed);
   } else if constexpr (has_key_hook<T>) {

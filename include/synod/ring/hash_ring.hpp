@@ -152,13 +152,13 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   /// The same for keys, in anything contiguous.
   template <class Keys>
     requires requires(Keys const& given) {
-      requires hashable_key<typename decltype(std::span{given})::value_type>;
+      requires detail::key_like<typename decltype(std::span{given})::value_type>;
     }
   void owners(Keys const& given, std::span<std::uint32_t> out,
               std::source_location by = std::source_location::current()) const noexcept {
     std::span const keys{given};
     using key = typename decltype(keys)::value_type;
-    static_assert(detail::key_check<basic_hash_ring, key>::passed);
+    static_assert(sizeof(detail::key_check<basic_hash_ring, key>) != 0);
     SYNOD_EXPECTS_OF(by, out.size() >= keys.size(), "ring: owners: the output span is too small");
     constexpr std::size_t block = 64;
     std::uint64_t hashes[block];

@@ -100,7 +100,7 @@ class ring_reader {
   template <class Key>
     requires hashable_key<Key> || requires(Key const& key) { P::hash_of(key); }
   auto owner(Key const& key) {
-    static_assert(detail::key_check<detail::untyped_t<P>, Key>::passed);
+    static_assert(sizeof(detail::key_check<detail::untyped_t<P>, Key>) != 0);
     P const* const ring = latest();
     return static_cast<detail::owned_name<decltype(ring->owner(key))>>(ring->owner(key));
   }

@@ -82,7 +82,7 @@ template <detail::any_placement Before, detail::any_placement After, class Keys,
 constexpr key_movement movement_of_keys(Before const& before, After const& after, Keys const& keys,
                                         OnMove on_move = {}) {
   using key_type = std::remove_cvref_t<decltype(*std::begin(keys))>;
-  static_assert(detail::key_check<detail::untyped_t<Before>, key_type>::passed);
+  static_assert(sizeof(detail::key_check<detail::untyped_t<Before>, key_type>) != 0);
   auto const hashed = [](auto const& key) { return Before::hash_of(key); };
   return detail::movement_over(before, after, keys, hashed, on_move);
 }

@@ -288,26 +288,30 @@ class placement_base {
 
   /// Where a key is in the hash space. Text is hashed as its characters, bytes as they are,
   /// integers as eight little-endian bytes (hash/policy.hpp).
-  template <hashable_key Key>
+  template <key_like Key>
   static constexpr std::uint64_t hash_of(Key const& key) noexcept {
-    static_assert(key_check<Placement, Key>::passed);
-    return hash_key<Hash>(key, 0);
+    static_assert(sizeof(key_check<Placement, Key>) != 0);
+    if constexpr (hashable_key<Key>) {
+      return hash_key<Hash>(key, 0);
+    } else {
+      return 0;  // reported above
+    }
   }
 
   /// The name of the node that a key, or a hash, belongs to; where there are no nodes, `Name{}`.
-  template <hashable_key Key>
+  template <key_like Key>
   constexpr Name owner(Key const& key) const& noexcept {
-    static_assert(key_check<Placement, Key>::passed);
-    return owner_of(hash_key<Hash>(key));
+    static_assert(sizeof(key_check<Placement, Key>) != 0);
+    return owner_of(hash_of(key));
   }
   /// Of a placement that is about to vanish: a text of its own.
-  template <hashable_key Key>
+  template <key_like Key>
   constexpr owned_name<Name> owner(Key const& key) const&& {
-    static_assert(key_check<Placement, Key>::passed);
+    static_assert(sizeof(key_check<Placement, Key>) != 0);
     return owner(key);
   }
   template <class Wrong>
-    requires(!hashable_key<Wrong>)
+    requires(!key_like<Wrong>)
   takes_a_key_of_text_bytes_or_an_integer owner(Wrong const&) const = delete;
   constexpr Name owner_of(std::uint64_t hash) const& noexcept {
     std::uint32_t const index = self().owner_index_of(hash);
@@ -315,24 +319,24 @@ class placement_base {
   }
   constexpr owned_name<Name> owner_of(std::uint64_t hash) const&& { return owner_of(hash); }
   /// Its index in `nodes()`, for tables of the caller's own beside them.
-  template <hashable_key Key>
+  template <key_like Key>
   constexpr std::uint32_t owner_index(Key const& key) const noexcept {
-    static_assert(key_check<Placement, Key>::passed);
-    return self().owner_index_of(hash_key<Hash>(key));
+    static_assert(sizeof(key_check<Placement, Key>) != 0);
+    return self().owner_index_of(hash_of(key));
   }
 
   /// The replica set of a key, lazily: `count` nodes, the owner first. Where there are too few
   /// nodes (or zones), all there can be and a shortfall. Not for a placement about to vanish.
-  template <hashable_key Key>
+  template <key_like Key>
   constexpr auto replicas(Key const& key, std::size_t count,
                           spread how = spread::nodes) const& noexcept {
-    static_assert(key_check<Placement, Key>::passed);
-    return replicas_of(hash_key<Hash>(key), count, how);
+    static_assert(sizeof(key_check<Placement, Key>) != 0);
+    return replicas_of(hash_of(key), count, how);
   }
-  template <hashable_key Key>
+  template <key_like Key>
   constexpr auto replicas(Key const& key, replication rule) const& noexcept {
-    static_assert(key_check<Placement, Key>::passed);
-    return replicas_of(hash_key<Hash>(key), rule);
+    static_assert(sizeof(key_check<Placement, Key>) != 0);
+    return replicas_of(hash_of(key), rule);
   }
   constexpr auto replicas_of(std::uint64_t hash, replication rule) const& noexcept {
     return replicas_of(hash, rule.count, rule.how);
@@ -352,17 +356,17 @@ class placement_base {
 
   /// The same into a span, as names or as indices in `nodes()`: fills its first `found` elements
   /// and leaves the rest alone.
-  template <hashable_key Key>
+  template <key_like Key>
   constexpr replica_count replicas(Key const& key, std::span<Name> out,
                                    spread how = spread::nodes) const& noexcept {
-    static_assert(key_check<Placement, Key>::passed);
-    return replicas_of(hash_key<Hash>(key), out, how);
+    static_assert(sizeof(key_check<Placement, Key>) != 0);
+    return replicas_of(hash_of(key), out, how);
   }
-  template <hashable_key Key>
+  template <key_like Key>
   constexpr replica_count replicas(Key const& key, std::span<std::uint32_t> out,
                                    spread how = spread::nodes) const noexcept {
-    static_assert(key_check<Placement, Key>::passed);
-    return replicas_of(hash_key<Hash>(key), out, how);
+    static_assert(sizeof(key_check<Placement, Key>) != 0);
+    return replicas_of(hash_of(key), out, how);
   }
   constexpr replica_count replicas_of(std::uint64_t hash, std::span<Name> out,
                                       spread how = spread::nodes) const& noexcept {

@@ -156,7 +156,7 @@ class typed_ring {
   /// `key` is text, bytes, an integer, or what `hash_members` takes.
   template <class Key>
   static constexpr std::uint64_t hash_of(Key const& key) noexcept {
-    static_assert(detail::key_check<Placement, Key>::passed);
+    static_assert(sizeof(detail::key_check<Placement, Key>) != 0);
     if constexpr (hashable_key<Key>) {
       return hash_key<hasher>(key);
     } else if constexpr (detail::has_mistyped_key_hook<Key>) {
@@ -168,7 +168,7 @@ class typed_ring {
   template <class Key>
   Node const& owner(Key const& key,
                     std::source_location by = std::source_location::current()) const& noexcept {
-    static_assert(detail::key_check<Placement, Key>::passed);
+    static_assert(sizeof(detail::key_check<Placement, Key>) != 0);
     return owner_of(hash_of(key), by);
   }
   Node const& owner_of(std::uint64_t hash,
@@ -180,12 +180,12 @@ class typed_ring {
   /// A lazy range of `Node const&`, the owner first, with `size()` and `shortfall()`.
   template <class Key>
   auto replicas(Key const& key, std::size_t count, spread how = spread::nodes) const& noexcept {
-    static_assert(detail::key_check<Placement, Key>::passed);
+    static_assert(sizeof(detail::key_check<Placement, Key>) != 0);
     return replicas_of(hash_of(key), count, how);
   }
   template <class Key>
   auto replicas(Key const& key, replication rule) const& noexcept {
-    static_assert(detail::key_check<Placement, Key>::passed);
+    static_assert(sizeof(detail::key_check<Placement, Key>) != 0);
     return replicas_of(hash_of(key), rule);
   }
   auto replicas_of(std::uint64_t hash, replication rule) const& noexcept {
@@ -199,7 +199,7 @@ class typed_ring {
   /// Indices for `operator[]`; `no_node` if there is none.
   template <class Key>
   std::uint32_t owner_index(Key const& key) const noexcept {
-    static_assert(detail::key_check<Placement, Key>::passed);
+    static_assert(sizeof(detail::key_check<Placement, Key>) != 0);
     return owner_index_of(hash_of(key));
   }
   std::uint32_t owner_index_of(std::uint64_t hash) const noexcept {
@@ -212,7 +212,7 @@ class typed_ring {
   template <class Key>
   replica_count replicas(Key const& key, std::span<std::uint32_t> out,
                          spread how = spread::nodes) const noexcept {
-    static_assert(detail::key_check<Placement, Key>::passed);
+    static_assert(sizeof(detail::key_check<Placement, Key>) != 0);
     return placement_.replicas_of(hash_of(key), out, how);
   }
   replica_count replicas_of(std::uint64_t hash, std::span<std::uint32_t> out,

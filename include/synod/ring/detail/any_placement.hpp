@@ -32,7 +32,7 @@ template <class P>
 using untyped_t = std::remove_cvref_t<decltype(untyped(std::declval<P const&>()))>;
 
 template <class Key, class P>
-concept key_for = hashable_key<Key> || typed_placement<P>;
+concept key_for = key_like<Key> || typed_placement<P>;
 
 }  // namespace synod::inline SYNOD_ABI::detail
 

@@ -22,6 +22,10 @@ concept ambiguous_key = !hashable_key<Key> && !has_key_hook<Key> && requires(Key
   requires byte_sized<std::remove_cvref_t<decltype(*std::begin(key))>>;
 };
 
+/// What the functions of a placement accept, so that `key_check` can explain an ambiguous key.
+template <class Key>
+concept key_like = hashable_key<Key> || ambiguous_key<Key>;
+
 template <class Key>
 concept hashed_as_integer = integer_key<Key> || requires(Key const& key) {
   requires integer_key<std::remove_cvref_t<decltype(synod_key(key))>>;
@@ -38,9 +42,9 @@ concept has_mistyped_key_hook =
 template <class Placement>
 inline constexpr bool has_text_keys = requires { requires Placement::hasher::has_text_keys; };
 
-/// Every function that takes a key asserts `passed` itself, so that the backtrace is short. A class
-/// is instantiated once, so the functions that it calls do not repeat the error. `Placement` is
-/// void for a member of a key.
+/// Every function that takes a key instantiates this itself, so that the backtrace is short. A
+/// class is instantiated once, so the functions that it calls do not repeat the error. `Placement`
+/// is void for a member of a key.
 template <class Placement, class Key>
 struct key_check {
   static constexpr bool is_bytes = ambiguous_key<Key> && !std::is_void_v<Placement>;
@@ -55,7 +59,6 @@ struct key_check {
   static_assert(!is_mistyped,
                 "ring: write `synod_key(Key const&)` as a friend, or in the namespace of the key; "
                 "to keep the owners, rename it");
-  static constexpr bool passed = true;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
