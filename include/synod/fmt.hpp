@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// `fmt::format("{}", value)` for what prints itself, with fmt 9 or later, which the program
+// `fmt::format("{}", value)` for synod's own types, with fmt 9 or later, which the program
 // supplies. The specification between the braces is that of a text: `{:>20}`.
 #pragma once
 
@@ -14,7 +14,7 @@
 #include "synod/ring/node_text.hpp"
 #include "synod/text.hpp"
 
-template <synod::printable T>
+template <synod::detail::own_printable T>
 struct fmt::formatter<T, char> : fmt::formatter<fmt::string_view, char> {
   template <class Context>
   typename Context::iterator format(T const& value, Context& context) const {
@@ -31,7 +31,7 @@ struct fmt::formatter<synod::node_text, char> : fmt::formatter<fmt::string_view,
 };
 
 // Not element by element.
-template <synod::printable T>
+template <synod::detail::own_printable T>
 struct fmt::is_range<T, char> : std::false_type {};
 #endif
 

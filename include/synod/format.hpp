@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// `std::format("{}", value)` for what prints itself, where the standard library has <format>; the
+// `std::format("{}", value)` for synod's own types, where the standard library has <format>; the
 // specification between the braces is that of a text: `{:>20}`.
 #pragma once
 
@@ -13,7 +13,7 @@
 
 #include "synod/text.hpp"
 
-template <synod::printable T>
+template <synod::detail::own_printable T>
 struct std::formatter<T, char> : std::formatter<std::string_view, char> {
   template <class Context>
   typename Context::iterator format(T const& value, Context& context) const {
@@ -26,7 +26,7 @@ struct std::formatter<T, char> : std::formatter<std::string_view, char> {
 
 // Not element by element.
 template <std::ranges::input_range T>
-  requires synod::printable<T>
+  requires synod::detail::own_printable<T>
 inline constexpr std::range_format std::format_kind<T> = std::range_format::disabled;
 #endif
 #endif

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <type_traits>
 
+#include "synod/base/detail/type_origin.hpp"
 #include "synod/base/text_stream.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -42,6 +43,13 @@ concept has_print = requires(string_stream& out, T const& value) { out << value;
 template <class T>
 concept printable = (std::is_class_v<T> || std::is_enum_v<T>) &&
                     !std::convertible_to<T const&, std::string_view> && detail::has_print<T>;
+
+namespace detail {
+/// What the formatters take. A class that only derives from one of synod's is the program's own.
+template <class T>
+concept own_printable = (std::is_class_v<T> || std::is_enum_v<T>) &&
+                        is_declared_in<std::remove_cv_t<T>>("synod::") && printable<T>;
+}  // namespace detail
 
 /// What `std::cout << value` would show. Values that are no type of synod but described have a
 /// `to_text` in synod/reflect/print.hpp.

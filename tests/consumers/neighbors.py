@@ -90,5 +90,24 @@ class Neighbors(unittest.TestCase):
             }""", "-lfmt")
         self.assertEqual(said, "1 node: {a} 100.00 %|{a} (1 too few)|  won|ring: duplicate node name|{a}")
 
+    def test_fmt_leaves_foreign_types_alone(self):
+        said = self.output_of("""#include "synod/fmt.hpp"
+            #include "synod/base/ids.hpp"
+            namespace app {
+            enum class level { high = 255 };
+            inline int format_as(level one) { return static_cast<int>(one); }
+            template <class Stream> Stream& operator<<(Stream& out, level) { return out << "high", out; }
+            struct derived : synod::node_id {
+              auto begin() const { return &value; }
+              auto end() const { return &value + 1; }
+            };
+            template <class> struct wrapper : derived {};
+            }
+            int main() {
+              fmt::print("{}|{}|{}|{}", app::level::high, app::derived{{7}}, app::wrapper<synod::node_id>{},
+                         synod::node_id{7});
+            }""", "-lfmt")
+        self.assertEqual(said, "255|[7]|[0]|7")
+
 
 unittest.main()

@@ -169,7 +169,7 @@ Stream& operator<<(Stream& out, ring_point const& point) {
 
 /// `cache-2, weight 2, zone east`; a weight of 1 and an empty zone do not show.
 template <class Stream, detail::looks_like_node Node>
-  requires text_stream<Stream>
+  requires detail::needs_operator_for<Stream, Node>
 Stream& operator<<(Stream& out, Node const& node) {
   out << node.name;
   if (node.weight != 1) out << ", weight " << detail::number_text::weight(node.weight).text;
@@ -179,7 +179,7 @@ Stream& operator<<(Stream& out, Node const& node) {
 
 /// `cache-2: 320 points, 50.10 %`
 template <class Stream, detail::looks_like_share Share>
-  requires text_stream<Stream>
+  requires detail::needs_operator_for<Stream, Share>
 Stream& operator<<(Stream& out, Share const& one) {
   out << one.name << ": " << std::uint64_t{one.points} << " points, "
       << detail::number_text::percent(one.share.fraction()).text;
@@ -189,7 +189,7 @@ Stream& operator<<(Stream& out, Share const& one) {
 /// Up to three nodes in one line, `2 nodes: a 49.10 %, b (weight 2) 50.90 %`; more in a table, of
 /// which the first ten are shown. Shares are those that the placement itself tells (`balance`).
 template <class Stream, detail::looks_like_placement Placement>
-  requires text_stream<Stream>
+  requires detail::needs_operator_for<Stream, Placement>
 Stream& operator<<(Stream& out, Placement const& placement) {
   if constexpr (requires { placement.placement(); }) {
     out << placement.placement();
@@ -203,7 +203,7 @@ Stream& operator<<(Stream& out, Placement const& placement) {
 
 /// `b, a, c (2 too few)`, the owner first.
 template <class Stream, detail::looks_like_replicas Replicas>
-  requires text_stream<Stream>
+  requires detail::needs_operator_for<Stream, Replicas>
 Stream& operator<<(Stream& out, Replicas const& replicas) {
   char const* separator = "";
   if constexpr (requires { out << *replicas.begin(); }) {
@@ -223,7 +223,7 @@ Stream& operator<<(Stream& out, Replicas const& replicas) {
 
 /// `a to d: 0x0000000000000000 to 0x00ffffffffffffff`
 template <class Stream, detail::looks_like_move Move>
-  requires text_stream<Stream>
+  requires detail::needs_operator_for<Stream, Move>
 Stream& operator<<(Stream& out, Move const& move) {
   detail::print_owner(out, move.from);
   out << " to ";
@@ -234,7 +234,7 @@ Stream& operator<<(Stream& out, Move const& move) {
 
 /// `25.10 % moves, in 480 intervals`. Reads the whole plan.
 template <class Stream, detail::looks_like_plan Plan>
-  requires text_stream<Stream>
+  requires detail::needs_operator_for<Stream, Plan>
 Stream& operator<<(Stream& out, Plan const& plan) {
   ring_share share;
   std::uint64_t intervals = 0;
@@ -248,7 +248,7 @@ Stream& operator<<(Stream& out, Plan const& plan) {
 
 /// `a to d: 8.40 % in 160 intervals`
 template <class Stream, detail::looks_like_move_total Total>
-  requires text_stream<Stream>
+  requires detail::needs_operator_for<Stream, Total>
 Stream& operator<<(Stream& out, Total const& sum) {
   detail::print_owner(out, sum.from);
   out << " to ";
@@ -260,7 +260,7 @@ Stream& operator<<(Stream& out, Total const& sum) {
 
 /// `a gains 0.00 %, loses 8.40 %`
 template <class Stream, detail::looks_like_node_total Total>
-  requires text_stream<Stream>
+  requires detail::needs_operator_for<Stream, Total>
 Stream& operator<<(Stream& out, Total const& sum) {
   detail::print_owner(out, sum.name);
   out << " gains " << sum.gained << ", loses " << sum.lost;
@@ -269,7 +269,7 @@ Stream& operator<<(Stream& out, Total const& sum) {
 
 /// `25.10 % moves`, and a line for each pair of nodes; the first ten are shown.
 template <class Stream, detail::looks_like_plan_totals Totals>
-  requires text_stream<Stream>
+  requires detail::needs_operator_for<Stream, Totals>
 Stream& operator<<(Stream& out, Totals const& sums) {
   auto const moves = sums.moves();
   out << sums.share() << " moves";
@@ -282,7 +282,7 @@ Stream& operator<<(Stream& out, Totals const& sums) {
 
 /// `250 of 1000 keys move (25.00 %)`
 template <class Stream, detail::looks_like_movement Movement>
-  requires text_stream<Stream>
+  requires detail::needs_operator_for<Stream, Movement>
 Stream& operator<<(Stream& out, Movement const& all) {
   out << all.moved << " of " << all.keys << " keys move ("
       << detail::number_text::percent(all.fraction()).text << ")";
