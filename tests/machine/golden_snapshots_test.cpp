@@ -123,7 +123,8 @@ auto filled(replica_of<Inner> node, std::uint32_t protocol, bytes const& call) {
     node.tell(settings);
     node.tell(command(machine::detail::session_era{5000}));
   }
-  node.tell(request(machine::read_response(node.raw(open()))->session, 1, 1, call));
+  auto const opened = node.raw(open());
+  node.tell(request(machine::read_response(opened)->session, 1, 1, call));
   return node.machine;
 }
 auto kv_under(std::uint32_t protocol) {

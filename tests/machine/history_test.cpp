@@ -211,7 +211,8 @@ TEST_CASE("an era ends the sessions and raises their IDs",
   one.tell(protocol(9));
   REQUIRE(one.tell(era) == session_status::ok);
   one.machine = state{}.restored(saved(one)).value();
-  CHECK(machine::read_response(one.raw(test::open()))->session.value == 5001);
+  auto const reopened = one.raw(test::open());
+  CHECK(machine::read_response(reopened)->session.value == 5001);
   CHECK(one.tell(test::keep_alive(old)) == session_status::no_session);
   CHECK(one.tell(era) == session_status::stale);
   CHECK(one.machine.open_sessions() == 1);

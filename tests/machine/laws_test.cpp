@@ -152,7 +152,8 @@ TEST_CASE("an invalid command changes nothing (D5)", "[machine][laws]") {
     std::uint64_t index = 0;
     for (auto const& entry : session_log(seed, kv_log(seed, 400), 0)) {
       auto const before = machine;
-      auto const answer = read_response(answer_of(machine, ++index, entry)).value();
+      auto const response = answer_of(machine, ++index, entry);
+      auto const answer = read_response(response).value();
       bool const refused = answer.status == session_status::bad_command ||
                            answer.status == session_status::no_session ||
                            answer.status == session_status::bad_timeout ||
@@ -163,7 +164,8 @@ TEST_CASE("an invalid command changes nothing (D5)", "[machine][laws]") {
     auto plain = blank_kv(seed);
     for (auto const& entry : kv_log(seed, 400)) {
       auto const before = plain;
-      auto const answer = synod::decode<kv_response>(answer_of(plain, ++index, entry)).value();
+      auto const response = answer_of(plain, ++index, entry);
+      auto const answer = synod::decode<kv_response>(response).value();
       bool const refused = answer.status != kv_status::ok;
       invalid += refused;
       changed += refused && !(plain == before);

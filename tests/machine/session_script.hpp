@@ -57,7 +57,8 @@ struct replica_of {
     return out;
   }
   machine::session_status tell(bytes const& entry) {
-    return machine::read_response(raw(entry)).value().status;
+    auto const response = raw(entry);
+    return machine::read_response(response).value().status;
   }
   log_index opened(duration timeout = seconds(10)) {
     auto const response = raw(open(timeout));

@@ -127,7 +127,8 @@ TEST_CASE("a length beyond the bytes is refused before anything is allocated", "
   CHECK(decode<std::string>(four_billion).error() == error{errc::bad_input, "", 0});
   CHECK(decode<std::vector<leaf>>(four_billion).error() == error{errc::bad_input, "", 0});
   CHECK(decode<std::vector<everything>>(four_billion).error() == error{errc::bad_input, "", 0});
-  CHECK(decode<view>(bytes_of(7, 2, 0, 0, 0, 1)).error() == error{errc::bad_input, "", 1});
+  auto const cut_view = bytes_of(7, 2, 0, 0, 0, 1);
+  CHECK(decode<view>(cut_view).error() == error{errc::bad_input, "", 1});
   // Two elements of at least 8 bytes do not fit 15.
   std::vector<std::byte> bytes(19);
   bytes[0] = std::byte{2};

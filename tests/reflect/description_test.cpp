@@ -2,7 +2,9 @@
 // What one description gives: members, equality, fingerprint, printing, relabelling.
 #include <algorithm>
 #include <functional>
+#include <sstream>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "synod/raft/description.hpp"
@@ -140,6 +142,37 @@ TEST_CASE("what is kept in order is in order again after relabelling", "[reflect
   in_order value{{{1}, {2}, {3}}};
   synod::relabel(value, [](node_id n) { return node_id{4 - n.value}; });
   CHECK(value.nodes == std::vector<node_id>{{1}, {2}, {3}});
+}
+
+namespace synod::test {
+
+// Both have a form that synod's operators take, and operators of their own.
+struct self_printing {
+  int value = 0;
+};
+inline std::ostream& operator<<(std::ostream& out, self_printing) { return out << "struct"; }
+enum class self_printing_enum { only };
+constexpr char const* name_of(self_printing_enum) { return "only"; }
+inline std::ostream& operator<<(std::ostream& out, self_printing_enum) { return out << "enum"; }
+
+enum class named_by_view { only };
+constexpr named_by_view last_value(named_by_view) { return named_by_view::only; }
+constexpr std::string_view name_of(named_by_view) { return "only"; }
+
+}  // namespace synod::test
+BOOST_HANA_ADAPT_STRUCT(synod::test::self_printing, value);
+
+TEST_CASE("a type's own operator prints it on a derived stream too", "[reflect][print]") {
+  using synod::operator<<;
+  std::ostringstream first, second;
+  first << self_printing{};
+  second << self_printing_enum::only;
+  CHECK(first.str() == "struct");
+  CHECK(second.str() == "enum");
+}
+
+TEST_CASE("the name of an enumerator may be a string_view", "[reflect][print]") {
+  CHECK(synod::to_text(named_by_view::only) == "only");
 }
 
 TEST_CASE("a message of Raft goes through the codec", "[reflect][codec]") {

@@ -36,6 +36,9 @@ constexpr color last_value(color) { return color::green; }
 struct counted_colors : std::vector<color> {
   counted_colors() = default;
   int hidden = 0;
+  friend auto synod_unstored(counted_colors const&) {
+    return synod::unstored<&counted_colors::hidden>{};
+  }
 };
 
 struct paint {

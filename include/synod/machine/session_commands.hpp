@@ -169,8 +169,9 @@ constexpr result<std::size_t> encode_direct(Command const& command,
 }
 
 /// What the bytes of a response say; `response` refers into them. Error: as of `decode`.
-constexpr result<session_response> read_response(std::span<std::byte const> bytes) noexcept {
-  return decode<session_response>(bytes);
+template <class Bytes = std::span<std::byte const>>
+constexpr result<session_response> read_response(Bytes&& bytes) noexcept {
+  return decode<session_response>(std::forward<Bytes>(bytes));
 }
 
 }  // namespace synod::inline SYNOD_ABI::machine

@@ -71,7 +71,7 @@ consteval auto list_offsets(calls<Lists...>) {
 /// Each part (machine/part.hpp) has numbers and an agreed version of its own.
 template <class Machine>
 class typed_machine {
-  static_assert(detail::expect_reflected<Machine>());
+  static_assert(detail::expect_reflected<Machine>() && detail::expect_owner<Machine>());
   static_assert(detail::expect_deadlines<Machine>());
   static_assert(detail::expect_parts<Machine>());
   static_assert(detail::expect_leases<Machine>());

@@ -6,6 +6,7 @@
 
 #include "synod/base/compiler.hpp"
 #include "synod/base/result.hpp"
+#include "synod/reflect/detail/temporary_bytes.hpp"
 #include "synod/reflect/encode.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -42,6 +43,13 @@ template <class Key, class T>
 struct writable<std::pair<Key const, T>> {
   using type = std::pair<Key, T>;
 };
+
+// A tuple-like class whose structured bindings are copies of its members.
+template <class T>
+concept returns_copies =
+    tuple_like<T> && !described<T> && std::tuple_size<T>::value != 0 &&
+    (requires(T& value) { requires !std::is_reference_v<decltype(value.template get<0>())>; } ||
+     requires(T& value) { requires !std::is_reference_v<decltype(get<0>(value))>; });
 
 // The bytes of a snapshot, whose memory is freed while they are decoded.
 struct shrinking_input {
@@ -111,6 +119,9 @@ class byte_reader {
     } else if constexpr (requires { value.synod_decode(*this); }) {
       return value.synod_decode(*this);
     } else if constexpr (kind == shape::structure) {
+      static_assert(!returns_copies<T>,
+                    "reflect: get<I>() returns a copy, so the member cannot be read back: return "
+                    "a reference");
       return members_of<T>::all_of(value,
                                    [this](char const*, auto& member) { return this->get(member); });
     } else if constexpr (kind == shape::array) {
@@ -329,6 +340,7 @@ class byte_reader {
 /// the end), `too_large` (a fixed capacity; sequences nested more than 64 deep).
 template <reflected T>
 constexpr result<T> decode(std::span<std::byte const> bytes) {
+  static_assert(sizeof(detail::description_of<T>) != 0);
   T value{};
   detail::byte_reader reader{bytes};
   if (!reader.get(value) || !reader.at_end()) return reader.error();
@@ -343,6 +355,19 @@ constexpr result<std::pair<T, std::size_t>> decode_prefix(std::span<std::byte co
   if (!reader.get(value.first)) return reader.error();
   value.second = reader.at();
   return value;
+}
+
+template <reflected T, detail::temporary_bytes Bytes>
+  requires(detail::holds_view<T>())
+result<T> decode(Bytes&&) {
+  static_assert(sizeof(detail::dangling_view<Bytes>) != 0);
+  return error{};
+}
+template <reflected T, detail::temporary_bytes Bytes>
+  requires(detail::holds_view<T>())
+result<std::pair<T, std::size_t>> decode_prefix(Bytes&&) {
+  static_assert(sizeof(detail::dangling_view<Bytes>) != 0);
+  return error{};
 }
 
 }  // namespace synod::inline SYNOD_ABI

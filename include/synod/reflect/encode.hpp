@@ -171,6 +171,7 @@ class byte_writer {
 /// The number of bytes that `encode` writes.
 template <reflected T>
 constexpr std::size_t encoded_size(T const& value) noexcept {
+  static_assert(sizeof(detail::description_of<T>) != 0);
   return detail::size_of_encoding(value);
 }
 
@@ -181,6 +182,7 @@ constexpr std::size_t encoded_size(T const& value) noexcept {
 /// reach 2^32 (so that no length is ever cut).
 template <reflected T>
 constexpr result<std::size_t> encode(T const& value, std::span<std::byte> out) noexcept {
+  static_assert(sizeof(detail::description_of<T>) != 0);
   std::size_t const size = encoded_size(value);
   if (size > detail::max_length) {
     return error{errc::too_large, "encode: 2^32 bytes or more", size};

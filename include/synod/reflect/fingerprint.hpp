@@ -88,6 +88,7 @@ class fingerprint_fold {
 /// for about one pair in 2^64. Not for keys that an adversary chooses. Linear.
 template <reflected T>
 constexpr std::uint64_t fingerprint(T const& value) noexcept {
+  static_assert(sizeof(detail::description_of<T>) != 0);
   detail::fingerprint_fold fold;
   fold.add(value);
   return fold.value();

@@ -36,5 +36,11 @@ result<T> decode_frame(std::uint32_t version, std::span<std::byte const> bytes,
   inside.place += frame_overhead;
   return inside;
 }
+template <reflected T, detail::temporary_bytes Bytes>
+  requires(detail::holds_view<T>())
+result<T> decode_frame(std::uint32_t, Bytes&&, std::uint64_t) {
+  static_assert(sizeof(detail::dangling_view<Bytes>) != 0);
+  return error{};
+}
 
 }  // namespace synod::inline SYNOD_ABI

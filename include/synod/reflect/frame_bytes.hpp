@@ -18,6 +18,7 @@
 #include "synod/base/compiler.hpp"
 #include "synod/base/result.hpp"
 #include "synod/hash/detail/private_xxhash.hpp"
+#include "synod/reflect/detail/temporary_bytes.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -125,6 +126,12 @@ inline result<frame> read_frame(std::uint32_t version, std::span<std::byte const
     return error{errc::corrupt, "frame: checksum mismatch", detail::checksum_offset};
   }
   return frame{whole.subspan(frame_overhead), whole.size()};
+}
+
+template <detail::temporary_bytes Bytes>
+result<frame> read_frame(std::uint32_t, Bytes&&, std::uint64_t) {
+  static_assert(sizeof(detail::dangling_view<Bytes>) != 0);
+  return error{};
 }
 
 }  // namespace synod::inline SYNOD_ABI

@@ -23,6 +23,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/reflect/detail/member_layout.hpp"
 #include "synod/reflect/plain_struct.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -36,27 +37,82 @@ concept described = boost::hana::Struct<T>::value;
 concept described = false;
 #endif
 
+/// The members that a description omits on purpose, returned by a friend of the class or a function
+/// in its namespace:
+///
+///     friend auto synod_unstored(account const&) { return synod::unstored<&account::cache_>{}; }
+///
+/// A number stands for that many bytes that have no pointer to member, such as a bit-field.
+template <auto... Members>
+struct unstored {};
+
 namespace detail {
 
 #if defined(SYNOD_HAS_HANA)
-// Hana drops a member that is left out without a word; an aggregate tells, because it takes exactly
-// as many initialisers as it has members.
+template <class Pointer, Pointer Member>
+struct declaring_class<boost::hana::struct_detail::member_ptr<Pointer, Member>>
+    : declaring_class<member_getter<Member>> {};
+
+template <class T, class... Getters>
+consteval bool covers_class(unstored<>, std::size_t unnamed_bytes = 0) {
+  return unlisted_bytes<T, Getters...> <= unnamed_bytes;
+}
+template <class T, class... Getters, auto First, auto... Rest>
+consteval bool covers_class(unstored<First, Rest...>, std::size_t unnamed_bytes = 0) {
+  if constexpr (std::is_integral_v<decltype(First)>) {
+    return covers_class<T, Getters...>(unstored<Rest...>{},
+                                       unnamed_bytes + aligned_offset(First, alignof(T)));
+  } else {
+    return covers_class<T, Getters..., member_getter<First>>(unstored<Rest...>{}, unnamed_bytes);
+  }
+}
+
+// An aggregate takes exactly as many initializers as it has members.
 template <class T, class... Members>
-inline constexpr bool names_every_member =
-    !std::is_aggregate_v<T> ||
-    (requires { T{std::declval<Members>()...}; } && !requires { T{std::declval<Members>()..., {}}; });
+concept initialized_by = requires { T{std::declval<Members>()...}; } && !requires {
+  T{std::declval<Members>()..., {}};
+} && !requires { T{std::declval<Members>()..., any_member{}}; };
+
+// Hana silently ignores a member that is left out.
+template <class T, class... Getters>
+consteval bool names_every_member() {
+  if constexpr (requires(T const& value) { synod_unstored(value); }) {
+    // A call that is compiled, or clang warns that the user's function is not needed.
+    auto const call = [](T const& value) { return synod_unstored(value); };
+    return covers_class<T, Getters...>(decltype(call(std::declval<T const&>())){});
+  } else if constexpr (std::is_aggregate_v<T>) {
+    return initialized_by<T, std::remove_cv_t<type_of_member<T, Getters>>...>;
+  } else {
+    return covers_class<T, Getters...>(unstored<>{});
+  }
+}
+
+// The list ends with a null pointer.
+consteval bool are_distinct(char const* const* names) {
+  for (; *names != nullptr; ++names) {
+    for (char const* const* other = names + 1; *other != nullptr; ++other) {
+      std::size_t i = 0;
+      while ((*names)[i] == (*other)[i] && (*names)[i] != '\0') ++i;
+      if ((*names)[i] == (*other)[i]) return false;
+    }
+  }
+  return true;
+}
 
 template <class T, class Accessors>
 struct member_list;
 
 template <class T, class... Names, class... Getters>
 struct member_list<T, boost::hana::tuple<boost::hana::pair<Names, Getters>...>> {
-  static_assert(
-      names_every_member<T, std::remove_cvref_t<decltype(Getters{}(std::declval<T&>()))>...>,
-      "reflect: the description does not name every member of the struct, in the order of "
-      "declaration");
-
   static constexpr char const* names[] = {Names::c_str()..., nullptr};
+
+  static constexpr bool has_distinct_names = are_distinct(names);
+  static_assert(has_distinct_names, "reflect: the description names a member twice");
+  static_assert(
+      !has_distinct_names || names_every_member<T, Getters...>(),
+      "reflect: the description does not name every member of the struct, in the order of "
+      "declaration. Describe it, or omit it with: auto synod_unstored(T const&) { return "
+      "synod::unstored<&T::member>{}; }");
 
   // f(name, member) for each in the order of the description, as long as f returns true.
   template <class Value, class F>
@@ -93,6 +149,9 @@ struct find_members<T> {
 #endif
 template <class T>
 using members_of = typename find_members<T>::type;
+// Public functions instantiate this first, so that a wrong description has a short backtrace.
+template <class T>
+using description_of = std::conditional_t<described<T>, members_of<T>, char>;
 
 }  // namespace detail
 

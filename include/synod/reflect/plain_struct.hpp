@@ -21,6 +21,8 @@ struct any_member {
 };
 
 inline constexpr std::size_t max_plain_members = 16;
+// The count for a struct whose first member cannot be moved, or whose others have no default.
+inline constexpr std::size_t uncounted = max_plain_members + 2;
 // For a state machine of synod's own, whose stored members cannot be regrouped.
 template <class T>
 concept has_one_more_member = T::synod_members == max_plain_members + 1;
@@ -55,6 +57,8 @@ consteval std::size_t count_members() {
   } else if constexpr (sizeof...(Members) <= max_plain_members &&
                        requires { T{Members{}..., any_member{}}; }) {
     return count_members<T, Members..., any_member>();
+  } else if constexpr (sizeof...(Members) == 0 && !std::is_empty_v<T>) {
+    return uncounted;
   } else {
     return sizeof...(Members);
   }
@@ -65,7 +69,9 @@ consteval std::size_t count_members() {
 template <class T, class Take>
 SYNOD_ALWAYS_INLINE constexpr decltype(auto) with_members(T& value, Take&& take) {
   constexpr std::size_t count = count_members<std::remove_const_t<T>>();
-  static_assert(count <= max_plain_members || has_one_more_member<T>,
+  static_assert(count != uncounted,
+                "reflect: the members of a plain struct must be movable and default-constructible");
+  static_assert(count <= max_plain_members || count == uncounted || has_one_more_member<T>,
                 "reflect: a plain struct has at most 16 members");
   if constexpr (count == 0) {
     return take();

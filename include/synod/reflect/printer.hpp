@@ -92,6 +92,11 @@ class value_printer {
   void print_enum(E value) {
     if constexpr (named_enum<E>) {
       out_ << name_of(value);
+    } else if constexpr (requires { name_of(value).substr(); }) {
+      for (char const letter : name_of(value)) {
+        char const one[] = {letter, 0};
+        out_ << one;
+      }
     } else {
       print_number(static_cast<std::underlying_type_t<E>>(value));
     }
@@ -143,7 +148,7 @@ class value_printer {
 ///
 /// Outside of synod's own namespaces it is found after `using synod::operator<<`.
 template <class Stream, described T>
-  requires text_stream<Stream>
+  requires detail::needs_operator_for<Stream, T>
 Stream& operator<<(Stream& out, T const& value) {
   detail::value_printer<Stream>{out}.print_members(value);
   return out;

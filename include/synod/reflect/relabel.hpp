@@ -20,6 +20,9 @@ constexpr void relabel(T& value, Rename const& rename) {
     value = rename(value);
   } else if constexpr (kind == shape::structure) {
     for_each_member(value, [&](char const*, auto& member) { synod::relabel(member, rename); });
+    static_assert(
+        !requires { relabelled(std::move(value)); } && !requires { value.relabelled(); },
+        "relabel: write `void relabelled(T&)`, in the namespace of T");
     if constexpr (requires { relabelled(value); }) relabelled(value);
   } else if constexpr (kind == shape::optional) {
     if (value) synod::relabel(*value, rename);

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/type_origin.hpp"
 #include "synod/base/fixed_vector.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/reflect/members.hpp"
@@ -191,6 +192,21 @@ template <class T>
 inline constexpr bool is_text =
     shape_of<T>() == shape::growing && requires { typename T::traits_type; };
 
+// A class that derives from a standard container would be stored as that container.
+template <class Class, class Size>
+Class* class_of_size(Size (Class::*)() const);
+template <class T>
+consteval bool adds_to_container() {
+  if constexpr (requires { class_of_size(&T::size); }) {
+    using container = std::remove_pointer_t<decltype(class_of_size(&T::size))>;
+    if constexpr (sizeof(T) > sizeof(container) && !described<T> &&
+                  !requires(T const& value) { synod_unstored(value); }) {
+      return is_declared_in<container>("std::") && !is_declared_in<T>("std::");
+    }
+  }
+  return false;
+}
+
 // A type that reflection does not know is named in the first line of the error.
 template <class T>
 consteval shape known_shape_of() {
@@ -202,7 +218,38 @@ consteval shape known_shape_of() {
       "string, a struct of such members, or a described one");
   static_assert(kind != shape::enumeration || bounded_enum<T>,
                 "reflect: an enum lacks: constexpr E last_value(E), in its namespace");
+  if constexpr (requires { typename T::size_type; }) {
+    static_assert(!adds_to_container<T>(),
+                  "reflect: a class derived from a container would lose its own members: make "
+                  "the container a member");
+  }
   return kind;
+}
+
+// Whether a decoded T refers to the bytes that it was decoded from. `Outer` ends the recursion of
+// a type that contains itself.
+template <class T, class... Outer>
+consteval bool holds_view();
+template <class... Outer, template <class...> class List, class... Ts>
+consteval bool any_holds_view(List<Ts...> const*) {
+  return (holds_view<std::remove_cv_t<Ts>, Outer...>() || ...);
+}
+template <class T, class... Outer>
+consteval bool holds_view() {
+  constexpr shape kind = shape_of<T>();
+  if constexpr (kind == shape::byte_view) {
+    return true;
+  } else if constexpr (kind == shape::unknown || (std::is_same_v<T, Outer> || ...)) {
+    return false;
+  } else if constexpr (kind == shape::structure) {
+    return any_holds_view<Outer...>(static_cast<decltype(members_of<T>::types())*>(nullptr));
+  } else if constexpr (kind == shape::pair || kind == shape::variant) {
+    return any_holds_view<Outer...>(static_cast<T*>(nullptr));
+  } else if constexpr (requires { requires std::is_class_v<typename T::value_type>; }) {
+    return holds_view<std::remove_cv_t<typename T::value_type>, T, Outer...>();
+  } else {
+    return false;
+  }
 }
 
 // Loops name this instead of `auto`: libc++'s std::vector<bool> yields proxies even when const.

@@ -100,6 +100,7 @@ constexpr std::uint64_t hash_member(T const& member, std::uint64_t seed) noexcep
 /// members, but not on their names, padding or integer widths (docs/rings.md).
 template <class Key>
 constexpr std::uint64_t hash_members(Key const& key) noexcept {
+  static_assert(sizeof(detail::description_of<Key>) != 0);
   return detail::hash_member(key, 0);
 }
 

@@ -38,6 +38,14 @@ consteval bool expect_reflected() {
   return true;
 }
 
+// A state or a response outlives the bytes that it was decoded from.
+template <class T>
+consteval bool expect_owner() {
+  static_assert(!holds_view<T>(),
+                "calls: a span in a state or a response would dangle: use std::vector<std::byte>");
+  return true;
+}
+
 // Says in the first line of the error what is wrong with a machine in which something ends.
 template <class Machine>
 consteval bool expect_deadlines() {
@@ -87,7 +95,7 @@ consteval bool expect_call() {
                   "calls: `apply` cannot block; return `blocking` from a `query` instead");
   }
   if constexpr (expect_reflected<Call>() && (changes || only_looks)) {
-    return expect_reflected<answer_of<Machine, Call>>();
+    return expect_reflected<answer_of<Machine, Call>>() && expect_owner<answer_of<Machine, Call>>();
   }
   return true;
 }

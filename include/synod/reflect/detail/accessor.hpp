@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/reflect/detail/member_layout.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -21,14 +22,6 @@ struct member_name {
     for (std::size_t i = 0; i < Size; ++i) text[i] = literal[i];
   }
   static constexpr std::size_t length = Size - 1;
-};
-
-template <auto Member>
-struct member_getter {
-  template <class Object>
-  constexpr auto&& operator()(Object&& object) const noexcept {
-    return std::forward<Object>(object).*Member;
-  }
 };
 
 template <member_name Name, auto Member>
