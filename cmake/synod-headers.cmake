@@ -39,6 +39,7 @@ set(SYNOD_HEADERS
   synod/base/compiler.hpp
   synod/base/contract.hpp
   synod/base/detail/backoff.hpp
+  synod/base/detail/char_array.hpp
   synod/base/detail/escape_text.hpp
   synod/base/detail/hook_list.hpp
   synod/base/detail/hook_probe.hpp
@@ -51,6 +52,7 @@ set(SYNOD_HEADERS
   synod/base/detail/suspend_macros.inc
   synod/base/detail/timer_queue.hpp
   synod/base/detail/type_name.hpp
+  synod/base/detail/type_origin.hpp
   synod/base/detail/uint128.hpp
   synod/base/detail/temporaries.hpp
   synod/base/error.hpp
@@ -109,7 +111,9 @@ set(SYNOD_HEADERS
   synod/reflect/base_types.hpp
   synod/reflect/decode.hpp
   synod/reflect/detail/accessor.hpp
+  synod/reflect/detail/member_layout.hpp
   synod/reflect/detail/memory_overhead.hpp
+  synod/reflect/detail/temporary_bytes.hpp
   synod/reflect/detail/type_node.hpp
   synod/reflect/detail/type_view.hpp
   synod/reflect/detail/value_scanner.hpp
@@ -943,6 +947,7 @@ set(SYNOD_HEADERS
   synod/service/session_pool.hpp
   # check
   synod/check/detail/lookahead.hpp
+  synod/check/detail/model_hooks.hpp
   synod/check/detail/part_turns.hpp
   synod/check/detail/search.hpp
   synod/check/detail/visited.hpp

@@ -11,6 +11,7 @@
 #include "synod/check.hpp"
 #include "tests/check/evidence.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/violation.hpp"
 
 using namespace synod;
 
@@ -138,6 +139,18 @@ TEST_CASE("Hundreds of open operations that nobody saw cost next to nothing") {
   auto const report = h.judge();
   CHECK(report);
   CHECK(report.steps < 100'000);
+}
+
+TEST_CASE("A report is explained only with the history and the state that were checked") {
+  history h;
+  h.saw(7, 1, 2).saw(8, 3, 4);
+  auto const report = check_linearizability(h.all, number{7}).value();
+  auto const is_rejected = [](auto act) {
+    return synod::test::violation_of(act).find("that were checked") != std::string::npos;
+  };
+  CHECK_FALSE(is_rejected([&] { explain(report, h.all, number{7}); }));
+  CHECK(is_rejected([&] { explain(report, h.all); }));
+  CHECK(is_rejected([&] { explain(report, history{}.all, number{7}); }));
 }
 
 TEST_CASE("The evidence names the longest order and what cannot follow") {

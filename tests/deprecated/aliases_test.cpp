@@ -105,14 +105,6 @@ TEST_CASE("bootstrap rejects invalid members without aborting") {
   CHECK_FALSE(memory_log{}.bootstrap(group));
 }
 
-TEST_CASE("the result of a named vote compares with a verdict") {
-  std::array const ids{node_id{9}, node_id{2}, node_id{5}};
-  auto votes = named_tally<majority>::make(majority{3}, ids).value();
-  CHECK((votes.vote({9}, true) != verdict::won));
-  CHECK((verdict::won == votes.vote({2}, true)));
-  CHECK((votes.vote({7}, true) != verdict::won));
-}
-
 TEST_CASE("deprecated outcomes keep their wire values") {
   CHECK(static_cast<int>(outcome::lost) == 2);
   CHECK(static_cast<int>(outcome::too_large) == 4);

@@ -31,16 +31,16 @@ int main() {
     synod::instant now{synod::milliseconds(10 * i).ns};
     auto call = synod::resilient(random(), retry, hedge, budget, throttle, breaker, bulkhead,
                                  adaptive, netflix, envoy, tokens);
-    call.start(now, now + synod::seconds(1));
+    (void)call.start(now, now + synod::seconds(1));
     now = now + synod::milliseconds(3);
     if (i % 10 == 0) {
-      call.failed(1, now);
+      (void)call.failed(1, now);
       now = now + synod::milliseconds(200);
-      call.timer(now);
+      (void)call.timer(now);
     }
     auto const steps = call.answered(i % 10 == 0 ? 2 : 1, now);
     if (!steps.empty() && steps.back().what == synod::call_action::succeed) ++answers;
-    leaky.enter(now);
+    (void)leaky.enter(now);
     outliers.failed(hosts, i % 8, now, random);
     outliers.sweep(hosts, now, random);
     deadline.heartbeat(now);

@@ -9,7 +9,11 @@
 #include <type_traits>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
+
+#define SYNOD_KEEP_VECTOR \
+  SYNOD_DELETED("the result refers to a temporary: store the vector in a variable first")
 
 namespace synod::inline SYNOD_ABI {
 
@@ -28,19 +32,25 @@ class fixed_vector {
   constexpr bool full() const noexcept { return size_ == Capacity; }
   static constexpr std::size_t capacity() noexcept { return Capacity; }
 
-  constexpr T* begin() noexcept { return items_.data(); }
-  constexpr T* end() noexcept { return items_.data() + size_; }
-  constexpr T const* begin() const noexcept { return items_.data(); }
-  constexpr T const* end() const noexcept { return items_.data() + size_; }
-  constexpr T* data() noexcept { return items_.data(); }
-  constexpr T const* data() const noexcept { return items_.data(); }
+  constexpr T* begin() & noexcept { return items_.data(); }
+  constexpr T* end() & noexcept { return items_.data() + size_; }
+  constexpr T const* begin() const& noexcept { return items_.data(); }
+  constexpr T const* end() const& noexcept { return items_.data() + size_; }
+  constexpr T* data() & noexcept { return items_.data(); }
+  constexpr T const* data() const& noexcept { return items_.data(); }
+  T const* begin() const&& SYNOD_KEEP_VECTOR;
+  T const* end() const&& SYNOD_KEEP_VECTOR;
+  T const* data() const&& SYNOD_KEEP_VECTOR;
 
-  constexpr T& operator[](std::size_t i) noexcept { return items_[i]; }
-  constexpr T const& operator[](std::size_t i) const noexcept { return items_[i]; }
-  constexpr T& front() noexcept { return items_[0]; }
-  constexpr T const& front() const noexcept { return items_[0]; }
-  constexpr T& back() noexcept { return items_[size_ - 1u]; }
-  constexpr T const& back() const noexcept { return items_[size_ - 1u]; }
+  constexpr T& operator[](std::size_t i) & noexcept { return items_[i]; }
+  constexpr T const& operator[](std::size_t i) const& noexcept { return items_[i]; }
+  constexpr T operator[](std::size_t i) const&& noexcept { return items_[i]; }
+  constexpr T& front() & noexcept { return items_[0]; }
+  constexpr T const& front() const& noexcept { return items_[0]; }
+  constexpr T front() const&& noexcept { return items_[0]; }
+  constexpr T& back() & noexcept { return items_[size_ - 1u]; }
+  constexpr T const& back() const& noexcept { return items_[size_ - 1u]; }
+  constexpr T back() const&& noexcept { return items_[size_ - 1u]; }
 
   constexpr void push_back(T const& value,
                            std::source_location by = std::source_location::current()) noexcept {
@@ -67,3 +77,5 @@ class fixed_vector {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#undef SYNOD_KEEP_VECTOR

@@ -61,6 +61,10 @@ template <class T>
 struct stored_as<T> {
   using type = typename T::template as_temporary<derivable<T>>;
 };
+
+/// A value that is itself tested with `if`, so that `if (f())` would seem to test it.
+template <class T>
+inline constexpr bool is_yes_or_no = false;
 }  // namespace detail
 
 /// A value of T or an error. Taking the value of an error ends the program with that error and the
@@ -77,6 +81,9 @@ class [[nodiscard]] result {
   constexpr result(synod::error failure) : error_(failure) {}
 
   constexpr explicit operator bool() const& noexcept { return value_.has_value(); }
+  explicit operator bool() const&& noexcept
+    requires detail::is_yes_or_no<T>
+  = delete;  // true even if the answer is no: test its .value(), or has_value()
   constexpr bool has_value() const noexcept { return value_.has_value(); }
   constexpr T value_or(T other) const& {
     if (value_) return value();

@@ -91,6 +91,8 @@ constexpr duration milliseconds(std::uint64_t n) noexcept { return {n * 1'000'00
 constexpr duration seconds(std::uint64_t n) noexcept { return {n * 1'000'000'000}; }
 constexpr duration minutes(std::uint64_t n) noexcept { return seconds(60 * n); }
 constexpr duration hours(std::uint64_t n) noexcept { return minutes(60 * n); }
+duration nanoseconds(std::floating_point auto) = delete;   // whole numbers only
+duration microseconds(std::floating_point auto) = delete;  // whole numbers only: use nanoseconds
 duration milliseconds(std::floating_point auto) = delete;  // whole numbers only: use microseconds
 duration seconds(std::floating_point auto) = delete;       // whole numbers only: use milliseconds
 duration minutes(std::floating_point auto) = delete;       // whole numbers only: use seconds

@@ -6,9 +6,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <source_location>
 #include <span>
 #include <string>
 
+#include "synod/base/contract.hpp"
 #include "synod/check/history.hpp"
 #include "synod/check/linearizability.hpp"
 
@@ -34,12 +36,17 @@ struct text_sink {
 /// would have answered.
 template <telling_model Model>
 std::string explain(linearizability_report const& report, std::span<operation<Model> const> history,
-                    Model const& initial = Model(), std::size_t lines = 10) {
+                    Model const& initial = Model(), std::size_t lines = 10,
+                    std::source_location by = std::source_location::current()) {
   std::string out = name_of(report.verdict);
   out += ": " + std::to_string(history.size()) + " operations in " + std::to_string(report.parts) +
          " parts, " + std::to_string(report.steps) + " steps\n";
   if (report.verdict == linearizability::linearizable) return out;
 
+  char const* const mismatch = "explain: pass the history and the initial state that were checked";
+  for (auto const* places : {&report.order, &report.stuck}) {
+    for (std::size_t const place : *places) SYNOD_EXPECTS_OF(by, place < history.size(), mismatch);
+  }
   Model state = initial;
   if (report.order.size() > lines) {
     out += "after " + std::to_string(report.order.size() - lines) + " others, in this order:\n";
@@ -48,7 +55,7 @@ std::string explain(linearizability_report const& report, std::span<operation<Mo
   }
   for (std::size_t i = 0; i < report.order.size(); ++i) {
     operation<Model> const& each = history[report.order[i]];
-    state.step(each.input, each.output);
+    SYNOD_EXPECTS_OF(by, state.step(each.input, each.output), mismatch);
     if (i + lines < report.order.size()) continue;
     detail::text_sink{out} << "  #" << report.order[i] << " " << each;
     out += "   state: " + state.text() + "\n";
@@ -69,9 +76,10 @@ std::string explain(linearizability_report const& report, std::span<operation<Mo
 template <class History>
   requires detail::is_history<History>
 std::string explain(linearizability_report const& report, History const& history,
-                    detail::model_of<History> const& initial = {}, std::size_t lines = 10) {
+                    detail::model_of<History> const& initial = {}, std::size_t lines = 10,
+                    std::source_location by = std::source_location::current()) {
   using model = detail::model_of<History>;
-  return explain<model>(report, std::span<operation<model> const>(history), initial, lines);
+  return explain<model>(report, std::span<operation<model> const>(history), initial, lines, by);
 }
 
 }  // namespace synod::inline SYNOD_ABI

@@ -18,6 +18,7 @@
 
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
+#include "synod/check/detail/model_hooks.hpp"
 #include "synod/check/detail/part_turns.hpp"
 #include "synod/check/history.hpp"
 #include "synod/check/linearizability_report.hpp"
@@ -51,6 +52,7 @@ template <sequential_model Model>
 result<linearizability_report> check_linearizability(
     std::span<operation<Model> const> history, Model const& initial = Model(),
     linearizability_budget const& budget = linearizability_budget()) {
+  static_assert(sizeof(detail::model_report<Model>) != 0);
   for (std::size_t i = 0; i < history.size(); ++i) {
     operation<Model> const& each = history[i];
     if (each.returned && *each.returned < each.called) {
@@ -97,6 +99,7 @@ result<linearizability_report> check_linearizability(
       sequential_model<model> || !detail::is_history<History>,
       "check_linearizability: the operations' Model does not satisfy synod::sequential_model");
   if constexpr (sequential_model<model>) {
+    static_assert(sizeof(detail::model_report<model>) != 0);
     return check_linearizability<model>(std::span<operation<model> const>(history), initial,
                                         budget);
   } else {

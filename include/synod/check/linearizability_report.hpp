@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "synod/base/error.hpp"
+#include "synod/base/result.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -73,6 +73,9 @@ struct linearizability_report {
     return out;
   }
 };
+
+template <>
+inline constexpr bool detail::is_yes_or_no<linearizability_report> = true;
 
 }  // namespace synod::inline SYNOD_ABI
 

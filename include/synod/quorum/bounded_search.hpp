@@ -20,6 +20,9 @@
 
 namespace synod::inline SYNOD_ABI {
 
+template <>
+inline constexpr bool detail::is_yes_or_no<std::optional<two_quorums>> = true;
+
 /// How many sets a search over so many members looks at before it gives up with `too_large`: all
 /// there are for up to 24 members, seconds' worth beyond.
 constexpr std::uint64_t search_limit(std::size_t members) noexcept {

@@ -114,6 +114,7 @@ template <class Set = voter_set, class System>
 SYNOD_ALWAYS_INLINE constexpr log_index commit_index(
     System const& system, std::span<log_index const> acknowledged,
     std::source_location by = std::source_location::current()) noexcept {
+  static_assert(sizeof(detail::system_report<System>) != 0);
   std::size_t const n = acknowledged.size();
   SYNOD_EXPECTS_OF(by, n == system.size(), "commit_index: expected one value per member");
   auto const at = [first = acknowledged.data()](std::size_t slot) { return first[slot].value; };
@@ -127,7 +128,12 @@ template <class Set = voter_set, class System, class Values>
 SYNOD_ALWAYS_INLINE constexpr auto commit_index(
     System const& system, Values const& reached,
     std::source_location by = std::source_location::current()) noexcept {
+  static_assert(sizeof(detail::system_report<System>) != 0);
   std::span const values{reached};
+  static_assert(detail::static_size<System> == 0 ||
+                    decltype(values)::extent == std::dynamic_extent ||
+                    decltype(values)::extent == detail::static_size<System>,
+                "commit_index: expected one value per member");
   using value = typename decltype(values)::value_type;
   using key = decltype(detail::key_of(values[0]));
   SYNOD_EXPECTS_OF(by, values.size() == system.size(),

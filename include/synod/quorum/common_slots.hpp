@@ -37,12 +37,31 @@ constexpr member_names common_names(Systems const&... systems) noexcept {
   (add(systems), ...);
   return names;
 }
+template <class... Systems>
+  requires((!std::is_reference_v<Systems> && !std::is_trivially_destructible_v<Systems>) || ...)
+member_names common_names(Systems&&...) = delete;  // store the temporary system in a variable first
 
 namespace detail {
+
+template <class System>
+inline constexpr bool has_wrong_names =
+    SYNOD_HAS_MEMBER(system_hook, System, names, named_quorum_system<System>);
 
 // Whether a system has a tree of thresholds underneath.
 template <class System>
 concept has_tree = requires(System const& system) { tree_of(system).size(); };
+
+// In the slots that both have.
+constexpr bool have_same_names(auto const& first, auto const&... others) noexcept {
+  for (std::size_t slot = 0; slot < first.size(); ++slot) {
+    if (((slot < others.size() &&
+          std::string_view{first.names()[slot]} != std::string_view{others.names()[slot]}) ||
+         ...)) {
+      return false;
+    }
+  }
+  return true;
+}
 
 // Of N systems.
 template <std::size_t N>
@@ -52,6 +71,8 @@ struct common_slots {
 
   template <quorum_system... Systems>
   constexpr explicit common_slots(Systems const&... systems) noexcept {
+    static_assert(!(has_wrong_names<Systems> || ...),
+                  "quorum system: write `std::span<std::string_view const> names() const`");
     if constexpr (((named_quorum_system<Systems> && has_tree<Systems>) && ...)) {
       std::size_t next = 0;
       member_names names;
@@ -67,6 +88,10 @@ struct common_slots {
       members = names.count;
     } else {
       ((members = systems.size() > members ? systems.size() : members), ...);
+      if constexpr ((named_quorum_system<Systems> && ...)) {
+        SYNOD_EXPECTS(have_same_names(systems...),
+                      "analysis: custom systems must list their names in the same order");
+      }
     }
   }
 };
@@ -89,6 +114,8 @@ constexpr truth_table table_of_system(System const& system, slot_map const& map,
 }
 template <quorum_system System>
 constexpr truth_table table_of_system(System const& system) noexcept {
+  static_assert(static_size<System> <= truth_table::max_members,
+                "analysis: more than 12 members; use the searches of quorum/bounded_search.hpp");
   return table_of_system(system, {}, system.size());
 }
 

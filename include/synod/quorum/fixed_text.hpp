@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/contract.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -15,6 +16,7 @@ struct fixed_text {
   char characters[N] = {};
 
   constexpr fixed_text(char const (&literal)[N]) noexcept {
+    SYNOD_EXPECTS(literal[N - 1] == '\0', "fixed_text: the array must end with a null character");
     for (std::size_t i = 0; i < N; ++i) characters[i] = literal[i];
   }
   /// The first N - 1 characters of the view, which has as many.

@@ -4,7 +4,9 @@
 
 #include <cstddef>
 #include <string_view>
+#include <type_traits>
 
+#include "synod/base/detail/char_array.hpp"
 #include "synod/quorum/voter_set.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -21,6 +23,13 @@ struct member_names {
     if (slot == count && count < voter_set::max_slots) names[count++] = name;
     return slot;
   }
+  template <detail::char_array Text>
+  constexpr std::size_t slot_of(Text const& name) noexcept {
+    return slot_of(std::string_view{name, detail::length_of_text(name)});
+  }
+  template <class Text>
+    requires(!std::is_trivially_destructible_v<Text>)
+  std::size_t slot_of(Text const&&) = delete;  // it keeps the name: store that in a variable first
 };
 
 }  // namespace synod::inline SYNOD_ABI

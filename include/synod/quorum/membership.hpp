@@ -19,6 +19,9 @@
 #include "synod/quorum/majority.hpp"
 #include "synod/quorum/witness.hpp"
 
+#define SYNOD_KEEP_MEMBERSHIP \
+  SYNOD_DELETED("the result refers to a temporary: store the membership in a variable first")
+
 namespace synod::inline SYNOD_ABI {
 
 /// A node's role in a group. In a joint configuration a voter that stays is both `incoming` and
@@ -212,8 +215,12 @@ struct basic_membership {
     }
     return nullptr;
   }
-  group_member const* find(node_id) const&& noexcept
-      SYNOD_DELETED("the result refers to a temporary: store the membership in a variable first");
+  group_member const* find(node_id) const&& noexcept SYNOD_KEEP_MEMBERSHIP;
+  template <class Base>
+  struct as_temporary : Base {
+    using Base::Base;
+    group_member const* find(node_id) const SYNOD_KEEP_MEMBERSHIP;
+  };
 
   /// Returns the node's index in `members`, or `members.size()` for a non-member.
   constexpr std::size_t place_of(node_id node) const noexcept {
@@ -476,5 +483,7 @@ using membership = basic_membership<7>;
 using becomes [[deprecated("use role_change")]] = role_change;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#undef SYNOD_KEEP_MEMBERSHIP
 
 #include "synod/base/detail/restore_macros.inc"

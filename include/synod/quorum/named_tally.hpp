@@ -9,6 +9,7 @@
 #include <span>
 #include <type_traits>
 
+#include "synod/base/detail/char_array.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/tally.hpp"
@@ -34,6 +35,47 @@ constexpr Voter as_voter(Given const& given) {
     return static_cast<Voter>(given);
   }
 }
+
+/// An argument whose implicit conversion to `Voter` could name another voter: a number of another
+/// type, or an array of characters, which may have no terminator.
+template <class Given, class Voter>
+concept converts_loosely =
+    (std::is_arithmetic_v<Voter> && std::is_arithmetic_v<Given> && !std::same_as<Given, Voter>) ||
+    (char_array<Given> && std::is_constructible_v<Voter, char const*, std::size_t> &&
+     std::is_convertible_v<char const*, Voter>);
+
+template <class Voter, class Given>
+constexpr result<verdict> vote_exactly(auto& votes, Given const& given, bool yes) {
+  if constexpr (char_array<Given>) {
+    return votes.vote(Voter(given, length_of_text(given)), yes);
+  } else {
+    auto const voter = static_cast<Voter>(given);
+    if (static_cast<Given>(voter) == given && (voter > Voter{}) == (given > Given{})) {
+      return votes.vote(voter, yes);
+    }
+    return error{errc::unknown, "typed_tally: the voter is not a member", 0};
+  }
+}
+
+template <class Given, class Yes, class Voter>
+concept misspelled_vote =
+    converts_to_vote<Yes> || (std::same_as<Given, bool> && !std::same_as<Voter, bool>);
+
+template <class Voter>
+concept compares_by_value = !std::is_same_v<Voter, char const*> && !std::is_same_v<Voter, char*>;
+
+/// The error if a system names its members, and has this voter's name at another slot.
+template <class System, class Voter>
+constexpr error check_slot(System const& system, Voter const& voter, std::size_t slot) {
+  if constexpr (requires { system.names()[slot] == voter; }) {
+    for (std::size_t other = 0; other < system.size(); ++other) {
+      if (other == slot || !(system.names()[other] == voter)) continue;
+      return {errc::bad_option, "named_tally: list the members in the order of system.names()",
+              slot};
+    }
+  }
+  return {};
+}
 }  // namespace detail
 
 /// A tally that knows its members' names: member i of the list it was made with is slot i. Holds
@@ -41,13 +83,17 @@ constexpr Voter as_voter(Given const& given) {
 template <class System, std::size_t Capacity = voter_set::max_slots, class Voter = node_id>
   requires quorum_system<System, voter_set_for<Capacity>>
 class named_tally {
+  static_assert(detail::compares_by_value<Voter>,
+                "typed_tally: pointers to text are compared by address; use std::string_view");
+
  public:
   using votes = tally<System, voter_set_for<Capacity>>;
 
   constexpr named_tally() = default;
 
   /// Errors: `too_large` (more members than Capacity; place: how many), `bad_option` (their number
-  /// is not the system's; place: how many), `duplicate` (place: the second of two equal names).
+  /// is not the system's; place: how many; or the system has a member's name at another slot;
+  /// place: that member), `duplicate` (place: the second of two equal names).
   static constexpr result<named_tally> make(System const& system,
                                             std::span<Voter const> members) noexcept {
     if (members.size() > Capacity) {
@@ -65,6 +111,9 @@ class named_tally {
     for (std::size_t i = 0; i < members.size(); ++i) {
       if (made.slot_of(members[i], i) != i) {
         return error{errc::duplicate, "named_tally: a member is named twice", i};
+      }
+      if (error const wrong = detail::check_slot(system, members[i], i); wrong.code != errc::ok) {
+        return wrong;
       }
       made.names_[i] = members[i];
     }
@@ -102,6 +151,14 @@ class named_tally {
     }
     return votes_.vote(slot, yes);
   }
+  template <detail::converts_loosely<Voter> Given, class Yes>
+    requires(!detail::misspelled_vote<Given, Yes, Voter>)
+  constexpr result<verdict> vote(Given const& voter, Yes yes) {
+    return detail::vote_exactly<Voter>(*this, voter, yes);
+  }
+  template <class Given = Voter, class Yes>
+    requires detail::misspelled_vote<Given, Yes, Voter>
+  result<verdict> vote(Given const&, Yes) = delete;  // write vote(voter, true), or false
   constexpr verdict now() const noexcept { return votes_.now(); }
   /// Calls `visit(voter)` for each member that has not voted, in the order of the list.
   constexpr void for_each_pending(auto visit) const {
@@ -127,12 +184,5 @@ class named_tally {
   votes votes_;
   std::array<Voter, Capacity> names_{};
 };
-
-/// Compares what `named_tally::vote` returns with a verdict. An error equals no verdict.
-template <std::same_as<verdict> Verdict>
-[[deprecated("check the result, then compare its value")]] constexpr bool operator==(
-    result<Verdict> const& voted, Verdict expected) noexcept {
-  return voted && voted.value() == expected;
-}
 
 }  // namespace synod::inline SYNOD_ABI

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <initializer_list>
 #include <span>
+#include <type_traits>
 
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
@@ -118,6 +119,10 @@ class plurality {
     }
     return now();
   }
+
+  template <class Voter, class Candidate>
+    requires std::is_same_v<Voter, bool> || std::is_same_v<Candidate, bool>
+  plurality_result vote(Voter, Candidate) = delete;  // takes numbers; a tally takes a bool
 
   constexpr plurality_result now() const noexcept {
     std::size_t leader = 0;

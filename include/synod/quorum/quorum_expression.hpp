@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/base/detail/char_array.hpp"
 #include "synod/base/detail/owning_span.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/detail/expression_parser.hpp"
@@ -56,6 +57,10 @@ class quorum_expression {
     if (!parser.parse()) return parser.failure();
     return quorum_expression(std::move(parts));
   }
+  template <detail::char_array Text>
+  static result<quorum_expression> parse(Text const& text) {
+    return parse(std::string_view{text, detail::length_of_text(text)});
+  }
   /// Of an expression known while compiling (expression.hpp, quorum_text.hpp).
   template <class Formula>
     requires requires(Formula formula, builder& parts) { formula.emit(parts); }
@@ -96,6 +101,15 @@ class quorum_expression {
       if (names_[slot] == name) return slot;
     }
     return std::nullopt;
+  }
+  template <detail::char_array Text>
+  std::optional<std::size_t> find(Text const& name) const noexcept {
+    return find(std::string_view{name, detail::length_of_text(name)});
+  }
+  template <detail::char_array Text>
+  std::size_t slot_of(Text const& name,
+                      std::source_location by = std::source_location::current()) const noexcept {
+    return slot_of(std::string_view{name, detail::length_of_text(name)}, by);
   }
 
   /// The normal form: with as few parentheses as can be, `and` and `or` for choices of all and of

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <type_traits>
 
+#include "synod/base/detail/hook_probe.hpp"
 #include "synod/quorum/voter_set.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -69,6 +70,30 @@ concept counting_system = !weighing_system<S> && requires(S const& system) {
   { system.size() } noexcept -> std::same_as<std::size_t>;
   { system.votes_needed() } noexcept -> std::same_as<std::size_t>;
 };
+
+namespace detail {
+
+template <class S>
+inline constexpr bool has_wrong_votes =
+    SYNOD_HAS_MEMBER(system_hook, S, votes_of, weighing_system<S>) ||
+    SYNOD_HAS_MEMBER(system_hook, S, votes_needed, weighing_system<S> || counting_system<S>);
+
+template <class S>
+struct system_report {
+  static_assert(!has_wrong_votes<S>,
+                "quorum system: write `std::size_t votes_needed() const noexcept`, or with weights "
+                "`std::uint64_t votes_needed() const noexcept` and `std::uint64_t "
+                "votes_of(std::size_t) const noexcept`");
+};
+
+/// The number of members if the type determines it, as that of an expression does; otherwise 0.
+template <class S>
+inline constexpr std::size_t static_size = 0;
+template <class S>
+  requires requires { typename std::integral_constant<std::size_t, S::size()>; }
+inline constexpr std::size_t static_size<S> = S::size();
+
+}  // namespace detail
 
 /// The most members of any system of synod's own.
 inline constexpr std::size_t max_members = 65535;

@@ -39,6 +39,10 @@ struct no_counts {
   friend constexpr bool operator==(no_counts, no_counts) = default;
 };
 
+// A number or a pointer: `vote(1, "no")` would be a yes.
+template <class Yes>
+concept converts_to_vote = std::is_scalar_v<Yes> && !std::is_same_v<Yes, bool>;
+
 }  // namespace detail
 
 /// The votes on one question, and its verdict as soon as it is decided, for any monotone system.
@@ -55,6 +59,10 @@ struct no_counts {
 template <class System, class Set = voter_set>
   requires quorum_system<System, Set>
 class tally {
+  static_assert(sizeof(detail::system_report<System>) != 0);
+  static_assert(detail::static_size<System> <= Set::max_slots,
+                "tally: more members than its set has room for; use a voter_set_for<N> as its Set");
+
  public:
   /// Of a default system; with a majority, of no voters: lost.
   constexpr tally() = default;
@@ -88,9 +96,9 @@ class tally {
     return now();
   }
 
-  /// The slot comes first.
-  template <std::same_as<bool> Slot, class Yes>
-  constexpr verdict vote(Slot slot, Yes yes) = delete;
+  template <class Slot, class Yes>
+    requires std::same_as<Slot, bool> || detail::converts_to_vote<Yes>
+  verdict vote(Slot, Yes) = delete;  // write vote(slot, true) or vote(slot, false)
 
   constexpr verdict now() const noexcept {
     std::size_t const n = system_.size();

@@ -30,6 +30,8 @@ class basic_truth_table {
   /// Asks the system about every set: 2^n calls.
   template <quorum_system System>
   static constexpr basic_truth_table of(System const& system) noexcept {
+    static_assert(detail::static_size<System> <= Max,
+                  "truth_table: more members than it has room for");
     return of(system, system.size());
   }
   /// \overload Among more members than its own, who do not matter to it.

@@ -28,6 +28,8 @@ class dynamic_tally {
   static_assert(counting_system<System> || weighing_system<System>,
                 "typed_tally: a run-time capacity needs a system that counts or weighs votes; give "
                 "a Capacity");
+  static_assert(compares_by_value<Voter>,
+                "typed_tally: pointers to text are compared by address; use std::string_view");
 
  public:
   static result<dynamic_tally> make(System const& system, std::span<Voter const> members) {
@@ -68,6 +70,14 @@ class dynamic_tally {
     has_voted_[slot] = true;
     return now();
   }
+  template <converts_loosely<Voter> Given, class Yes>
+    requires(!misspelled_vote<Given, Yes, Voter>)
+  result<verdict> vote(Given const& voter, Yes yes) {
+    return vote_exactly<Voter>(*this, voter, yes);
+  }
+  template <class Given = Voter, class Yes>
+    requires misspelled_vote<Given, Yes, Voter>
+  result<verdict> vote(Given const&, Yes) = delete;  // write vote(voter, true), or false
   verdict now() const noexcept {
     if (yes_ >= system_.votes_needed()) return verdict::won;
     return total_ - no_ < system_.votes_needed() ? verdict::lost : verdict::pending;

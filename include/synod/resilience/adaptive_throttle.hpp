@@ -47,7 +47,7 @@ class adaptive_throttle {
   /// Whether to send a request now: then a permit for it.
   constexpr call_permit<adaptive_throttle> admit(
       instant now, splitmix64& random,
-      std::source_location by = std::source_location::current()) noexcept {
+      std::source_location by = std::source_location::current()) & noexcept {
     double const p = rejection_probability(now);
     bool const refused = p > 0 && random.fraction() < p;
     if (SYNOD_MUTANT(refused_are_no_requests, true, !refused)) requests_.add(1, now);
@@ -55,6 +55,9 @@ class adaptive_throttle {
     calls_.add(by);
     return {*this, {}};
   }
+  call_permit<adaptive_throttle> admit(instant, splitmix64&) && SYNOD_KEEP_POLICY;
+  template <class Base>
+  using as_temporary = detail::temporary_policy<Base>;
 
   constexpr double rejection_probability(instant now) noexcept {
     auto const requests = static_cast<double>(requests_.sum(now));

@@ -18,11 +18,12 @@ class bulkhead {
 
   /// Takes the time only because other policies want it.
   constexpr call_permit<bulkhead> admit(
-      instant = {}, std::source_location by = std::source_location::current()) noexcept {
+      instant = {}, std::source_location by = std::source_location::current()) & noexcept {
     if (calls_ >= max_) return {};
     calls_.add(by);
     return {*this, {}};
   }
+  call_permit<bulkhead> admit(instant = {}) && SYNOD_KEEP_POLICY;
 
   /// How many are under way.
   constexpr std::uint32_t calls() const noexcept { return calls_; }

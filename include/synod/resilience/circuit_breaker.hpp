@@ -88,7 +88,7 @@ class basic_circuit_breaker {
 
   /// Whether a call may begin now: then a permit for it.
   constexpr call_permit<basic_circuit_breaker> admit(
-      instant now, std::source_location by = std::source_location::current()) noexcept {
+      instant now, std::source_location by = std::source_location::current()) & noexcept {
     if (now < since_) since_ = now;
     bool const was_open = state_ == breaker_state::open;
     if (was_open) {
@@ -101,6 +101,9 @@ class basic_circuit_breaker {
     calls_.add(by);
     return {*this, {generation_, now}};
   }
+  call_permit<basic_circuit_breaker> admit(instant) && SYNOD_KEEP_POLICY;
+  template <class Base>
+  using as_temporary = detail::temporary_policy<Base>;
 
   /// As of the last event: one that is open turns half-open with the first `admit` after its time.
   constexpr breaker_state state() const noexcept { return state_; }

@@ -68,12 +68,15 @@ class envoy_gradient_limit {
   }
 
   call_permit<envoy_gradient_limit> admit(
-      instant now, std::source_location by = std::source_location::current()) noexcept {
+      instant now, std::source_location by = std::source_location::current()) & noexcept {
     pass_time(now);
     if (calls_ >= limit_) return {};
     calls_.add(by);
     return {*this, {now}};
   }
+  call_permit<envoy_gradient_limit> admit(instant) && SYNOD_KEEP_POLICY;
+  template <class Base>
+  using as_temporary = detail::temporary_policy<Base>;
 
   constexpr std::uint32_t limit() const noexcept { return limit_; }
   /// How many are under way.

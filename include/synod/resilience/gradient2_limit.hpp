@@ -60,11 +60,14 @@ class gradient2_limit {
   }
 
   constexpr call_permit<gradient2_limit> admit(
-      instant now, std::source_location by = std::source_location::current()) noexcept {
+      instant now, std::source_location by = std::source_location::current()) & noexcept {
     if (calls_ >= limit()) return {};
     calls_.add(by);
     return {*this, {now, calls_}};
   }
+  call_permit<gradient2_limit> admit(instant) && SYNOD_KEEP_POLICY;
+  template <class Base>
+  using as_temporary = detail::temporary_policy<Base>;
 
   constexpr std::uint32_t limit() const noexcept { return static_cast<std::uint32_t>(limit_); }
   /// How many are under way.

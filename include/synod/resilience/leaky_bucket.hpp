@@ -35,7 +35,7 @@ class leaky_bucket {
   }
 
   /// When the call that comes now may go; none where too many wait.
-  constexpr std::optional<instant> enter(instant now) noexcept {
+  [[nodiscard]] constexpr std::optional<instant> enter(instant now) noexcept {
     if (now < seen_) next_ = now + (next_ - seen_);
     seen_ = now;
     if (next_ < now || (next_ == now && part_ == 0)) {  // nobody waits

@@ -99,11 +99,12 @@ struct call_seed {
 /// Events about attempts that have ended change nothing. A few hundred bytes, no allocation.
 template <class... Policies>
 class [[nodiscard]] resilient_call {
-  static_assert(
-      (detail::call_policy<Policies> && ...),
-      "resilient: not a policy: it has neither admit(now), try_take(now), deposit(now) and "
-      "try_withdraw(now), nor succeeded(), failed() and allows_retry(). Is .value() missing after "
-      "make?");
+  template <class Rule>
+  static constexpr int count_of = (0 + ... + int{std::is_same_v<Policies const, Rule const>});
+
+  static_assert(((sizeof(detail::call_policy_report<Policies>) != 0) && ...));
+  static_assert(count_of<retry_policy> <= 1 && count_of<hedging_policy> <= 1,
+                "resilient: a call has at most one retry_policy and one hedging_policy");
 
  public:
   constexpr explicit resilient_call(call_seed seed, Policies&... policies) noexcept
@@ -112,8 +113,9 @@ class [[nodiscard]] resilient_call {
   }
 
   /// Begins the call: the first event, and once.
-  constexpr call_steps start(instant now, instant deadline = no_deadline,
-                             std::source_location by = std::source_location::current()) noexcept {
+  [[nodiscard]] constexpr call_steps start(
+      instant now, instant deadline = no_deadline,
+      std::source_location by = std::source_location::current()) & noexcept {
     SYNOD_EXPECTS_OF(by, sent_ == 0 && !ended_, "resilient: a call is started once");
     call_steps steps;
     retried_ = retried_call{retry_, deadline};
@@ -122,9 +124,11 @@ class [[nodiscard]] resilient_call {
     if (!send(now, steps)) return end(call_action::refuse, 0, steps);
     return go_on(now, steps);
   }
+  call_steps start(instant, instant = {}) &&
+      SYNOD_DELETED("a temporary call releases its permits immediately: store it in a variable");
 
   /// The attempt was answered.
-  constexpr call_steps answered(std::uint32_t number, instant now) noexcept {
+  [[nodiscard]] constexpr call_steps answered(std::uint32_t number, instant now) noexcept {
     call_steps steps;
     attempt* const one = find(number);
     if (one == nullptr) return steps;
@@ -134,8 +138,8 @@ class [[nodiscard]] resilient_call {
   }
 
   /// The attempt has failed.
-  constexpr call_steps failed(std::uint32_t number, instant now,
-                              call_failure why = call_failure::retryable) noexcept {
+  [[nodiscard]] constexpr call_steps failed(std::uint32_t number, instant now,
+                                            call_failure why = call_failure::retryable) noexcept {
     call_steps steps;
     attempt* const one = find(number);
     if (one == nullptr) return steps;
@@ -152,7 +156,8 @@ class [[nodiscard]] resilient_call {
 
   /// The attempt has failed, and the server said how long to wait before the next one. (Where it
   /// said not to come again: `call_failure::fatal`.)
-  constexpr call_steps pushed_back(std::uint32_t number, duration pause, instant now) noexcept {
+  [[nodiscard]] constexpr call_steps pushed_back(std::uint32_t number, duration pause,
+                                                 instant now) noexcept {
     call_steps steps;
     attempt* const one = find(number);
     if (one == nullptr) return steps;
@@ -163,7 +168,7 @@ class [[nodiscard]] resilient_call {
   }
 
   /// The time of the last `wait` has come. Too early it does no harm.
-  constexpr call_steps timer(instant now) noexcept {
+  [[nodiscard]] constexpr call_steps timer(instant now) noexcept {
     call_steps steps;
     if (ended_ || sent_ == 0) return steps;
     if (now >= retried_.deadline()) return expire(now, steps);
@@ -178,7 +183,7 @@ class [[nodiscard]] resilient_call {
   }
 
   /// The caller does not want the answer any more: only `cancel` comes out.
-  constexpr call_steps cancel(instant now) noexcept {
+  [[nodiscard]] constexpr call_steps cancel(instant now) noexcept {
     call_steps steps;
     cancel_all(call_outcome::cancelled, now, steps);
     ended_ = true;
@@ -190,8 +195,7 @@ class [[nodiscard]] resilient_call {
   constexpr std::uint32_t attempts() const noexcept { return sent_; }
 
  private:
-  static constexpr bool retries =
-      (std::is_same_v<std::remove_const_t<Policies>, retry_policy> || ...);
+  static constexpr bool retries = count_of<retry_policy> != 0;
 
   template <class P>
   using permit_of =

@@ -42,7 +42,7 @@ class retry_budget {
   constexpr void deposit(instant now) noexcept { credits_.add(credit_, now); }
 
   /// Pays for one retry, or refuses it.
-  constexpr bool try_withdraw(instant now) noexcept {
+  [[nodiscard]] constexpr bool try_withdraw(instant now) noexcept {
     if (balance(now) == 0) return false;
     credits_.add(-cost_, now);
     return true;

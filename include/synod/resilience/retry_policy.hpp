@@ -77,13 +77,13 @@ class retried_call {
 
   /// An attempt failed and may be repeated: when the next one begins. None where all attempts are
   /// used up, and where the pause would last until the deadline: the caller learns it now.
-  constexpr std::optional<instant> failed(instant now, splitmix64& random) noexcept {
+  [[nodiscard]] constexpr std::optional<instant> failed(instant now, splitmix64& random) noexcept {
     return repeat_after(backoff_.next(random), now);
   }
 
   /// The same where the server said how long to wait. That overrides the backoff, which begins anew
   /// (gRPC, A6).
-  constexpr std::optional<instant> pushed_back(duration pause, instant now) noexcept {
+  [[nodiscard]] constexpr std::optional<instant> pushed_back(duration pause, instant now) noexcept {
     backoff_ = SYNOD_MUTANT(pushback_keeps_the_backoff, policy_.backoff(), backoff_);
     return repeat_after(pause, now);
   }

@@ -37,7 +37,7 @@ class token_bucket {
   }
 
   /// Takes n tokens, or none where there are less.
-  constexpr bool try_take(instant now, std::uint64_t n = 1) noexcept {
+  [[nodiscard]] constexpr bool try_take(instant now, std::uint64_t n = 1) noexcept {
     refill(now);
     if (tokens_ < n) return false;
     tokens_ -= n;

@@ -23,6 +23,19 @@ struct key_hook {
 
 // --- quorums, reflection, resilience and the history checker ---
 
+/// A quorum system.
+struct system_hook {
+  enum id { none, votes_needed, votes_of, names };
+};
+/// A policy of `resilient`.
+struct call_policy_hook {
+  enum id { none, admit, try_take, deposit, try_withdraw, succeeded, failed, allows_retry };
+};
+/// A model of `check_linearizability`.
+struct model_hook {
+  enum id { none, fingerprint, partition, only_looks, transition_of, may_become, bytes, expected };
+};
+
 // --- cores ---
 
 /// The sink of a `core_host`.

@@ -6,6 +6,7 @@
 #include <source_location>
 
 #include "synod/base/call_outcome.hpp"
+#include "synod/base/detail/hook_probe.hpp"
 #include "synod/base/random.hpp"
 #include "synod/base/time.hpp"
 #include "synod/resilience/hedging_policy.hpp"
@@ -65,6 +66,43 @@ constexpr auto admit(P& policy, instant now, [[maybe_unused]] splitmix64& random
     return plain_permit{true};
   }
 }
+
+template <class P>
+concept gives_permits =
+    (admits<P> || admits_by_chance<P>) && requires(P& policy, instant now, splitmix64& random) {
+      detail::admit(policy, now, random, {}).finish(call_outcome::success, now);
+    };
+
+template <class P>
+inline constexpr auto wrong_policy_hook =
+    first_wrong(SYNOD_MISTYPED(call_policy_hook, P, admit, gives_permits<P>),
+                SYNOD_MISTYPED(call_policy_hook, P, try_take, gives_tokens<P> && !gives_permits<P>),
+                SYNOD_MISTYPED(call_policy_hook, P, deposit, keeps_a_budget<P>),
+                SYNOD_MISTYPED(call_policy_hook, P, try_withdraw, keeps_a_budget<P>),
+                SYNOD_MISTYPED(call_policy_hook, P, succeeded, throttles_retries<P>),
+                SYNOD_MISTYPED(call_policy_hook, P, failed, throttles_retries<P>),
+                SYNOD_MISTYPED(call_policy_hook, P, allows_retry, throttles_retries<P>));
+
+template <class P, call_policy_hook::id Wrong = wrong_policy_hook<P>>
+struct call_policy_report {
+  using hook = call_policy_hook;
+  static_assert(call_policy<P> || Wrong != hook::none,
+                "resilient: not a policy: it has neither admit(now), try_take(now), deposit(now) "
+                "and try_withdraw(now), nor succeeded(), failed() and allows_retry(). Is .value() "
+                "missing after make?");
+  static_assert(is_not(Wrong, hook::admit),
+                "resilient: a policy that is not const needs `call_permit<P> admit(instant)`");
+  static_assert(is_not(Wrong, hook::try_take),
+                "resilient: a policy that is not const needs `bool try_take(instant)`, and then "
+                "has no `admit`");
+  static_assert(is_not(Wrong, hook::deposit) && is_not(Wrong, hook::try_withdraw),
+                "resilient: a budget that is not const needs `void deposit(instant)` and `bool "
+                "try_withdraw(instant)`");
+  static_assert(is_not(Wrong, hook::succeeded) && is_not(Wrong, hook::failed) &&
+                    is_not(Wrong, hook::allows_retry),
+                "resilient: a throttle that is not const needs `void succeeded()`, `void failed()` "
+                "and `bool allows_retry()`");
+};
 
 /// Once a call.
 template <class P>

@@ -6,7 +6,11 @@
 #include <source_location>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
+
+#define SYNOD_KEEP_POLICY \
+  SYNOD_DELETED("a permit refers to its policy: store the policy in a variable first")
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -41,6 +45,13 @@ class calls_under_way {
 
   std::uint32_t count_ = 0;
   std::source_location last_;
+};
+
+/// What `->` of a temporary result makes of a policy that gives permits.
+template <class Base>
+struct temporary_policy : Base {
+  using Base::Base;
+  bool admit(auto&&...) const SYNOD_KEEP_POLICY;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
