@@ -83,6 +83,7 @@ nav:
   - Reference:
       - glossary.md
       - options.md
+      - hooks.md
       - errors.md
       - tools.md
       - compatibility.md

@@ -41,10 +41,10 @@ class checksum_machine {
 };
 
 struct counting_handler {
-  std::uint64_t applied = 0;
+  std::uint64_t answered = 0;
   std::uint64_t failed = 0;
   void on_answer(synod::ticket, synod::answer const& a) noexcept {
-    ++(a.what == synod::outcome::response ? applied : failed);
+    ++(a.what == synod::outcome::response ? answered : failed);
   }
 };
 
@@ -83,7 +83,7 @@ class cluster {
 
   void propose(synod::payload entries) { nodes_[0].propose({++tickets_}, entries, now_); }
 
-  std::uint64_t answered() const { return heard_[0].applied; }
+  std::uint64_t answered() const { return heard_[0].answered; }
   std::uint64_t failed() const { return heard_[0].failed; }
 
   /// One round: the leader's store completes, every follower takes its messages, writes and

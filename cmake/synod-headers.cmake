@@ -277,6 +277,7 @@ set(SYNOD_HEADERS
   synod/consensus/fingerprint.hpp
   synod/consensus/log.hpp
   synod/consensus/log_protocol.hpp
+  synod/consensus/detail/host_hooks.hpp
   synod/consensus/log_view.hpp
   synod/consensus/payload.hpp
   synod/consensus/policies.hpp
@@ -406,6 +407,7 @@ set(SYNOD_HEADERS
   synod/store/file_log/write_queue.hpp
   synod/store/log_identity.hpp
   synod/store/log_store.hpp
+  synod/store/detail/store_hooks.hpp
   synod/store/log_table.hpp
   synod/store/memory_log.hpp
   synod/store/memory_record.hpp
@@ -470,6 +472,7 @@ set(SYNOD_HEADERS
   synod/wire/peer_address.hpp
   synod/wire/peer_frames.hpp
   synod/wire/peer_handler.hpp
+  synod/wire/detail/peer_hooks.hpp
   synod/wire/peer_hello.hpp
   synod/wire/peer_options.hpp
   synod/node/detail/cluster_history.hpp
@@ -492,6 +495,9 @@ set(SYNOD_HEADERS
   synod/machine/disk_machine.hpp
   synod/machine/detail/frozen_copy.hpp
   synod/machine/detail/typed_checks.hpp
+  synod/machine/detail/byte_machine_hooks.hpp
+  synod/machine/detail/disk_machine_hooks.hpp
+  synod/machine/detail/machine_hooks.hpp
   synod/node/detail/plain/backup_source.hpp
   synod/node/detail/call_router.hpp
   synod/node/detail/plain/client_table.hpp
@@ -547,7 +553,8 @@ set(SYNOD_HEADERS
   synod/node/detail/initial_state_check.hpp
   synod/replica/detail/follower_reads.hpp
   synod/replica/detail/history_entries.hpp
-  synod/replica/detail/hook_checks.hpp
+  synod/replica/detail/handler_hooks.hpp
+  synod/replica/detail/sink_hooks.hpp
   synod/replica/detail/apply_costs.hpp
   synod/service/era_options.hpp
   synod/service/limits.hpp
@@ -784,6 +791,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/store/store_scan.hpp
   synod/shard/detail/store/store_transaction.hpp
   synod/shard/detail/transactions/transaction_hooks.hpp
+  synod/shard/detail/transactions/transaction_checks.hpp
   synod/shard/detail/transactions/transaction_messages.hpp
   synod/shard/detail/transactions/transaction_runner.hpp
   synod/shard/detail/transactions/transaction_table.hpp
@@ -823,6 +831,7 @@ set(SYNOD_HEADERS
   synod/sim/detail/simulated_driver.hpp
   synod/sim/detail/simulated_member.hpp
   synod/sim/detail/stated_costs.hpp
+  synod/sim/detail/model_hooks.hpp
   synod/coordination/detail/name_turns.hpp
   synod/coordination/detail/store_claim.hpp
   synod/coordination/detail/store_counters.hpp

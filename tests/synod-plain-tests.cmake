@@ -131,6 +131,11 @@ add_test(NAME format
     -P "${CMAKE_CURRENT_SOURCE_DIR}/format/check.cmake")
 set_tests_properties(format PROPERTIES TIMEOUT 300 SKIP_REGULAR_EXPRESSION "SKIPPED: ")
 
+if(Python3_FOUND)
+  add_test(NAME hook_list COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/hooks/check_hook_list.py")
+  set_tests_properties(hook_list PROPERTIES TIMEOUT 120 LABELS must_not_compile)
+endif()
+
 # Every tests/must_not_compile/*.cpp, see the README there.
 if(Python3_FOUND)
   file(GLOB refused CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/must_not_compile/*.cpp")

@@ -68,7 +68,6 @@ store_kind kind_of(fs::path const& log, store_kind if_empty) {
 template <class Store, class Options>
 opened_log open(node_options const& options, std::function<void()> on_progress) {
   Options chosen;
-  chosen.entropy = adapters::random_bits();
   chosen.sync_delay = synod::milliseconds(options.sync_delay_ms);
   chosen.on_progress = std::move(on_progress);
   chosen.max_snapshot_version = synod::snapshot_version;

@@ -3,7 +3,6 @@
 #include <cstdio>
 #include <filesystem>
 #include <functional>
-#include <random>
 #include <semaphore>
 #include <string>
 #include <vector>
@@ -18,8 +17,6 @@ using synod::adapters::rocksdb_log;
 synod::result<rocksdb_log> open_log(std::string const& directory,
                                     std::function<void()> wake_the_loop) {
   synod::adapters::rocksdb_options options;
-  std::random_device draw;
-  options.entropy = std::uint64_t{draw()} << 32 | draw();  // identifies this disk
   options.on_progress = std::move(wake_the_loop);
   std::string why;
   auto log = rocksdb_log::open(directory, {"cluster-of-three", {1}}, options, why);

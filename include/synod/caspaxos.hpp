@@ -2,6 +2,9 @@
 // The main header of CASPaxos: a register that a group of nodes shares, without a log.
 #pragma once
 
+// First, so that its errors list few headers.
+#include "synod/replica/detail/sink_hooks.hpp"
+
 #include "synod/caspaxos/core.hpp"
 #include "synod/caspaxos/message.hpp"
 #include "synod/caspaxos/replicated_register.hpp"

@@ -30,12 +30,20 @@ template <class Machine>
 class [[nodiscard]] database_opener {
   static_assert(detail::is_disk_machine<Machine>,
                 "open_database: the machine must derive from synod::disk_machine");
+  static_assert(sizeof(detail::machine_report<Machine>) != 0);
 
  public:
   /// For `open_database` and `adopt_database`.
   template <class... Arguments>
   explicit database_opener(bool adopts, Arguments... arguments)
-      : source_{[... kept = std::move(arguments)] { return std::make_unique<Machine>(kept...); },
+      : source_{[... kept = std::move(arguments)] {
+                  // An abstract one has been reported.
+                  if constexpr (detail::has_right_hooks<Machine>) {
+                    return std::make_unique<Machine>(kept...);
+                  } else {
+                    return std::unique_ptr<disk_machine>{};
+                  }
+                },
                 adopts} {}
 
   /// For the service.

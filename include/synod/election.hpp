@@ -2,6 +2,9 @@
 // The main header of elections: a group of nodes has a leader, without a log.
 #pragma once
 
+// First, so that its errors list few headers.
+#include "synod/replica/detail/sink_hooks.hpp"
+
 #include "synod/election/ballot_leader.hpp"
 #include "synod/election/node.hpp"
 #include "synod/store/memory_record.hpp"

@@ -16,6 +16,10 @@
 #include <string>
 #include <utility>
 
+// First, so that their errors list few headers.
+#include "synod/machine/detail/byte_machine_hooks.hpp"
+#include "synod/machine/detail/machine_hooks.hpp"
+
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/adapters/asio/service_node.hpp"
 #include "synod/base/abi.hpp"
@@ -115,6 +119,8 @@ class basic_service : protected adapters::running_host {
 /// `paxos::core`.
 template <class Machine, class Core = raft::core<raft_on_any_log>>
 class service : public basic_service<detail::any_typed_machine>, public replicated<Machine> {
+  static_assert(sizeof(detail::service_report<Machine>) != 0);
+
  public:
   /// Runs in a thread of its own. `initial` only bootstraps a new cluster. Throws `service_error`.
   explicit service(service_options const& options, Machine initial = {})
@@ -169,6 +175,8 @@ class service : public basic_service<detail::any_typed_machine>, public replicat
 /// Its calls are `byte_command` and `byte_question`; it has no versions.
 template <queryable Machine, class Core>
 class service<Machine, Core> : public basic_service<Machine>, public replicated<byte_machine> {
+  static_assert(sizeof(typename detail::byte_machine_finding<Machine>::report) != 0);
+
   using base = basic_service<Machine>;
 
  public:

@@ -18,6 +18,9 @@
 #include <utility>
 #include <vector>
 
+// First, so that its errors list few headers.
+#include "synod/shard/detail/transactions/transaction_checks.hpp"
+
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
 #include "synod/base/contract.hpp"
@@ -95,6 +98,8 @@ class cluster_parts {
 ///     bank.wait_until_balanced().value();
 template <class Machine>
 class sharded_cluster : private detail::sharding::cluster_parts, public sharded<Machine> {
+  static_assert(sizeof(detail::sharding::sharded_report<Machine>) != 0);
+
   using caller = std::source_location;
 
  public:

@@ -11,6 +11,9 @@
 #include <utility>
 
 // First, so that an error in a call has a short include trace.
+// First, so that its errors list few headers.
+#include "synod/shard/detail/transactions/transaction_checks.hpp"
+
 #include "synod/shard/detail/calls/call_keys.hpp"
 
 #include "synod/adapters/asio/detail/sharded_host.hpp"
@@ -31,6 +34,8 @@ namespace synod::inline SYNOD_ABI {
 ///     auto const balance = bank.call(deposit{"ann", 100});
 template <class Machine>
 class sharded_service : private adapters::detail::host_runner, public sharded<Machine> {
+  static_assert(sizeof(detail::sharding::sharded_report<Machine>) != 0);
+
  public:
   /// Runs in its own thread. Each shard of a new service starts as a copy of its first leader's
   /// `initial`, so pass the same on all nodes. Throws `service_error`.

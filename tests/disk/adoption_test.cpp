@@ -100,11 +100,12 @@ TEST_CASE("a migration waits for all nodes, and continues after a failure") {
   CHECK(second->metrics().state_diverged == log_index{});
 }
 
+struct tidied_store : file_store {
+  using file_store::file_store;
+  static constexpr std::uint32_t version = migrating_store::version;
+};
+
 TEST_CASE("a program without the finished migrations gets their result when it joins") {
-  struct tidied_store : migrating_store {
-    using migrating_store::migrating_store;
-    void migrate() = delete;
-  };
   site const at;
   auto const first = at.start<migrating_store>(1);
   CHECK(has_value(*at.start<tidied_store>(2, 2, true), "a", "12"));

@@ -10,16 +10,6 @@
 
 namespace {
 
-struct handler_with_another_budget {
-  static int budget() { return 0; }
-};
-static_assert(!synod::detail::has_budget<handler_with_another_budget>);
-
-struct call_with_a_renewal_field {
-  bool is_renewal = true;
-};
-static_assert(!synod::detail::is_renewal<call_with_a_renewal_field>);
-
 // Otherwise a new leader could keep a later part of an ordered batch without an earlier one.
 TEST_CASE("a part of a proposal waits until the previous part is committed",
           "[parts_overtake_commits]") {

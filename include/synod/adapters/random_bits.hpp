@@ -31,6 +31,12 @@ inline std::uint64_t random_bits() {
 #endif
 }
 
+namespace detail {
+inline std::uint64_t given_or_random(std::uint64_t entropy) {
+  return entropy != 0 ? entropy : random_bits();
+}
+}  // namespace detail
+
 }  // namespace synod::inline SYNOD_ABI::adapters
 
 #include "synod/base/detail/restore_macros.inc"

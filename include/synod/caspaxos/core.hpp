@@ -31,6 +31,7 @@
 #include "synod/caspaxos/configuration.hpp"
 #include "synod/caspaxos/message.hpp"
 #include "synod/caspaxos/record.hpp"
+#include "synod/consensus/detail/host_hooks.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/protocol.hpp"
 #include "synod/consensus/record_store.hpp"
@@ -177,6 +178,13 @@ class core {
     if (is_running()) stop({errc::write_failed, "caspaxos: a write failed"}, host);
   }
 
+  /// Names the member that is wrong with the host.
+  template <class Event, class Host>
+    requires(!effect_sink<Host, core>)
+  void step(Event const&, instant, Host&) noexcept {
+    static_assert(sizeof(synod::detail::host_report<Host, core>) != 0);
+  }
+
   std::optional<instant> next_deadline() const noexcept {
     return change_ ? std::optional{std::min(retry_at_, change_->until)} : std::nullopt;
   }
@@ -199,9 +207,11 @@ class core {
   }
 
   /// What it has promised and accepted, as of the last write issued.
-  paxos::acceptor<versioned> const& acceptor_state() const noexcept { return acceptor_; }
+  paxos::acceptor<versioned> const& acceptor_state() const& noexcept { return acceptor_; }
+  paxos::acceptor<versioned> acceptor_state() const&& { return acceptor_; }
   /// The latest configuration that it has heard of.
-  configuration const& config() const noexcept { return config_; }
+  configuration const& config() const& noexcept { return config_; }
+  configuration config() const&& { return config_; }
   /// Whether it works on a change.
   bool is_busy() const noexcept { return change_.has_value(); }
 

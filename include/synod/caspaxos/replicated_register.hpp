@@ -34,8 +34,7 @@ namespace synod::inline SYNOD_ABI::caspaxos {
 /// Changes made at one node take effect in their order; those that come while others are under way
 /// go together, with the next round trip. Those of different nodes get in each other's way: it is
 /// fastest where one node makes most of them. The value travels whole with every round trip.
-template <std::regular Value, record_store<record<Value>> Store,
-          message_transport<message<Value>> Transport, class Quorum = majority>
+template <std::regular Value, class Store, class Transport, class Quorum = majority>
 class replicated_register {
  public:
   using message = caspaxos::message<Value>;
@@ -81,7 +80,8 @@ class replicated_register {
     add({{}, std::move(told), now + timeout, membership{}}, now);
   }
   /// The acceptors, and whether the register is erased, as far as this node has heard.
-  configuration const& config() const noexcept { return host_.core().config(); }
+  configuration const& config() const& noexcept { return host_.core().config(); }
+  configuration config() const&& { return host_.core().config(); }
 
   /// A message of another node.
   void receive(node_id from, message const& what, instant now) {
@@ -99,7 +99,8 @@ class replicated_register {
   }
 
   /// Why it has stopped; errc::ok while it runs. It stops when its store fails, or epochs end.
-  error const& stopped() const noexcept { return host_.stopped(); }
+  error const& stopped() const& noexcept { return host_.stopped(); }
+  error stopped() const&& { return host_.stopped(); }
 
  private:
   struct waiting {
@@ -126,6 +127,8 @@ class replicated_register {
     friend bool operator==(all_of, all_of) = default;
   };
   using core = caspaxos::core<Value, all_of, Quorum>;
+  static_assert(
+      sizeof(typename synod::detail::record_host_finding<core, Store, Transport>::report) != 0);
   using host = record_host<core, Store, Transport>;
   struct sink {
     replicated_register& self;

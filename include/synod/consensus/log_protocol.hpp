@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/hook_probe.hpp"
 #include "synod/base/fixed_vector.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/consensus/log.hpp"
@@ -131,6 +132,19 @@ concept has_accepted = requires(Host& host, ticket id, log_position first) {
 };
 
 template <class Host>
+concept vetoes_campaigns = requires(Host& host) {
+  { host.may_campaign() } -> std::convertible_to<bool>;
+};
+template <class Host>
+concept vetoes_commits = requires(Host& host) {
+  { host.may_commit() } -> std::convertible_to<bool>;
+};
+template <class Host>
+inline constexpr host_hook::id wrong_optional_host_hook =
+    first_wrong(SYNOD_MISTYPED(host_hook, Host, may_campaign, vetoes_campaigns<Host>),
+                SYNOD_MISTYPED(host_hook, Host, may_commit, vetoes_commits<Host>));
+
+template <class Host>
 constexpr void notify_appended(Host& host, ticket id, log_position first) noexcept {
   if constexpr (!has_appended<Host> && has_accepted<Host>) {
     host.accepted(id, first);
@@ -150,7 +164,7 @@ concept log_host = effect_sink<Host, Core> &&
                      { host.storage() } noexcept -> std::same_as<typename Core::storage const&>;
                      requires detail::has_appended<Host> || detail::has_accepted<Host>;
                      { host.refused(t, y, leader) } noexcept;
-                   };
+                   } && detail::wrong_optional_host_hook<Host> == detail::host_hook::none;
 
 /// A storage that keeps a snapshot: `snapshot()` is the newest durable one, or the one that a write
 /// issued last installs; empty where there is none.

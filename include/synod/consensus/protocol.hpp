@@ -31,6 +31,13 @@ constexpr std::uint64_t seed_of_node(std::uint64_t seed, node_id self) noexcept 
 /// Tells a host that forgot a field from a message that has lost its payload.
 template <class Number>
 inline constexpr Number omitted = ~Number{0};
+
+/// As a member, it keeps an aggregate from being copied or moved.
+struct refers_to_the_message {
+  constexpr refers_to_the_message() = default;
+  refers_to_the_message(refers_to_the_message const&) = delete;  // queue the message, not the event
+  refers_to_the_message& operator=(refers_to_the_message const&) = delete;
+};
 }  // namespace detail
 
 /// Time has passed: `next_deadline` is due. An earlier one does nothing.
@@ -48,13 +55,15 @@ struct write_failed {
 
 /// A message arrived, with so many payload entries, of so many bytes together, beside it. A part of
 /// a snapshot has bytes and no entries. Omitting a number that the message needs is a contract
-/// violation; `core_host` fills both in. This refers to the message: queue that, not the event.
+/// violation; `core_host` fills both in. The event refers to the message, so it cannot be copied or
+/// moved: queue the message.
 template <class Message>
 struct received {
   node_id from;
   Message const& message;
   std::uint32_t entries = detail::omitted<std::uint32_t>;
   std::uint64_t bytes = detail::omitted<std::uint64_t>;
+  [[no_unique_address]] detail::refers_to_the_message not_copyable{};
 };
 
 /// The connection to a node has ended, and what came by it was stepped before. A hint: the node may

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/consensus/durability.hpp"
 
@@ -29,9 +30,10 @@ class sealed {
   constexpr write_id needs() const noexcept { return needs_; }
 
   /// The message, or null while its write is not covered.
-  constexpr Message const* open(durable const& upto) const noexcept {
+  constexpr Message const* open(durable const& upto) const& noexcept {
     return upto.covers(needs_) ? &message_ : nullptr;
   }
+  Message const* open(durable const& upto) const&& SYNOD_DELETED("store it in a variable first");
 
  private:
   Message message_{};

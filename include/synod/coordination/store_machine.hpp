@@ -135,7 +135,7 @@ struct store_machine {
   SYNOD_LAZY void advance_to(context const& in, std::int64_t revision);
 
   /// The keys of this lease, up to `limit`.
-  SYNOD_LAZY std::size_t count_keys(lease_id lease, std::size_t limit) const;
+  SYNOD_LAZY std::size_t synod_count_keys(lease_id lease, std::size_t limit) const;
   SYNOD_LAZY void lease_ended(context const& in, lease_id ended);
   SYNOD_LAZY std::optional<instant> next_deadline() const;
   SYNOD_LAZY void expire(context const& in);

@@ -23,6 +23,7 @@
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
 #include "synod/consensus/ballots.hpp"
+#include "synod/consensus/detail/host_hooks.hpp"
 #include "synod/consensus/fingerprint.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/log_protocol.hpp"
@@ -176,6 +177,13 @@ class ballot_leader {
     host.stopped({errc::write_failed, "election: a write failed"});
   }
 
+  /// Names the member that is wrong with the host.
+  template <class Event, class Host>
+    requires(!effect_sink<Host, ballot_leader>)
+  void step(Event const&, instant, Host&) noexcept {
+    static_assert(sizeof(synod::detail::host_report<Host, ballot_leader>) != 0);
+  }
+
   std::optional<instant> next_deadline() const noexcept { return deadline_; }
   durable const& durable_upto() const noexcept { return writes_.upto(); }
   char const* broken_invariant() const noexcept {
@@ -198,7 +206,8 @@ class ballot_leader {
 
   /// Who leads, as of the end of the last round; nobody where no leader that reaches a quorum
   /// answers this node.
-  leadership const& current() const noexcept { return told_; }
+  leadership const& current() const& noexcept { return told_; }
+  leadership current() const&& { return told_; }
   /// Until when no other node leads, whatever becomes of the network, by the clock that this node
   /// is told. Empty where it does not lead, or there are no leases.
   std::optional<instant> leads_until() const noexcept {

@@ -23,10 +23,11 @@ namespace synod::inline SYNOD_ABI::election {
 /// Ballot leader election over a transport and a store. It has no thread and no clock: the program
 /// passes in messages and the time. The store keeps one number, a write for each new leader; with
 /// `memory_record<ballot>` ballots may come again once a majority has restarted.
-template <record_store<ballot> Store, message_transport<heartbeat> Transport,
-          class Detector = deadline_detector, class Quorum = majority>
+template <class Store, class Transport, class Detector = deadline_detector, class Quorum = majority>
 class node {
   using core = ballot_leader<Detector, Quorum>;
+  static_assert(
+      sizeof(typename synod::detail::record_host_finding<core, Store, Transport>::report) != 0);
 
  public:
   /// Told each change: who leads, and whether it is this node. It must not call the node.
@@ -54,11 +55,13 @@ class node {
   std::optional<instant> next_deadline() const noexcept { return host_.core().next_deadline(); }
 
   /// Who leads, as of the end of the last round.
-  leadership const& current() const noexcept { return host_.core().current(); }
+  leadership const& current() const& noexcept { return host_.core().current(); }
+  leadership current() const&& { return host_.core().current(); }
   /// As of `ballot_leader`: until when no other node leads. Empty without `options::lease`.
   std::optional<instant> leads_until() const noexcept { return host_.core().leads_until(); }
   /// Why it has stopped; errc::ok while it runs. It stops when its store fails.
-  error const& stopped() const noexcept { return host_.stopped(); }
+  error const& stopped() const& noexcept { return host_.stopped(); }
+  error stopped() const&& { return host_.stopped(); }
 
  private:
   using host = record_host<core, Store, Transport>;

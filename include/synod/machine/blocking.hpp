@@ -49,7 +49,8 @@ class blocking {
   template <std::convertible_to<T> Value = T>
   constexpr blocking(Value&& answer) : answer_(std::in_place, std::forward<Value>(answer)) {}
 
-  constexpr std::optional<T> const& answer() const noexcept { return answer_; }
+  constexpr std::optional<T> const& answer() const& noexcept { return answer_; }
+  constexpr std::optional<T> answer() const&& { return answer_; }
 
  private:
   std::optional<T> answer_;

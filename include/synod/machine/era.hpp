@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <concepts>
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
@@ -28,15 +29,14 @@ struct era {
 namespace detail {
 
 template <class Machine>
+concept has_era_hook = requires(Machine& machine, context const& in, era const& begun) {
+  { machine.era_began(in, begun) } -> std::same_as<void>;
+};
+
+template <class Machine>
 void run_era_hook([[maybe_unused]] Machine& machine, [[maybe_unused]] context const& in,
                   [[maybe_unused]] era const& begun) {
-  if constexpr (requires { machine.era_began(in, begun); }) {
-    machine.era_began(in, begun);
-  } else {
-    static_assert(
-        !requires { machine.era_began(begun); },
-        "machine: write `void era_began(synod::context const&, synod::era const&)`");
-  }
+  if constexpr (has_era_hook<Machine>) machine.era_began(in, begun);
 }
 
 }  // namespace detail

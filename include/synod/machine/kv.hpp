@@ -140,7 +140,8 @@ class kv {
     return whole;
   }
 
-  kv_limits const& limits() const noexcept { return limits_; }
+  kv_limits const& limits() const& noexcept { return limits_; }
+  kv_limits limits() const&& { return limits_; }
   /// The sizes of a key and of a value can only be raised, so that stored data stays readable.
   void visit_limits(limit_visitor const& visit) {
     auto const raise = [&](char const* name, std::uint32_t& value) {

@@ -72,16 +72,14 @@ class limit_visitor {
 namespace detail {
 
 template <class Machine>
-concept lists_limits =
-    requires(Machine& machine, limit_visitor const& visit) { machine.visit_limits(visit); };
+concept lists_limits = requires(Machine& machine, limit_visitor const& visit) {
+  { machine.visit_limits(visit) } -> std::same_as<void>;
+};
 
 /// Calls the hook, if there is one.
 template <class Machine>
 void visit_limits_of([[maybe_unused]] Machine& machine,
                      [[maybe_unused]] limit_visitor const& visit) {
-  static_assert(
-      lists_limits<Machine> || !requires(limit_visitor& other) { machine.visit_limits(other); },
-      "machine: write `void visit_limits(synod::limit_visitor const&)`");
   if constexpr (lists_limits<Machine>) machine.visit_limits(visit);
 }
 void change_limits(auto& machine, auto const& decide) {

@@ -35,8 +35,7 @@ template <class... Calls>
 struct hidden {};
 
 /// A machine that acts differently from some version on says which one it is:
-/// `static constexpr std::uint32_t version = 2;`. A `version` that is not static is state like any
-/// other.
+/// `static constexpr std::uint32_t version = 2;`.
 template <class Machine>
 concept has_version = !requires {
   requires std::is_member_pointer_v<decltype(&Machine::version)>;

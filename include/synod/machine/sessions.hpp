@@ -6,9 +6,11 @@
 #include <array>
 #include <utility>
 
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/protocol_version.hpp"
 #include "synod/base/result.hpp"
+#include "synod/machine/detail/byte_machine_hooks.hpp"
 #include "synod/machine/detail/call_kind.hpp"
 #include "synod/machine/detail/history_commands.hpp"
 #include "synod/machine/detail/session_snapshot.hpp"
@@ -18,18 +20,6 @@
 #include "synod/machine/state_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::machine {
-
-/// An inner machine that wants to know of sessions that ended, closed or expired.
-template <class M>
-concept minds_sessions = requires(M& m, log_index session) {
-  { m.session_ended(session) } noexcept;
-};
-
-/// A machine that knows how large its responses become.
-template <class M>
-concept bounds_its_responses = requires(M const& m) {
-  { m.max_response_bytes() } noexcept -> std::same_as<std::size_t>;
-};
 
 /// Executes the requests of client sessions on `Inner`.
 ///
@@ -56,11 +46,22 @@ concept bounds_its_responses = requires(M const& m) {
 /// 256 bytes for the next one; larger ones are given back. So requests allocate nothing, once their
 /// places have grown, if their responses are of at most 256 bytes (and Inner does not). Logarithmic
 /// in the open sessions for each command and for each session that ends.
-template <state_machine Inner>
+template <class Inner>
 class sessions {
+  static_assert(sizeof(typename synod::detail::byte_machine_finding<Inner>::report) != 0);
+
  public:
+  using synod_checked_wrapper = void;
   /// For synod's replicas and nodes.
   using history_access = detail::history_commands<sessions>;
+
+  /// See `detail::derivable`.
+  template <class Base>
+  struct as_temporary : Base {
+    using Base::Base;
+    SYNOD_CALL_ON_RVALUE(inner)
+    SYNOD_CALL_ON_RVALUE(limits)
+  };
 
   /// The default limits, around a default machine.
   sessions() = default;
@@ -168,8 +169,10 @@ class sessions {
                                                             : entry.size();
     return head < entry.size() ? synod::detail::call_kind(inner_, entry.subspan(head)) : 0;
   }
-  Inner const& inner() const noexcept { return inner_; }
-  session_limits const& limits() const noexcept { return limits_; }
+  Inner const& inner() const& noexcept { return inner_; }
+  Inner inner() const&& { return inner_; }
+  session_limits const& limits() const& noexcept { return limits_; }
+  session_limits limits() const&& { return limits_; }
   /// Its own, and those of `Inner`.
   void visit_limits(limit_visitor const& visit) { history_access::visit_limits(*this, visit); }
   std::size_t open_sessions() const noexcept { return open_.size(); }
@@ -178,7 +181,8 @@ class sessions {
     return open_.has_reply(request.session, request.sequence);
   }
   /// The last list that a `session_nodes` brought; empty: none has.
-  std::span<std::byte const> nodes() const noexcept { return nodes_; }
+  std::span<std::byte const> nodes() const& noexcept { return nodes_; }
+  std::span<std::byte const> nodes() const&& SYNOD_DELETED("store it in a variable first");
   /// The highest `protocol_version` that every node knows, as the log says; 0: it says nothing yet.
   std::uint32_t protocol() const noexcept { return protocol_; }
   /// Set by `session_cluster_id`; 0: none yet.

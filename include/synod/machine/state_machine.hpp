@@ -108,6 +108,21 @@ concept expires = requires(M machine, M const same, instant now) {
   { machine.expire(now) } noexcept;
 };
 
+namespace machine {
+
+/// An inner machine that wants to know of sessions that ended, closed or expired.
+template <class M>
+concept minds_sessions = requires(M& m, log_index session) {
+  { m.session_ended(session) } noexcept;
+};
+
+/// A machine that knows how large its responses become.
+template <class M>
+concept bounds_its_responses = requires(M const& m) {
+  { m.max_response_bytes() } noexcept -> std::same_as<std::size_t>;
+};
+
+}  // namespace machine
 }  // namespace synod::inline SYNOD_ABI
 
 #include "synod/base/detail/restore_macros.inc"

@@ -34,6 +34,7 @@
 #include "synod/machine/detail/failed_command.hpp"
 #include "synod/machine/detail/frozen_copy.hpp"
 #include "synod/machine/detail/known_version.hpp"
+#include "synod/machine/detail/machine_hooks.hpp"
 #include "synod/machine/detail/typed_checks.hpp"
 #include "synod/machine/limit_visitor.hpp"
 #include "synod/machine/part.hpp"
@@ -43,18 +44,6 @@
 #include "synod/reflect/open_struct.hpp"
 
 namespace synod::inline SYNOD_ABI {
-
-namespace detail {
-
-// Where each list begins among all calls, and where the last one ends.
-template <class... Lists>
-consteval auto list_offsets(calls<Lists...>) {
-  static_assert(((count_of<Lists> <= numbers_per_list) && ...), "calls: more than 2048 in a list");
-  std::size_t sum = 0;
-  return std::array<std::size_t, sizeof...(Lists) + 1>{0, (sum += count_of<Lists>)...};
-}
-
-}  // namespace detail
 
 /// A machine whose calls are structs, as `state_machine`, `queryable` and `saveable` want it: the
 /// bytes of commands, answers and snapshots, equality and fingerprint come from the structs
@@ -71,19 +60,28 @@ consteval auto list_offsets(calls<Lists...>) {
 /// Each part (machine/part.hpp) has numbers and an agreed version of its own.
 template <class Machine>
 class typed_machine {
+  static_assert(sizeof(detail::machine_report<Machine>) != 0);
   static_assert(detail::expect_reflected<Machine>() && detail::expect_owner<Machine>());
-  static_assert(detail::expect_deadlines<Machine>());
   static_assert(detail::expect_parts<Machine>());
-  static_assert(detail::expect_leases<Machine>());
 
  public:
+  using synod_checked_wrapper = void;
+
   /// Stands for the answer of an `apply` that returns void.
   struct nothing {};
+
+  /// See `detail::derivable`.
+  template <class Base>
+  struct as_temporary : Base {
+    using Base::Base;
+    SYNOD_CALL_ON_RVALUE(value)
+  };
 
   typed_machine() = default;
   explicit typed_machine(Machine initial) : machine_(std::move(initial)) {}
 
-  Machine const& value() const noexcept { return machine_; }
+  Machine const& value() const& noexcept { return machine_; }
+  Machine value() const&& { return machine_; }
   /// Whether some node has told what its program knows: from then on only what all know is done.
   bool has_agreed() const noexcept { return !agreed_.heard.empty(); }
   /// What the nodes have told of the machine (0), or of its n-th part.

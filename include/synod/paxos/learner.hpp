@@ -41,8 +41,10 @@ class learner {
   }
 
   /// The proposal it follows, and who has accepted that.
-  constexpr proposal<Value> const& latest() const noexcept { return latest_; }
-  constexpr voter_set const& acceptors() const noexcept { return accepted_.yes(); }
+  constexpr proposal<Value> const& latest() const& noexcept { return latest_; }
+  constexpr proposal<Value> latest() const&& { return latest_; }
+  constexpr voter_set const& acceptors() const& noexcept { return accepted_.yes(); }
+  constexpr voter_set acceptors() const&& { return accepted_.yes(); }
 
   friend constexpr bool operator==(learner const&, learner const&) = default;
 

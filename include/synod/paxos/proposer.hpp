@@ -32,7 +32,8 @@ class proposer {
   constexpr proposer(proposal_number const& number, std::size_t count) noexcept
       : number_(number), promises_(election_quorum<Quorum>(count)) {}
 
-  constexpr proposal_number const& number() const noexcept { return number_; }
+  constexpr proposal_number const& number() const& noexcept { return number_; }
+  constexpr proposal_number number() const&& { return number_; }
 
   /// An acceptor has promised `n`, and told the highest-numbered proposal it had accepted. True
   /// once: when a quorum has promised the number of this attempt. What comes later says nothing.
@@ -51,7 +52,8 @@ class proposer {
   constexpr bool may_propose() const noexcept { return promises_.now() == verdict::won; }
 
   /// The highest-numbered proposal that any of them had accepted: it may be chosen already.
-  constexpr std::optional<proposal<Value>> const& highest() const noexcept { return highest_; }
+  constexpr std::optional<proposal<Value>> const& highest() const& noexcept { return highest_; }
+  constexpr std::optional<proposal<Value>> highest() const&& { return highest_; }
 
   /// Phase 2 (a): the proposal to accept. It has the value of the highest-numbered one; only where
   /// there is none, its own. Not before it may propose.
@@ -60,7 +62,8 @@ class proposer {
   }
 
   /// Who has promised.
-  constexpr voter_set const& promises() const noexcept { return promises_.yes(); }
+  constexpr voter_set const& promises() const& noexcept { return promises_.yes(); }
+  constexpr voter_set promises() const&& { return promises_.yes(); }
 
   friend constexpr bool operator==(proposer const&, proposer const&) = default;
 

@@ -28,6 +28,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
+#include "synod/consensus/detail/host_hooks.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/protocol.hpp"
 #include "synod/consensus/record_store.hpp"
@@ -151,6 +152,13 @@ class single_decree {
     host.stopped({errc::write_failed, "paxos: a write failed"});
   }
 
+  /// Names the member that is wrong with the host.
+  template <class Event, class Host>
+    requires(!effect_sink<Host, single_decree>)
+  void step(Event const&, instant, Host&) noexcept {
+    static_assert(sizeof(synod::detail::host_report<Host, single_decree>) != 0);
+  }
+
   std::optional<instant> next_deadline() const noexcept { return deadline_; }
   durable const& durable_upto() const noexcept { return writes_.upto(); }
 
@@ -173,8 +181,10 @@ class single_decree {
   }
 
   /// What it has promised and accepted, as of the last write issued.
-  paxos::acceptor<Value> const& acceptor_state() const noexcept { return acceptor_; }
-  std::optional<Value> const& chosen() const noexcept { return chosen_; }
+  paxos::acceptor<Value> const& acceptor_state() const& noexcept { return acceptor_; }
+  paxos::acceptor<Value> acceptor_state() const&& { return acceptor_; }
+  std::optional<Value> const& chosen() const& noexcept { return chosen_; }
+  std::optional<Value> chosen() const&& { return chosen_; }
 
   friend bool operator==(single_decree const&, single_decree const&) = default;
 

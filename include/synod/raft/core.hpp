@@ -35,6 +35,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
+#include "synod/consensus/detail/host_hooks.hpp"
 #include "synod/consensus/fingerprint.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/log_protocol.hpp"
@@ -69,6 +70,8 @@ class core {
   static constexpr std::size_t member_capacity = member_capacity_of<Config>;
 
  private:
+  static_assert(sizeof(typename detail::log_reader_finding<typename Config::storage>::report) != 0);
+
   using own_message = basic_message<member_capacity>;
   using messages = typename checked<Config>::messages;
   using system = typename checked<Config>::quorum;
@@ -90,6 +93,15 @@ class core {
   using request = propose;
   /// The protocol's name. All nodes of a group must run the same protocol.
   static constexpr char const* name = elections::name;
+
+  /// See `detail::derivable`.
+  template <class Base>
+  struct as_temporary : Base {
+    using Base::Base;
+    SYNOD_CALL_ON_RVALUE(members)
+    SYNOD_CALL_ON_RVALUE(observe)
+    SYNOD_CALL_ON_RVALUE(durable_upto)
+  };
 
   /// Constructs a node that has not started: it has no deadline, and must not be stepped.
   core() = default;
@@ -300,6 +312,13 @@ class core {
   template <log_host<core> Host>
   void step(commit_allowed, instant, Host& host) noexcept {
     if (is_running() && leads() && advance_commit(s_, s_.log.last_index())) host.decided(s_.commit);
+  }
+
+  /// Names the member that is wrong with the host.
+  template <class Event, class Host>
+    requires(!log_host<Host, core> || (std::same_as<Event, read_index> && !read_host<Host>))
+  void step(Event const&, instant, Host&) noexcept {
+    static_assert(sizeof(detail::log_host_report<Host, core>) != 0);
   }
 
   std::optional<instant> next_deadline() const noexcept { return s_.deadline; }

@@ -40,7 +40,7 @@ namespace synod::inline SYNOD_ABI {
 /// If an `observer` defines them, `applied(index, command, machine)` is called after each entry
 /// (`command` is empty if the entry has none), and `restored(index, machine)` after each restore
 /// from a snapshot. If it has a `budget()`, `apply` stops when that is spent.
-template <log_store Store, state_machine Machine>
+template <class Store, class Machine>
 class applier {
   static constexpr bool shares_buffer = requires(Machine const& m) { m.inner().response_buffer(); };
 

@@ -20,7 +20,7 @@
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/consensus/protocol.hpp"
-#include "synod/replica/detail/hook_checks.hpp"
+#include "synod/replica/detail/sink_hooks.hpp"
 #include "synod/replica/transport.hpp"
 #include "synod/store/log_store.hpp"
 
@@ -36,8 +36,7 @@ namespace synod::inline SYNOD_ABI {
 /// `stepped()`, which is called after each step; and `may_campaign()`, which can veto an election.
 template <protocol Core, class Store, class Transport>
 class core_host {
-  static constexpr bool can_send = transport<Transport, typename Core::message>;
-  static_assert(can_send, "transport lacks: void send(node_id, message const&, payload) noexcept");
+  static_assert(sizeof(typename detail::core_host_finding<Core, Store, Transport>::report) != 0);
 
  public:
   using message = typename Core::message;
@@ -48,13 +47,15 @@ class core_host {
   core_host(Core core, Store& store, Transport net)
       : core_(std::move(core)), store_(&store), net_(std::move(net)) {}
 
-  Core const& core() const noexcept { return core_; }
+  Core const& core() const& noexcept { return core_; }
+  Core core() const&& { return core_; }
   Store& store() noexcept { return *store_; }
   Store const& store() const noexcept { return *store_; }
   Transport& net() noexcept { return net_; }
   bool is_running() const noexcept { return stopped_.code == errc::ok; }
   /// Returns the error that stopped the core, or errc::ok while it is running.
-  error const& stopped() const noexcept { return stopped_; }
+  error const& stopped() const& noexcept { return stopped_; }
+  error stopped() const&& { return stopped_; }
   /// Marks the node as stopped by the fatal error `why`.
   void stop(error why) noexcept { stopped_ = why; }
 
@@ -64,9 +65,12 @@ class core_host {
   template <class Event, class Sink>
   void step(Event const& event, payload content, instant now, Sink&& sink,
             [[maybe_unused]] std::source_location by = std::source_location::current()) noexcept {
-    detail::check_sink_hooks<Sink, typename Core::decision>();
+    using sink_type = std::remove_reference_t<Sink>;
+    constexpr auto wrong = detail::wrong_sink_hook<sink_type, Core, Event>();
     effects<Sink> host{*this, sink, content};
-    if constexpr (std::same_as<Event, propose>) {
+    if constexpr (wrong != detail::sink_hook::none) {
+      static_assert(sizeof(detail::hook_report<wrong, sink_type>) != 0);
+    } else if constexpr (std::same_as<Event, propose>) {
       propose const whole{event.id, event.count,
                           event.bytes != 0 ? event.bytes : content.bytes.size()};
       SYNOD_EXPECTS_OF(
@@ -86,13 +90,18 @@ class core_host {
     }
     // A store that rejects a snapshot chunk or a configuration is left unchanged, so the node must
     // stop immediately.
-    if (host.may_be_rejected) look_for_failure(now, sink);
-    if constexpr (requires { sink.stepped(); }) sink.stepped();
+    if constexpr (wrong == detail::sink_hook::none) {
+      if (host.may_be_rejected) look_for_failure(now, sink);
+    }
+    if constexpr (detail::hears_steps<sink_type>) sink.stepped();
   }
 
   /// Reports completed writes to the core and calls `release`. Returns false if none completed.
   template <class Sink>
   SYNOD_ALWAYS_INLINE bool complete_writes(instant now, Sink&& sink) noexcept {
+    using sink_type = std::remove_reference_t<Sink>;
+    static_assert(sizeof(detail::hook_report<detail::wrong_sink_hook<sink_type, Core, persisted>(),
+                                             sink_type>) != 0);
     bool completed = false;
     while (std::optional<completion> done = store_->poll(now)) {
       step(persisted{*done}, {}, now, sink);
@@ -153,7 +162,7 @@ class core_host {
       new (&self.held_.extend()) held_message{to, {build, needs}};
     }
     void decided(typename Core::decision const& decision) noexcept {
-      if constexpr (requires { sink.decided(decision); }) {
+      if constexpr (detail::hears_decisions<Sink, typename Core::decision>) {
         if constexpr (fallible_store<Store>) {
           if (may_be_rejected && self.store_->failure()) return;
         }
@@ -162,41 +171,46 @@ class core_host {
     }
     void stopped(error why) noexcept { self.stopped_ = why; }
     bool may_campaign() const noexcept {
-      if constexpr (requires { sink.may_campaign(); }) return sink.may_campaign();
+      if constexpr (detail::vetoes_campaigns<Sink>) return sink.may_campaign();
       return true;
     }
 
     bool may_commit() const noexcept {
-      if constexpr (requires { sink.may_commit(); }) return sink.may_commit();
+      if constexpr (detail::vetoes_commits<Sink>) return sink.may_commit();
       return true;
     }
 
     Store const& storage() noexcept { return *self.store_; }
     void appended(ticket, log_position first) noexcept {
-      constexpr bool has_it = requires { sink.appended(first); };
-      static_assert(has_it, "core_host: the sink lacks: void appended(log_position first)");
-      if constexpr (has_it) sink.appended(first);
+      if constexpr (detail::hears_appends<Sink>) {
+        sink.appended(first);
+      } else {
+        static_assert(sizeof(detail::hook_report<detail::sink_hook::appended, Sink>) != 0);
+      }
     }
     [[deprecated("use appended")]] void accepted(ticket id, log_position first) noexcept {
       appended(id, first);
     }
     void refused(ticket, refusal reason, std::optional<node_id> leader) noexcept {
-      constexpr bool has_it = requires { sink.refused(reason, leader); };
-      static_assert(has_it,
-                    "core_host: the sink lacks: void refused(refusal, std::optional<node_id>)");
-      if constexpr (has_it) sink.refused(reason, leader);
+      if constexpr (detail::hears_refusals<Sink>) {
+        sink.refused(reason, leader);
+      } else {
+        static_assert(sizeof(detail::hook_report<detail::sink_hook::refused, Sink>) != 0);
+      }
     }
     void read_ready(ticket round, log_index index) noexcept {
-      constexpr bool has_it = requires { sink.read_ready(round, index); };
-      static_assert(has_it, "core_host: the sink lacks: void read_ready(ticket, log_index)");
-      if constexpr (has_it) sink.read_ready(round, index);
+      if constexpr (detail::hears_reads<Sink>) {
+        sink.read_ready(round, index);
+      } else {
+        static_assert(sizeof(detail::hook_report<detail::sink_hook::read_ready, Sink>) != 0);
+      }
     }
     void read_failed(ticket round, refusal reason, std::optional<node_id> leader) noexcept {
-      constexpr bool has_it = requires { sink.read_failed(round, reason, leader); };
-      static_assert(
-          has_it,
-          "core_host: the sink lacks: void read_failed(ticket, refusal, std::optional<node_id>)");
-      if constexpr (has_it) sink.read_failed(round, reason, leader);
+      if constexpr (detail::hears_failed_reads<Sink>) {
+        sink.read_failed(round, reason, leader);
+      } else {
+        static_assert(sizeof(detail::hook_report<detail::sink_hook::read_failed, Sink>) != 0);
+      }
     }
   };
 
@@ -232,7 +246,7 @@ class core_host {
         }
       }
     }
-    if constexpr (can_send) net_.send(to, m, beside);
+    if constexpr (transport<Transport, message>) net_.send(to, m, beside);
   }
 
   Core core_;

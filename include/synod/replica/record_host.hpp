@@ -25,12 +25,26 @@ concept message_transport = requires(T& net, node_id to, Message const& what) {
   { net.send(to, what) } noexcept;
 };
 
+namespace detail {
+template <class Core, class Store, class Transport>
+using record_host_finding = first_finding<
+    finding_of<message_transport<Transport, typename Core::message>
+                   ? transport_hook::none
+                   : transport_hook::bad_record_send,
+               Transport>,
+    finding_of<wrong_hosted_store_hook<Core, Store>(), Store>,
+    finding_of<record_store<Store, typename Core::batch> ? store_hook::none
+                                                         : store_hook::bad_record_recover,
+               Store>>;
+}  // namespace detail
+
 /// A core, its store and its transport. Messages from the node to itself bypass the transport.
 /// There is no thread or clock: the caller passes in events and the time. `sink.decided(decision)`
 /// is called from within `step` and `poll`, and must not re-enter them.
-template <protocol Core, record_store<typename Core::batch> Store,
-          message_transport<typename Core::message> Transport>
+template <protocol Core, class Store, class Transport>
 class record_host {
+  static_assert(sizeof(typename detail::record_host_finding<Core, Store, Transport>::report) != 0);
+
  public:
   using message = typename Core::message;
 
@@ -59,9 +73,11 @@ class record_host {
     }
   }
 
-  Core const& core() const noexcept { return host_.core(); }
+  Core const& core() const& noexcept { return host_.core(); }
+  Core core() const&& { return host_.core(); }
   /// Returns the error that stopped the node, such as a store failure; errc::ok while it runs.
-  error const& stopped() const noexcept { return host_.stopped(); }
+  error const& stopped() const& noexcept { return host_.stopped(); }
+  error stopped() const&& { return host_.stopped(); }
 
  private:
   /// Wraps the transport, and queues the node's messages to itself in `own`.

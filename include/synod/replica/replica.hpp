@@ -34,8 +34,8 @@
 #include "synod/replica/core_host.hpp"
 #include "synod/replica/counters.hpp"
 #include "synod/replica/detail/follower_reads.hpp"
+#include "synod/replica/detail/handler_hooks.hpp"
 #include "synod/replica/detail/history_entries.hpp"
-#include "synod/replica/detail/hook_checks.hpp"
 #include "synod/replica/detail/leader_lease.hpp"
 #include "synod/replica/detail/read_path.hpp"
 #include "synod/replica/detail/time_proposer.hpp"
@@ -67,10 +67,10 @@ namespace synod::inline SYNOD_ABI {
 /// defines `may_campaign(core)`, the node starts no election while that returns false. If it
 /// defines `budget()`, which returns a `turn_budget*`, commands and queries yield to the event
 /// loop, and requests with a `flow_id` are queued fairly (docs/overload.md).
-template <log_protocol Core, class Transport, state_machine Machine, class Handler>
+template <log_protocol Core, class Transport, class Machine, class Handler>
 class replica {
-  static_assert(answer_handler<Handler>,
-                "replica: the handler lacks: void on_answer(ticket, answer const&) noexcept");
+  static_assert(
+      sizeof(typename detail::replica_finding<Core, Transport, Machine, Handler>::report) != 0);
 
   using host_type = core_host<Core, typename Core::storage, Transport>;
   using applier_type = applier<typename Core::storage, Machine>;
@@ -98,7 +98,10 @@ class replica {
   static result<replica> start(typename Core::options const& options, store_type& store,
                                Transport net, Machine initial, Handler& handler, instant now,
                                replica_options const& chosen = {}) {
-    detail::check_handler_hooks<Handler, Core, Machine>();
+    static_assert(
+        sizeof(
+            detail::hook_report<detail::wrong_handler_hook<Handler, Core, Machine>(), Handler>) !=
+        0);
     if (error const bad = check(chosen); bad.code != errc::ok) return bad;
     std::uint64_t max_uncommitted = ~std::uint64_t{0};
     if constexpr (requires { options.max_uncommitted; }) max_uncommitted = options.max_uncommitted;
@@ -456,13 +459,17 @@ class replica {
     return false;
   }
 
-  Core const& core() const noexcept { return host_.core(); }
+  Core const& core() const& noexcept { return host_.core(); }
+  Core core() const&& { return host_.core(); }
   store_type const& log() const noexcept { return host_.store(); }
-  replica_options const& settings() const noexcept { return settings_; }
-  Machine const& machine() const noexcept { return applier_.machine(); }
+  replica_options const& settings() const& noexcept { return settings_; }
+  replica_options settings() const&& { return settings_; }
+  Machine const& machine() const& noexcept { return applier_.machine(); }
+  Machine machine() const&& { return applier_.machine(); }
   log_index applied() const noexcept { return applier_.applied(); }
   /// Returns the error that stopped the node, or errc::ok while it is running.
-  error const& stopped() const noexcept { return host_.stopped(); }
+  error const& stopped() const& noexcept { return host_.stopped(); }
+  error stopped() const&& { return host_.stopped(); }
   replica_counters counters() const noexcept {
     replica_counters all = counters_;
     all.applied = applier_.commands();

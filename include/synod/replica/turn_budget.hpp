@@ -70,7 +70,6 @@ class turn_budget {
 
 namespace detail {
 
-/// A handler may have a `budget()` of its own, with another meaning.
 template <class Handler>
 concept has_budget = requires(Handler& handler) {
   { handler.budget() } -> std::convertible_to<turn_budget*>;

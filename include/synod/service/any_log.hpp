@@ -24,6 +24,7 @@
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/service/detail/narrow_reads.hpp"
+#include "synod/store/detail/store_hooks.hpp"
 #include "synod/store/log_store.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -40,14 +41,34 @@ concept node_store = snapshot_store<S> && fallible_store<S> &&
                        { same.last_error() } -> std::same_as<std::string>;
                      };
 
+namespace detail {
+template <class S>
+consteval store_hook::id missing_node_store_member() {
+  if constexpr (node_store<S>) {
+    return store_hook::none;
+  } else if constexpr (!snapshot_store<S>) {
+    return missing_snapshot_member<S>();
+  } else {
+    return fallible_store<S> ? store_hook::bad_notes : store_hook::failure;
+  }
+}
+template <class S>
+using node_store_finding =
+    first_finding<log_store_finding<S>, finding_of<missing_node_store_member<S>(), S>>;
+}  // namespace detail
+
 /// A `node_store` behind one type, so that what is built on it is compiled once. Refers to the
 /// store; empty until it is given one.
 class any_log : public completes_writes, public detail::narrow_reads<any_log> {
  public:
   any_log() = default;
-  template <node_store Store>
-  explicit any_log(std::shared_ptr<Store> store)
-      : store_(std::make_unique<held<Store>>(std::move(store))) {}
+  template <class Store>
+  explicit any_log(std::shared_ptr<Store> store) {
+    using finding = detail::node_store_finding<Store>;
+    static_assert(sizeof(typename finding::report) != 0);
+    if constexpr (std::same_as<finding, detail::no_finding>)
+      store_ = std::make_unique<held<Store>>(std::move(store));
+  }
 
   explicit operator bool() const noexcept { return store_ != nullptr; }
 
@@ -254,12 +275,12 @@ class any_log : public completes_writes, public detail::narrow_reads<any_log> {
       return 0;
     }
     std::optional<std::uint64_t> available_bytes() const override {
-      if constexpr (requires { store->available_bytes(); }) return store->available_bytes();
+      if constexpr (detail::knows_free_space<Store>) return store->available_bytes();
       return std::nullopt;
     }
     void compact(log_index upto) noexcept override { store->compact(upto); }
     void committed([[maybe_unused]] log_index upto) noexcept override {
-      if constexpr (requires { store->committed(upto); }) store->committed(upto);
+      if constexpr (detail::takes_commit_hints<Store>) store->committed(upto);
     }
     std::uint64_t incarnation() const override { return store->incarnation(); }
     std::optional<std::string> note(std::string_view name) const override {

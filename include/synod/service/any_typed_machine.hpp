@@ -19,6 +19,7 @@
 #include "synod/machine/typed_machine.hpp"
 #include "synod/reflect/detail/memory_overhead.hpp"
 #include "synod/service/call_type.hpp"
+#include "synod/service/detail/erased_machine.hpp"
 #include "synod/service/detail/status_report.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -29,12 +30,10 @@ class disk_state;
 template <class Call, class Machine>
 bool is_allowed_by_state([[maybe_unused]] Machine const& machine,
                          [[maybe_unused]] std::span<std::byte const> command) {
-  if constexpr (!std::same_as<Call, retired>) {
-    using state = decltype(detail::state_for<Call>(machine));
-    if constexpr (requires(state one, Call const& call) { bool{one.allowed_when_full(call)}; }) {
-      auto const call = typed_machine<Machine>::template decode_call<Call>(command);
-      return call && detail::state_for<Call>(machine).allowed_when_full(*call);
-    }
+  using state = std::remove_cvref_t<decltype(detail::state_for<Call>(machine))>;
+  if constexpr (judges_when_full<state, Call>) {
+    auto const call = typed_machine<Machine>::template decode_call<Call>(command);
+    return call && detail::state_for<Call>(machine).allowed_when_full(*call);
   }
   return false;
 }
@@ -264,7 +263,10 @@ struct any_typed_machine::holder : base {
 
 template <class Machine>
 any_typed_machine erase_type(std::type_identity_t<Machine>&& initial) {
-  if constexpr (is_disk_machine<Machine>) {
+  if constexpr (!has_right_hooks<Machine>) {
+    static_assert(sizeof(service_report<Machine>) != 0);
+    return {};
+  } else if constexpr (is_disk_machine<Machine>) {
     return typed_machine<Machine>::erase(std::move(initial));
   } else {
     return any_typed_machine{typed_machine<Machine>{std::move(initial)}};

@@ -57,14 +57,8 @@ inline call_type const& type_in(std::span<call_type const> table,
 
 template <class Call>
 consteval bool is_allowed_when_full() {
-  if constexpr (requires { &Call::allowed_when_full; }) {
-    static_assert(!std::is_member_pointer_v<decltype(&Call::allowed_when_full)>,
-                  "calls: write `static constexpr bool allowed_when_full = true;`");
-    return Call::allowed_when_full;
-  }
-  return false;
+  return requires { requires std::bool_constant<Call::allowed_when_full>::value; };
 }
-/// False for an ordinary data member of that name.
 template <class Call>
 inline constexpr bool is_renewal =
     requires { requires std::bool_constant<Call::is_renewal>::value; };

@@ -44,12 +44,14 @@ inline bool keeps_term_and_vote(std::string_view protocol) noexcept {
 /// `Core` is the protocol of the log; the default also serves Paxos and Zab, which keep the same.
 /// It begins an `era`, so that no number of the lost history is issued again.
 ///
-/// Errors: `bad_option`, the log is of another protocol, or the era's floor is out of range;
-/// `empty`, the log was never founded; `removed`, this node is not in its group; and those of the
-/// log.
+/// Errors: `bad_option`, `entropy` is 0, the log is of another protocol, or the era's floor is out
+/// of range; `empty`, the log was never founded; `removed`, this node is not in its group; and
+/// those of the log.
 template <recoverable_by_force Core = raft::core<raft_on_any_log>>
 error go_on_alone(any_log& log, node_id self, std::string_view address, std::uint64_t entropy,
                   era_options const& next_era) {
+  if (entropy == 0)
+    return {errc::bad_option, "recovery: `entropy` must be 64 random bits, not 0", 0};
   std::string const own = name_of_protocol<Core>();
   std::string const noted = log.note(protocol_note).value_or(own);
   if (noted != own && !(keeps_term_and_vote(noted) && keeps_term_and_vote(own))) {
@@ -92,7 +94,7 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
   if (log.note(detail::conflict_note)) log.put_note(detail::conflict_note, "");
   if (log.note(detail::divergence_note)) log.put_note(detail::divergence_note, "");
   log.put_note(detail::members_note, std::to_string(fresh.ballot.value) + " 0");  // an empty table
-  log.put_note(detail::history_note, std::to_string(entropy == 0 ? 1 : entropy));
+  log.put_note(detail::history_note, std::to_string(entropy));
   return log.sync();
 }
 

@@ -43,6 +43,7 @@ class local_cluster : public replicated<Machine> {
   static_assert(
       !detail::is_disk_machine<Machine>,
       "local_cluster: a disk_machine needs a synod::service, or synod/sim/simulate_disk.hpp");
+  static_assert(sizeof(detail::machine_report<Machine>) != 0);
 
  public:
   /// 1 to 7 nodes. Virtual time begins at 0.

@@ -25,6 +25,8 @@ namespace synod::inline SYNOD_ABI {
 template <class Inner>
 class with_ballast {
  public:
+  using synod_checked_wrapper = void;
+
   with_ballast() = default;
   with_ballast(Inner inner, std::size_t bytes) : inner_(std::move(inner)), words_(bytes / 8) {}
 

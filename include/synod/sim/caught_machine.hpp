@@ -19,6 +19,7 @@
 #include "synod/machine/calls.hpp"
 #include "synod/machine/context.hpp"
 #include "synod/machine/detail/execution.hpp"
+#include "synod/machine/detail/machine_hooks.hpp"
 #include "synod/machine/part.hpp"
 #include "synod/reflect/fingerprint.hpp"
 #include "synod/reflect/print.hpp"
@@ -55,7 +56,8 @@ struct caught_machine {
     }
   }();
 
-  static_assert(detail::expect_leases<Machine>());
+  static_assert(sizeof(detail::machine_report<Machine>) != 0);
+  using synod_checked_wrapper = void;
 
   Machine machine{};
 

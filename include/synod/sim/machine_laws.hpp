@@ -190,6 +190,7 @@ class law_run {
 ///     CHECK(synod::check_laws<accounts>(any_call));
 template <class Machine, class Commands>
 law_report check_laws(Commands commands, std::uint64_t runs = 100, Machine const& initial = {}) {
+  static_assert(sizeof(detail::machine_report<Machine>) != 0);
   static_assert(sizeof(typed_machine<Machine>) != 0);  // says what is wrong with it
   splitmix64 random{1};
   for (std::uint64_t length = 1; length <= runs; ++length) {

@@ -69,6 +69,8 @@ class sim_wire {
 template <class Sim, class Batch, bool ChargesTime = false>
 class sim_watcher final : public disk_watcher<Batch> {
  public:
+  using synod_checked_wrapper = void;
+
   sim_watcher(Sim& sim, std::size_t slot) noexcept : sim_(&sim), slot_(slot) {}
 
   bool on_write(Batch const& batch, payload content, write_id id) noexcept override {

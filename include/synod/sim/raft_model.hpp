@@ -49,12 +49,14 @@ struct raft_observer {
     return o;
   }
 
-  static log_quorums quorums(std::size_t nodes) noexcept
-    requires(!quorum_rule<typename Config::quorum>)
-  {
+  static log_quorums quorums(std::size_t nodes) noexcept {
     using system = typename Config::quorum;
-    return {raft::election_quorum<system>(nodes).votes_needed(),
-            raft::commit_quorum<system>(nodes).votes_needed()};
+    if constexpr (quorum_rule<system>) {
+      return log_quorums::majority_of(nodes);
+    } else {
+      return {raft::election_quorum<system>(nodes).votes_needed(),
+              raft::commit_quorum<system>(nodes).votes_needed()};
+    }
   }
 
   static log_observation observe(core const& c) noexcept {

@@ -29,6 +29,7 @@
 #include "synod/replica/replica.hpp"
 #include "synod/sim/ballast.hpp"
 #include "synod/sim/contact_oracle.hpp"
+#include "synod/sim/detail/model_hooks.hpp"
 #include "synod/sim/detail/time_jumps.hpp"
 #include "synod/sim/full_check.hpp"
 #include "synod/sim/log_oracles.hpp"
@@ -61,11 +62,14 @@ struct upgrades_of<Sim, Workload> : std::type_identity<typename Workload::templa
 /// their release, `upgrades` (`upgrade_workload`).
 template <class Observer, class Workload>
 class replica_model {
+  static_assert(sizeof(typename detail::replica_model_finding<Observer, Workload>::report) != 0);
+
   using sessions = machine::sessions<typename Workload::machine>;
   using upgrades = typename detail::upgrades_of<sim<replica_model>, Workload>::type;
   static constexpr bool changes_release = !std::is_same_v<upgrades, detail::one_release>;
 
  public:
+  using synod_checked_wrapper = void;
   using core = typename Observer::core;
   using store = typename core::storage;
   using message = typename core::message;

@@ -186,11 +186,14 @@ class [[nodiscard]] simulated {
 
   explicit operator bool() const noexcept { return schedule_.empty(); }
   /// What went wrong, and the few faults and requests that led to it, a line each; or nothing.
-  std::string const& schedule() const noexcept { return schedule_; }
+  std::string const& schedule() const& noexcept { return schedule_; }
+  std::string schedule() const&& { return schedule_; }
   /// Where everything held: how much happened.
-  sim_summary const& summary() const noexcept { return summary_; }
+  sim_summary const& summary() const& noexcept { return summary_; }
+  sim_summary summary() const&& { return summary_; }
   /// One line for each call and each `expire` that no run exercised. Empty after a violation.
-  std::vector<std::string> const& unexercised() const noexcept { return unexercised_; }
+  std::vector<std::string> const& unexercised() const& noexcept { return unexercised_; }
+  std::vector<std::string> unexercised() const&& { return unexercised_; }
 
   /// The schedule, or the summary.
   template <text_stream Stream>
@@ -311,6 +314,7 @@ simulated search_seeds(Model& cluster, std::uint64_t first_seed, std::uint64_t s
 template <class Machine, class Model = Machine, class Commands, class Invariants>
 simulated simulate(std::uint64_t seeds, Commands commands, Invariants invariants,
                    simulate_options const& options) {
+  static_assert(sizeof(detail::machine_report<Machine>) != 0);
   static_assert(sizeof(typed_machine<Machine>) != 0);  // says what is wrong with it
   using typed =
       typed_workload<caught_machine<Machine>, Commands, Invariants, caught_machine<Model>>;
@@ -328,6 +332,7 @@ simulated simulate(std::uint64_t seeds, Commands commands, Invariants invariants
 template <class Machine, class Model = Machine, class Commands, class Invariants>
 simulated simulate(std::uint64_t seeds, Commands commands, Invariants invariants,
                    std::uint64_t first_seed = 0) {
+  static_assert(sizeof(detail::machine_report<Machine>) != 0);  // with a shorter backtrace
   return synod::simulate<Machine, Model>(seeds, std::move(commands), std::move(invariants),
                                          simulate_options{.first_seed = first_seed});
 }

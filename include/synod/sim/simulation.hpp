@@ -29,6 +29,7 @@
 #include "synod/replica/answer.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/sim/connections.hpp"
+#include "synod/sim/detail/model_hooks.hpp"
 #include "synod/sim/event_queue.hpp"
 #include "synod/sim/faults.hpp"
 #include "synod/sim/nemesis.hpp"
@@ -83,6 +84,8 @@ class sim {
 
   /// The model outlives the simulator, and serves one.
   explicit sim(Model& model) : model_(model) {
+    static_assert(
+        sizeof(detail::hook_report<detail::wrong_sim_model_hook<Model, message>(), Model>) != 0);
     watchers_.reserve(largest_group_size);
     for (std::size_t slot = 0; slot < largest_group_size; ++slot)
       watchers_.emplace_back(*this, slot);

@@ -55,8 +55,10 @@ class sim_summary {
   std::uint64_t committed() const noexcept { return committed_; }
   /// Of all runs in their order: equal for equal batches.
   std::uint64_t trace_hash() const noexcept { return trace_hash_; }
-  fault_counts const& faults() const noexcept { return faults_; }
-  history_counts const& history() const noexcept { return history_; }
+  fault_counts const& faults() const& noexcept { return faults_; }
+  fault_counts faults() const&& { return faults_; }
+  history_counts const& history() const& noexcept { return history_; }
+  history_counts history() const&& { return history_; }
   std::uint64_t elections_median() const {
     if (elections_.empty()) return 0;
     std::vector<std::uint64_t> sorted = elections_;

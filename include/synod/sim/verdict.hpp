@@ -17,7 +17,8 @@ class sim_verdict {
   bool broken() const noexcept { return oracle_ != nullptr; }
   /// Null while nothing is broken.
   char const* oracle() const noexcept { return oracle_; }
-  std::string const& what() const noexcept { return what_; }
+  std::string const& what() const& noexcept { return what_; }
+  std::string what() const&& { return what_; }
 
   /// The first one counts: what follows is its consequence.
   SYNOD_NOINLINE void report(char const* oracle, std::string what) {

@@ -20,6 +20,7 @@
 #include "synod/consensus/durability.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/payload.hpp"
+#include "synod/store/detail/store_hooks.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -53,7 +54,10 @@ class disk_watcher {
 /// out of memory in `write` ends the program.
 template <class Store, class Batch = basic_log_batch<member_capacity_of<Store>>>
 class crashable : public completes_writes {
+  static_assert(sizeof(typename detail::wrapped_store_finding<Store>::report) != 0);
+
  public:
+  using synod_checked_wrapper = void;
   static constexpr std::size_t member_capacity = member_capacity_of<Store>;
   using snapshot_info = basic_snapshot_info<member_capacity>;
 

@@ -173,7 +173,8 @@ class sized_memory_log : public completes_writes {
 
   log_position base() const noexcept { return log_.base(); }
   log_index last() const noexcept { return log_.last(); }
-  hard_state const& hard() const noexcept { return hard_; }
+  hard_state const& hard() const& noexcept { return hard_; }
+  hard_state hard() const&& { return hard_; }
 
   [[deprecated("use raft::term_and_vote::of(hard()).term")]] ballot in() const noexcept {
     return {hard_.words[0]};

@@ -34,7 +34,8 @@ class memory_record : public completes_writes {
     return first;
   }
 
-  Record const& record() const noexcept { return record_; }
+  Record const& record() const& noexcept { return record_; }
+  Record record() const&& { return record_; }
 
  private:
   Record record_{};

@@ -21,6 +21,7 @@
 #include "synod/raft/description.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/replica/transport.hpp"
+#include "synod/wire/detail/peer_hooks.hpp"
 #include "synod/wire/peer_address.hpp"
 #include "synod/wire/peer_handler.hpp"
 #include "synod/wire/peer_hello.hpp"
@@ -31,8 +32,11 @@ namespace synod::inline SYNOD_ABI::adapters {
 /// Listens for the nodes with lower ids, dials those with higher ones, and tells the handler what
 /// comes. Everything happens on the thread that runs the loop, which, as the handler, outlives the
 /// transport. Destroying it closes all connections without another call to the handler.
-template <reflected Message, peer_handler<Message> Handler>
+template <reflected Message, class Handler>
 class asio_transport {
+  static_assert(sizeof(synod::detail::hook_report<
+                       synod::detail::missing_peer_hook<Handler, Message>(), Handler>) != 0);
+
   using hub = detail::peer_table<Message, Handler>;
 
  public:
@@ -42,6 +46,8 @@ class asio_transport {
                  std::vector<peer_location> const& nodes, Handler& handler,
                  peer_options const& chosen = {},
                  std::source_location by = std::source_location::current()) {
+    static_assert(
+        sizeof(synod::detail::hook_report<synod::detail::wrong_peer_hook<Handler>, Handler>) != 0);
     SYNOD_EXPECTS_OF(by, check(chosen).code == errc::ok,
                      "asio_transport: an option is out of range");
     SYNOD_EXPECTS_OF(by,

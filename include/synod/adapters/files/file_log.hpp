@@ -16,6 +16,7 @@
 
 #include "synod/adapters/files/log_thread.hpp"
 #include "synod/adapters/files/posix_files.hpp"
+#include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
@@ -30,7 +31,7 @@ namespace synod::inline SYNOD_ABI::adapters {
 using synod::log_identity;
 
 struct file_log_options {
-  /// What a founding draws the directory's incarnation from: any 64 random bits.
+  /// 64 bits from which a new directory derives its ID. With 0, the system generates them.
   std::uint64_t entropy = 0;
   /// The length of one file of the log. There are at least two, one of them free. A longer write
   /// gets a file of its own length. 32 KiB to 1 GiB.
@@ -85,7 +86,8 @@ class sized_file_log : public basic_file_log<log_thread<posix_files>, N> {
     }
     auto files = posix_files::open(path, why);
     if (!files) return files.error();
-    wal::recovery_options const how{options.entropy, options.segment_bytes, options.log_chunk_bytes,
+    wal::recovery_options const how{adapters::detail::given_or_random(options.entropy),
+                                    options.segment_bytes, options.log_chunk_bytes,
                                     options.max_snapshot_version};
     auto held = wal::recovery<posix_files, N>(*files, who, how, why).run();
     if (!held) {

@@ -17,13 +17,14 @@
 
 #include "synod/adapters/files/log_thread.hpp"
 #include "synod/adapters/files/posix_files.hpp"
+#include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/shard/log/file_device.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 
 struct shared_log_options {
-  /// Any 64 random bits. A new directory derives its disk ID from them.
+  /// 64 bits from which a new directory derives its ID. With 0, the system generates them.
   std::uint64_t entropy = 0;
   /// Called by the writer thread after each sync or failure, until the storage is destroyed. Must
   /// not throw or call the storage.
@@ -121,7 +122,8 @@ inline result<std::unique_ptr<synod::detail::sharding::group_storage>> open_shar
   };
   auto storage = synod::detail::sharding::open_on_files(
       std::move(files).value(), who,
-      {options.entropy, options.segment_bytes, entry_table::usual_chunk_bytes},
+      {adapters::detail::given_or_random(options.entropy), options.segment_bytes,
+       entry_table::usual_chunk_bytes},
       {.inline_snapshot_bytes = options.inline_snapshot_bytes,
        .slack_bytes = std::uint64_t{2} * options.segment_bytes},
       make_device, why);

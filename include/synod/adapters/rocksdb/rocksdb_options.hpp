@@ -21,7 +21,7 @@ namespace synod::inline SYNOD_ABI::adapters {
 using synod::log_identity;
 
 struct rocksdb_options {
-  /// What a founding draws the directory's incarnation from: any 64 random bits.
+  /// 64 bits from which a new directory derives its ID. With 0, the system generates them.
   std::uint64_t entropy = 0;
   /// One memtable of RocksDB; there are at most two, and the write-ahead logs are about as large
   /// together. 1 MiB to 1 GiB.

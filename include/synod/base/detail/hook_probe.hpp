@@ -41,6 +41,12 @@
 #define SYNOD_MISTYPED(Hooks, Type, name, is_usable) \
   (SYNOD_HAS_MEMBER(Hooks, Type, name, is_usable) ? Hooks::name : Hooks::none)
 
+/// Likewise for a `static constexpr bool`. Also finds `using name = std::true_type`.
+#define SYNOD_MISTYPED_FLAG(Hooks, Type, name)                \
+  ((SYNOD_HAS_MEMBER(Hooks, Type, name, false) && !requires { \
+     typename std::bool_constant<Type::name>;                 \
+   }) || requires { Type::name::value; } ? Hooks::name : Hooks::none)
+
 namespace synod::inline SYNOD_ABI::detail {
 
 /// A name of `Hooks` is ambiguous here if `Type` has it too.
@@ -67,5 +73,29 @@ constexpr Id first_wrong(Id first, Ids... others) noexcept {
   ((first = first != Id{} ? first : others), ...);
   return first;
 }
+
+/// For a check of several types, such as a machine and its calls: specialize this for the `id` of a
+/// role, and instantiate the `report` of the `first_finding`.
+template <auto Wrong, class Type>
+struct hook_report {};
+
+template <auto Wrong, class Type>
+struct hook_finding {
+  using report = hook_report<Wrong, Type>;
+};
+using no_finding = hook_finding<0, void>;
+template <auto Wrong, class Type>
+using finding_of = std::conditional_t<is_not(Wrong, 0), hook_finding<Wrong, Type>, no_finding>;
+
+template <auto Wrong, class Type, class Next>
+std::conditional_t<is_not(Wrong, 0), hook_finding<Wrong, Type>, Next> operator|(
+    hook_finding<Wrong, Type>, Next);
+template <class... Findings>
+using first_finding = decltype((no_finding{} | ... | Findings{}));
+
+/// One of synod's wrappers, which checks what it wraps. It has constrained members with the names
+/// of hooks that the wrapped type lacks.
+template <class Type>
+concept is_checked_wrapper = requires { typename Type::synod_checked_wrapper; };
 
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -192,7 +192,8 @@ SYNOD_LAZY_INLINE void store_machine::advance_to(context const& in, std::int64_t
   compact(in, revision);
 }
 
-SYNOD_LAZY_INLINE std::size_t store_machine::count_keys(lease_id lease, std::size_t limit) const {
+SYNOD_LAZY_INLINE std::size_t store_machine::synod_count_keys(lease_id lease,
+                                                              std::size_t limit) const {
   std::size_t count = 0;
   auto at = data.leased.lower_bound({lease, {}});
   for (; count < limit && at != data.leased.end() && at->first.first == lease; ++at) ++count;

@@ -43,14 +43,6 @@ template <class Machine>
 concept needs_leases =
     has_lease_hook<Machine> || lists_lease_hook<typename routing<Machine>::parts>;
 
-template <class Machine>
-consteval bool expect_leases() {
-  static_assert(has_leases<Machine> || !needs_leases<Machine>,
-                "machine: `lease_ended` needs a lease table. Use synod::with_leases<machine>, or "
-                "add a synod::part<synod::lease_table>");
-  return true;
-}
-
 template <class Call>
 concept names_lease = std::same_as<decltype(Call::lease), lease_id>;
 
@@ -246,8 +238,8 @@ void run_expiry(Machine& machine, context const& in) {
     table.expire_some(in, max_expiry_work, [&](lease_id id) {
       std::size_t keys = 0;
       for_each_in_context(machine, in, [&]([[maybe_unused]] auto& one, context const&) {
-        if constexpr (requires { one.count_keys(id, max_expiry_work); })
-          keys += one.count_keys(id, max_expiry_work);
+        if constexpr (requires { one.synod_count_keys(id, max_expiry_work); })
+          keys += one.synod_count_keys(id, max_expiry_work);
       });
       return keys;
     });

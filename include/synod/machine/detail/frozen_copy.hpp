@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <type_traits>
 #include <utility>
 
 #include "synod/base/abi.hpp"
@@ -17,7 +18,8 @@ namespace synod::inline SYNOD_ABI::detail {
 /// `static constexpr bool snapshot_by_copy = true;` promises that a copy of the machine is cheap,
 /// and that another thread may read and destroy it while commands change the original.
 template <class Machine>
-concept offers_frozen_copy = requires { requires Machine::snapshot_by_copy; };
+concept offers_frozen_copy =
+    requires { requires std::bool_constant<Machine::snapshot_by_copy>::value; };
 
 /// A view as `freezable` describes it.
 template <class Machine>

@@ -4,9 +4,9 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <array>
 #include <concepts>
 #include <cstddef>
-#include <optional>
 #include <type_traits>
 
 #include "synod/base/abi.hpp"
@@ -46,24 +46,10 @@ consteval bool expect_owner() {
   return true;
 }
 
-// Says in the first line of the error what is wrong with a machine in which something ends.
-template <class Machine>
-consteval bool expect_deadlines() {
-  constexpr bool says_when = requires(Machine const& machine) {
-    { machine.next_deadline() } -> std::convertible_to<std::optional<instant>>;
-  };
-  constexpr bool ends = requires(Machine& machine, instant now) { machine.expire(now); } ||
-                        requires(Machine& machine, context const& in) { machine.expire(in); };
-  static_assert(says_when || !ends,
-                "machine: `expire(instant)` needs std::optional<instant> next_deadline() const");
-  static_assert(ends || !says_when, "machine: `next_deadline` needs void expire(instant now)");
-  return true;
-}
-
 // Says in the first line of the error what is wrong with the parts of a machine.
 template <class... Parts>
 consteval bool expect_parts(calls<Parts...>) {
-  return ((expect_reflected<Parts>() && expect_deadlines<Parts>()) && ...);
+  return (expect_reflected<Parts>() && ...);
 }
 template <class Machine>
 consteval bool expect_parts() {
@@ -81,16 +67,9 @@ consteval bool expect_parts() {
 // Says in the first line of the error what is wrong with a call.
 template <class Machine, class Call>
 consteval bool expect_call() {
-  constexpr bool asks = requires(Machine& machine, Call const& call) {
-    detail::receiver_of<Call>(machine).query(call);
-  };
   constexpr bool only_looks = question_of<Call, Machine>;
   constexpr bool changes = command_of<Call, Machine>;
-  static_assert(!asks || only_looks, "calls: `query` must be const");
-  static_assert(changes || asks,
-                "calls: the machine has no apply and no const query for one of them");
-  static_assert(!changes || !asks, "calls: the machine has both apply and query for one of them");
-  if constexpr (changes && !asks) {
+  if constexpr (changes && !only_looks) {
     static_assert(!waits<typename answer_type<Machine, Call>::type>,
                   "calls: `apply` cannot block; return `blocking` from a `query` instead");
   }
@@ -98,6 +77,14 @@ consteval bool expect_call() {
     return expect_reflected<answer_of<Machine, Call>>() && expect_owner<answer_of<Machine, Call>>();
   }
   return true;
+}
+
+// Where each list begins among all calls, and where the last one ends.
+template <class... Lists>
+consteval auto list_offsets(calls<Lists...>) {
+  static_assert(((count_of<Lists> <= numbers_per_list) && ...), "calls: more than 2048 in a list");
+  std::size_t sum = 0;
+  return std::array<std::size_t, sizeof...(Lists) + 1>{0, (sum += count_of<Lists>)...};
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail

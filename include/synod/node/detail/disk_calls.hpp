@@ -15,6 +15,7 @@
 #include "synod/base/detail/type_name.hpp"
 #include "synod/machine/calls.hpp"
 #include "synod/machine/context.hpp"
+#include "synod/machine/detail/disk_machine_hooks.hpp"
 #include "synod/machine/disk_machine.hpp"
 #include "synod/machine/era.hpp"
 #include "synod/machine/typed_machine.hpp"
@@ -27,13 +28,12 @@ namespace synod::inline SYNOD_ABI::detail {
 /// A typed machine without state, which passes its calls on to the current database.
 template <class Machine>
 struct disk_calls {
-  static_assert(!is_composed<Machine> && !needs_leases<Machine>,
-                "disk_machine: parts and leases need a state machine in memory");
+  static_assert(sizeof(machine_report<Machine>) != 0);
   static_assert(
       !requires(Machine const& m, status_report& to) { m.synod_report(to); },
       "disk_machine: tables on the status page need a state machine in memory");
-  static_assert(expect_deadlines<Machine>());
 
+  using synod_checked_wrapper = void;
   using calls = typename Machine::calls;
   static constexpr auto version = [] {
     if constexpr (has_version<Machine>) {
@@ -83,7 +83,7 @@ struct disk_calls {
   /// True outside the database's thread; see `disk_holder::allows_when_full`.
   template <class Call>
   bool allowed_when_full(Call const& call) const
-    requires requires(Machine const& one) { bool{one.allowed_when_full(call)}; }
+    requires judges_when_full<Machine, Call>
   {
     if (current_database == nullptr) return true;
     bool is_allowed = false;
@@ -106,25 +106,23 @@ struct disk_calls {
 template <class Machine>
 disk_hooks hooks_of() noexcept {
   disk_hooks found;
-  if constexpr (requires(Machine& one, limit_visitor& visit) { one.visit_limits(visit); }) {
+  if constexpr (lists_limits<Machine>) {
     found.visit_limits = [](disk_machine& one, limit_visitor const& visit) {
       detail::visit_limits_of(static_cast<Machine&>(one), visit);
     };
   }
-  if constexpr (requires(Machine& one) { std::optional<std::uint64_t>(one.available_bytes()); }) {
+  if constexpr (reports_free_space<Machine>) {
     found.available_bytes = [](disk_machine& one) {
       return std::optional<std::uint64_t>(static_cast<Machine&>(one).available_bytes());
     };
   }
-  if constexpr (requires(Machine& one, migration_step& step) { one.migrate(step); }) {
-    static_assert(has_version<Machine>,
-                  "disk_machine: `migrate` needs `static constexpr std::uint32_t version`");
+  if constexpr (migrates<Machine>) {
     found.migrate = [](disk_machine& one,
                        migration_step const& step) -> std::optional<std::string> {
       return static_cast<Machine&>(one).migrate(step);
     };
   }
-  if constexpr (requires { typename Machine::imports_from; }) {
+  if constexpr (imports<Machine>) {
     using in_memory = typename Machine::imports_from;
     found.make_in_memory = [] { return any_typed_machine{typed_machine<in_memory>{}}; };
     found.import_state = [](disk_machine& one, any_typed_machine const& from) {

@@ -10,14 +10,35 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/machine/detail/byte_machine_hooks.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/service/call_type.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
+/// A byte-level machine that is not `queryable` is checked as what it was meant to be.
+template <class Machine>
+consteval auto find_service_mistake() {
+  if constexpr (
+      !requires { typename Machine::calls; } &&
+      requires(Machine machine) { machine.fingerprint(); }) {
+    return first_finding<byte_machine_finding<Machine>,
+                         hook_finding<byte_machine_hook::query, Machine>>{};
+  } else {
+    return machine_finding<Machine>{};
+  }
+}
+template <class Machine>
+using service_report = typename decltype(find_service_mistake<Machine>())::report;
+
 template <class Machine>
 std::span<call_type const> call_table() {
-  return call_types<Machine, all_calls<Machine>>;
+  if constexpr (requires { typename Machine::calls; }) {
+    return call_types<Machine, all_calls<Machine>>;
+  } else {
+    static_assert(sizeof(service_report<Machine>) != 0);
+    return {};
+  }
 }
 
 /// For a client's handshake: the layouts of the machine's own calls, then those of each part.

@@ -12,12 +12,10 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
 #include "synod/base/time.hpp"
+#include "synod/machine/detail/machine_hooks.hpp"
 #include "synod/replica/turn_budget.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
-
-template <class Call>
-concept states_cost = requires(Call const& call) { duration{call.simulated_cost()}; };
 
 /// Of the call that a simulated machine executed last, until a budget takes it.
 SYNOD_SHARED inline thread_local duration last_stated_cost;

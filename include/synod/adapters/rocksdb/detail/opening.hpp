@@ -21,6 +21,7 @@
 
 #include "synod/adapters/detail/directory_watch.hpp"
 #include "synod/adapters/detail/private_directory.hpp"
+#include "synod/adapters/random_bits.hpp"
 #include "synod/adapters/rocksdb/detail/guarded_environment.hpp"
 #include "synod/adapters/rocksdb/detail/loading.hpp"
 #include "synod/adapters/rocksdb/detail/migration.hpp"
@@ -315,7 +316,7 @@ class opening {
 
   // Into a table file at once, so that who it is does not depend on the write-ahead log.
   ::rocksdb::Status found(opened& all) noexcept {
-    splitmix64 draw(options_.entropy);
+    splitmix64 draw(adapters::detail::given_or_random(options_.entropy));
     std::uint64_t const incarnation = draw();
     all.content.identity = identity_record{who_.cluster, who_.node, incarnation, draw()};
     all.content.now.state.secret = all.content.identity->secret;

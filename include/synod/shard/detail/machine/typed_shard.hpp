@@ -25,6 +25,8 @@ class hook_dispatch;
 
 template <class Machine, class... Calls>
 class hook_dispatch<Machine, calls<Calls...>> {
+  static_assert(sizeof(sharded_report<Machine>) != 0);
+
  public:
   static constexpr std::array<bool, sizeof...(Calls)> has_hooks{transactional<Calls, Machine>...};
   static constexpr std::array<call_type, sizeof...(Calls)> admission{

@@ -12,6 +12,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/machine/fallible.hpp"
 #include "synod/machine/typed_machine.hpp"
+#include "synod/shard/detail/transactions/transaction_checks.hpp"
 #include "synod/shard/detail/transactions/transaction_messages.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -22,22 +23,6 @@ byte_string call_bytes(Call const& call) {
   (void)typed_machine<Machine>::encode_whole_call(call, bytes);
   return bytes;
 }
-
-struct prepare_hook {
-  auto operator()(auto& owner, auto const&... all) const -> decltype(owner.prepare(all...)) {
-    return owner.prepare(all...);
-  }
-};
-struct commit_hook {
-  auto operator()(auto& owner, auto const&... all) const -> decltype(owner.commit(all...)) {
-    return owner.commit(all...);
-  }
-};
-struct abort_hook {
-  auto operator()(auto& owner, auto const&... all) const -> decltype(owner.abort(all...)) {
-    return owner.abort(all...);
-  }
-};
 
 /// The machine, or the state of the part that has the call. A part has its own version.
 template <class Call, class Machine>
@@ -72,35 +57,6 @@ auto call_hook(Machine& whole, context in, transaction id, Call const& call) {
   }
 }
 
-template <class T>
-inline constexpr bool is_prepare_result = false;
-template <class T>
-inline constexpr bool is_prepare_result<prepare_result<T>> = true;
-
-template <class Call>
-[[deprecated(
-    "any response of `prepare` accepts the transaction, even one that describes a failure. Return "
-    "synod::prepare_result<T>: synod::accept_with(response), or synod::call_status::aborted")]]
-void prepare_accepts_implicitly() {}
-
-// Only a warning, even with -Werror.
-#if defined(__GNUC__)
-#pragma GCC diagnostic push
-#pragma GCC diagnostic warning "-Wdeprecated-declarations"
-#endif
-/// A `fallible` response is trusted if the command's `apply` also reports failures by status.
-template <class Machine, class Call, class Returned>
-void warn_of_implicit_acceptance() {
-  using response = decltype(detail::applied(std::declval<Machine&>(), std::declval<context&>(),
-                                            std::declval<Call const&>()));
-  if constexpr (!may_reject<Returned> || !may_reject<std::remove_cvref_t<response>> ||
-                std::same_as<Returned, fallible<bool>>)
-    sharding::prepare_accepts_implicitly<Call>();
-}
-#if defined(__GNUC__)
-#pragma GCC diagnostic pop
-#endif
-
 /// Whatever `prepare` returns, as a `fallible` with a value.
 template <class Machine, class Call>
 auto call_prepare(Machine& whole, context const& in, transaction id, Call const& call) {
@@ -118,7 +74,7 @@ auto call_prepare(Machine& whole, context const& in, transaction id, Call const&
   } else if constexpr (is_prepare_result<returned>) {
     return run().vote();
   } else {
-    sharding::warn_of_implicit_acceptance<Machine, Call, returned>();
+    static_assert(sizeof(sharded_report<Machine>) != 0);
     return fallible<typename without_rejection<returned>::type>(run());
   }
 }

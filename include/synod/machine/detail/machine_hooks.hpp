@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: BSL-1.0
+// Checks the hooks of a typed state machine, its parts and its calls (base/detail/hook_probe.hpp).
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <concepts>
+#include <optional>
+#include <type_traits>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/detail/hook_probe.hpp"
+#include "synod/base/time.hpp"
+#include "synod/machine/calls.hpp"
+#include "synod/machine/detail/execution.hpp"
+#include "synod/machine/era.hpp"
+#include "synod/machine/limit_visitor.hpp"
+#include "synod/machine/part.hpp"
+
+namespace synod::inline SYNOD_ABI {
+
+struct migration_step;
+
+namespace detail {
+
+// --- calls ---
+
+template <class Call>
+concept states_cost = requires(Call const& call) {
+  { call.simulated_cost() } -> std::convertible_to<duration>;
+};
+
+/// `State` is the machine or the part that lists the call.
+template <class State, class Call>
+concept judges_when_full =
+    !std::same_as<Call, retired> &&
+    requires(State const& state, Call const& call) { bool{state.allowed_when_full(call)}; };
+
+template <class State, class Call>
+consteval typed_call_hook::id wrong_call_hook() {
+  using hook = typed_call_hook;
+  if constexpr (std::same_as<Call, retired>) {
+    return hook::none;
+  } else {
+    constexpr bool applies = requires(State& state, Call const& call) {
+      state.apply(call);
+    } || requires(State& state, context const& in, Call const& call) { state.apply(in, call); };
+    constexpr bool queries = requires(State const& state, Call const& call) { state.query(call); };
+    if constexpr (!queries) {
+      if (requires(State& state, Call const& call) { state.query(call); })
+        return hook::bad_mutable_query;
+    }
+    if (applies == queries) return applies ? hook::bad_two_handlers : hook::bad_no_handler;
+    if (!judges_when_full<State, Call> &&
+        requires(State& state, Call& call) { state.allowed_when_full(call); })
+      return hook::bad_allowed_when_full;
+    return first_wrong(SYNOD_MISTYPED_FLAG(hook, Call, allowed_when_full),
+                       SYNOD_MISTYPED_FLAG(hook, Call, is_administrative),
+                       SYNOD_MISTYPED_FLAG(hook, Call, is_renewal),
+                       SYNOD_MISTYPED(hook, Call, simulated_cost, states_cost<Call>));
+  }
+}
+
+template <typed_call_hook::id Wrong, class Call>
+struct hook_report<Wrong, Call> {
+  using hook = typed_call_hook;
+  static_assert(is_not(Wrong, hook::bad_no_handler),
+                "calls: the machine has no apply and no const query for one of them: write "
+                "`apply(Call const&)` or `query(Call const&) const`");
+  static_assert(is_not(Wrong, hook::bad_mutable_query), "calls: `query` must be const");
+  static_assert(is_not(Wrong, hook::bad_two_handlers),
+                "calls: the machine has both apply and query for one of them");
+  static_assert(is_not(Wrong, hook::bad_allowed_when_full),
+                "machine: write `bool allowed_when_full(Call const&) const`");
+  static_assert(is_not(Wrong, hook::allowed_when_full),
+                "calls: write `static constexpr bool allowed_when_full`, or rename the member");
+  static_assert(is_not(Wrong, hook::is_administrative),
+                "calls: write `static constexpr bool is_administrative`, or rename the member");
+  static_assert(is_not(Wrong, hook::is_renewal),
+                "calls: write `static constexpr bool is_renewal`, or rename the member");
+  static_assert(is_not(Wrong, hook::simulated_cost),
+                "calls: write `synod::duration simulated_cost() const`, or rename the member");
+};
+
+// --- a machine or a part ---
+
+template <class State, class... Calls>
+consteval machine_hook::id wrong_machine_hook() {
+  using hook = machine_hook;
+  constexpr bool has_deadline = requires(State const& state) {
+    { state.next_deadline() } -> std::convertible_to<std::optional<instant>>;
+  };
+  constexpr bool has_expire = requires(State& state, instant const& now) {
+    { state.expire(now) } -> std::same_as<void>;
+  } || requires(State& state, context const& in) {
+    { state.expire(in) } -> std::same_as<void>;
+  };
+  constexpr bool has_lease_ended = requires(State& state, context const& in, lease_id const& id) {
+    { state.lease_ended(in, id) } -> std::same_as<void>;
+  };
+  constexpr bool judges_a_call = (judges_when_full<State, Calls> || ...);
+  constexpr bool misses_its_disk =
+      !is_disk_machine<State> &&
+      requires(State& state, migration_step const& step) { state.migrate(step); };
+  return first_wrong(SYNOD_MISTYPED(hook, State, version, has_version<State>),
+                     SYNOD_MISTYPED_FLAG(hook, State, snapshot_by_copy),
+                     SYNOD_MISTYPED(hook, State, next_deadline, has_deadline),
+                     SYNOD_MISTYPED(hook, State, expire, has_expire),
+                     has_expire && !has_deadline ? hook::bad_no_deadline : hook::none,
+                     has_deadline && !has_expire ? hook::bad_no_expire : hook::none,
+                     SYNOD_MISTYPED(hook, State, era_began, has_era_hook<State>),
+                     SYNOD_MISTYPED(hook, State, visit_limits, lists_limits<State>),
+                     SYNOD_MISTYPED(hook, State, lease_ended, has_lease_ended),
+                     SYNOD_MISTYPED(hook, State, allowed_when_full, judges_a_call),
+                     misses_its_disk ? hook::bad_migrate_in_memory : hook::none);
+}
+
+template <machine_hook::id Wrong, class Machine>
+struct hook_report<Wrong, Machine> {
+  using hook = machine_hook;
+  static_assert(is_not(Wrong, hook::bad_no_calls),
+                "machine: write a public `using calls = synod::calls<...>`");
+  static_assert(is_not(Wrong, hook::version),
+                "machine: write `static constexpr std::uint32_t version`, or rename the member");
+  static_assert(is_not(Wrong, hook::snapshot_by_copy),
+                "machine: write `static constexpr bool snapshot_by_copy`, or rename the member");
+  static_assert(is_not(Wrong, hook::next_deadline),
+                "machine: write a public `std::optional<synod::instant> next_deadline() const`, or "
+                "rename the member");
+  static_assert(is_not(Wrong, hook::expire),
+                "machine: write a public `void expire(synod::instant now)` or `void "
+                "expire(synod::context const&)`, or rename the member");
+  static_assert(is_not(Wrong, hook::bad_no_deadline),
+                "machine: `expire(instant)` needs std::optional<instant> next_deadline() const");
+  static_assert(is_not(Wrong, hook::bad_no_expire),
+                "machine: `next_deadline` needs void expire(instant now)");
+  static_assert(is_not(Wrong, hook::era_began),
+                "machine: write a public `void era_began(synod::context const&, synod::era "
+                "const&)`, or rename the member");
+  static_assert(is_not(Wrong, hook::visit_limits),
+                "machine: write a public `void visit_limits(synod::limit_visitor const&)`, or "
+                "rename the member");
+  static_assert(is_not(Wrong, hook::lease_ended),
+                "machine: write a public `void lease_ended(synod::context const&, "
+                "synod::lease_id)`, or rename the member");
+  static_assert(is_not(Wrong, hook::bad_no_lease_table),
+                "machine: `lease_ended` needs a lease table. Use synod::with_leases<machine>, or "
+                "add a synod::part<synod::lease_table>");
+  static_assert(is_not(Wrong, hook::allowed_when_full),
+                "machine: write a public `bool allowed_when_full(Call const&) const` for a call in "
+                "its own list, or rename the member");
+  static_assert(is_not(Wrong, hook::bad_migrate_in_memory),
+                "machine: only a synod::disk_machine migrates; in memory, use `context::version`");
+};
+
+template <class List>
+inline constexpr bool is_call_list = false;
+template <class... Calls>
+inline constexpr bool is_call_list<calls<Calls...>> = true;
+template <class... Calls>
+inline constexpr bool is_call_list<calls_with_parts<Calls...>> = true;
+
+/// `Check::of<State, Calls...>` is the finding of the machine or a part, with its own calls.
+template <class Check, class State, template <class...> class List, class... Calls>
+auto find_in_state(List<Calls...>) -> typename Check::template of<State, Calls...>;
+template <class Check, class... States>
+auto find_in_states(calls<States...>)
+    -> first_finding<decltype(detail::find_in_state<Check, States>(typename States::calls{}))...>;
+
+template <class Check, class Machine>
+consteval auto find_in_machine() {
+  if constexpr (is_composed<Machine>) {
+    using states = typename joined_lists<typename routing<Machine>::parts, calls<Machine>>::type;
+    return decltype(detail::find_in_states<Check>(states{})){};
+  } else {
+    return decltype(detail::find_in_states<Check>(calls<Machine>{})){};
+  }
+}
+
+struct machine_check {
+  template <class State, class... Calls>
+  using of = first_finding<finding_of<wrong_machine_hook<State, Calls...>(), State>,
+                           finding_of<wrong_call_hook<State, Calls>(), Calls>...>;
+};
+
+/// disk_machine_hooks.hpp has it for a `disk_machine`.
+template <class Machine>
+struct disk_finding {
+  using type = no_finding;
+};
+
+template <class Machine>
+consteval auto find_machine_mistake() {
+  if constexpr (is_checked_wrapper<Machine>) {
+    return no_finding{};
+  } else if constexpr (!requires { requires is_call_list<typename Machine::calls>; }) {
+    return hook_finding<machine_hook::bad_no_calls, Machine>{};
+  } else {
+    constexpr bool lacks_table = needs_leases<Machine> && !has_leases<Machine>;
+    return first_finding<
+        decltype(detail::find_in_machine<machine_check, Machine>()),
+        typename disk_finding<Machine>::type,
+        finding_of<lacks_table ? machine_hook::bad_no_lease_table : machine_hook::none, Machine>>{};
+  }
+}
+template <class Machine>
+using machine_finding = decltype(detail::find_machine_mistake<Machine>());
+template <class Machine>
+using machine_report = typename machine_finding<Machine>::report;
+template <class Machine>
+concept has_right_hooks = std::same_as<machine_finding<Machine>, no_finding>;
+
+}  // namespace detail
+}  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"
