@@ -48,6 +48,14 @@ struct unstored {};
 
 namespace detail {
 
+// A call that is compiled, or clang warns that the user's function is not needed.
+auto unstored_of(auto const& value) { return synod_unstored(value); }
+template <class T>
+concept omits_members = requires(T const& value) {
+  synod_unstored(value);
+  detail::unstored_of(value);
+};
+
 #if defined(SYNOD_HAS_HANA)
 template <class Pointer, Pointer Member>
 struct declaring_class<boost::hana::struct_detail::member_ptr<Pointer, Member>>
@@ -76,10 +84,8 @@ concept initialized_by = requires { T{std::declval<Members>()...}; } && !require
 // Hana silently ignores a member that is left out.
 template <class T, class... Getters>
 consteval bool names_every_member() {
-  if constexpr (requires(T const& value) { synod_unstored(value); }) {
-    // A call that is compiled, or clang warns that the user's function is not needed.
-    auto const call = [](T const& value) { return synod_unstored(value); };
-    return covers_class<T, Getters...>(decltype(call(std::declval<T const&>())){});
+  if constexpr (omits_members<T>) {
+    return covers_class<T, Getters...>(decltype(unstored_of(std::declval<T const&>())){});
   } else if constexpr (std::is_aggregate_v<T>) {
     return initialized_by<T, std::remove_cv_t<type_of_member<T, Getters>>...>;
   } else {

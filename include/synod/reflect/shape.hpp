@@ -199,8 +199,7 @@ template <class T>
 consteval bool adds_to_container() {
   if constexpr (requires { class_of_size(&T::size); }) {
     using container = std::remove_pointer_t<decltype(class_of_size(&T::size))>;
-    if constexpr (sizeof(T) > sizeof(container) && !described<T> &&
-                  !requires(T const& value) { synod_unstored(value); }) {
+    if constexpr (sizeof(T) > sizeof(container) && !described<T> && !omits_members<T>) {
       return is_declared_in<container>("std::") && !is_declared_in<T>("std::");
     }
   }
