@@ -81,9 +81,9 @@ class [[nodiscard]] result {
   constexpr result(synod::error failure) : error_(failure) {}
 
   constexpr explicit operator bool() const& noexcept { return value_.has_value(); }
-  explicit operator bool() const&& noexcept
+  explicit operator bool() const&&  // true even for a no: test its .value(), or has_value()
     requires detail::is_yes_or_no<T>
-  = delete;  // true even if the answer is no: test its .value(), or has_value()
+  = delete;
   constexpr bool has_value() const noexcept { return value_.has_value(); }
   constexpr T value_or(T other) const& {
     if (value_) return value();

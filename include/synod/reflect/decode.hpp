@@ -360,13 +360,13 @@ constexpr result<std::pair<T, std::size_t>> decode_prefix(std::span<std::byte co
 template <reflected T, detail::temporary_bytes Bytes>
   requires(detail::holds_view<T>())
 result<T> decode(Bytes&&) {
-  static_assert(sizeof(detail::dangling_view<Bytes>) != 0);
+  SYNOD_REJECT_TEMPORARY_BYTES(Bytes);
   return error{};
 }
 template <reflected T, detail::temporary_bytes Bytes>
   requires(detail::holds_view<T>())
 result<std::pair<T, std::size_t>> decode_prefix(Bytes&&) {
-  static_assert(sizeof(detail::dangling_view<Bytes>) != 0);
+  SYNOD_REJECT_TEMPORARY_BYTES(Bytes);
   return error{};
 }
 

@@ -130,7 +130,7 @@ inline result<frame> read_frame(std::uint32_t version, std::span<std::byte const
 
 template <detail::temporary_bytes Bytes>
 result<frame> read_frame(std::uint32_t, Bytes&&, std::uint64_t) {
-  static_assert(sizeof(detail::dangling_view<Bytes>) != 0);
+  SYNOD_REJECT_TEMPORARY_BYTES(Bytes);
   return error{};
 }
 

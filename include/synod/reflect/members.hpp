@@ -93,13 +93,12 @@ consteval bool names_every_member() {
   }
 }
 
-// The list ends with a null pointer.
-consteval bool are_distinct(char const* const* names) {
-  for (; *names != nullptr; ++names) {
-    for (char const* const* other = names + 1; *other != nullptr; ++other) {
+consteval bool are_distinct(char const* const* names, std::size_t count) {
+  for (std::size_t one = 0; one < count; ++one) {
+    for (std::size_t other = 0; other < one; ++other) {
       std::size_t i = 0;
-      while ((*names)[i] == (*other)[i] && (*names)[i] != '\0') ++i;
-      if ((*names)[i] == (*other)[i]) return false;
+      while (names[one][i] == names[other][i] && names[one][i] != '\0') ++i;
+      if (names[one][i] == names[other][i]) return false;
     }
   }
   return true;
@@ -112,7 +111,7 @@ template <class T, class... Names, class... Getters>
 struct member_list<T, boost::hana::tuple<boost::hana::pair<Names, Getters>...>> {
   static constexpr char const* names[] = {Names::c_str()..., nullptr};
 
-  static constexpr bool has_distinct_names = are_distinct(names);
+  static constexpr bool has_distinct_names = are_distinct(names, sizeof...(Names));
   static_assert(has_distinct_names, "reflect: the description names a member twice");
   static_assert(
       !has_distinct_names || names_every_member<T, Getters...>(),

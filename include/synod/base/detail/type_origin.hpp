@@ -14,26 +14,27 @@ constexpr char const* synod_signature_with() noexcept {
 
 namespace synod::inline SYNOD_ABI::detail {
 
-// The text after the prefix, or null.
-consteval char const* after_prefix(char const* text, char const* prefix) noexcept {
-  for (; *prefix != '\0'; ++prefix, ++text) {
-    if (*text != *prefix) return nullptr;
+// The length of the prefix if the text begins with it, otherwise 0.
+consteval int match_prefix(char const* text, char const* prefix) noexcept {
+  int length = 0;
+  for (; prefix[length] != '\0'; ++length) {
+    if (text[length] != prefix[length]) return 0;
   }
-  return text;
+  return length;
 }
 
 /// `scope` ends with `::`. True for every type if the compiler's signatures omit the type.
 template <class T>
 consteval bool is_declared_in(char const* scope) noexcept {
   char const* name = synod_signature_with<T>();
-  for (char const* known = synod_signature_with<double>(); !after_prefix(known, "double");
+  for (char const* known = synod_signature_with<double>(); match_prefix(known, "double") == 0;
        ++known, ++name) {
     if (*known == '\0') return true;
   }
   for (char const* const keywords[] = {"class ", "struct ", "enum "}; auto keyword : keywords) {
-    if (char const* const rest = after_prefix(name, keyword)) name = rest;
+    name += match_prefix(name, keyword);
   }
-  return after_prefix(name, scope) != nullptr;
+  return match_prefix(name, scope) != 0;
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -8,6 +8,10 @@
 
 #include "synod/base/abi.hpp"
 
+#define SYNOD_REJECT_TEMPORARY_BYTES(Bytes) \
+  static_assert(sizeof(Bytes) == 0,         \
+                "the result refers to a temporary: store the bytes in a variable first")
+
 namespace synod::inline SYNOD_ABI::detail {
 
 /// For a forwarding reference: an rvalue that owns its bytes. Unlike a view, an owner is as const
@@ -17,12 +21,6 @@ concept temporary_bytes = !std::is_reference_v<Bytes> && requires(std::remove_co
                                                                   Bytes const& constant) {
   requires !std::is_same_v<decltype(bytes.data()), decltype(constant.data())>;
   std::span<std::byte const>{constant};
-};
-
-template <class Bytes>
-struct dangling_view {
-  static_assert(sizeof(Bytes) == 0,
-                "the result refers to a temporary: store the bytes in a variable first");
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
