@@ -360,13 +360,13 @@ constexpr result<std::pair<T, std::size_t>> decode_prefix(std::span<std::byte co
 template <reflected T, detail::temporary_bytes Bytes>
   requires(detail::holds_view<T>())
 result<T> decode(Bytes&&) {
-  SYNOD_REJECT_TEMPORARY_BYTES(Bytes);
+  static_assert(sizeof(Bytes) == 0, "the result would dangle: store the bytes in a variable");
   return error{};
 }
 template <reflected T, detail::temporary_bytes Bytes>
   requires(detail::holds_view<T>())
 result<std::pair<T, std::size_t>> decode_prefix(Bytes&&) {
-  SYNOD_REJECT_TEMPORARY_BYTES(Bytes);
+  static_assert(sizeof(Bytes) == 0, "the result would dangle: store the bytes in a variable");
   return error{};
 }
 

@@ -39,7 +39,7 @@ result<T> decode_frame(std::uint32_t version, std::span<std::byte const> bytes,
 template <reflected T, detail::temporary_bytes Bytes>
   requires(detail::holds_view<T>())
 result<T> decode_frame(std::uint32_t, Bytes&&, std::uint64_t) {
-  SYNOD_REJECT_TEMPORARY_BYTES(Bytes);
+  static_assert(sizeof(Bytes) == 0, "the result would dangle: store the bytes in a variable");
   return error{};
 }
 

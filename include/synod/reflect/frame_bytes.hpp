@@ -130,7 +130,7 @@ inline result<frame> read_frame(std::uint32_t version, std::span<std::byte const
 
 template <detail::temporary_bytes Bytes>
 result<frame> read_frame(std::uint32_t, Bytes&&, std::uint64_t) {
-  SYNOD_REJECT_TEMPORARY_BYTES(Bytes);
+  static_assert(sizeof(Bytes) == 0, "the result would dangle: store the bytes in a variable");
   return error{};
 }
 

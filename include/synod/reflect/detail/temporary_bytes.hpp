@@ -8,10 +8,6 @@
 
 #include "synod/base/abi.hpp"
 
-#define SYNOD_REJECT_TEMPORARY_BYTES(Bytes) \
-  static_assert(sizeof(Bytes) == 0,         \
-                "the result refers to a temporary: store the bytes in a variable first")
-
 namespace synod::inline SYNOD_ABI::detail {
 
 /// For a forwarding reference: an rvalue that owns its bytes. Unlike a view, an owner is as const
