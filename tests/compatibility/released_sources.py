@@ -29,6 +29,8 @@ STEPS = Path(__file__).with_name("upgrade_steps.toml")
 EXAMPLES = ("examples", "test_package")
 # Examples that CMake links with a separately compiled node.
 SEPARATE = tuple(f"examples/docs/{name}.cpp" for name in ("coordination", "recipes", "service", "sharding", "tls"))
+# Boost 1.74 does not detect clang's coroutines.
+COROUTINES = ("-DBOOST_ASIO_HAS_CO_AWAIT=1", "-DBOOST_ASIO_HAS_STD_COROUTINE=1")
 # Headers that protoc writes, and their sources.
 GENERATED = {Path(name): Path("examples/grpc/bank.proto") for name in ("bank.pb.h", "bank.grpc.pb.h")}
 LAUNCHER = ["ccache"] if shutil.which("ccache") and "ccache" not in os.environ.get("CXX", "") else []
@@ -113,6 +115,7 @@ def compiles(tree: Path, example: str) -> bool:
     started = time.monotonic()
     command = [*LAUNCHER, *shlex.split(os.environ.get("CXX") or "c++"), "-std=c++20", "-w", "-I../current", "-I."]
     command += ["-DSYNOD_SEPARATE_COMPILATION"] if example in SEPARATE else []
+    command += COROUTINES if example == "examples/docs/service.cpp" else ()
     command += [*shlex.split(os.environ.get("CXXFLAGS", "")), example, "-c", "-fsyntax-only"]
     done = subprocess.run(command, cwd=tree, capture_output=True, text=True, check=False)
     outcome = "compiles" if done.returncode == 0 else f"{shlex.join(command)}\n{done.stdout}{done.stderr}FAILED"
