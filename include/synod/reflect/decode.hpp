@@ -44,12 +44,19 @@ struct writable<std::pair<Key const, T>> {
   using type = std::pair<Key, T>;
 };
 
+namespace bindings {
+
+template <std::size_t>
+void get() = delete;  // hides a user's global `get`, which may be a type
+
 // A tuple-like class whose structured bindings are copies of its members.
 template <class T>
 concept returns_copies =
     tuple_like<T> && !described<T> && std::tuple_size<T>::value != 0 &&
     (requires(T& value) { requires !std::is_reference_v<decltype(value.template get<0>())>; } ||
      requires(T& value) { requires !std::is_reference_v<decltype(get<0>(value))>; });
+
+}  // namespace bindings
 
 // The bytes of a snapshot, whose memory is freed while they are decoded.
 struct shrinking_input {
@@ -119,7 +126,7 @@ class byte_reader {
     } else if constexpr (requires { value.synod_decode(*this); }) {
       return value.synod_decode(*this);
     } else if constexpr (kind == shape::structure) {
-      static_assert(!returns_copies<T>,
+      static_assert(!bindings::returns_copies<T>,
                     "reflect: get<I>() returns a copy, so the member cannot be read back: return "
                     "a reference");
       return members_of<T>::all_of(value,
