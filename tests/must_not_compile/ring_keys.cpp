@@ -32,6 +32,8 @@ struct own_placement {
   std::uint32_t owner_index_of(std::uint64_t) const noexcept { return 0; }
 #if SLIP == 12
   std::uint64_t hash_of(int) { return 1; }
+#elif SLIP == 14
+  void owners_of(std::span<std::uint64_t>, std::span<std::uint32_t>) const {}
 #else
   std::uint64_t hash_of(int) const { return 1; }
 #endif
@@ -84,6 +86,9 @@ void look_up(std::vector<std::uint8_t> const& bytes, std::array<int, 4> const& n
 #elif SLIP == 13
   // expect: as_bytes
   nginx.replicas(bytes, 2);
+#elif SLIP == 14
+  // expect: write `void owners_of
+  synod::owners(own_placement{}, numbers, found);
 #else
   typed.owner(std::as_bytes(std::span{bytes}));
   typed.owner(synod::hash_members(bytes));
