@@ -20,6 +20,12 @@ struct counter {
 #elif SLIP == 3
   // expect: write `std::uint64_t fingerprint\(\) const`
   std::uint64_t fingerprint();
+#elif SLIP == 5
+  // expect: write `static transition<Model> transition_of
+  static synod::transition<counter> transition_of(input const&);
+#elif SLIP == 6
+  // expect: write `bool may_become
+  bool may_become(counter const&);
 #else
   static int partition(input const&);
 #endif

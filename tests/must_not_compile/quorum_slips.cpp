@@ -21,10 +21,18 @@ struct anyone {
 #if SLIP == 1
   // expect: write `std::size_t votes_needed\(\) const noexcept`
   int votes_needed() const { return 1; }
+#elif SLIP == 12
+  // expect: votes_of\(std::size_t\) const noexcept`
+  int votes_of(std::size_t) const { return 1; }
+#elif SLIP == 13
+  // expect: write `std::span<std::string_view const> names\(\) const`
+  // at most: 20 lines
+  std::span<std::string_view const> names();
 #endif
   bool operator==(anyone const&) const = default;
 };
 synod::tally<anyone<3>> custom;
+bool const is_safe = synod::intersects(anyone<3>{}, anyone<3>{});
 
 void slips(synod::tally<majority>& votes, synod::named_tally<majority>& named) {
 #if SLIP == 2

@@ -14,6 +14,12 @@ struct policy {
 #elif SLIP == 3
   // expect: `call_permit<P> admit\(instant\)`
   bool admit();
+#elif SLIP == 8
+  // expect: `void succeeded\(\)`
+  void succeeded(synod::instant);
+#elif SLIP == 9
+  // expect: `void failed\(\)`
+  void failed(synod::instant);
 #endif
 };
 static_assert(sizeof(synod::resilient_call<policy>) != 0);

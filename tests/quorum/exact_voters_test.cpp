@@ -16,6 +16,7 @@ namespace {
 template <class Votes, class Voter, class Vote>
 concept takes_vote = requires(Votes votes, Voter voter, Vote vote) { votes.vote(voter, vote); };
 
+static_assert(synod::quorum_system<synod::majority> && synod::counting_system<synod::majority>);
 static_assert(takes_vote<synod::typed_tally<int>, long, std::vector<bool>::reference>);
 static_assert(!takes_vote<synod::typed_tally<int>, bool, bool>);
 static_assert(!takes_vote<synod::typed_tally<int, std::dynamic_extent>, int, int>);

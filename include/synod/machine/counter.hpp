@@ -65,10 +65,11 @@ class counter {
   /// Appends the value: 8 bytes.
   void save(std::vector<std::byte>& out) const { detail::append(out, value_); }
   /// Error: `bad_input`, where there are other than 8 bytes.
-  result<counter> restored(std::span<std::byte const> bytes) const {
-    auto const value = decode<std::int64_t>(bytes);
+  template <class Made = counter>  // so that only its callers pay to compile it
+  result<Made> restored(std::span<std::byte const> bytes) const {
+    auto const value = decode<decltype(Made::value_)>(bytes);
     if (!value) return value.error();
-    counter whole;
+    Made whole;
     whole.value_ = *value;
     return whole;
   }

@@ -53,6 +53,4 @@ class majority {
   std::uint16_t voters_ = 0;
 };
 
-static_assert(quorum_system<majority> && counting_system<majority>);
-
 }  // namespace synod::inline SYNOD_ABI
