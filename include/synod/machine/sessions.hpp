@@ -54,14 +54,8 @@ class sessions {
   using synod_checked_wrapper = void;
   /// For synod's replicas and nodes.
   using history_access = detail::history_commands<sessions>;
-
-  /// See `detail::derivable`.
   template <class Base>
-  struct as_temporary : Base {
-    using Base::Base;
-    SYNOD_CALL_ON_RVALUE(inner)
-    SYNOD_CALL_ON_RVALUE(limits)
-  };
+  using as_temporary = detail::temporary_sessions<Base>;
 
   /// The default limits, around a default machine.
   sessions() = default;

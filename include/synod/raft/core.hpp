@@ -93,15 +93,8 @@ class core {
   using request = propose;
   /// The protocol's name. All nodes of a group must run the same protocol.
   static constexpr char const* name = elections::name;
-
-  /// See `detail::derivable`.
   template <class Base>
-  struct as_temporary : Base {
-    using Base::Base;
-    SYNOD_CALL_ON_RVALUE(members)
-    SYNOD_CALL_ON_RVALUE(observe)
-    SYNOD_CALL_ON_RVALUE(durable_upto)
-  };
+  using as_temporary = detail::temporary_core<Base>;
 
   /// Constructs a node that has not started: it has no deadline, and must not be stepped.
   core() = default;

@@ -282,6 +282,14 @@ class session_snapshot_reader {
   bool has_seen_owner_ = false;
 };
 
+/// `sessions` behind the `->` of a temporary result; see `derivable`.
+template <class Base>
+struct temporary_sessions : Base {
+  using Base::Base;
+  SYNOD_CALL_ON_RVALUE(inner)
+  SYNOD_CALL_ON_RVALUE(limits)
+};
+
 }  // namespace synod::inline SYNOD_ABI::machine::detail
 
 #include "synod/base/detail/restore_macros.inc"

@@ -10,6 +10,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/base/result.hpp"
 #include "synod/consensus/protocol.hpp"
 #include "synod/raft/message.hpp"
 
@@ -47,6 +48,15 @@ SYNOD_NOINLINE void expect_rare_fields(raft::basic_message<N> const& given,
       given.type != raft::message_type::snapshot || chunk_in(back) == chunk_in(given),
       "raft: the message policy loses `number`, `count` or `total`; see raft::write_fields");
 }
+
+/// A core behind the `->` of a temporary result; see `derivable`.
+template <class Base>
+struct temporary_core : Base {
+  using Base::Base;
+  SYNOD_CALL_ON_RVALUE(members)
+  SYNOD_CALL_ON_RVALUE(observe)
+  SYNOD_CALL_ON_RVALUE(durable_upto)
+};
 
 }  // namespace synod::inline SYNOD_ABI::detail
 
