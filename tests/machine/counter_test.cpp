@@ -14,7 +14,7 @@ using synod::log_index;
 
 namespace {
 
-static_assert(synod::state_machine<counter>);
+static_assert(synod::state_machine<counter> && synod::saveable<counter>);
 static_assert(std::is_trivially_copyable_v<counter>);
 static_assert(sizeof(counter) == 8);
 

@@ -308,6 +308,15 @@ TEST_CASE("a directory is founded once, and keeps who it is") {
   CHECK(open_log(here.log(), other).incarnation() != incarnation);  // wiped: another one
 }
 
+TEST_CASE("directories that are given no entropy get different IDs") {
+  scratch_directory here;
+  durable_log_options unseeded = small();
+  unseeded.entropy = 0;
+  std::uint64_t const first = open_log(here.log(), unseeded).incarnation();
+  fs::remove_all(here.log());
+  CHECK(open_log(here.log(), unseeded).incarnation() != first);
+}
+
 TEST_CASE("another cluster's or another node's directory is refused, and both are named") {
   scratch_directory here;
   REQUIRE(open_log(here.log()).bootstrap(three()));

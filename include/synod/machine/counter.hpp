@@ -94,6 +94,4 @@ class counter {
   std::int64_t value_ = 0;
 };
 
-static_assert(state_machine<counter> && saveable<counter>);
-
 }  // namespace synod::inline SYNOD_ABI::machine

@@ -24,18 +24,21 @@
 /// Whether `Type` has a function or a data member `name`, which must be in the list `Hooks`. It may
 /// be private, inherited, overloaded or a template. In a final class, only public members are
 /// found. A nested type is no hook. False without looking if `skip` is true.
-#define SYNOD_HAS_MEMBER(Hooks, Type, name, skip)                                          \
-  ((                                                                                       \
-       !requires { ::synod::detail::name_probe<Type, Hooks, (skip)>::name; } &&            \
-       !requires { typename Type::name; } && !requires { sizeof(struct Type::name*); }) || \
-   requires(::synod::detail::if_final<Type, (skip)>& synod_one,                            \
-            ::synod::detail::any_argument synod_any) {                                     \
-     requires std::is_final_v<::synod::detail::if_final<Type, (skip)>>;                    \
-     requires requires { &Type::name; } || requires { synod_one.name(); } ||               \
-                  requires { synod_one.name(synod_any); } ||                               \
-                  requires { synod_one.name(synod_any, synod_any); } ||                    \
-                  requires { synod_one.name(synod_any, synod_any, synod_any); };           \
-   })
+#define SYNOD_HAS_MEMBER(Hooks, Type, name, skip)                                       \
+  (requires(::synod::detail::hook_subject<Type, Hooks, (skip)> synod_of) {              \
+    requires(!requires { synod_of.probe->name; } && !SYNOD_NAMES_A_TYPE(Type, name)) || \
+                requires { &decltype(synod_of)::if_final::name; } ||                    \
+                requires { synod_of.closed->name(synod_of); } ||                        \
+                requires { synod_of.closed->name(synod_of, synod_of); } ||              \
+                requires { synod_of.closed->name(synod_of, synod_of, synod_of); };      \
+  })
+
+#if defined(__clang__)  // which takes the name of the class itself for its constructor
+#define SYNOD_NAMES_A_TYPE(Type, name) \
+  (requires { typename Type::name; } || requires { sizeof(struct Type::name*); })
+#else
+#define SYNOD_NAMES_A_TYPE(Type, name) requires { typename Type::name; }
+#endif
 
 /// `Hooks::name` if `Type` has such a member although `is_usable` is false, or else `Hooks::none`.
 #define SYNOD_MISTYPED(Hooks, Type, name, is_usable) \
@@ -56,13 +59,19 @@ struct name_probe : Hooks {};
 template <class Type, class Hooks>
 struct name_probe<Type, Hooks, false, true> : Type, Hooks {};
 
-struct any_argument {
+struct not_final {};
+
+/// No class derives from a final one, so its members are tried, with this as any argument.
+template <class Type, class Hooks, bool Skip>
+struct hook_subject {
+  using if_final = std::conditional_t<!Skip && std::is_final_v<Type>, Type, not_final>;
+
+  name_probe<Type, Hooks, Skip>* probe;
+  if_final* closed;
+
   template <class T>
   operator T&() const noexcept;  // NOLINT(google-explicit-constructor)
 };
-
-template <class Type, bool Skip>
-using if_final = std::conditional_t<!Skip && std::is_final_v<Type>, Type, any_argument>;
 
 /// Unlike `!=`, this adds no note to a failed `static_assert`.
 constexpr bool is_not(int wrong, int hook) noexcept { return wrong != hook; }
