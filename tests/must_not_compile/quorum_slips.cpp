@@ -26,7 +26,6 @@ struct anyone {
   int votes_of(std::size_t) const { return 1; }
 #elif SLIP == 13
   // expect: write `std::span<std::string_view const> names\(\) const`
-  // at most: 20 lines
   std::span<std::string_view const> names();
 #endif
   bool operator==(anyone const&) const = default;

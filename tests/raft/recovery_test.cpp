@@ -75,8 +75,8 @@ TEST_CASE("options out of their range are refused") {
   refused([](auto& o) { o.heartbeat = {}; });
   refused([](auto& o) { o.election_timeout = {}; });
   refused([](auto& o) { o.election_timeout = milliseconds(199); });
-  refused([](auto& o) { o.election_timeout = {top}; });
-  refused([](auto& o) { o.heartbeat = {top}; });
+  refused([](auto& o) { o.election_timeout = duration{top}; });
+  refused([](auto& o) { o.heartbeat = duration{top}; });
   refused([](auto& o) { o.max_message_bytes = 0; });
   refused([](auto& o) { o.max_in_flight = 0; });
   refused([](auto& o) { o.max_uncommitted = 0; });
@@ -85,8 +85,8 @@ TEST_CASE("options out of their range are refused") {
 
 TEST_CASE("options at the ends of their range are taken") {
   raft::options o{.self = {1}};
-  o.heartbeat = {1};
-  o.election_timeout = {2};
+  o.heartbeat = duration{1};
+  o.election_timeout = duration{2};
   CHECK(healthy{}.start(o));
   o.heartbeat = milliseconds(500);
   o.election_timeout = milliseconds(1000);

@@ -2,6 +2,7 @@
 // The settings of one member of a group.
 #pragma once
 
+#include "synod/base/any_duration.hpp"
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
@@ -25,8 +26,8 @@ struct replica_host_options {
   bool joins = false;                ///< an empty log is not founded: the others will fill it
   node_id replaces;                  ///< of a node that joins: who is to leave for it; 0: nobody
   std::string about;                 ///< `peer_identity::about`
-  duration election_timeout = seconds(1);
-  duration heartbeat = milliseconds(100);
+  any_duration election_timeout = seconds(1);
+  any_duration heartbeat = milliseconds(100);
   std::shared_ptr<encryption> tls;  ///< of the connections with the other nodes; none: plain
   replica_options replica;          ///< but for `max_response_bytes`, which the machine knows
   reporter reports;                 ///< hears what people are to know

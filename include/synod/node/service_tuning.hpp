@@ -2,6 +2,7 @@
 // Advanced settings of a service.
 #pragma once
 
+#include "synod/base/any_duration.hpp"
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
@@ -29,11 +30,11 @@ struct service_tuning {
   session_use sessions = {};
   std::size_t max_call_bytes = adapters::call_limits{}.max_call_bytes;  ///< the same on all nodes
   std::size_t max_waiting_bytes = adapters::call_limits{}.max_waiting_bytes;
-  duration heartbeat = {};               ///< of a leader; 0: a tenth of the election time-out
-  duration answer_timeout = seconds(2);  ///< as of `replica_options`
-  std::uint64_t keep_entries = 10'000;   ///< as of `replica_options`
-  std::string about = {};                ///< for `service_node::about` of the others
-  adapters::reporter reports = {};       ///< instead of `events`, which knows no levels
+  any_duration heartbeat = {};               ///< of a leader; 0: a tenth of the election time-out
+  any_duration answer_timeout = seconds(2);  ///< as of `replica_options`
+  std::uint64_t keep_entries = 10'000;       ///< as of `replica_options`
+  std::string about = {};                    ///< for `service_node::about` of the others
+  adapters::reporter reports = {};           ///< instead of `events`, which knows no levels
   std::function<std::string()> more_metrics = {};  ///< lines at the end of `/metrics`
   std::uint64_t catch_up_bytes = 0;                ///< as of `replica_options`
   /// See `replica_options`. Only for a cluster whose nodes all know protocol 8.

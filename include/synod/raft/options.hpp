@@ -24,9 +24,9 @@ struct options {
   bool joins = false;
   /// A follower without a leader for a time drawn from [1, 2) times this value starts an election
   /// (Raft, section 5.2). At least twice the heartbeat; ten times is usual.
-  duration election_timeout = milliseconds(1000);
+  any_duration election_timeout = milliseconds(1000);
   /// A leader sends to every follower at least this often. Not zero.
-  duration heartbeat = milliseconds(100);
+  any_duration heartbeat = milliseconds(100);
   /// Maximum payload bytes per message, and so per proposal, including length prefixes. Not zero.
   std::uint64_t max_message_bytes = std::uint64_t{1} << 20;
   /// Maximum number of unacknowledged entries per follower. Not zero.

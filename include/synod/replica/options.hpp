@@ -2,6 +2,7 @@
 // The options of a replica, checked when it starts.
 #pragma once
 
+#include "synod/base/any_duration.hpp"
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
@@ -26,10 +27,10 @@ struct replica_options {
   bool batching = true;
   /// Maximum time a leader delays the next batch, waiting for new commands from clients it has just
   /// answered; see batcher.hpp for when it waits less. At most one second; zero disables the delay.
-  duration batch_delay = milliseconds(5);
+  any_duration batch_delay = milliseconds(5);
   /// Time-out for the leader's answer to a forwarded request. When the leader changes, requests
   /// sent to the old leader normally wait at most a further 1/50 of this. Must be > 0.
-  duration answer_timeout = seconds(5);
+  any_duration answer_timeout = seconds(5);
   /// Maximum size of a state machine response; a buffer of this size is kept. Must be > 0.
   std::size_t max_response_bytes = std::size_t{64} << 10;
   /// A snapshot is taken once this many entries or command bytes have been applied since the last
@@ -51,7 +52,7 @@ struct replica_options {
   /// Maximum lag of replicated time (the machine's clock, advanced by log entries) seen by a query
   /// while the machine has a deadline, such as a key expiry. The lag may be larger while such an
   /// entry is being committed or during a leadership transfer. Must be > 0.
-  duration time_resolution = milliseconds(100);
+  any_duration time_resolution = milliseconds(100);
   /// Maximum log bytes that `log_retention` keeps for a follower that is catching up. 0 means three
   /// times the snapshot's size plus four times `snapshot_bytes`.
   std::uint64_t catch_up_bytes = 0;
@@ -65,7 +66,7 @@ struct replica_options {
   /// How long a leader waits for an append to carry its commit index to a follower that serves
   /// queries, before it sends a separate message. No delay applies if that follower has recently
   /// answered a held query.
-  duration commit_notice_delay = milliseconds(2);
+  any_duration commit_notice_delay = milliseconds(2);
   /// Whether a leader sends every new commit index to all members immediately, so that they apply
   /// it without delay. All nodes, and the transport, must know `forwarded_type::commit_index`.
   bool broadcasts_commits = false;
@@ -75,7 +76,7 @@ struct replica_options {
 
   /// For a `machine::sessions` at protocol 9: how long this node, as the leader, answers queries
   /// without asking a quorum. This relies on clock rates (docs/calls.md). 0: off. At most 10 s.
-  duration read_lease = {};
+  any_duration read_lease = {};
 
   /// For a `machine::sessions`: whether responses carry `answer::index`. Services set this.
   bool reports_indexes = false;

@@ -40,7 +40,7 @@ struct raft_observer {
     o.self = self;
     o.seed = seed;
     o.election_timeout = election_timeout;
-    o.heartbeat = {election_timeout.ns / (4 + random.below(8))};
+    o.heartbeat = duration{election_timeout.ns / (4 + random.below(8))};
     o.max_message_bytes = (3 * largest_command + 400) << random.below(4);
     o.max_in_flight = static_cast<std::uint32_t>(1 + random.below(24));
     std::uint64_t const spread = random.below(4) == 0 ? 8 : 120;

@@ -562,8 +562,8 @@ class replica_model {
     constexpr bool compacts = installs_snapshots<core>;  // otherwise logs are all there is
     replica_options o;
     o.batching = random.below(3) == 0;
-    o.batch_delay = {random.below(2) == 0 ? 0 : random.below(election_timeout.ns / 4)};
-    o.answer_timeout = {election_timeout.ns * (1 + random.below(8))};
+    o.batch_delay = duration{random.below(2) == 0 ? 0 : random.below(election_timeout.ns / 4)};
+    o.answer_timeout = duration{election_timeout.ns * (1 + random.below(8))};
     o.max_response_bytes = detail::sim_response_bytes;
     o.snapshot_entries = !compacts || random.below(5) == 0 ? never : 2 + random.below(40);
     o.snapshot_bytes = compacts && random.below(4) == 0 ? 200 + random.below(4000) : never;
@@ -571,7 +571,7 @@ class replica_model {
     if (compacts && o.keep_entries % 4 == 1) o.snapshot_in_place_bytes = 0;
     if (o.keep_entries == 5 || o.keep_entries == 6) o.max_apply_entries = 2;
     o.keep_bytes = never;
-    o.time_resolution = {1 + random.below(election_timeout.ns)};
+    o.time_resolution = duration{1 + random.below(election_timeout.ns)};
     o.follower_reads = o.time_resolution.ns % 2 == 0;
     if (tuning_.below(3) == 0) {
       o.max_batch_bytes = least_limit();

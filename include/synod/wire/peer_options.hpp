@@ -2,6 +2,7 @@
 // The options of the transport, checked when it starts.
 #pragma once
 
+#include "synod/base/any_duration.hpp"
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
@@ -28,18 +29,18 @@ struct peer_options {
   /// Connections that have not said who they are; beyond, the oldest of them is closed.
   std::size_t max_half_open = 64;
   /// From the dial, or the accept, until both sides know each other.
-  duration hello_timeout = milliseconds(2000);
+  any_duration hello_timeout = milliseconds(2000);
   /// An idle side says that it is alive this often.
-  duration keep_alive = milliseconds(500);
+  any_duration keep_alive = milliseconds(500);
   /// A connection on which nothing came for so long is closed; at least twice `keep_alive`.
-  duration silence = milliseconds(2500);
+  any_duration silence = milliseconds(2500);
   /// The pause before the next dial: doubled each time between these two, then shortened by a
   /// random part of up to a half.
-  duration least_pause = milliseconds(50);
-  duration longest_pause = milliseconds(1000);
+  any_duration least_pause = milliseconds(50);
+  any_duration longest_pause = milliseconds(1000);
   /// A peer that was not met for so long since the start is told of, and one that should dial this
   /// node is dialled, to learn why it does not.
-  duration unmet_after = milliseconds(3000);
+  any_duration unmet_after = milliseconds(3000);
   /// Of all connections; outlives the transport. None: they are plain.
   adapters::encryption* encryption = nullptr;
   /// Data that has to wait for the link is sent in pieces of this size, between control frames.

@@ -224,7 +224,8 @@ class replica_group {
     chosen.replaces = {options_.replaces};
     chosen.election_timeout = options_.election_timeout;
     chosen.heartbeat = tuning_.heartbeat;
-    if (chosen.heartbeat == duration{}) chosen.heartbeat = {options_.election_timeout.ns / 10};
+    if (chosen.heartbeat == duration{})
+      chosen.heartbeat = duration{options_.election_timeout.ns / 10};
     if (tuning_.about.size() <= max_peer_text) chosen.about = tuning_.about;
     chosen.tls = std::move(tls);
     chosen.replica.max_batch_bytes =

@@ -35,7 +35,7 @@ inline adapters::peer_options mesh_link_options(duration silence, adapters::encr
   options.seed = seed;
   options.max_frame_bytes = max_peer_frame_bytes + 1;
   options.max_queue_bytes = std::size_t{32} << 20;
-  options.keep_alive = {silence.ns / 4};
+  options.keep_alive = duration{silence.ns / 4};
   options.silence = silence;
   options.encryption = tls;
   options.snapshot_bytes_per_second = snapshot_rate;

@@ -136,7 +136,7 @@ class node_mesh final : private adapters::detail::link_protocol {
     links_.set_address(added.id, *address);
     // At bootstrap, a head start for the lower ID avoids most duplicate connections.
     bool const yields = added.id < identity_.self() && !identity_.ledger().disks.contains(added.id);
-    links_.dial_later(added.id, yields ? links_.options().least_pause : duration{});
+    links_.dial_later(added.id, yields ? links_.options().least_pause : any_duration{});
   }
   void follow_address(map_node const& mapped) {
     if (!links_.contains(mapped.id)) return;
