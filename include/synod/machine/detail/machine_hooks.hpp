@@ -36,28 +36,50 @@ concept judges_when_full =
     !std::same_as<Call, retired> &&
     requires(State const& state, Call const& call) { bool{state.allowed_when_full(call)}; };
 
+template <class Call>
+consteval typed_call_hook::id wrong_member_of_call() {
+  using hook = typed_call_hook;
+  return first_wrong(SYNOD_MISTYPED_FLAG(hook, Call, allowed_when_full),
+                     SYNOD_MISTYPED_FLAG(hook, Call, is_administrative),
+                     SYNOD_MISTYPED_FLAG(hook, Call, is_renewal),
+                     SYNOD_MISTYPED(hook, Call, simulated_cost, states_cost<Call>));
+}
+/// A quick test that spares most calls the one above.
+template <class Call>
+concept lacks_hook_names =
+    !std::is_final_v<Call> && requires(name_probe<Call, typed_call_hook, false>& probe) {
+      probe.allowed_when_full;
+      probe.is_administrative;
+      probe.is_renewal;
+      probe.simulated_cost;
+    };
+
+template <class State, class Call>
+concept has_apply = requires(State& state, context const& in, Call const& call) {
+  state.apply(in, call);
+} || requires(State& state, Call const& call) { state.apply(call); };
+template <class State, class Call>
+concept has_query = requires(State& state, Call const& call) { state.query(call); };
+template <class State, class Call>
+concept nearly_judges_when_full = requires(State& state, Call& call) {
+  state.allowed_when_full(call);
+} && !judges_when_full<State, Call>;
+
 template <class State, class Call>
 consteval typed_call_hook::id wrong_call_hook() {
   using hook = typed_call_hook;
   if constexpr (std::same_as<Call, retired>) {
     return hook::none;
+  } else if constexpr (has_apply<State, Call> == has_query<State, Call>) {
+    return has_apply<State, Call> ? hook::bad_two_handlers : hook::bad_no_handler;
+  } else if constexpr (!has_apply<State, Call> && !has_query<State const, Call>) {
+    return hook::bad_mutable_query;
+  } else if constexpr (nearly_judges_when_full<State, Call>) {
+    return hook::bad_allowed_when_full;
+  } else if constexpr (lacks_hook_names<Call>) {
+    return hook::none;
   } else {
-    constexpr bool applies = requires(State& state, Call const& call) {
-      state.apply(call);
-    } || requires(State& state, context const& in, Call const& call) { state.apply(in, call); };
-    constexpr bool queries = requires(State const& state, Call const& call) { state.query(call); };
-    if constexpr (!queries) {
-      if (requires(State& state, Call const& call) { state.query(call); })
-        return hook::bad_mutable_query;
-    }
-    if (applies == queries) return applies ? hook::bad_two_handlers : hook::bad_no_handler;
-    if (!judges_when_full<State, Call> &&
-        requires(State& state, Call& call) { state.allowed_when_full(call); })
-      return hook::bad_allowed_when_full;
-    return first_wrong(SYNOD_MISTYPED_FLAG(hook, Call, allowed_when_full),
-                       SYNOD_MISTYPED_FLAG(hook, Call, is_administrative),
-                       SYNOD_MISTYPED_FLAG(hook, Call, is_renewal),
-                       SYNOD_MISTYPED(hook, Call, simulated_cost, states_cost<Call>));
+    return wrong_member_of_call<Call>();
   }
 }
 
