@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // A service rejects a wrong hook with one short error.
+#include "synod/coordination/machine.hpp"
 #include "synod/disk_machine.hpp"
 #include "synod/service.hpp"
 #include "synod/sharded_service.hpp"
@@ -62,6 +63,9 @@ void run(synod::service_options const& options) {
 #elif SLIP == 3
 void run(synod::service_options const& options) { synod::service<on_bytes> node{options}; }
 #else
+static_assert(std::same_as<decltype(synod::detail::find_in_machine<synod::detail::machine_check,
+                                                                   synod::coordination::machine>()),
+                           synod::detail::no_finding>);
 static_assert(sizeof(synod::sharded_service<bank>) != 0 && sizeof(synod::service<database>) != 0 &&
               sizeof(synod::service<on_bytes>) != 0);
 #endif

@@ -12,6 +12,7 @@
 #include "synod/coordination/queue_machine.hpp"
 #include "synod/coordination/registry_machine.hpp"
 #include "synod/coordination/store_machine.hpp"
+#include "synod/machine/detail/machine_hooks.hpp"
 #include "synod/machine/lease_table.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 
@@ -59,6 +60,9 @@ struct machine_with {
 }  // namespace synod::inline SYNOD_ABI::coordination
 
 namespace synod::inline SYNOD_ABI::detail {
+
+template <>
+inline constexpr bool is_checked_by_tests<coordination::machine> = true;
 
 #if defined(SYNOD_SEPARATE_COMPILATION)
 extern template std::span<call_type const> call_table<coordination::machine>();

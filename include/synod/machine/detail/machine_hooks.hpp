@@ -211,9 +211,13 @@ struct disk_finding {
   using type = no_finding;
 };
 
+/// True for a large machine of synod's own, which programs need not check again.
+template <class Machine>
+inline constexpr bool is_checked_by_tests = false;
+
 template <class Machine>
 consteval auto find_machine_mistake() {
-  if constexpr (is_checked_wrapper<Machine>) {
+  if constexpr (is_checked_wrapper<Machine> || is_checked_by_tests<Machine>) {
     return no_finding{};
   } else if constexpr (!requires { requires is_call_list<typename Machine::calls>; }) {
     return hook_finding<machine_hook::bad_no_calls, Machine>{};
