@@ -81,7 +81,7 @@ lint_layers() { # a folder includes only those of the layers before its own (doc
   return $failed
 }
 
-lint_public_paths() { # a public include path stays for ever, so the manual names each one added since 0.2.0
+lint_public_paths() { # the manual names each one added since 0.2.0
   local path failed=0
   for path in $(files 'include/*.hpp' | grep -v /detail/ | grep -vxF -- "$(git ls-tree -r --name-only 1a226ec5 include)"); do
     if ! grep -qF "${path#include/}" docs/*.md; then
