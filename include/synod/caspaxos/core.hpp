@@ -22,6 +22,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "synod/base/any_duration.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
@@ -44,10 +45,10 @@ namespace synod::inline SYNOD_ABI::caspaxos {
 
 struct options {
   node_id self;
-  membership who{};                      ///< the founders; the same at every start
-  std::uint64_t seed = 0;                ///< of the waits; another one at each node
-  duration timeout = milliseconds(100);  ///< the least wait for the answers of a quorum
-  duration backoff = milliseconds(5);    ///< the least wait after a conflict: a few round trips
+  membership who{};                          ///< the founders; the same at every start
+  std::uint64_t seed = 0;                    ///< of the waits; another one at each node
+  any_duration timeout = milliseconds(100);  ///< the least wait for the answers of a quorum
+  any_duration backoff = milliseconds(5);    ///< the least wait after a conflict: a few round trips
   bool joins = false;  ///< it is no founder, and `who` are some nodes that it can ask
   /// Tells this register from erased ones of the same name, whose messages may still be on their
   /// way: higher than theirs, the same at all nodes, and for ever.

@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "synod/base/any_duration.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
@@ -58,12 +59,12 @@ template <class Detector = deadline_detector>
 struct options {
   node_id self;
   membership who{};                              ///< the same at all nodes and for ever
-  duration round = milliseconds(50);             ///< longer than a round trip
+  any_duration round = milliseconds(50);         ///< longer than a round trip
   Detector detector = usual_detector<Detector>;  ///< of each other node; hears one answer a round
   bool campaigns = true;                         ///< whether it may lead
   /// For `leads_until`: who follows a leader follows no other one for so long, the same at all
   /// nodes. Longer than a few rounds; the next leader is there so much later. 0: none.
-  duration lease = {};
+  any_duration lease = {};
 
   friend bool operator==(options const&, options const&) = default;
 };

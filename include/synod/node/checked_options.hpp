@@ -51,8 +51,6 @@ inline void check_calls(std::string const& cluster, duration call_timeout, std::
 /// Whether the node comes to a service that runs.
 inline bool joins(service_options const& o) noexcept { return o.joins || o.replaces != 0; }
 
-inline bool is_directory(std::string const& data) { return !data.empty() && data != in_memory; }
-
 /// For the hosts that open `data`; simulated nodes are given their storage. Throws `service_error`.
 inline void require_data(std::string const& data) {
   if (!data.empty()) return;

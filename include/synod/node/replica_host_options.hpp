@@ -2,7 +2,6 @@
 // The settings of one member of a group.
 #pragma once
 
-#include "synod/base/any_duration.hpp"
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
@@ -12,6 +11,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/any_duration.hpp"
 #include "synod/node/node_reports.hpp"
 #include "synod/replica/options.hpp"
 #include "synod/service/service_options.hpp"

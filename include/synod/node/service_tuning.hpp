@@ -2,7 +2,6 @@
 // Advanced settings of a service.
 #pragma once
 
-#include "synod/base/any_duration.hpp"
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
@@ -11,6 +10,7 @@
 #include <string>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/any_duration.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/node/call_limits.hpp"
 #include "synod/node/node_reports.hpp"

@@ -23,6 +23,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "synod/base/any_duration.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
@@ -58,9 +59,10 @@ struct decree_message {
 
 struct decree_options {
   node_id self;
-  membership who{};                      ///< the acceptors, the same at all nodes and for ever
-  std::uint64_t seed = 0;                ///< of the waits; another one at each node
-  duration backoff = milliseconds(100);  ///< the least wait for an answer; longer than a round trip
+  membership who{};        ///< the acceptors, the same at all nodes and for ever
+  std::uint64_t seed = 0;  ///< of the waits; another one at each node
+  any_duration backoff =
+      milliseconds(100);  ///< the least wait for an answer; longer than a round trip
 
   friend bool operator==(decree_options const&, decree_options const&) = default;
 };

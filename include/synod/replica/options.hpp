@@ -2,13 +2,13 @@
 // The options of a replica, checked when it starts.
 #pragma once
 
-#include "synod/base/any_duration.hpp"
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/any_duration.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
 

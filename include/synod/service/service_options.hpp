@@ -59,6 +59,10 @@ inline constexpr struct in_memory_t {
   }
 } in_memory;
 
+namespace adapters::detail {
+inline bool is_directory(std::string const& data) { return !data.empty() && data != in_memory; }
+}  // namespace adapters::detail
+
 struct service_options {
   /// Of this node, as in `peers`; not 0. For all time: a node that lost its disk needs a new one.
   std::uint64_t id = 0;

@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/any_duration.hpp"
 #include "synod/base/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -20,7 +21,7 @@ struct storage_check_options {
   /// Maximum size of an entry, without its length prefix. Most entries are below 200 bytes.
   std::uint32_t max_entry_bytes = 70'000;
   /// Real time to wait for outstanding writes, or a snapshot, to become durable.
-  duration timeout = seconds(5);
+  any_duration timeout = seconds(5);
   /// Called before each operation. Locates the fault when a store aborts or blocks.
   void (*trace)(char const* operation) = nullptr;
 };

@@ -18,6 +18,7 @@
 #include "synod/adapters/files/posix_files.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/base/any_duration.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
 #include "synod/store/file_log/basic_file_log.hpp"
@@ -44,9 +45,9 @@ struct file_log_options {
   std::size_t log_chunk_bytes = 1u << 20;
   /// How long nothing must be written before the last write is marked as done, which costs one
   /// sync. Until then damage of that last write cannot be told from a crash in its middle.
-  duration mark_after = milliseconds(200);
+  any_duration mark_after = milliseconds(200);
   /// Added to every sync: for measuring and tests.
-  duration sync_delay;
+  any_duration sync_delay;
   /// Called by the log's own thread, after each sync and when a write has failed: ask `poll` and
   /// `failure` again, from the thread that owns the log. Must not call the log, must not throw,
   /// and is called until the log is destroyed.

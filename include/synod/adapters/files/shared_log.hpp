@@ -19,6 +19,7 @@
 #include "synod/adapters/files/posix_files.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/base/any_duration.hpp"
 #include "synod/shard/log/file_device.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
@@ -34,8 +35,8 @@ struct shared_log_options {
   /// Larger snapshots get a file and are not kept in memory. At most 1 MiB.
   std::size_t inline_snapshot_bytes = 16u << 10;
   /// As in `file_log_options`.
-  duration mark_after = milliseconds(200);
-  duration sync_delay{};
+  any_duration mark_after = milliseconds(200);
+  any_duration sync_delay{};
 };
 
 namespace detail {

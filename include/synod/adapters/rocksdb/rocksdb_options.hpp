@@ -9,6 +9,7 @@
 #include <functional>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/any_duration.hpp"
 #include "synod/base/time.hpp"
 #include "synod/store/log_identity.hpp"
 
@@ -36,9 +37,9 @@ struct rocksdb_options {
   std::size_t log_chunk_bytes = 1u << 20;
   /// How long nothing must be written before the last write is marked as done, which costs one
   /// sync. Until then damage of that last write cannot be told from a crash in its middle.
-  duration mark_after = milliseconds(200);
+  any_duration mark_after = milliseconds(200);
   /// Added to every sync: for measuring and tests.
-  duration sync_delay;
+  any_duration sync_delay;
   /// The file system as RocksDB sees it, which outlives the log; null: that of the machine.
   /// With your own, the modes of new files are up to it.
   ::rocksdb::Env* env = nullptr;

@@ -134,8 +134,8 @@ inline void stopping_ends_operations(harness const& at) {
       }
       std::this_thread::sleep_for(std::chrono::microseconds(pause_us));
     }
-    expect(waiter.get(at.limit, "a stopped client's lock").not_done(),
-           "a waiting lock fails when its client stops");
+    auto const outcome = waiter.get(at.limit, "a stopped client's lock");
+    expect(outcome.not_done(), "a waiting lock fails when its client stops");
     if (!at.other.counters) return;
     for (auto& each : additions)
       possible += each.get(at.limit, "a stopped client's add").not_done() ? 0 : 1;
@@ -208,8 +208,8 @@ inline void contention_survives_restart(harness const& at) {
       [&] { return rounds >= 12; });
   expect(kept.is_held() && waiter.is_waiting({}), "a lock and its waiter survive a restart");
   expect(kept.unlock(at.patient), call_status::done, "unlock");
-  expect(expect_done(waiter.get(at.limit), "the waiting lock").token().value > kept.token().value,
-         "tokens grow");
+  auto const next = expect_done(waiter.get(at.limit), "the waiting lock");
+  expect(next.token().value > kept.token().value, "tokens grow");
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::conformance

@@ -18,7 +18,6 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/checked_options.hpp"
 #include "synod/node/detail/alarm_queue.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
 #include "synod/service/outstanding_calls.hpp"
