@@ -5,6 +5,7 @@
 
 #include <cstddef>
 
+#include "synod/base/any_duration.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/quorum/description.hpp"
 #include "synod/raft/message.hpp"
@@ -33,5 +34,13 @@ struct boost::hana::accessors_impl<synod::raft::basic_message<N>> {
                             SYNOD_ACCESSOR(described, entry_term),
                             SYNOD_ACCESSOR(described, commit), SYNOD_ACCESSOR(described, number),
                             SYNOD_ACCESSOR(described, total), SYNOD_ACCESSOR(described, who));
+  }
+};
+
+// For `raft::options` in a trace: the same bytes as a `duration`.
+template <>
+struct boost::hana::accessors_impl<synod::any_duration> {
+  static constexpr auto apply() {
+    return hana::make_tuple(SYNOD_ACCESSOR(synod::any_duration, ns));
   }
 };
