@@ -52,7 +52,5 @@ int main() {
   // begin backoff
   jobs.set_backoff("mail", {.initial = 10s, .max = 1h}).value();
   // end backoff
-  return job.body == "welcome" && jobs.statistics("mail").value().groups.at("senders").ready == 2
-             ? 0
-             : 1;
+  return job.body == "welcome" && jobs.statistics("mail")->groups.at("senders").ready == 2 ? 0 : 1;
 }

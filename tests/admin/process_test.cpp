@@ -25,7 +25,7 @@ TEST_CASE("a full quota blocks neither draining nor locks, elections and registr
     return nodes.nodes[1]->metrics().limits.state_bytes > (1U << 20);
   }));
   CHECK(jobs.produce({"in"}).status() == call_status::over_quota);
-  CHECK(co::election{cluster, "e"}.campaign("me").value().proclaim("still me"));
+  CHECK(synod::test::named(co::election{cluster, "e"}.campaign("me").value()).proclaim("still me"));
   CHECK(co::registry{cluster, "s"}.add({.address = "a"}));
   auto const worker = jobs.consumer("in", "g");
   auto const first = worker.receive().value();

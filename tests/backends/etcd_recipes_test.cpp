@@ -48,7 +48,7 @@ TEST_CASE("recipes: a mutex and etcdctl lock share one queue", "[recipes]") {
   CHECK(eventually([&] { return tool.has_printed(queue[1].key); }));
   CHECK(third.is_waiting());
   tool.interrupt();
-  CHECK(third.get().done());
+  CHECK(synod::test::named(third.get()).done());
 }
 
 TEST_CASE("recipes: an election and etcdctl elect see each other's leaders", "[recipes]") {

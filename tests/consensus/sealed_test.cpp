@@ -6,6 +6,7 @@
 
 #include "tests/consensus/confirming.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/named.hpp"
 
 using namespace synod;
 using namespace synod::test;
@@ -32,11 +33,11 @@ TEST_CASE("no other life opens it") {
 
 TEST_CASE("what promises nothing opens at once") {
   write_ledger const ledger{life{3}};
-  CHECK(sealed<int>{1, ledger.nothing()}.open(ledger.upto()) != nullptr);
+  CHECK(synod::test::named(sealed<int>{1, ledger.nothing()}).open(ledger.upto()) != nullptr);
 }
 
 TEST_CASE("a default-constructed one opens for no life that a store hands out") {
-  CHECK(sealed<int>{}.open(first_writes({1}, 9)) == nullptr);
+  CHECK(synod::test::named(sealed<int>{}).open(first_writes({1}, 9)) == nullptr);
 }
 
 TEST_CASE("a message may be built in its place") {

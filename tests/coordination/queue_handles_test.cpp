@@ -48,6 +48,8 @@ TEST_CASE("queue: configure and set_backoff change only what they are given") {
   check({.max_age = 0s}, expected.max_age, 0s);
   CHECK(jobs.configure("t", {.max_age = 1min}).status() == call_status::invalid_argument);
   cluster.pass(10s);
+  auto const& first = jobs.statistics("t")->groups.at("first");  // a copy
+  CHECK(first.acknowledged == 1);
   CHECK(jobs.consumer("t", "late").receive({1s}).value().body == "kept");
 
   REQUIRE(synod::set_limit(cluster, "queues.defaults.max_deliveries", 4));

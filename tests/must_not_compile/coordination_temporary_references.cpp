@@ -48,8 +48,8 @@ void run(synod::replicated<co::machine>& cluster, co::watcher const& changes,
   // expect: write .value\(\). instead of ->
   for (auto const& event : changes.next()->events) (void)event;
 #elif SLIP == 13
-  // expect: write_value_instead_of_arrow
-  auto const& first = co::store{cluster}.erase("key")->items.front();
+  // expect: write .value\(\). instead of ->
+  auto const items = co::store{cluster}.erase("key")->items;
 #elif SLIP == 14
   // expect: the next update frees this list
   for (auto const& one : view.current()->instances) (void)one;
@@ -59,7 +59,17 @@ void run(synod::replicated<co::machine>& cluster, co::watcher const& changes,
 #elif SLIP == 16
   // expect: pass a backoff_changes
   co::queue{cluster}.set_backoff("t", co::retry_backoff{}).value();
+#elif SLIP == 17
+  // expect: write true or false for a flag, and an integer
+  co::topic_changes const all{.drop_oldest = "false"};
+#elif SLIP == 18
+  // expect: write true or false for a flag, and an integer
+  co::topic_changes const all{.max_deliveries = 0.5};
+#elif SLIP == 19
+  // expect: could not convert|no matching constructor
+  co::topic_changes const all{.max_age = {}};
 #else
+  if (changes.next()->events.empty() || changes.next()->events.at(0).is_delete()) return;
   auto soon = cluster.within(synod::seconds(1)).stale().within(synod::seconds(2));
   co::mutex const job{synod::ordered{soon}.within(synod::seconds(1)), "job"};
   auto const mine = cluster.stale().lease(synod::seconds(1));

@@ -122,6 +122,8 @@ template <class M>
 constexpr int in_machine = id_of(hooks::machine_finding<M>{});
 template <class Call>
 constexpr int in_call = in_machine<machine_of<Call>>;
+template <class Call>
+constexpr int in_leased_call = in_machine<synod::with_leases<machine_of<Call>>>;
 template <class M>
 constexpr int in_bytes = hooks::wrong_byte_machine_hook<M>();
 template <class M>
@@ -155,6 +157,9 @@ REJECTS(in_call, plain_call, typed_call_hook, allowed_when_full)
 REJECTS(in_call, plain_call, typed_call_hook, is_administrative)
 REJECTS(in_call, plain_call, typed_call_hook, is_renewal)
 REJECTS(in_call, plain_call, typed_call_hook, simulated_cost)
+REJECTS(in_call, plain_call, typed_call_hook, wait_query)
+REJECTS(in_call, plain_call, typed_call_hook, withdraw_command)
+REJECTS(in_leased_call, plain_call, typed_call_hook, lease)
 REJECTS(in_machine, on_disk, disk_hook, migrate)
 REJECTS(in_machine, on_disk, disk_hook, available_bytes)
 REJECTS(in_machine, on_disk, disk_hook, imports_from)
@@ -231,6 +236,25 @@ struct migrating_in_memory : plain_machine {
 };
 static_assert(in_machine<judging_mutably> != 0 && in_machine<migrating_in_memory> != 0);
 
+struct only_waiting {
+  using wait_query = plain_call;
+};
+struct only_withdrawing {
+  using withdraw_command = plain_call;
+};
+struct with_other_lease {
+  std::optional<synod::lease_id> lease;
+};
+struct guarding_all : plain_machine {
+  static bool is_administrative(plain_call const&);
+};
+struct migrating_for_ever : on_disk {
+  std::string migrate(synod::migration_step const&);
+};
+static_assert(in_call<only_waiting> != 0 && in_call<only_withdrawing> != 0);
+static_assert(in_leased_call<with_other_lease> != 0 && in_call<with_other_lease> == 0);
+static_assert(in_machine<guarding_all> != 0 && in_machine<migrating_for_ever> != 0);
+
 template <class Vote, class Response = int>
 struct voting : prepared {
   Response apply(plain_call const&);
@@ -240,6 +264,7 @@ template <class... Machines>
 constexpr bool vote_wrongly = ((in_shard<Machines> == hooks::transaction_hook::bad_vote) && ...);
 static_assert(vote_wrongly<voting<int>, voting<std::optional<int>>, voting<synod::call_status>,
                            voting<synod::fallible<int>>, synod::with_leases<voting<int>>,
+                           voting<void, bool>, voting<void, synod::fallible<int>>,
                            voting<synod::fallible<bool>, synod::fallible<bool>>>);
 static_assert(in_shard<voting<void>> == 0 && in_shard<voting<synod::fallible<>>> == 0 &&
               in_shard<voting<synod::prepare_result<int>>> == 0 &&

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "synod/machine/cow_map.hpp"
 #include "synod/reflect.hpp"
 #include "synod/ring/hash_members.hpp"
 
@@ -20,7 +21,6 @@ BOOST_HANA_ADAPT_STRUCT(account, owner);
 auto const size = synod::encoded_size(account{});
 #elif SLIP == 2
 // expect: does not name every member
-// at most: 35 lines
 BOOST_HANA_ADAPT_STRUCT(account, balance);
 auto const nested = synod::encoded_size(statement{});
 #elif SLIP == 3
@@ -86,3 +86,34 @@ struct std::tuple_size<point> : std::integral_constant<std::size_t, 1> {};
 template <>
 struct std::tuple_element<0, point> : std::type_identity<int> {};
 bool is_point() { return synod::decode<point>(received()).has_value(); }
+
+#if SLIP == 9
+// expect: make the container a member
+// at most: 18 lines
+struct ledger : synod::cow_map<int, int> {
+  ledger() = default;
+  long total = 0;
+};
+auto const ledger_size = synod::encoded_size(ledger{});
+#endif
+
+struct customer {
+  std::int32_t visits;
+  bool is_frozen;  // where there would be padding
+  std::int64_t id;
+  std::string cache;
+};
+auto synod_unstored(customer const&) { return synod::unstored<&customer::cache>{}; }
+#if SLIP == 10
+// expect: does not name every member
+BOOST_HANA_ADAPT_STRUCT(customer, visits, id);
+#elif SLIP == 11
+// expect: Either describe it, or omit it
+BOOST_HANA_ADAPT_STRUCT(customer, visits, is_frozen, id, cache);
+#elif SLIP == 12
+// expect: needs a description
+// at most: 18 lines
+#else
+BOOST_HANA_ADAPT_STRUCT(customer, visits, is_frozen, id);
+#endif
+auto const customer_size = synod::encoded_size(customer{});

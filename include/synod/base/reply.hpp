@@ -211,22 +211,63 @@ concept may_be_empty = requires(T const& value) { value.has_value(); };
 template <class T>
 concept has_lists = requires { typename T::synod_has_lists; };
 
-/// The name appears in the error for any other use.
-struct write_value_instead_of_arrow {
-  write_value_instead_of_arrow(write_value_instead_of_arrow const&) = delete;
-  int const* begin() const
-      SYNOD_DELETED("the reply is destroyed before the loop runs; write .value(). instead of ->");
+#define SYNOD_TAKE_THE_VALUE \
+  SYNOD_DELETED("the reply is destroyed before this list is read; write .value(). instead of ->")
+
+/// A list in a temporary reply. Its elements are returned as copies.
+template <class List>
+class temporary_list {
+ public:
+  explicit temporary_list(List const& all) noexcept : list_(all) {}
+  temporary_list(temporary_list const&) SYNOD_TAKE_THE_VALUE;
+  int const* begin() const SYNOD_TAKE_THE_VALUE;
   int const* end() const;
+
+  operator List() const { return list_; }
+  auto size() const noexcept { return list_.size(); }
+  bool empty() const noexcept { return list_.empty(); }
+  auto front() const { return list_.front(); }
+  auto back() const { return list_.back(); }
+  template <class Key>
+  auto at(Key const& key) const {
+    if constexpr (std::is_integral_v<Key>)
+      return (*this)[static_cast<std::size_t>(key)];
+    else
+      return list_.at(key);
+  }
+  auto operator[](std::size_t index) const { return list_.at(index); }
+  bool operator==(List const& other) const { return list_ == other; }
+
+ private:
+  List const& list_;
 };
+
+/// Hides the response's list of this name, if it has one.
+#define SYNOD_WRAP_LIST(name)                                                   \
+  static auto wrap_##name(auto const* in)->temporary_list<decltype(in->name)> { \
+    return temporary_list{in->name};                                            \
+  }                                                                             \
+  static char wrap_##name(void const*) { return 0; }                            \
+  decltype(wrap_##name(static_cast<Response*>(nullptr))) name =                 \
+      wrap_##name(static_cast<Response*>(this))
 
 /// What `->` on a temporary reply yields. A range-based `for` extends the lifetime of a member of
 /// `value()`, but not of one behind `->`.
 template <class Response>
-struct without_lists : Response {
-  without_lists const* operator->() const noexcept { return this; }
+struct temporary_response : Response {
+  explicit temporary_response(Response&& value) : Response(std::move(value)) {}
+  temporary_response const* operator->() const noexcept { return this; }
 
-  static write_value_instead_of_arrow const events, groups, instances, items, offsets, results;
+  SYNOD_WRAP_LIST(events);
+  SYNOD_WRAP_LIST(groups);
+  SYNOD_WRAP_LIST(instances);
+  SYNOD_WRAP_LIST(items);
+  SYNOD_WRAP_LIST(offsets);
+  SYNOD_WRAP_LIST(results);
 };
+
+#undef SYNOD_WRAP_LIST
+#undef SYNOD_TAKE_THE_VALUE
 }  // namespace detail
 
 /// The three things that can become of a call: done, with what the machine said; not done, and then
@@ -275,8 +316,8 @@ class [[nodiscard]] reply {
   T operator*() && { return std::move(*this).value({}); }
   T const* operator->() const& { return &value({}); }
   template <detail::has_lists Value = T>
-  detail::without_lists<Value> operator->() && {
-    return {std::move(*this).value({})};
+  detail::temporary_response<Value> operator->() && {
+    return detail::temporary_response<Value>{std::move(*this).value({})};
   }
 
   /// @cond

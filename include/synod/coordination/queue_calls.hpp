@@ -5,15 +5,36 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <chrono>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/context.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// A new value for a setting. Unlike `std::optional`, it takes neither `{}`, which looks like zero,
+/// nor a value of another kind, such as a pointer for a `bool`.
+template <class T>
+struct change : std::optional<T> {
+  constexpr change(std::nullopt_t) noexcept {}
+  template <std::convertible_to<T> Value>
+  constexpr change(Value given) noexcept : std::optional<T>(static_cast<T>(given)) {
+    constexpr bool is_same_kind =
+        std::is_class_v<T> ||
+        (std::integral<Value> && std::same_as<Value, bool> == std::same_as<T, bool>);
+    static_assert(is_same_kind,
+                  "configure: write true or false for a flag, and an integer for a count");
+  }
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -74,18 +95,18 @@ struct retry_backoff {
 
 /// The members of `topic_settings` that `queue::configure` changes.
 struct topic_changes {
-  std::optional<std::uint64_t> max_messages{};
-  std::optional<std::uint64_t> max_bytes{};
-  std::optional<std::chrono::milliseconds> visibility_timeout{};
-  std::optional<std::uint64_t> max_deliveries{};
-  std::optional<bool> drop_oldest{};
-  std::optional<std::chrono::milliseconds> min_age{};
-  std::optional<std::chrono::milliseconds> max_age{};
+  synod::detail::change<std::uint64_t> max_messages = std::nullopt;
+  synod::detail::change<std::uint64_t> max_bytes = std::nullopt;
+  synod::detail::change<std::chrono::milliseconds> visibility_timeout = std::nullopt;
+  synod::detail::change<std::uint64_t> max_deliveries = std::nullopt;
+  synod::detail::change<bool> drop_oldest = std::nullopt;
+  synod::detail::change<std::chrono::milliseconds> min_age = std::nullopt;
+  synod::detail::change<std::chrono::milliseconds> max_age = std::nullopt;
 };
 /// The members of `retry_backoff` that `queue::set_backoff` changes.
 struct backoff_changes {
-  std::optional<std::chrono::milliseconds> initial{};
-  std::optional<std::chrono::milliseconds> max{};
+  synod::detail::change<std::chrono::milliseconds> initial = std::nullopt;
+  synod::detail::change<std::chrono::milliseconds> max = std::nullopt;
 };
 
 /// How a delivery failed. `unknown`: a release before 0.3.0 made the dead letter, or

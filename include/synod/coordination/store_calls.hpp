@@ -118,6 +118,7 @@ struct next_page {
 };
 
 struct put {
+  using synod_optional_lease = void;
   std::string key{};
   std::string value{};
   std::optional<lease_id> lease{};  ///< none, or 0, detaches the key from its lease

@@ -71,7 +71,9 @@ consteval bool covers_class(unstored<First, Rest...>, std::size_t unnamed_bytes 
     return covers_class<T, Getters...>(unstored<Rest...>{},
                                        unnamed_bytes + aligned_offset(First, alignof(T)));
   } else {
-    return covers_class<T, Getters..., member_getter<First>>(unstored<Rest...>{}, unnamed_bytes);
+    return !(std::is_same_v<typename declaring_class<Getters>::getter, member_getter<First>> ||
+             ...) &&
+           covers_class<T, Getters..., member_getter<First>>(unstored<Rest...>{}, unnamed_bytes);
   }
 }
 
@@ -81,11 +83,25 @@ concept initialized_by = requires { T{std::declval<Members>()...}; } && !require
   T{std::declval<Members>()..., {}};
 } && !requires { T{std::declval<Members>()..., any_member{}}; };
 
+// Also finds a member of an aggregate that lies in padding. An array would take several
+// initializers.
+template <class T, class... Getters, auto... Omitted>
+consteval bool has_further_member(unstored<Omitted...>) {
+  if constexpr (std::is_aggregate_v<T> &&
+                (std::is_member_object_pointer_v<decltype(Omitted)> && ...)) {
+    return !(std::is_array_v<type_of_member<T, member_getter<Omitted>>> || ...) && requires {
+      T{(void(sizeof(Getters)), any_member{})..., (void(Omitted), any_member{})..., any_member{}};
+    };
+  }
+  return false;
+}
+
 // Hana silently ignores a member that is left out.
 template <class T, class... Getters>
 consteval bool names_every_member() {
   if constexpr (omits_members<T>) {
-    return covers_class<T, Getters...>(decltype(unstored_of(std::declval<T const&>())){});
+    using omitted = decltype(unstored_of(std::declval<T const&>()));
+    return covers_class<T, Getters...>(omitted{}) && !has_further_member<T, Getters...>(omitted{});
   } else if constexpr (std::is_aggregate_v<T>) {
     return initialized_by<T, std::remove_cv_t<type_of_member<T, Getters>>...>;
   } else {
@@ -104,6 +120,17 @@ consteval bool are_distinct(char const* const* names, std::size_t count) {
   return true;
 }
 
+// A function is instantiated last, so its error is the only one, and has a short backtrace.
+template <class T, bool HasDistinctNames, bool IsComplete>
+void check_description() {
+  static_assert(HasDistinctNames, "reflect: the description names a member twice");
+  static_assert(
+      !HasDistinctNames || IsComplete,
+      "reflect: the description does not name every member of the struct, in the order of "
+      "declaration. Either describe it, or omit it with: auto synod_unstored(T const&) { return "
+      "synod::unstored<&T::member>{}; }");
+}
+
 template <class T, class Accessors>
 struct member_list;
 
@@ -112,12 +139,8 @@ struct member_list<T, boost::hana::tuple<boost::hana::pair<Names, Getters>...>> 
   static constexpr char const* names[] = {Names::c_str()..., nullptr};
 
   static constexpr bool has_distinct_names = are_distinct(names, sizeof...(Names));
-  static_assert(has_distinct_names, "reflect: the description names a member twice");
-  static_assert(
-      !has_distinct_names || names_every_member<T, Getters...>(),
-      "reflect: the description does not name every member of the struct, in the order of "
-      "declaration. Describe it, or omit it with: auto synod_unstored(T const&) { return "
-      "synod::unstored<&T::member>{}; }");
+  using checked = std::integral_constant<
+      void (*)(), &check_description<T, has_distinct_names, names_every_member<T, Getters...>()>>;
 
   // f(name, member) for each in the order of the description, as long as f returns true.
   template <class Value, class F>

@@ -200,7 +200,8 @@ consteval bool adds_to_container() {
   if constexpr (requires { class_of_size(&T::size); }) {
     using container = std::remove_pointer_t<decltype(class_of_size(&T::size))>;
     if constexpr (sizeof(T) > sizeof(container) && !described<T> && !omits_members<T>) {
-      return is_declared_in<container>("std::") && !is_declared_in<T>("std::");
+      return (is_declared_in<container>("std::") || is_declared_in<container>("synod::")) &&
+             !is_declared_in<T>("std::");
     }
   }
   return false;
@@ -217,7 +218,10 @@ consteval shape known_shape_of() {
       "string, a struct of such members, or a described one");
   static_assert(kind != shape::enumeration || bounded_enum<T>,
                 "reflect: an enum lacks: constexpr E last_value(E), in its namespace");
-  if constexpr (requires { typename T::size_type; }) {
+  if constexpr (kind == shape::structure && !described<T>) {
+    static_assert(!omits_members<T>,
+                  "reflect: `synod_unstored` needs a description of the other members");
+  } else if constexpr (requires { typename T::value_type; }) {
     static_assert(!adds_to_container<T>(),
                   "reflect: a class derived from a container would lose its own members: make "
                   "the container a member");

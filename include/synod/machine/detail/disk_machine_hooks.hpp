@@ -22,10 +22,13 @@ namespace synod::inline SYNOD_ABI::detail {
 template <class Machine>
 concept migrates = requires(Machine& machine, migration_step const& step) {
   { machine.migrate(step) } -> std::convertible_to<std::optional<std::string>>;
+  // Text would always mean that another step follows.
+  requires !std::convertible_to<decltype(machine.migrate(step)), std::string_view>;
 };
 template <class Machine>
 concept reports_free_space = requires(Machine& machine) {
   { machine.available_bytes() } -> std::convertible_to<std::optional<std::uint64_t>>;
+  requires !std::same_as<decltype(machine.available_bytes()), bool>;
 };
 template <class Machine>
 concept imports = requires(Machine& machine, typename Machine::imports_from const& old) {

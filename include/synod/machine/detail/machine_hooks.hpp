@@ -39,7 +39,12 @@ concept judges_when_full =
 template <class Call>
 consteval typed_call_hook::id wrong_member_of_call() {
   using hook = typed_call_hook;
-  return first_wrong(SYNOD_MISTYPED_FLAG(hook, Call, allowed_when_full),
+  constexpr bool waits = requires { typename Call::wait_query; };
+  constexpr bool withdraws = requires { typename Call::withdraw_command; };
+  if (waits != withdraws) return waits ? hook::withdraw_command : hook::wait_query;
+  return first_wrong(SYNOD_MISTYPED(hook, Call, wait_query, waits),
+                     SYNOD_MISTYPED(hook, Call, withdraw_command, waits),
+                     SYNOD_MISTYPED_FLAG(hook, Call, allowed_when_full),
                      SYNOD_MISTYPED_FLAG(hook, Call, is_administrative),
                      SYNOD_MISTYPED_FLAG(hook, Call, is_renewal),
                      SYNOD_MISTYPED(hook, Call, simulated_cost, states_cost<Call>));
@@ -52,6 +57,8 @@ concept lacks_hook_names =
       probe.is_administrative;
       probe.is_renewal;
       probe.simulated_cost;
+      probe.wait_query;
+      probe.withdraw_command;
     };
 
 template <class State, class Call>
@@ -61,9 +68,8 @@ concept has_apply = requires(State& state, context const& in, Call const& call) 
 template <class State, class Call>
 concept has_query = requires(State& state, Call const& call) { state.query(call); };
 template <class State, class Call>
-concept nearly_judges_when_full = requires(State& state, Call& call) {
-  state.allowed_when_full(call);
-} && !judges_when_full<State, Call>;
+concept nearly_judges_when_full = (requires(State& state, Call& call) { state.allowed_when_full(call); } ||
+  requires(State& state, context& in, Call& call) { state.allowed_when_full(in, call); }) && !judges_when_full<State, Call>;
 
 template <class State, class Call>
 consteval typed_call_hook::id wrong_call_hook() {
@@ -102,6 +108,11 @@ struct hook_report<Wrong, Call> {
                 "calls: write `static constexpr bool is_renewal`, or rename the member");
   static_assert(is_not(Wrong, hook::simulated_cost),
                 "calls: write `synod::duration simulated_cost() const`, or rename the member");
+  static_assert(is_not(Wrong, hook::lease),
+                "calls: with a lease table, write `synod::lease_id lease`, or rename the member");
+  static_assert(is_not(Wrong, hook::wait_query) && is_not(Wrong, hook::withdraw_command),
+                "calls: a command that waits needs a public `using wait_query = ...` and `using "
+                "withdraw_command = ...`");
 };
 
 // --- a machine or a part ---
@@ -134,6 +145,9 @@ consteval machine_hook::id wrong_machine_hook() {
                      SYNOD_MISTYPED(hook, State, visit_limits, lists_limits<State>),
                      SYNOD_MISTYPED(hook, State, lease_ended, has_lease_ended),
                      SYNOD_MISTYPED(hook, State, allowed_when_full, judges_a_call),
+                     SYNOD_HAS_MEMBER(typed_call_hook, State, is_administrative, false)
+                         ? hook::bad_is_administrative
+                         : hook::none,
                      misses_its_disk ? hook::bad_migrate_in_memory : hook::none);
 }
 
@@ -171,6 +185,8 @@ struct hook_report<Wrong, Machine> {
   static_assert(is_not(Wrong, hook::allowed_when_full),
                 "machine: write a public `bool allowed_when_full(Call const&) const` for a call in "
                 "its own list, or rename the member");
+  static_assert(is_not(Wrong, hook::bad_is_administrative),
+                "machine: `static constexpr bool is_administrative` belongs in each call");
   static_assert(is_not(Wrong, hook::bad_migrate_in_memory),
                 "machine: only a synod::disk_machine migrates; in memory, use `context::version`");
 };
@@ -205,6 +221,16 @@ struct machine_check {
                            finding_of<wrong_call_hook<State, Calls>(), Calls>...>;
 };
 
+/// Only for a machine with a lease table. The store checks its optional leases itself.
+struct lease_check {
+  template <class Call>
+  static constexpr auto wrong =
+      SYNOD_MISTYPED(typed_call_hook, Call, lease,
+                     (names_lease<Call> || requires { typename Call::synod_optional_lease; }));
+  template <class, class... Calls>
+  using of = first_finding<finding_of<wrong<Calls>, Calls>...>;
+};
+
 /// disk_machine_hooks.hpp has it for a `disk_machine`.
 template <class Machine>
 struct disk_finding {
@@ -222,11 +248,15 @@ consteval auto find_machine_mistake() {
   } else if constexpr (!requires { requires is_call_list<typename Machine::calls>; }) {
     return hook_finding<machine_hook::bad_no_calls, Machine>{};
   } else {
-    constexpr bool lacks_table = needs_leases<Machine> && !has_leases<Machine>;
-    return first_finding<
-        decltype(detail::find_in_machine<machine_check, Machine>()),
-        typename disk_finding<Machine>::type,
-        finding_of<lacks_table ? machine_hook::bad_no_lease_table : machine_hook::none, Machine>>{};
+    using found = first_finding<decltype(detail::find_in_machine<machine_check, Machine>()),
+                                typename disk_finding<Machine>::type>;
+    if constexpr (has_leases<Machine>) {
+      return first_finding<found, decltype(detail::find_in_machine<lease_check, Machine>())>{};
+    } else {
+      constexpr auto wrong =
+          needs_leases<Machine> ? machine_hook::bad_no_lease_table : machine_hook::none;
+      return first_finding<found, finding_of<wrong, Machine>>{};
+    }
   }
 }
 template <class Machine>

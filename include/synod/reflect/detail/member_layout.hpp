@@ -23,10 +23,12 @@ struct member_getter {
 template <class Getter>
 struct declaring_class {
   using type = void;
+  using getter = void;
 };
 template <class Member, class Class, Member Class::* Pointer>
 struct declaring_class<member_getter<Pointer>> {
   using type = Class;
+  using getter = member_getter<Pointer>;
 };
 
 // Provides the addresses of T's members to constant expressions. It is never constructed.

@@ -55,11 +55,12 @@ template <class Hook, class State, class Call>
 using hook_result_t = typename decltype(hook_result<Hook, State, Call>())::type;
 
 /// Any other response may itself describe a failure. A `fallible` one is trusted if the command's
-/// `apply` also reports failures by status.
+/// `apply` also reports failures by status. `void` would drop the failure of such an `apply`.
 template <class Vote, class Response>
-concept is_vote = std::is_void_v<Vote> || std::same_as<Vote, bool> ||
-                  std::same_as<Vote, fallible<>> || is_prepare_result<Vote> ||
-                  (may_reject<Vote> && may_reject<Response> && !std::same_as<Vote, fallible<bool>>);
+concept is_vote =
+    (std::is_void_v<Vote> && !std::same_as<Response, bool> && !may_reject<Response>) ||
+    std::same_as<Vote, bool> || std::same_as<Vote, fallible<>> || is_prepare_result<Vote> ||
+    (may_reject<Vote> && may_reject<Response> && !std::same_as<Vote, fallible<bool>>);
 
 template <class State, class Call>
 consteval transaction_hook::id wrong_for_call() {
@@ -125,10 +126,11 @@ struct hook_report<Wrong, Type> {
       is_not(Wrong, hook::prepare),
       "transactions: `prepare`, `commit` and `abort` need a public `bool "
       "prepare(synod::transaction, Command const&)` for a listed command; or rename them");
-  static_assert(is_not(Wrong, hook::bad_vote),
-                "transactions: any such response of `prepare` would commit, even a failure. Return "
-                "synod::prepare_result<T>: synod::accept_with(response), or "
-                "synod::call_status::aborted");
+  static_assert(
+      is_not(Wrong, hook::bad_vote),
+      "transactions: any such response of `prepare` would commit, even a failure. Return "
+      "bool, synod::fallible<>, or synod::prepare_result<T>: synod::accept_with(response), or "
+      "synod::call_status::aborted");
   static_assert(is_not(Wrong, hook::commit),
                 "transactions: `prepare` needs a public `void commit(synod::transaction, Command "
                 "const&)`");
