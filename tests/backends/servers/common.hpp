@@ -39,7 +39,7 @@ inline void check_exclusion(co::mutex const& lock, arguments const& command,
   lock.lock({}, waiter.callback());
   CHECK(waiter.is_waiting(std::chrono::seconds(5)));
   other.interrupt();
-  CHECK(waiter.get()->token().value > held.token().value);
+  CHECK(synod::test::named(waiter.get())->token().value > held.token().value);
 }
 
 /// More locks than the server allows connections, and than the client has watches.
@@ -53,7 +53,7 @@ void check_many_locks(Client const& client) {
     lock.lock({}, waiters.emplace_back().callback());
   }
   for (auto const& each : held) CHECK(each.unlock().done());
-  for (auto& each : waiters) CHECK(each.get().done());
+  for (auto& each : waiters) CHECK(synod::test::named(each.get()).done());
 }
 
 template <class Client>

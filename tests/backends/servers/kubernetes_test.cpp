@@ -207,7 +207,7 @@ TEST_CASE("kubernetes: renewals cost a holder and a waiter no new connections", 
   CHECK(waiter.is_waiting(10s));
   CHECK(relay.accepted() - before <= 3);  // a watch for each event would take twenty
   CHECK(held.unlock(patient()).done());
-  CHECK(waiter.get().done());
+  CHECK(synod::test::named(waiter.get()).done());
 }
 
 TEST_CASE("kubernetes: a pod's credentials, and their rotation", "[kubernetes]") {
@@ -236,6 +236,6 @@ TEST_CASE("kubernetes: a pod's credentials, and their rotation", "[kubernetes]")
   lock.lock({}, waiter.callback());
   CHECK(waiter.is_waiting(1s));
   CHECK(held.unlock().done());
-  CHECK(waiter.get().done());
+  CHECK(synod::test::named(waiter.get()).done());
   CHECK(has_text(output_of(at.kubectl({"-n", "kube-public", "get", "leases"})), "job"));
 }

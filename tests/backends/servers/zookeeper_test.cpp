@@ -173,8 +173,8 @@ TEST_CASE("zookeeper: limits, permissions and an operator's deletion", "[zookeep
   std::array<pending<co::lock_guard>, 60> burst;
   for (std::size_t i = 0; i < burst.size(); ++i)
     co::mutex{small, "burst-" + std::to_string(i)}.lock({}, burst.at(i).callback());
-  CHECK(std::count_if(burst.begin(), burst.end(), [](auto& each) { return each.get().done(); }) >=
-        10);
+  CHECK(std::count_if(burst.begin(), burst.end(),
+                      [](auto& each) { return synod::test::named(each.get()).done(); }) >= 10);
   check_removal_is_noticed(client, "job", [&] { output_of(servers.kazoo("clear", "/job")); });
 
   zookeeper_client const owner{{servers.endpoints() + "/private", "app", "secret"}};
