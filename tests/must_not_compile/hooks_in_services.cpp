@@ -14,7 +14,7 @@ struct bank {
   int held = 0;
   receipt apply(add const&);
 #if SLIP == 1
-  // expect: Return synod::prepare_result
+  // expect: Return bool, synod::fallible<>, or synod::prepare_result
   receipt prepare(synod::transaction, add const&);
 #else
   synod::prepare_result<receipt> prepare(synod::transaction, add const&);
