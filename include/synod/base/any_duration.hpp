@@ -47,6 +47,12 @@ struct any_duration : duration {
                                       Span::period::den);
     }
   }
+
+  /// Preferred to the printer of described types, which the base's operator is not.
+  template <text_stream Stream>
+  friend Stream& operator<<(Stream& out, any_duration span) {
+    return out << duration{span}, out;
+  }
 };
 
 /// The same where any span is right, as `deadline - now` is: a negative one is zero, and more than
