@@ -26,6 +26,7 @@ UNITS = {
     "tests": ("tests/",),
     # The helpers of the last two folders have the same names as some in "tests".
     "sharding and simulation": ("tests/shard", "tests/sim/", "tests/adapters_rocksdb/", "tests/raft/"),
+    "reflection": ("tests/reflect/",),  # likewise
     "programs": ("",),
     "consumers": ("tests/consumers/",),
 }

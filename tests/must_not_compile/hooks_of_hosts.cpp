@@ -142,8 +142,9 @@ namespace hooks = synod::detail;
 
 struct unrelated;
 struct nothing {};
+using observed_core = core;
 struct observer {
-  using core = ::core;
+  using core = observed_core;
 };
 
 template <class T>

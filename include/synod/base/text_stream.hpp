@@ -13,8 +13,8 @@ namespace synod::inline SYNOD_ABI {
 /// Where people read: `std::ostream` is one. So that headers need not include one.
 template <class Stream>
 concept text_stream = requires(Stream& out, char const* text, std::uint64_t number) {
+  out.flush();  // first: for a `stream_stand_in`, the next line would check this concept again
   out << text << number;
-  out.flush();
 };
 
 namespace detail {

@@ -250,9 +250,8 @@ consteval bool holds_view() {
     return any_holds_view<Outer...>(static_cast<T*>(nullptr));
   } else if constexpr (requires { requires std::is_class_v<typename T::value_type>; }) {
     return holds_view<std::remove_cv_t<typename T::value_type>, T, Outer...>();
-  } else {
-    return false;
   }
+  return false;
 }
 
 // Loops name this instead of `auto`: libc++'s std::vector<bool> yields proxies even when const.

@@ -68,19 +68,20 @@ concept has_apply = requires(State& state, context const& in, Call const& call) 
 template <class State, class Call>
 concept has_query = requires(State& state, Call const& call) { state.query(call); };
 template <class State, class Call>
-concept nearly_judges_when_full = (requires(State& state, Call& call) { state.allowed_when_full(call); } ||
-  requires(State& state, context& in, Call& call) { state.allowed_when_full(in, call); }) && !judges_when_full<State, Call>;
+concept mentions_when_full = requires(State& state, context& in, Call& call) {
+  state.allowed_when_full(in, call);
+} || requires(State& state, Call& call) { state.allowed_when_full(call); };
 
 template <class State, class Call>
 consteval typed_call_hook::id wrong_call_hook() {
   using hook = typed_call_hook;
-  if constexpr (std::same_as<Call, retired>) {
+  if constexpr (std::same_as<Call, retired>) {  // NOLINT(bugprone-branch-clone)
     return hook::none;
   } else if constexpr (has_apply<State, Call> == has_query<State, Call>) {
     return has_apply<State, Call> ? hook::bad_two_handlers : hook::bad_no_handler;
   } else if constexpr (!has_apply<State, Call> && !has_query<State const, Call>) {
     return hook::bad_mutable_query;
-  } else if constexpr (nearly_judges_when_full<State, Call>) {
+  } else if constexpr (mentions_when_full<State, Call> && !judges_when_full<State, Call>) {
     return hook::bad_allowed_when_full;
   } else if constexpr (lacks_hook_names<Call>) {
     return hook::none;
