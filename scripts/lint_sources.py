@@ -26,7 +26,7 @@ UNITS = {
     "tests": ("tests/",),
     # The helpers of the last two folders have the same names as some in "tests".
     "sharding and simulation": ("tests/shard", "tests/sim/", "tests/adapters_rocksdb/", "tests/raft/"),
-    "reflection": ("tests/reflect/",),  # likewise
+    "reflection": ("tests/reflect/", "tests/must_not_compile/reflect_"),  # likewise
     "programs": ("",),
     "consumers": ("tests/consumers/",),
 }
@@ -74,7 +74,7 @@ def run(command: Sequence[str], files: Sequence[Path]) -> str:
 def self_contained(file: Path) -> bool:
     """A source file that defines nothing for other files, so that it can be put into a namespace of its own."""
     text = file.read_text()
-    if file.suffix != ".cpp" or re.search(r"^(namespace synod\b|#if __has_include\(<)", text, re.MULTILINE):
+    if file.suffix != ".cpp" or re.search(r"^(namespace synod\b|BOOST_HANA_ADAPT_STRUCT|#if __has_include\(<)", text, re.MULTILINE):
         return False
     if file.name.endswith("_test.cpp") or not re.search(r"^namespace [\w:]+ \{", text, re.MULTILINE):
         return True
