@@ -40,6 +40,8 @@ TEST_CASE("queue: configure and set_backoff change only what they are given") {
     CHECK(synod::equal(settings("t"), expected));
   };
   check({.max_messages = 21}, expected.max_messages, 21U);
+  check({.max_messages = std::optional{20}, .min_age = std::optional<std::chrono::hours>{}},
+        expected.max_messages, 20U);
   check({.max_bytes = 22'000}, expected.max_bytes, 22'000U);
   check({.visibility_timeout = 23s}, expected.visibility_timeout, 23s);
   check({.max_deliveries = 0}, expected.max_deliveries, 0U);

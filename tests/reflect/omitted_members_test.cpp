@@ -119,6 +119,12 @@ struct more_than_cached : cached {
 };
 static_assert(!covered_by<more_than_cached, &cached::value>);
 
+struct guarded {
+  BOOST_HANA_DEFINE_STRUCT(guarded, (std::int64_t, id));
+  std::mutex mutex;
+  friend auto synod_unstored(guarded const&) { return synod::unstored<&guarded::mutex>{}; }
+};
+
 struct locked {
   std::mutex mutex;
   int value = 0;
@@ -133,6 +139,10 @@ static_assert(!synod::detail::temporary_bytes<std::vector<std::byte>&>);
 static_assert(!synod::detail::temporary_bytes<byte_view>);
 
 }  // namespace
+
+TEST_CASE("an unstored member of an aggregate need not be movable", "[reflect]") {
+  CHECK(synod::encoded_size(guarded{7, {}}) == synod::encoded_size(std::int64_t{7}));
+}
 
 TEST_CASE("an unstored member is not encoded, and has its default after decoding", "[reflect]") {
   cached sent{};

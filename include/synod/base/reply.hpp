@@ -226,6 +226,7 @@ class temporary_list {
   operator List() const { return list_; }
   auto size() const noexcept { return list_.size(); }
   bool empty() const noexcept { return list_.empty(); }
+  bool contains(auto const& key) const { return list_.contains(key); }
   auto front() const { return list_.front(); }
   auto back() const { return list_.back(); }
   template <class Key>

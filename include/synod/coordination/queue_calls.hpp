@@ -28,9 +28,16 @@ struct change : std::optional<T> {
   constexpr change(Value given) noexcept : std::optional<T>(static_cast<T>(given)) {
     constexpr bool is_same_kind =
         std::is_class_v<T> ||
-        (std::integral<Value> && std::same_as<Value, bool> == std::same_as<T, bool>);
+        (!std::floating_point<Value> && std::same_as<Value, bool> == std::same_as<T, bool>);
     static_assert(is_same_kind,
                   "configure: write true or false for a flag, and an integer for a count");
+  }
+  template <std::convertible_to<T> Value>
+  constexpr change(std::optional<Value> const& given) noexcept
+      : change(given ? change{*given} : change{std::nullopt}) {}
+
+  friend constexpr bool operator==(change const& a, change const& b) noexcept {
+    return static_cast<std::optional<T> const&>(a) == static_cast<std::optional<T> const&>(b);
   }
 };
 

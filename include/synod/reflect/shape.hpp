@@ -151,6 +151,10 @@ consteval bool is_plain_struct() {
   return false;
 }
 
+// A described struct may have members that cannot be taken apart, so it must not be tried.
+template <class T>
+concept plain_struct = !described<T> && is_plain_struct<T>();
+
 template <class T>
 consteval shape shape_of() {
   if constexpr (std::same_as<T, bool>) {
@@ -175,7 +179,7 @@ consteval shape shape_of() {
     return shape::fixed;
   } else if constexpr (std::same_as<T, std::span<std::byte const>>) {
     return shape::byte_view;
-  } else if constexpr (described<T> || is_plain_struct<T>()) {
+  } else if constexpr (described<T> || plain_struct<T>) {
     return shape::structure;
   } else if constexpr (growing_sequence<T>) {
     return shape::growing;
