@@ -66,7 +66,7 @@ void run(synod::replicated<co::machine>& cluster, co::watcher const& changes,
   // expect: write true or false for a flag, and an integer
   co::topic_changes const all{.max_deliveries = 0.5};
 #elif SLIP == 19
-  // expect: could not convert|no matching constructor
+  // expect: write the value, such as 0 or 0s
   co::topic_changes const all{.max_age = {}};
 #else
   if (changes.next()->events.empty() || changes.next()->events.at(0).is_delete()) return;

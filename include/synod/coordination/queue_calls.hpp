@@ -23,6 +23,7 @@ namespace synod::inline SYNOD_ABI::detail {
 /// nor a value of another kind, such as a pointer for a `bool`.
 template <class T>
 struct change : std::optional<T> {
+  change() SYNOD_DELETED("write the value, such as 0 or 0s, or omit the member to keep it");
   constexpr change(std::nullopt_t) noexcept {}
   template <std::convertible_to<T> Value>
   constexpr change(Value given) noexcept : std::optional<T>(static_cast<T>(given)) {
