@@ -9,7 +9,7 @@
 namespace synod::inline SYNOD_ABI {
 
 /// Of this program. It rises with everything new in messages, logs and snapshots.
-inline constexpr std::uint32_t protocol_version = 10;
+inline constexpr std::uint32_t protocol_version = 11;
 /// The programs of that version and of later ones work together with this one, so that a cluster
 /// can be upgraded node by node.
 inline constexpr std::uint32_t oldest_protocol_version = 5;
@@ -24,5 +24,7 @@ inline constexpr std::uint32_t cluster_id_version = 8;
 inline constexpr std::uint32_t history_version = 9;
 /// The first version whose nodes accept whole calls, and send their schema to clients.
 inline constexpr std::uint32_t schema_version = 10;
+/// The first version whose nodes confirm recoveries and rejections with each other, and seal logs.
+inline constexpr std::uint32_t one_history_version = 11;
 
 }  // namespace synod::inline SYNOD_ABI
